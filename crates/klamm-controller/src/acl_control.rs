@@ -19,19 +19,19 @@ pub(crate) fn create(
     image: &AclsImage,
     release: KafkaVersion,
     rng: &mut Rng,
-    asked: &[AclCreation],
+    requested: &[AclCreation],
     records: &mut Vec<MetadataRecord>,
 ) -> Vec<Option<ApiError>> {
     let mut new = SortedSet::new();
-    let mut create = |asked| {
-        let acl = read(asked, release)?;
+    let mut create = |requested| {
+        let acl = parse_acl(requested, release)?;
         if !image.contains(&acl) && !new.contains(&acl) {
             records.push(acl.record(new_id(image, rng)).into());
             new.insert(acl);
         }
         Ok(())
     };
-    asked.iter().map(|asked| create(asked).err()).collect()
+    requested.iter().map(|requested| create(requested).err()).collect()
 }
 
 fn new_id(image: &AclsImage, rng: &mut Rng) -> Uuid {
@@ -43,25 +43,25 @@ fn new_id(image: &AclsImage, rng: &mut Rng) -> Uuid {
     }
 }
 
-fn read(asked: &AclCreation, release: KafkaVersion) -> Result<Acl, ApiError> {
-    let resource = ResourceType::from_code(asked.resource_type);
-    let name = &asked.resource_name;
+fn parse_acl(requested: &AclCreation, release: KafkaVersion) -> Result<Acl, ApiError> {
+    let resource = ResourceType::from_code(requested.resource_type);
+    let name = &requested.resource_name;
     if resource == Some(ResourceType::Cluster) && **name != *CLUSTER_NAME {
         return Err(invalid(format!("The only valid name for the CLUSTER resource is {CLUSTER_NAME}")));
     }
     if name.is_empty() {
         return Err(invalid("Invalid empty resource name"));
     }
-    let unknown = |what| invalid(format!("Invalid {what} UNKNOWN"));
+    let unknown = |field| invalid(format!("Invalid {field} UNKNOWN"));
     let acl = Acl {
         resource: resource.ok_or_else(|| unknown("resourceType"))?,
-        pattern: PatternType::from_code(asked.resource_pattern_type).ok_or_else(|| unknown("patternType"))?,
+        pattern: PatternType::from_code(requested.resource_pattern_type).ok_or_else(|| unknown("patternType"))?,
         name: name.clone(),
-        operation: AclOperation::from_code(asked.operation).ok_or_else(|| unknown("operation"))?,
-        permission: AclPermission::from_code(asked.permission_type)
+        operation: AclOperation::from_code(requested.operation).ok_or_else(|| unknown("operation"))?,
+        permission: AclPermission::from_code(requested.permission_type)
             .ok_or_else(|| unknown("permissionType"))?,
-        principal: asked.principal.clone(),
-        host: asked.host.clone(),
+        principal: requested.principal.clone(),
+        host: requested.host.clone(),
     };
     if !acl.principal.contains(':') {
         return Err(invalid(format!(
@@ -82,7 +82,7 @@ fn check_host(host: &StrBytes) -> Result<(), ApiError> {
         return Err(invalid("Host pattern cannot be null or empty"));
     }
     match Subnet::parse(host) {
-        Err(why) if host.contains('/') => Err(invalid(format!("Invalid CIDR notation '{host}': {why}"))),
+        Err(reason) if host.contains('/') => Err(invalid(format!("Invalid CIDR notation '{host}': {reason}"))),
         _ => Ok(()),
     }
 }
@@ -109,7 +109,7 @@ pub(crate) fn delete<'a>(
             results.push(Err(invalid("Unknown entryFilter.")));
             continue;
         }
-        let mut meant = Vec::new();
+        let mut matched = Vec::new();
         for (id, acl) in image.iter().filter(|(_, acl)| filter.matches(acl)) {
             if ids.len() >= MAX_RECORDS_PER_BATCH {
                 return Err(invalid(format!(
@@ -117,9 +117,9 @@ pub(crate) fn delete<'a>(
                 )));
             }
             ids.insert(id);
-            meant.push(&**acl);
+            matched.push(&**acl);
         }
-        results.push(Ok(meant));
+        results.push(Ok(matched));
     }
     records.extend(ids.into_iter().map(|id| RemoveAccessControlEntryRecord { id }.into()));
     Ok(results)

@@ -24,18 +24,18 @@ impl BrokerState {
 
 /// The inputs that determine a broker's next state after a heartbeat.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct HeartbeatFacts {
+pub(crate) struct HeartbeatInfo {
     pub(crate) metadata_offset: i64,
     pub(crate) want_fence: bool,
     pub(crate) want_shut_down: bool,
     /// The offset of the broker's registration. The broker must reach it before it is unfenced.
     pub(crate) register_offset: i64,
     /// Whether the broker leads any partition.
-    pub(crate) leads: bool,
+    pub(crate) has_leaderships: bool,
 }
 
 #[derive(Debug, Clone)]
-struct Broker {
+struct BrokerHeartbeatState {
     fenced: bool,
     metadata_offset: i64,
     /// The metadata log offset at which the broker's leaderships were moved, or -1 if it is not in
@@ -43,7 +43,7 @@ struct Broker {
     controlled_shutdown_offset: i64,
 }
 
-impl Broker {
+impl BrokerHeartbeatState {
     const fn is_shutting_down(&self) -> bool {
         self.controlled_shutdown_offset >= 0
     }
@@ -53,7 +53,7 @@ impl Broker {
 #[derive(Debug, Clone)]
 pub(crate) struct HeartbeatManager {
     session_timeout: Duration,
-    brokers: SortedMap<NodeId, Broker>,
+    brokers: SortedMap<NodeId, BrokerHeartbeatState>,
     /// The time and causing trace event of the last contact, by broker id and broker epoch.
     contacts: SortedMap<(NodeId, i64), (Timestamp, Option<EventId>)>,
 }
@@ -73,7 +73,7 @@ impl HeartbeatManager {
         self.contacts.clear();
     }
 
-    pub(crate) fn contact(&mut self, id: NodeId, epoch: i64, now: Timestamp, cause: Option<EventId>) {
+    pub(crate) fn track_contact(&mut self, id: NodeId, epoch: i64, now: Timestamp, cause: Option<EventId>) {
         self.contacts.insert((id, epoch), (now, cause));
     }
 
@@ -87,7 +87,7 @@ impl HeartbeatManager {
     }
 
     /// Updates the last contact time of an existing session, and nothing else.
-    pub(crate) fn contact_again(&mut self, id: NodeId, epoch: i64, at: Timestamp) {
+    pub(crate) fn refresh_contact(&mut self, id: NodeId, epoch: i64, at: Timestamp) {
         if let Some((last, _)) = self.contacts.get_mut(&(id, epoch)) {
             *last = at;
         }
@@ -100,9 +100,9 @@ impl HeartbeatManager {
 
     /// Returns the earliest session expiry if no more heartbeats arrive, ignoring the sessions that
     /// `is_kept_alive` selects. Returns `None` if no session would expire.
-    pub(crate) fn next_expiry(&self, is_kept: impl Fn(&(NodeId, i64)) -> bool) -> Option<Timestamp> {
-        let silent = self.contacts.iter().filter(|(session, _)| !is_kept(session));
-        silent.map(|(_, (last, _))| *last + self.session_timeout).min()
+    pub(crate) fn next_expiry(&self, is_kept_alive: impl Fn(&(NodeId, i64)) -> bool) -> Option<Timestamp> {
+        let expiring = self.contacts.iter().filter(|(session, _)| !is_kept_alive(session));
+        expiring.map(|(_, (last, _))| *last + self.session_timeout).min()
     }
 
     fn is_expired(&self, last: Timestamp, now: Timestamp) -> bool {
@@ -123,7 +123,7 @@ impl HeartbeatManager {
             Some(broker) if broker.fenced != fenced => broker.metadata_offset,
             _ => -1,
         };
-        self.brokers.entry(id).or_insert(Broker {
+        self.brokers.entry(id).or_insert(BrokerHeartbeatState {
             fenced,
             metadata_offset: -1,
             controlled_shutdown_offset: -1,
@@ -152,12 +152,12 @@ impl HeartbeatManager {
     }
 
     pub(crate) fn is_shutting_down(&self, id: NodeId) -> bool {
-        self.brokers.get(&id).is_some_and(Broker::is_shutting_down)
+        self.brokers.get(&id).is_some_and(BrokerHeartbeatState::is_shutting_down)
     }
 
     /// Records the log offset at which a broker's leaderships were moved. Later calls have no
     /// effect.
-    pub(crate) fn note_controlled_shutdown(&mut self, id: NodeId, offset: i64) {
+    pub(crate) fn maybe_update_controlled_shutdown_offset(&mut self, id: NodeId, offset: i64) {
         if let Some(broker) = self.brokers.get_mut(&id)
             && broker.controlled_shutdown_offset < 0
         {
@@ -176,27 +176,27 @@ impl HeartbeatManager {
     }
 
     /// Returns a broker's current state and its next state after a heartbeat.
-    pub(crate) fn next_state(&self, id: NodeId, facts: HeartbeatFacts) -> (BrokerState, BrokerState) {
+    pub(crate) fn next_state(&self, id: NodeId, info: HeartbeatInfo) -> (BrokerState, BrokerState) {
         use BrokerState::{ControlledShutdown, Fenced, ShutdownNow, Unfenced};
         let Some(broker) = self.brokers.get(&id) else { return (Fenced, Fenced) };
         if broker.is_shutting_down() {
             // The broker may shut down once it leads nothing and every active broker has seen that.
-            let done = !facts.leads && broker.controlled_shutdown_offset <= self.lowest_active_offset();
+            let done = !info.has_leaderships && broker.controlled_shutdown_offset <= self.lowest_active_offset();
             return (ControlledShutdown, if done { ShutdownNow } else { ControlledShutdown });
         }
         if broker.fenced {
-            let caught_up = facts.metadata_offset >= facts.register_offset;
-            let next = match (facts.want_shut_down, facts.want_fence) {
+            let caught_up = info.metadata_offset >= info.register_offset;
+            let next = match (info.want_shut_down, info.want_fence) {
                 (true, _) => ShutdownNow,
                 (false, false) if caught_up => Unfenced,
                 (false, _) => Fenced,
             };
             return (Fenced, next);
         }
-        let next = match (facts.want_fence, facts.want_shut_down) {
+        let next = match (info.want_fence, info.want_shut_down) {
             (true, true) => ShutdownNow,
             (true, false) => Fenced,
-            (false, true) if facts.leads => ControlledShutdown,
+            (false, true) if info.has_leaderships => ControlledShutdown,
             (false, true) => ShutdownNow,
             (false, false) => Unfenced,
         };

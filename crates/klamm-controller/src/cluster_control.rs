@@ -7,7 +7,7 @@ use klamm_node::{NodeId, Timestamp};
 use klamm_wire::messages::{BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest};
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
 
-use crate::broker_heartbeat::{BrokerState, HeartbeatFacts};
+use crate::broker_heartbeat::{BrokerState, HeartbeatInfo};
 use crate::replication_control;
 use crate::state::ClusterState;
 
@@ -101,21 +101,21 @@ fn check_directories(
     id: NodeId,
     request: &BrokerRegistrationRequest,
 ) -> Result<(), ApiError> {
-    let refuse = |message: String| Err(ApiError::new(ErrorCode::InvalidRegistration, message));
+    let reject = |message: String| Err(ApiError::new(ErrorCode::InvalidRegistration, message));
     if request.log_dirs.is_empty() {
-        return refuse("No directories specified in request".to_owned());
+        return reject("No directories specified in request".to_owned());
     }
     if request.log_dirs.iter().any(|dir| is_reserved_directory(*dir)) {
-        return refuse("Reserved directory ID in request".to_owned());
+        return reject("Reserved directory ID in request".to_owned());
     }
     let mut sorted = request.log_dirs.clone();
     sorted.sort_unstable();
     if sorted.windows(2).any(|pair| pair[0] == pair[1]) {
-        return refuse("Duplicate directory ID in request".to_owned());
+        return reject("Duplicate directory ID in request".to_owned());
     }
     for other in state.image.cluster.brokers().filter(|other| other.id != id) {
         if let Some(dir) = request.log_dirs.iter().find(|dir| other.log_dirs.contains(dir)) {
-            return refuse(format!("Broker {} is already registered with directory {dir}", other.id));
+            return reject(format!("Broker {} is already registered with directory {dir}", other.id));
         }
     }
     Ok(())
@@ -155,7 +155,7 @@ fn check_features(state: &ClusterState, request: &BrokerRegistrationRequest) -> 
 
 /// The response to a heartbeat, and the broker's next state.
 #[derive(Debug)]
-pub(crate) struct Heartbeat {
+pub(crate) struct HeartbeatResult {
     pub(crate) response: BrokerHeartbeatResponse,
     pub(crate) next: BrokerState,
 }
@@ -165,7 +165,7 @@ pub(crate) fn heartbeat(
     state: &ClusterState,
     request: &BrokerHeartbeatRequest,
     records: &mut Vec<MetadataRecord>,
-) -> Result<Heartbeat, ApiError> {
+) -> Result<HeartbeatResult, ApiError> {
     let id = NodeId(request.broker_id.0);
     let register_offset = state.register_offset(id).ok_or_else(|| {
         ApiError::new(
@@ -174,14 +174,14 @@ pub(crate) fn heartbeat(
         )
     })?;
     state.check_broker_epoch(id, request.broker_epoch)?;
-    let facts = HeartbeatFacts {
+    let info = HeartbeatInfo {
         metadata_offset: request.current_metadata_offset,
         want_fence: request.want_fence,
         want_shut_down: request.want_shut_down,
         register_offset,
-        leads: state.index.leads(id),
+        has_leaderships: state.index.has_leaderships(id),
     };
-    let (current, next) = state.heartbeats.next_state(id, facts);
+    let (current, next) = state.heartbeats.next_state(id, info);
     if current != next {
         match next {
             BrokerState::Fenced | BrokerState::ShutdownNow => {
@@ -199,5 +199,5 @@ pub(crate) fn heartbeat(
         .with_is_caught_up(request.current_metadata_offset >= register_offset)
         .with_is_fenced(next.is_fenced())
         .with_should_shut_down(next == BrokerState::ShutdownNow);
-    Ok(Heartbeat { response, next })
+    Ok(HeartbeatResult { response, next })
 }

@@ -73,7 +73,7 @@ pub(crate) fn incremental_alter(
             changed.push(config_record(resource, key, value));
         }
     }
-    finish(state, resource, changed, Vec::new(), new)
+    validate_and_build_records(state, resource, changed, Vec::new(), new)
 }
 
 /// Returns the records that replace a resource's entire configuration with `configs`, for the
@@ -97,7 +97,7 @@ pub(crate) fn legacy_alter(
         .filter(|key| !configs.contains_key(*key))
         .map(|key| config_record(resource, key, None))
         .collect();
-    finish(state, resource, changed, deleted, false)
+    validate_and_build_records(state, resource, changed, deleted, false)
 }
 
 fn config_record(resource: &ConfigResource, key: &StrBytes, value: Option<StrBytes>) -> ConfigRecord {
@@ -109,7 +109,7 @@ fn config_record(resource: &ConfigResource, key: &StrBytes, value: Option<StrByt
     }
 }
 
-fn finish(
+fn validate_and_build_records(
     state: &ClusterState,
     resource: &ConfigResource,
     changed: Vec<ConfigRecord>,
@@ -136,19 +136,19 @@ fn finish(
 /// there is none, and removes all broker-level overrides (`maybeGenerateElrSafetyRecords`).
 pub(crate) fn prepare_for_elr(state: &ClusterState, records: &mut Vec<MetadataRecord>) {
     let name = StrBytes::from_static_str(topic::MIN_INSYNC_REPLICAS.name());
-    let has_own = |resource: &ConfigResource| {
+    let has_override = |resource: &ConfigResource| {
         state.image.configs.get(resource).is_some_and(|keys| keys.contains_key(&name))
     };
     let cluster = ConfigResource::broker_default();
-    if !has_own(&cluster) {
+    if !has_override(&cluster) {
         let min_isr = state.config.topic(&SortedMap::new()).get(topic::MIN_INSYNC_REPLICAS);
         let value = Some(StrBytes::from_string(min_isr.to_string()));
         records.push(config_record(&cluster, &name, value).into());
     }
-    let of_broker = |resource: &&ConfigResource| {
-        resource.kind == ConfigResourceKind::Broker && !resource.name.is_empty() && has_own(resource)
+    let is_broker_override = |resource: &&ConfigResource| {
+        resource.kind == ConfigResourceKind::Broker && !resource.name.is_empty() && has_override(resource)
     };
-    let brokers = state.image.configs.iter().map(|(resource, _)| resource).filter(of_broker);
+    let brokers = state.image.configs.iter().map(|(resource, _)| resource).filter(is_broker_override);
     records.extend(brokers.map(|broker| config_record(broker, &name, None).into()));
 }
 
@@ -231,7 +231,7 @@ fn validate(
     validate_resource(state, resource, &existing, &all)?;
     for record in changed.iter().chain(deleted) {
         check_min_isr_with_elr(state, resource, record)?;
-        check_cordons(state, resource, record)?;
+        check_cordoned_log_dirs(state, resource, record)?;
     }
     if new { Ok(()) } else { check_exists(state, resource) }
 }
@@ -250,19 +250,19 @@ fn check_min_isr_with_elr(
     {
         return Ok(());
     }
-    let refuse = |message: String| Err(ApiError::new(ErrorCode::InvalidConfig, message));
+    let reject = |message: String| Err(ApiError::new(ErrorCode::InvalidConfig, message));
     if !resource.name.is_empty() {
-        return refuse(format!("Broker-level {name} cannot be altered while ELR is enabled."));
+        return reject(format!("Broker-level {name} cannot be altered while ELR is enabled."));
     }
     match record.value {
-        None => refuse(format!("Cluster-level {name} cannot be removed while ELR is enabled.")),
+        None => reject(format!("Cluster-level {name} cannot be removed while ELR is enabled.")),
         Some(_) => Ok(()),
     }
 }
 
 /// Rejects `cordoned.log.dirs` if the cluster's `metadata.version` does not support it
 /// (`isCordonedLogDirsDisabled`).
-fn check_cordons(
+fn check_cordoned_log_dirs(
     state: &ClusterState,
     resource: &ConfigResource,
     record: &ConfigRecord,

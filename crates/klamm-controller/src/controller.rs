@@ -23,18 +23,18 @@ use klamm_wire::messages::ResponseKind;
 use klamm_wire::throttle::{set_throttle_time, throttle_time};
 use klamm_wire::{ApiError, ErrorCode, Request, Response, StrBytes};
 
-use crate::counts::Elections;
+use crate::metrics::ElectionMetrics;
 use crate::mutation_quota::MutationQuotas;
 use crate::raft::{MAX_RECORDS_PER_BATCH, Raft};
-use crate::registration::OwnRegistration;
+use crate::registration::RegistrationManager;
 use crate::settings::ControllerSettings;
-use crate::snapshots::SnapshotGenerator;
+use crate::snapshot_generator::SnapshotGenerator;
 use crate::state::ClusterState;
-use crate::{decisions, replication_control, token_control};
+use crate::{trace, replication_control, token_control};
 
 /// The delay before a periodic task runs again if it has more work
 /// (`PeriodicTask.DEFAULT_IMMEDIATE_PERIOD_NS`).
-const IMMEDIATELY: Duration = Duration::from_millis(10);
+const IMMEDIATE_PERIOD: Duration = Duration::from_millis(10);
 
 /// A periodic task of the active controller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -46,12 +46,12 @@ pub(crate) enum Timer {
     /// Runs unclean leader elections where they are enabled (`electUnclean`).
     ElectUncleanLeaders,
     /// Removes expired delegation tokens (`expireDelegationTokens`).
-    RemoveTokens,
+    ExpireDelegationTokens,
 }
 
 /// A response that is deferred until its records are committed.
 #[derive(Debug, Clone)]
-pub(crate) struct Deferred {
+pub(crate) struct DeferredResponse {
     pub(crate) to: ReplyTo,
     response: Response,
     since: Timestamp,
@@ -72,11 +72,11 @@ pub struct Controller {
     pub(crate) state: ClusterState,
     pub(crate) timers: TimerTable<Timer>,
     /// The epoch in which this controller is active.
-    pub(crate) active: Option<i32>,
+    pub(crate) active_epoch: Option<i32>,
     /// The offset of the next record to apply to the state.
     pub(crate) applied: i64,
     pub(crate) snapshots: SnapshotGenerator,
-    pub(crate) registration: OwnRegistration,
+    pub(crate) registration: RegistrationManager,
     /// Rate limits on creating and deleting partitions.
     pub(crate) mutation_quotas: MutationQuotas,
     /// Rate limits on new connections.
@@ -84,9 +84,9 @@ pub struct Controller {
     /// The authorizer's settings, or `None` if no authorizer is configured.
     pub(crate) authorizer: Option<Arc<AuthorizerSettings>>,
     /// Deferred responses, keyed by the offset that the high watermark must reach.
-    pub(crate) deferred: SortedMap<i64, Vec<Deferred>>,
+    pub(crate) deferred: SortedMap<i64, Vec<DeferredResponse>>,
     /// Effects that are deferred until this controller's vote or epoch is durable.
-    held: Vec<Effect>,
+    deferred_effects: Vec<Effect>,
     /// Whether the metadata log has failed or is closed. If so, no requests are handled.
     pub(crate) failed: bool,
 }
@@ -112,14 +112,14 @@ impl Controller {
         let mutation_quotas = MutationQuotas::new(&config);
         let connection_quotas = ConnectionQuotas::new(&config);
         let mut state = ClusterState::new(settings.node, settings.cluster_id.clone(), config, settings.eras);
-        state.elections = Elections::since(raft.next_offset());
-        let registration = OwnRegistration::new(settings.node, raft.directory_id(), ctx.now);
+        state.elections = ElectionMetrics::since(raft.next_offset());
+        let registration = RegistrationManager::new(settings.node, raft.directory_id(), ctx.now);
         let mut controller = Self {
             settings,
             raft,
             state,
             timers: TimerTable::default(),
-            active: None,
+            active_epoch: None,
             applied: 0,
             snapshots,
             registration,
@@ -127,13 +127,13 @@ impl Controller {
             connection_quotas,
             authorizer,
             deferred: SortedMap::new(),
-            held: Vec::new(),
+            deferred_effects: Vec::new(),
             failed: false,
         };
-        let begin = ctx.effects.len();
+        let first_effect = ctx.effects.len();
         controller.raft.start(ctx)?;
-        controller.settle(ctx)?;
-        controller.hold_back(ctx, begin);
+        controller.sync_with_quorum(ctx)?;
+        controller.defer_effects_until_durable(ctx, first_effect);
         Ok(controller)
     }
 
@@ -154,18 +154,18 @@ impl Controller {
     }
 
     /// Adds a controller that joined after this one started to the bootstrap controllers.
-    pub fn meet(&mut self, node: NodeId) {
-        self.settings.contacts.push(node);
+    pub fn add_bootstrap_controller(&mut self, node: NodeId) {
+        self.settings.bootstrap_controllers.push(node);
     }
 
     /// Whether this is the active controller.
     pub const fn is_active(&self) -> bool {
-        self.active.is_some()
+        self.active_epoch.is_some()
     }
 
     /// Whether this controller is active, or follows the active controller.
     pub fn is_ready(&self) -> bool {
-        self.is_active() || self.raft.follows()
+        self.is_active() || self.raft.is_following()
     }
 
     /// Runs `step`, then processes any resulting changes in the quorum.
@@ -174,36 +174,36 @@ impl Controller {
         ctx: &mut Ctx<'_>,
         step: impl FnOnce(&mut Self, &mut Ctx<'_>) -> Result<(), LogError>,
     ) {
-        let begin = ctx.effects.len();
-        if let Err(error) = step(self, ctx).and_then(|()| self.settle(ctx)) {
+        let first_effect = ctx.effects.len();
+        if let Err(error) = step(self, ctx).and_then(|()| self.sync_with_quorum(ctx)) {
             self.halt(ctx, &error.to_string());
         }
-        self.hold_back(ctx, begin);
+        self.defer_effects_until_durable(ctx, first_effect);
     }
 
     /// Synchronizes the controller with the quorum's leader and high watermark. The order matters:
     /// a controller that has lost leadership fails its deferred requests before it sends any other
     /// response.
-    fn settle(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
+    fn sync_with_quorum(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         if self.failed {
             return Ok(());
         }
         self.raft.poll(ctx)?;
-        self.raft.counts.note_commit(ctx.wall.millis(), self.raft.high_watermark());
-        if let Some(epoch) = self.active
+        self.raft.metrics.record_commit(ctx.wall.millis(), self.raft.high_watermark());
+        if let Some(epoch) = self.active_epoch
             && !(self.raft.is_leader() && self.raft.epoch() == epoch)
         {
             self.renounce(ctx)?;
         }
         self.apply_committed(ctx)?;
         // A new leader becomes active only after a record of its own epoch is committed.
-        if self.active.is_none() && self.raft.epoch_start().is_some_and(|start| self.applied > start) {
+        if self.active_epoch.is_none() && self.raft.epoch_start().is_some_and(|start| self.applied > start) {
             self.claim(ctx)?;
         }
-        self.keep_registered(ctx)?;
-        self.answer_committed(ctx);
+        self.maybe_register(ctx)?;
+        self.complete_deferred_responses(ctx);
         self.maybe_take_snapshot(ctx)?;
-        if self.raft.may_close(ctx.now) {
+        if self.raft.can_complete_shutdown(ctx.now) {
             self.close(ctx);
         }
         Ok(())
@@ -211,12 +211,12 @@ impl Controller {
 
     /// Defers the effects from index `first_effect` on while this controller's vote or epoch is not
     /// durable. Once it is, releases the deferred effects ahead of the new ones.
-    fn hold_back(&mut self, ctx: &mut Ctx<'_>, begin: usize) {
+    fn defer_effects_until_durable(&mut self, ctx: &mut Ctx<'_>, first_effect: usize) {
         if self.raft.is_persisting() && !self.failed {
-            self.held.extend(ctx.effects.drain(begin..));
-        } else if !self.held.is_empty() {
-            let later = ctx.effects.split_off(begin);
-            ctx.effects.append(&mut self.held);
+            self.deferred_effects.extend(ctx.effects.drain(first_effect..));
+        } else if !self.deferred_effects.is_empty() {
+            let later = ctx.effects.split_off(first_effect);
+            ctx.effects.append(&mut self.deferred_effects);
             ctx.effects.extend(later);
         }
     }
@@ -230,7 +230,7 @@ impl Controller {
             self.timers.set(Timer::BalanceLeaders, now + self.balance_interval());
         }
         if TokenKey::read(&self.state.config).is_some() {
-            self.timers.set(Timer::RemoveTokens, now + self.tokens_interval());
+            self.timers.set(Timer::ExpireDelegationTokens, now + self.tokens_interval());
         }
     }
 
@@ -240,7 +240,7 @@ impl Controller {
             Timer::FenceStaleBroker => self.fence_interval(),
             Timer::BalanceLeaders => self.balance_interval(),
             Timer::ElectUncleanLeaders => self.unclean_interval(),
-            Timer::RemoveTokens => self.tokens_interval(),
+            Timer::ExpireDelegationTokens => self.tokens_interval(),
         }
     }
 
@@ -265,7 +265,7 @@ impl Controller {
     pub fn on_response(&mut self, ctx: &mut Ctx<'_>, call: CallId, result: Result<Response, SendError>) {
         if !self.failed {
             self.step(ctx, |controller, ctx| {
-                if controller.takes_registration(ctx.now, call, &result) {
+                if controller.handle_registration_response(ctx.now, call, &result) {
                     return Ok(());
                 }
                 controller.raft.on_response(ctx, call, result)
@@ -295,20 +295,20 @@ impl Controller {
             Timer::FenceStaleBroker => self.fence_stale_broker(ctx),
             Timer::BalanceLeaders => {
                 let more = replication_control::balance_leaders(&self.state, &mut records);
-                let interval = if more { IMMEDIATELY } else { self.balance_interval() };
+                let interval = if more { IMMEDIATE_PERIOD } else { self.balance_interval() };
                 self.timers.set(timer, ctx.now + interval);
                 self.write(ctx, &records, "preferred leader election").map_err(crate::raft::storage_error)
             }
             Timer::ElectUncleanLeaders => {
                 let more = replication_control::elect_unclean_leaders(&self.state, &mut records);
-                let interval = if more { IMMEDIATELY } else { self.unclean_interval() };
+                let interval = if more { IMMEDIATE_PERIOD } else { self.unclean_interval() };
                 self.timers.set(timer, ctx.now + interval);
                 self.write(ctx, &records, "unclean leader election").map_err(crate::raft::storage_error)
             }
-            Timer::RemoveTokens => {
+            Timer::ExpireDelegationTokens => {
                 let now_ms = ctx.wall.millis();
-                let more = token_control::remove_the_ended(&self.state.image.tokens, now_ms, &mut records);
-                let interval = if more { IMMEDIATELY } else { self.tokens_interval() };
+                let more = token_control::sweep_expired(&self.state.image.tokens, now_ms, &mut records);
+                let interval = if more { IMMEDIATE_PERIOD } else { self.tokens_interval() };
                 self.timers.set(timer, ctx.now + interval);
                 self.write(ctx, &records, "delegation tokens ended").map_err(crate::raft::storage_error)
             }
@@ -319,7 +319,7 @@ impl Controller {
     /// (`maybeFenceOneStaleBroker`).
     fn fence_stale_broker(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let expired = self.state.heartbeats.remove_expired(ctx.now);
-        let interval = if expired.is_some() { IMMEDIATELY } else { self.fence_interval() };
+        let interval = if expired.is_some() { IMMEDIATE_PERIOD } else { self.fence_interval() };
         self.timers.set(Timer::FenceStaleBroker, ctx.now + interval);
         let Some(((id, epoch), cause)) = expired else { return Ok(()) };
         ctx.follow(cause);
@@ -355,7 +355,7 @@ impl Controller {
     /// [`Effect::Halt`] when the process has exited.
     pub fn shut_down(&mut self, ctx: &mut Ctx<'_>) {
         if !self.failed {
-            self.step(ctx, |controller, ctx| controller.raft.begin_shutdown(ctx));
+            self.step(ctx, |controller, ctx| controller.raft.start_shutdown(ctx));
         }
     }
 
@@ -418,16 +418,16 @@ impl Controller {
         if records.is_empty() {
             return Ok(());
         }
-        self.fold_own().map_err(AppendError::from)?;
+        self.apply_raft_batches().map_err(AppendError::from)?;
         for chunk in records.chunks(MAX_RECORDS_PER_BATCH) {
             let (size, now_ms) = (self.raft.log().size(), ctx.wall.millis());
             let first = self.raft.append(chunk, now_ms)?;
-            self.snapshots.note_records(self.raft.log().size().saturating_sub(size), now_ms);
+            self.snapshots.count_records(self.raft.log().size().saturating_sub(size), now_ms);
             let delta = self
                 .state
                 .replay(first, self.raft.epoch(), chunk)
                 .map_err(|error| AppendError::new(ErrorCode::UnknownServerError, error.to_string()))?;
-            decisions::trace(ctx, &self.state, &delta, cause);
+            trace::trace_delta(ctx, &self.state, &delta, cause);
         }
         self.applied = self.raft.next_offset();
         self.raft.advance(ctx)?;
@@ -450,8 +450,8 @@ impl Controller {
 
     /// Upgrades `kraft.version` after `check_kraft_version` has passed. The records of the
     /// UpdateFeatures request are written afterwards.
-    pub(crate) fn raise_kraft_version(&mut self, ctx: &mut Ctx<'_>, level: i16) {
-        if let Err(error) = self.raft.raise_kraft_version(ctx, level) {
+    pub(crate) fn upgrade_kraft_version(&mut self, ctx: &mut Ctx<'_>, level: i16) {
+        if let Err(error) = self.raft.upgrade_kraft_version(ctx, level) {
             self.halt(ctx, &error.to_string());
         }
     }
@@ -479,43 +479,43 @@ impl Controller {
         }
         let offset = self.raft.next_offset();
         let response = response.into();
-        self.deferred.entry(offset).or_default().push(Deferred {
+        self.deferred.entry(offset).or_default().push(DeferredResponse {
             to,
             response,
             since: ctx.now,
             request: None,
         });
-        self.answer_committed(ctx);
+        self.complete_deferred_responses(ctx);
     }
 
     /// Stores the request that was just handled alongside its response, if that was deferred.
-    pub(crate) fn keep_request(&mut self, to: ReplyTo, version: i16, request: Request) {
+    pub(crate) fn attach_request(&mut self, to: ReplyTo, version: i16, request: Request) {
         let last = self.deferred.last_entry();
-        if let Some(mut answers) = last
-            && let Some(deferred) = answers.get_mut().last_mut()
+        if let Some(mut responses) = last
+            && let Some(deferred) = responses.get_mut().last_mut()
             && deferred.to == to
         {
             deferred.request = Some((version, request));
         }
     }
 
-    fn answer_committed(&mut self, ctx: &mut Ctx<'_>) {
+    fn complete_deferred_responses(&mut self, ctx: &mut Ctx<'_>) {
         let high_watermark = self.raft.high_watermark();
         while let Some(entry) = self.deferred.first_entry() {
             if *entry.key() > high_watermark {
                 return;
             }
-            for Deferred { to, mut response, since, .. } in entry.remove() {
+            for DeferredResponse { to, mut response, since, .. } in entry.remove() {
                 // Subtract the time that the client has already waited for this response
                 // (`AbstractControllerMutationQuota`).
                 let throttle_ms = throttle_time(&response);
                 if throttle_ms > 0 {
                     let waited = i32::try_from(ctx.now.since(since).as_millis()).unwrap_or(i32::MAX);
-                    let left = throttle_ms.saturating_sub(waited).max(0);
-                    set_throttle_time(&mut response, left);
+                    let remaining_ms = throttle_ms.saturating_sub(waited).max(0);
+                    set_throttle_time(&mut response, remaining_ms);
                     // Forwarded requests are throttled by the forwarding broker.
                     if matches!(to, ReplyTo::Client { .. }) {
-                        ctx.throttle(to, Duration::from_millis(left.unsigned_abs().into()));
+                        ctx.throttle(to, Duration::from_millis(remaining_ms.unsigned_abs().into()));
                     }
                 }
                 ctx.reply(to, response);

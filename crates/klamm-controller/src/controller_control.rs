@@ -66,16 +66,16 @@ pub(crate) fn unregister(controller: &Controller, id: NodeId) -> Result<Vec<Meta
         let message = "The current MetadataVersion is too old to support controller unregistration.";
         return Err(ApiError::new(ErrorCode::UnsupportedVersion, message));
     }
-    let unnamed = match image.controllers.are_named() {
+    let implicitly_registered = match image.controllers.are_named() {
         true => SortedSet::new(),
         false => controller.quorum_nodes(),
     };
-    if image.controllers.get(id).is_none() && !unnamed.contains(&id) {
+    if image.controllers.get(id).is_none() && !implicitly_registered.contains(&id) {
         let message = format!("Controller ID {id} is not currently registered.");
         return Err(ApiError::new(ErrorCode::ControllerIdNotRegistered, message));
     }
     let mut records: Vec<MetadataRecord> =
-        unnamed.into_iter().map(|id| controller.registration_of(id).into()).collect();
+        implicitly_registered.into_iter().map(|id| controller.registration_record(id).into()).collect();
     records.push(UnregisterControllerRecord { controller_id: id.0 }.into());
     Ok(records)
 }
@@ -83,13 +83,13 @@ pub(crate) fn unregister(controller: &Controller, id: NodeId) -> Result<Vec<Meta
 impl Controller {
     /// Returns all controllers of the cluster, both voters and observers.
     fn quorum_nodes(&self) -> SortedSet<NodeId> {
-        let others = self.settings.contacts.iter().chain(self.raft.voters());
+        let others = self.settings.bootstrap_controllers.iter().chain(self.raft.voters());
         others.copied().chain([self.settings.node]).collect()
     }
 
     /// Builds the registration record that a controller would send. The incarnation ids of other
     /// controllers are unknown here, so running controllers register again with their own.
-    pub(crate) fn registration_of(&self, id: NodeId) -> RegisterControllerRecord {
+    pub(crate) fn registration_record(&self, id: NodeId) -> RegisterControllerRecord {
         let endpoint = self.settings.addresses.get(&id).map(|address| ControllerEndpoint {
             name: StrBytes::from(self.raft.listener_name().to_owned()),
             host: address.host.clone(),

@@ -63,9 +63,9 @@ pub(crate) fn bootstrap_records(
 
 /// Returns the records that lower each feature to the highest level that `release` supports, for a
 /// cluster that is restarted as an older release. Kafka would fail to start instead.
-pub(crate) fn fit(features: &FeaturesImage, release: KafkaVersion) -> impl Iterator<Item = MetadataRecord> {
-    let above = features::above(features, release).into_iter();
-    above
+pub(crate) fn downgrade_to_release(features: &FeaturesImage, release: KafkaVersion) -> impl Iterator<Item = MetadataRecord> {
+    let unsupported = features::above(features, release).into_iter();
+    unsupported
         .map(|(name, feature_level)| MetadataRecord::FeatureLevel(FeatureLevelRecord { name, feature_level }))
 }
 
@@ -83,36 +83,36 @@ pub(crate) fn update(
     records: &mut Vec<MetadataRecord>,
 ) -> Result<(), ApiError> {
     let (name, level) = (&update.feature, update.max_version_level);
-    let refuse = |why: String| {
+    let reject = |reason: String| {
         Err(ApiError::new(
             ErrorCode::InvalidUpdateVersion,
-            format!("Invalid update version {level} for feature {name}. {why}"),
+            format!("Invalid update version {level} for feature {name}. {reason}"),
         ))
     };
     if !matches!(update.upgrade_type, UPGRADE | SAFE_DOWNGRADE | UNSAFE_DOWNGRADE) {
-        return refuse("The controller does not support the given upgrade type.".to_owned());
+        return reject("The controller does not support the given upgrade type.".to_owned());
     }
     if level < 0 {
-        return refuse("A feature version cannot be less than 0.".to_owned());
+        return reject("A feature version cannot be less than 0.".to_owned());
     }
-    if let Some(why) = why_not_supported(state, release, node, name, level) {
-        return refuse(why);
+    if let Some(reason) = reason_not_supported(state, release, node, name, level) {
+        return reject(reason);
     }
-    let of_quorum = &**name == features::KRAFT_VERSION;
-    let current = if of_quorum { state.image.quorum.kraft_version } else { state.image.features.level(name) };
+    let is_kraft_version = &**name == features::KRAFT_VERSION;
+    let current = if is_kraft_version { state.image.quorum.kraft_version } else { state.image.features.level(name) };
     if level < current && update.upgrade_type == UPGRADE {
-        return refuse(
+        return reject(
             "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe \
              downgrade."
                 .to_owned(),
         );
     }
     if level > current && update.upgrade_type != UPGRADE {
-        return refuse("Can't downgrade to a newer version.".to_owned());
+        return reject("Can't downgrade to a newer version.".to_owned());
     }
-    if of_quorum {
+    if is_kraft_version {
         if level < current {
-            return refuse("Can't downgrade the version of this feature.".to_owned());
+            return reject("Can't downgrade the version of this feature.".to_owned());
         }
         // The Raft layer writes the level itself. This record only delays the response until that
         // is committed.
@@ -120,7 +120,7 @@ pub(crate) fn update(
         return Ok(());
     }
     if level < current && &**name == features::METADATA_VERSION {
-        return refuse(
+        return reject(
             "Refusing to perform the requested downgrade because it might delete metadata information."
                 .to_owned(),
         );
@@ -135,7 +135,7 @@ pub(crate) fn update(
 
 /// Returns a message naming the first node that does not support a feature level, or `None` if all
 /// nodes support it.
-fn why_not_supported(
+fn reason_not_supported(
     state: &ClusterState,
     release: KafkaVersion,
     node: NodeId,
@@ -153,10 +153,10 @@ fn why_not_supported(
     });
     let mut nodes =
         std::iter::once((format!("Local controller {node}"), own)).chain(brokers).chain(controllers);
-    let (who, (min, max)) = nodes.find(|(_, (min, max))| !(*min..=*max).contains(&level))?;
+    let (node_name, (min, max)) = nodes.find(|(_, (min, max))| !(*min..=*max).contains(&level))?;
     Some(match max {
-        0 => format!("{who} does not support this feature."),
-        max if max == min => format!("{who} only supports versions {max}"),
-        max => format!("{who} only supports versions {min}-{max}"),
+        0 => format!("{node_name} does not support this feature."),
+        max if max == min => format!("{node_name} only supports versions {max}"),
+        max => format!("{node_name} only supports versions {min}-{max}"),
     })
 }

@@ -42,7 +42,7 @@ use klamm_wire::error_response::error_response;
 use klamm_wire::{ApiError, ErrorCode, Request, Response};
 
 use crate::controller::Controller;
-use crate::succession::not_active;
+use crate::activation::not_controller_error;
 
 impl Controller {
     /// Handles the arrival of a request that is queued until this node can take a step. Kafka's
@@ -76,11 +76,11 @@ fn dispatch(controller: &mut Controller, ctx: &mut Ctx<'_>, mut incoming: Incomi
         incoming.arrived = incoming.arrived.or(Some(ctx.now));
     }
     let authorizer = controller.authorizer(&incoming.origin);
-    if let Some(refusal) = authorize::refusal(&authorizer, &incoming.request) {
-        refuse(ctx, &incoming, refusal);
+    if let Some(error) = authorize::authorize_request(&authorizer, &incoming.request) {
+        reject(ctx, &incoming, error);
         return Ok(());
     }
-    if expired::answer(controller, ctx, &incoming) {
+    if expired::reject_if_expired(controller, ctx, &incoming) {
         return Ok(());
     }
     let to = incoming.reply_to;
@@ -106,34 +106,34 @@ fn dispatch(controller: &mut Controller, ctx: &mut Ctx<'_>, mut incoming: Incomi
             describe_configs::handle(controller, ctx, to, &authorizer, request);
         }
         request @ (Request::DescribeAcls(_) | Request::CreateAcls(_) | Request::DeleteAcls(_))
-            if acls::answer(controller, ctx, to, incoming.api_version, request) => {}
+            if acls::try_handle_locally(controller, ctx, to, incoming.api_version, request) => {}
         Request::CreateDelegationToken(_)
         | Request::RenewDelegationToken(_)
         | Request::ExpireDelegationToken(_)
-            if delegation_tokens::refuse(ctx, &authorizer, &incoming) => {}
+            if delegation_tokens::reject_if_unauthorized(ctx, &authorizer, &incoming) => {}
         // Kafka's controllers advertise these two APIs but have no handler for them.
         Request::DescribeDelegationToken(_) | Request::DescribeUserScramCredentials(_) => {
-            refuse(ctx, &incoming, ErrorCode::UnknownServerError.into());
+            reject(ctx, &incoming, ErrorCode::UnknownServerError.into());
         }
-        Request::SaslHandshake(_) | Request::SaslAuthenticate(_) => refuse(ctx, &incoming, no_login()),
-        request if !is_for_active(request) => ctx.close(to),
+        Request::SaslHandshake(_) | Request::SaslAuthenticate(_) => reject(ctx, &incoming, no_login()),
+        request if !requires_active_controller(request) => ctx.close(to),
         _ if !controller.is_active() => {
-            refuse(ctx, &incoming, not_active(controller.raft.leader()));
+            reject(ctx, &incoming, not_controller_error(controller.raft.leader()));
         }
         _ => {
             dispatch_active(controller, ctx, &authorizer, &incoming);
-            controller.keep_request(to, incoming.api_version, *incoming.request);
+            controller.attach_request(to, incoming.api_version, *incoming.request);
         }
     }
     Ok(())
 }
 
-fn refuse(ctx: &mut Ctx<'_>, incoming: &Incoming, error: ApiError) {
-    answer(ctx, incoming.reply_to, error_response(&incoming.request, incoming.api_version, error));
+fn reject(ctx: &mut Ctx<'_>, incoming: &Incoming, error: ApiError) {
+    respond_or_close(ctx, incoming.reply_to, error_response(&incoming.request, incoming.api_version, error));
 }
 
 /// Sends the response, or closes the connection if there is none.
-fn answer(ctx: &mut Ctx<'_>, to: ReplyTo, response: Option<Response>) {
+fn respond_or_close(ctx: &mut Ctx<'_>, to: ReplyTo, response: Option<Response>) {
     match response {
         Some(response) => ctx.reply(to, response),
         None => ctx.close(to),
@@ -141,7 +141,7 @@ fn answer(ctx: &mut Ctx<'_>, to: ReplyTo, response: Option<Response>) {
 }
 
 /// Whether only the active controller can handle the request.
-const fn is_for_active(request: &Request) -> bool {
+const fn requires_active_controller(request: &Request) -> bool {
     matches!(
         request,
         Request::CreateTopics(_)

@@ -4,7 +4,7 @@
 use klamm_node::idle::{IdleClock, IdleHeartbeat, IdlePeers, IdleTraffic, first_from};
 use klamm_node::{CallId, NodeId, Timestamp};
 
-use crate::broker_heartbeat::{BrokerState, HeartbeatFacts};
+use crate::broker_heartbeat::{BrokerState, HeartbeatInfo};
 use crate::controller::{Controller, Timer};
 use crate::replication_control;
 
@@ -19,20 +19,20 @@ impl Controller {
     }
 
     /// Whether a broker's heartbeat would only update its last contact time.
-    pub fn takes_idly(&self, broker: NodeId, heartbeat: &IdleHeartbeat) -> bool {
+    pub fn is_idle_heartbeat(&self, broker: NodeId, heartbeat: &IdleHeartbeat) -> bool {
         if self.failed || !self.is_active() || self.state.check_broker_epoch(broker, heartbeat.epoch).is_err()
         {
             return false;
         }
         let Some(register_offset) = self.state.register_offset(broker) else { return false };
-        let facts = HeartbeatFacts {
+        let info = HeartbeatInfo {
             metadata_offset: heartbeat.metadata_offset,
             want_fence: false,
             want_shut_down: false,
             register_offset,
-            leads: self.state.index.leads(broker),
+            has_leaderships: self.state.index.has_leaderships(broker),
         };
-        self.state.heartbeats.next_state(broker, facts) == (BrokerState::Unfenced, BrokerState::Unfenced)
+        self.state.heartbeats.next_state(broker, info) == (BrokerState::Unfenced, BrokerState::Unfenced)
             && self.state.heartbeats.last_contact(broker, heartbeat.epoch).is_some()
     }
 
@@ -49,11 +49,11 @@ impl Controller {
                     .heartbeats
                     .next_expiry(|session| peers.sessions.contains(session))
                     .unwrap_or(Timestamp::MAX),
-                Timer::BalanceLeaders | Timer::ElectUncleanLeaders if self.elects_nobody(*timer) => {
+                Timer::BalanceLeaders | Timer::ElectUncleanLeaders if self.has_no_elections(*timer) => {
                     Timestamp::MAX
                 }
-                Timer::RemoveTokens if self.state.image.tokens.iter().len() == 0 => Timestamp::MAX,
-                Timer::BalanceLeaders | Timer::ElectUncleanLeaders | Timer::RemoveTokens => Timestamp::ZERO,
+                Timer::ExpireDelegationTokens if self.state.image.tokens.iter().len() == 0 => Timestamp::MAX,
+                Timer::BalanceLeaders | Timer::ElectUncleanLeaders | Timer::ExpireDelegationTokens => Timestamp::ZERO,
             };
             effective.max(at)
         });
@@ -66,7 +66,7 @@ impl Controller {
     }
 
     /// Whether the given election task would elect no leader.
-    fn elects_nobody(&self, timer: Timer) -> bool {
+    fn has_no_elections(&self, timer: Timer) -> bool {
         let mut records = Vec::new();
         let more = match timer {
             Timer::BalanceLeaders => replication_control::balance_leaders(&self.state, &mut records),
@@ -96,9 +96,9 @@ impl Controller {
         from: NodeId,
         call: CallId,
         until: Timestamp,
-        asked: Timestamp,
+        sent_at: Timestamp,
     ) {
-        self.raft.skip_parked(clock, from, call, until, asked);
+        self.raft.skip_parked(clock, from, call, until, sent_at);
     }
 
     /// Skips `by` for this controller's own fetches, as if each had returned no data.
@@ -108,7 +108,7 @@ impl Controller {
 
     /// Skips a broker's idle heartbeats, as if the last had arrived at `at`.
     pub fn skip_heartbeats(&mut self, broker: NodeId, heartbeat: &IdleHeartbeat, at: Timestamp) {
-        self.state.heartbeats.contact_again(broker, heartbeat.epoch, at);
+        self.state.heartbeats.refresh_contact(broker, heartbeat.epoch, at);
         self.state.heartbeats.touch(broker, false, heartbeat.metadata_offset);
     }
 }

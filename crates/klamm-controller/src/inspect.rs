@@ -46,10 +46,10 @@ pub struct Candidate {
     pub id: NodeId,
     /// Whether the replica has all committed records: it is in the ISR, or in the ELR while the ISR
     /// is empty.
-    pub has_every_record: bool,
+    pub has_all_committed_records: bool,
     /// Whether the broker can lead: it is neither fenced nor shutting down, and the replica's
     /// directory is online.
-    pub is_able: bool,
+    pub is_acceptable_leader: bool,
 }
 
 impl Controller {
@@ -69,10 +69,10 @@ impl Controller {
     /// heartbeats, or `None` if the broker has no session.
     pub fn fences_at(&self, broker: NodeId) -> Option<Timestamp> {
         let epoch = self.image().cluster.epoch(broker)?;
-        let ends = self.state.heartbeats.next_expiry(|session| *session != (broker, epoch))?;
+        let expiry = self.state.heartbeats.next_expiry(|session| *session != (broker, epoch))?;
         let check = self.timers.deadline(&Timer::FenceStaleBroker)?;
         // A session expires strictly after its deadline.
-        Some(first_from(check, self.fence_interval(), ends + Duration::from_nanos(1)))
+        Some(first_from(check, self.fence_interval(), expiry + Duration::from_nanos(1)))
     }
 
     /// Returns this controller's state in the metadata quorum.

@@ -8,7 +8,7 @@ use klamm_node::NodeId;
 
 /// Panics in debug builds if a change in `delta` violates an invariant. `image` already includes
 /// the changes.
-pub(crate) fn assert_sound(delta: &MetadataDelta, image: &MetadataImage) {
+pub(crate) fn assert_invariants(delta: &MetadataDelta, image: &MetadataImage) {
     if !cfg!(debug_assertions) {
         return;
     }
@@ -19,7 +19,7 @@ pub(crate) fn assert_sound(delta: &MetadataDelta, image: &MetadataImage) {
             let name = format_args!("{}-{index}", topic.name);
             assert_members(name, now);
             if let Some(before) = before {
-                assert_epochs_grow(name, before, now);
+                assert_epochs_increase(name, before, now);
             }
         }
     }
@@ -52,7 +52,7 @@ fn assert_members(name: std::fmt::Arguments<'_>, partition: &PartitionRegistrati
 }
 
 /// Asserts that every change bumps the partition epoch, and that the leader epoch never decreases.
-fn assert_epochs_grow(
+fn assert_epochs_increase(
     name: std::fmt::Arguments<'_>,
     before: &PartitionRegistration,
     now: &PartitionRegistration,

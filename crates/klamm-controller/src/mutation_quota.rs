@@ -51,7 +51,7 @@ impl MutationQuotas {
     }
 
     /// Returns the quota for one request. With `strict`, mutations above the quota are rejected.
-    pub(crate) fn of_request(
+    pub(crate) fn for_request(
         &mut self,
         image: &ClientQuotasImage,
         incoming: &Incoming,

@@ -20,7 +20,7 @@ pub(crate) enum Election {
 
 /// The cluster-wide settings that affect partition changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Rules {
+pub(crate) struct PartitionChangeRules {
     /// Whether `eligible.leader.replicas.version` is 1 (KIP-966).
     pub(crate) elr_enabled: bool,
     /// The legacy behaviors that are enabled.
@@ -29,7 +29,7 @@ pub(crate) struct Rules {
 
 /// A builder for a partition change. Start from the current partition, set the target values, and
 /// [`build`](Self::build) the record.
-pub(crate) struct PartitionChange<'a> {
+pub(crate) struct PartitionChangeBuilder<'a> {
     partition: &'a PartitionRegistration,
     /// Whether a broker may lead: it is active, and the replica's directory is online.
     acceptable: &'a dyn Fn(NodeId) -> bool,
@@ -53,18 +53,18 @@ pub(crate) struct PartitionChange<'a> {
 }
 
 /// The result of an election.
-struct Elected {
+struct ElectionResult {
     leader: NodeId,
     unclean: bool,
 }
 
-impl<'a> PartitionChange<'a> {
+impl<'a> PartitionChangeBuilder<'a> {
     pub(crate) fn new(
         partition: &'a PartitionRegistration,
         acceptable: &'a dyn Fn(NodeId) -> bool,
         default_dir: &'a dyn Fn(NodeId) -> Uuid,
         min_isr: usize,
-        rules: Rules,
+        rules: PartitionChangeRules,
     ) -> Self {
         Self {
             partition,
@@ -135,9 +135,9 @@ impl<'a> PartitionChange<'a> {
         self.set_elr(&mut record);
         // Without ELR, the last member stays in the ISR: an empty ISR would lose track of which
         // replica has all records.
-        let isr_may_be = self.elr_enabled || !self.isr.is_empty();
-        if record.isr.is_none() && isr_may_be && self.isr != self.partition.isr {
-            record.isr = Some(numbers(&self.isr));
+        let isr_is_allowed = self.elr_enabled || !self.isr.is_empty();
+        if record.isr.is_none() && isr_is_allowed && self.isr != self.partition.isr {
+            record.isr = Some(raw_ids(&self.isr));
         }
         self.set_last_known_leader(&mut record);
         self.set_assignment(&mut record);
@@ -214,38 +214,38 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    fn elect_preferred(&self) -> Elected {
+    fn elect_preferred(&self) -> ElectionResult {
         if let Some(preferred) = self.replicas.first().copied().filter(|id| self.is_eligible(*id)) {
-            return Elected { leader: preferred, unclean: false };
+            return ElectionResult { leader: preferred, unclean: false };
         }
-        self.elect_clean().unwrap_or(Elected { leader: NO_LEADER, unclean: false })
+        self.elect_clean().unwrap_or(ElectionResult { leader: NO_LEADER, unclean: false })
     }
 
-    fn elect_any(&self) -> Elected {
+    fn elect_any(&self) -> ElectionResult {
         if let Some(elected) = self.elect_clean() {
             return elected;
         }
         let acceptable = self.replicas.iter().copied().find(|id| (self.acceptable)(*id));
         match acceptable {
-            Some(leader) if self.election == Election::Unclean => Elected { leader, unclean: true },
-            _ => Elected { leader: NO_LEADER, unclean: false },
+            Some(leader) if self.election == Election::Unclean => ElectionResult { leader, unclean: true },
+            _ => ElectionResult { leader: NO_LEADER, unclean: false },
         }
     }
 
     /// Elects the current leader, the first eligible replica in assignment order, or the last known
     /// leader.
-    fn elect_clean(&self) -> Option<Elected> {
+    fn elect_clean(&self) -> Option<ElectionResult> {
         if self.is_eligible(self.partition.leader) {
-            return Some(Elected { leader: self.partition.leader, unclean: false });
+            return Some(ElectionResult { leader: self.partition.leader, unclean: false });
         }
         if let Some(leader) = self.replicas.iter().copied().find(|id| self.is_eligible(*id)) {
-            return Some(Elected { leader, unclean: false });
+            return Some(ElectionResult { leader, unclean: false });
         }
-        Some(Elected { leader: self.last_known_leader()?, unclean: true })
+        Some(ElectionResult { leader: self.last_known_leader()?, unclean: true })
     }
 
     fn is_eligible(&self, id: NodeId) -> bool {
-        has_every_record(&self.isr, &self.elr, id) && (self.acceptable)(id)
+        has_all_committed_records(&self.isr, &self.elr, id) && (self.acceptable)(id)
     }
 
     /// Returns the last known leader if both the ISR and the ELR are empty (balanced recovery in
@@ -278,7 +278,7 @@ impl<'a> PartitionChange<'a> {
             self.elr.clear();
         }
         if self.elr != self.partition.elr {
-            record.eligible_leader_replicas = Some(numbers(&self.elr));
+            record.eligible_leader_replicas = Some(raw_ids(&self.elr));
         }
     }
 
@@ -305,24 +305,24 @@ impl<'a> PartitionChange<'a> {
             }
         }
         if self.replicas != self.partition.replicas {
-            record.replicas = Some(numbers(&self.replicas));
+            record.replicas = Some(raw_ids(&self.replicas));
         }
         if self.removing != self.partition.removing_replicas {
-            record.removing_replicas = Some(numbers(&self.removing));
+            record.removing_replicas = Some(raw_ids(&self.removing));
         }
         if self.adding != self.partition.adding_replicas {
-            record.adding_replicas = Some(numbers(&self.adding));
+            record.adding_replicas = Some(raw_ids(&self.adding));
         }
     }
 }
 
 /// Whether a replica has all committed records: it is in the ISR, or in the ELR while the ISR is
 /// empty.
-pub(crate) fn has_every_record(isr: &[NodeId], elr: &[NodeId], id: NodeId) -> bool {
+pub(crate) fn has_all_committed_records(isr: &[NodeId], elr: &[NodeId], id: NodeId) -> bool {
     isr.contains(&id) || isr.is_empty() && elr.contains(&id)
 }
 
-fn numbers(ids: &[NodeId]) -> Vec<i32> {
+fn raw_ids(ids: &[NodeId]) -> Vec<i32> {
     ids.iter().map(|id| id.0).collect()
 }
 

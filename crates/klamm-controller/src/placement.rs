@@ -152,8 +152,8 @@ pub(crate) fn place(
     rng: &mut Rng,
 ) -> Result<Vec<Vec<NodeId>>, String> {
     let mut racks = RackList::new(brokers, rng);
-    let wanted = usize::try_from(replicas).unwrap_or(0);
-    if wanted == 0 {
+    let replication_factor = usize::try_from(replicas).unwrap_or(0);
+    if replication_factor == 0 {
         return Err(format!(
             "Invalid replication factor {replicas}: the replication factor must be positive."
         ));
@@ -163,12 +163,12 @@ pub(crate) fn place(
             "All brokers are currently fenced, or have all their log directories cordoned.".to_owned()
         );
     }
-    if wanted > racks.total {
+    if replication_factor > racks.total {
         return Err(format!(
             "The target replication factor of {replicas} cannot be reached because only {} broker(s) are \
              registered or some brokers have all their log directories cordoned.",
             racks.total
         ));
     }
-    Ok((0..partitions).map(|_| racks.place(wanted, rng)).collect())
+    Ok((0..partitions).map(|_| racks.place(replication_factor, rng)).collect())
 }

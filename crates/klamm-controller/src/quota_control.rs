@@ -12,7 +12,7 @@ use klamm_wire::{ApiError, ErrorCode, StrBytes};
 
 /// The type of a quota value (`ConfigDef.Type`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Form {
+enum ValueType {
     Int,
     Long,
     Double,
@@ -76,22 +76,22 @@ fn validate_entity(entity: &QuotaEntity) -> Result<(), ApiError> {
 }
 
 fn validate_value(entity: &QuotaEntity, key: &StrBytes, value: f64) -> Result<(), ApiError> {
-    let form = match (&**key, entity.part(IP).is_some()) {
-        (PRODUCER_BYTE_RATE | CONSUMER_BYTE_RATE, false) => Form::Long,
-        (CONTROLLER_MUTATION_RATE | REQUEST_PERCENTAGE, false) => Form::Double,
-        (CONNECTION_CREATION_RATE, true) => Form::Int,
+    let value_type = match (&**key, entity.part(IP).is_some()) {
+        (PRODUCER_BYTE_RATE | CONSUMER_BYTE_RATE, false) => ValueType::Long,
+        (CONTROLLER_MUTATION_RATE | REQUEST_PERCENTAGE, false) => ValueType::Double,
+        (CONNECTION_CREATION_RATE, true) => ValueType::Int,
         _ => return Err(invalid(format!("Invalid configuration key {key}"))),
     };
     if value <= 0.0 {
         return Err(invalid(format!("Quota {key} must be greater than 0")));
     }
-    let most = match form {
-        Form::Int => Some((f64::from(i32::MAX), "an INT")),
-        Form::Long => Some((i64::MAX as f64, "a LONG")),
-        Form::Double => None,
+    let max = match value_type {
+        ValueType::Int => Some((f64::from(i32::MAX), "an INT")),
+        ValueType::Long => Some((i64::MAX as f64, "a LONG")),
+        ValueType::Double => None,
     };
-    if let Some((most, name)) = most {
-        if value > most {
+    if let Some((max, name)) = max {
+        if value > max {
             return Err(invalid(format!("Proposed value for {key} is too large for {name}.")));
         }
         if (value % 1.0).abs() > 1e-6 {

@@ -20,23 +20,23 @@ const BACKOFF_MAX: Duration = Duration::from_secs(120);
 
 /// The state of this controller's own registration.
 #[derive(Debug, Clone)]
-pub(crate) struct OwnRegistration {
+pub(crate) struct RegistrationManager {
     incarnation_id: Uuid,
     /// The in-flight request.
-    asked: Option<CallId>,
+    in_flight: Option<CallId>,
     /// The number of consecutive failures.
     failures: u32,
     /// When to retry.
-    again_at: Option<Timestamp>,
+    retry_at: Option<Timestamp>,
 }
 
-impl OwnRegistration {
+impl RegistrationManager {
     /// Creates the state for an incarnation that starts now. The incarnation id comes from a
     /// dedicated random stream.
     pub(crate) fn new(node: NodeId, directory_id: Uuid, now: Timestamp) -> Self {
         let stream = format!("incarnation of controller {node} from {}", now.0);
         let incarnation_id = Rng::stream(directory_id.as_u64_pair().1, &stream).uuid();
-        Self { incarnation_id, asked: None, failures: 0, again_at: None }
+        Self { incarnation_id, in_flight: None, failures: 0, retry_at: None }
     }
 
     pub(crate) const fn incarnation_id(&self) -> Uuid {
@@ -45,38 +45,38 @@ impl OwnRegistration {
 
     /// Returns when to retry the registration.
     pub(crate) const fn next_deadline(&self) -> Option<Timestamp> {
-        self.again_at
+        self.retry_at
     }
 
     /// Returns the delay before the next request. After a success, a retry is needed only if the
     /// record does not appear in the log.
-    fn pause(&mut self, went_well: bool) -> Duration {
-        if went_well {
+    fn backoff(&mut self, succeeded: bool) -> Duration {
+        if succeeded {
             self.failures = 0;
             return Duration::from_millis(TIMEOUT_MS.into());
         }
-        let pause = BACKOFF.saturating_mul(1 << self.failures.min(11)).min(BACKOFF_MAX);
+        let backoff = BACKOFF.saturating_mul(1 << self.failures.min(11)).min(BACKOFF_MAX);
         self.failures += 1;
-        pause
+        backoff
     }
 }
 
 impl Controller {
     /// Registers this controller if the log contains registrations but not its own. The active
     /// controller writes the record itself.
-    pub(crate) fn keep_registered(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
+    pub(crate) fn maybe_register(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let (me, controllers) = (self.settings.node, &self.state.image.controllers);
         let own = self.registration.incarnation_id;
         if !controllers.are_named() || controllers.get(me).is_some_and(|it| it.incarnation_id == own) {
             self.registration.failures = 0;
-            self.registration.again_at = None;
+            self.registration.retry_at = None;
             return Ok(());
         }
-        if self.registration.asked.is_some() || self.registration.again_at.is_some_and(|at| at > ctx.now) {
+        if self.registration.in_flight.is_some() || self.registration.retry_at.is_some_and(|at| at > ctx.now) {
             return Ok(());
         }
-        self.registration.again_at = None;
-        let record = self.registration_of(me);
+        self.registration.retry_at = None;
+        let record = self.registration_record(me);
         if self.is_active() {
             return self
                 .write(ctx, &[record.into()], "controller registered")
@@ -84,26 +84,26 @@ impl Controller {
         }
         if let Some(leader) = self.raft.leader().filter(|leader| *leader != me) {
             let request = request(&record).into();
-            self.registration.asked = Some(ctx.send(leader, 0, request, TIMEOUT_MS));
+            self.registration.in_flight = Some(ctx.send(leader, 0, request, TIMEOUT_MS));
         }
         Ok(())
     }
 
     /// Handles the response to this controller's registration, or returns `false` if `call` is
     /// another request. The registration itself arrives through the metadata log.
-    pub(crate) fn takes_registration(
+    pub(crate) fn handle_registration_response(
         &mut self,
         now: Timestamp,
         call: CallId,
         result: &Result<Response, SendError>,
     ) -> bool {
-        if self.registration.asked != Some(call) {
+        if self.registration.in_flight != Some(call) {
             return false;
         }
-        self.registration.asked = None;
+        self.registration.in_flight = None;
         let is_registered = matches!(result, Ok(Response::Other(kind))
-            if matches!(&**kind, ResponseKind::ControllerRegistration(answer) if answer.error_code == 0));
-        self.registration.again_at = Some(now + self.registration.pause(is_registered));
+            if matches!(&**kind, ResponseKind::ControllerRegistration(response) if response.error_code == 0));
+        self.registration.retry_at = Some(now + self.registration.backoff(is_registered));
         true
     }
 }

@@ -13,7 +13,7 @@ mod reassignments;
 pub(crate) use alter_partition::alter_partition;
 pub(crate) use balance::balance_leaders;
 pub(crate) use create_partitions::create_partitions;
-pub(crate) use create_topics::{create_topics, not_created};
+pub(crate) use create_topics::{create_topics, create_topic_error};
 pub(crate) use delete_topics::delete_topics;
 pub(crate) use directories::{assign_replicas_to_dirs, directories_cordoned, directories_offline};
 pub(crate) use elect_leaders::elect_leaders;
@@ -80,31 +80,31 @@ fn validate_assignment(
     replicas: &[NodeId],
     replication_factor: Option<usize>,
 ) -> Result<(), ApiError> {
-    let refuse = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
+    let reject = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     if replicas.is_empty() {
-        return refuse("The manual partition assignment includes an empty replica list.".to_owned());
+        return reject("The manual partition assignment includes an empty replica list.".to_owned());
     }
     let mut sorted = replicas.to_vec();
     sorted.sort_unstable();
     for (at, id) in sorted.iter().enumerate() {
         let Some(broker) = state.image.cluster.broker(*id) else {
-            return refuse(format!(
+            return reject(format!(
                 "The manual partition assignment includes broker {id}, but no such broker is registered."
             ));
         };
         if !broker.has_uncordoned_dirs() && state.config.release() >= KafkaVersion::V4_4 {
-            return refuse(format!(
+            return reject(format!(
                 "The manual partition assignment includes broker {id}, but all its log directories are cordoned."
             ));
         }
         if at > 0 && sorted[at - 1] == *id {
-            return refuse(format!(
+            return reject(format!(
                 "The manual partition assignment includes the broker {id} more than once."
             ));
         }
     }
     match replication_factor {
-        Some(expected) if expected != replicas.len() => refuse(format!(
+        Some(expected) if expected != replicas.len() => reject(format!(
             "The manual partition assignment includes a partition with {} replica(s), but this is not consistent \
              with previous partitions, which have {expected} replica(s).",
             replicas.len()

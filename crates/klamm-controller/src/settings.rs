@@ -15,7 +15,7 @@ pub struct ControllerSettings {
     pub voters: Vec<NodeId>,
     /// Controllers to query for the leader, in addition to the voters
     /// (`controller.quorum.bootstrap.servers`).
-    pub contacts: Vec<NodeId>,
+    pub bootstrap_controllers: Vec<NodeId>,
     /// The advertised addresses of the controllers that have a listener.
     pub addresses: SortedMap<NodeId, Address>,
     /// Server properties, as in `server.properties`.
@@ -29,7 +29,7 @@ pub struct ControllerSettings {
     /// Brokers that registered before this metadata log offset are known to have stopped. They are
     /// fenced immediately, and may register again without waiting for their old sessions to expire.
     /// 0 disables this.
-    pub ended_before: i64,
+    pub stopped_before_offset: i64,
 }
 
 impl ControllerSettings {
@@ -39,20 +39,20 @@ impl ControllerSettings {
             node,
             cluster_id: cluster_id.into(),
             voters: vec![node],
-            contacts: Vec::new(),
+            bootstrap_controllers: Vec::new(),
             addresses: SortedMap::new(),
             config: SortedMap::new(),
             bootstrap_features: SortedMap::new(),
             kafka_version: KafkaVersion::NEWEST,
             eras: Eras::NEWEST,
-            ended_before: 0,
+            stopped_before_offset: 0,
         }
-        .of_release(KafkaVersion::NEWEST, Eras::NEWEST)
+        .with_release(KafkaVersion::NEWEST, Eras::NEWEST)
     }
 
     /// Applies the defaults, features and legacy behaviors of a release.
     #[must_use]
-    pub fn of_release(mut self, kafka_version: KafkaVersion, eras: Eras) -> Self {
+    pub fn with_release(mut self, kafka_version: KafkaVersion, eras: Eras) -> Self {
         let mut features = supported_features(kafka_version);
         for feature in &mut features {
             if feature.name == ELIGIBLE_LEADER_REPLICAS_VERSION {

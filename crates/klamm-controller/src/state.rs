@@ -15,10 +15,10 @@ use klamm_wire::record::batch::RecordBatch;
 use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};
 
 use crate::broker_heartbeat::HeartbeatManager;
-use crate::counts::Elections;
-use crate::index::PartitionIndex;
+use crate::metrics::ElectionMetrics;
+use crate::partition_index::PartitionIndex;
 use crate::invariants;
-use crate::partition_change::Rules;
+use crate::partition_change::PartitionChangeRules;
 use klamm_metadata::topic_name;
 
 /// The maximum decompressed size of a batch. A controller writes batches of at most 8 MiB.
@@ -41,7 +41,7 @@ pub(crate) struct ClusterState {
     /// Topics whose names contain `.` or `_`, by collision key.
     collisions: SortedMap<String, SortedSet<StrBytes>>,
     /// The partition leader elections since this controller started.
-    pub(crate) elections: Elections,
+    pub(crate) elections: ElectionMetrics,
     /// The records of the open metadata transaction, with their offsets.
     transaction: Option<Vec<(i64, MetadataRecord)>>,
 }
@@ -59,7 +59,7 @@ impl ClusterState {
             eras,
             register_offsets: SortedMap::new(),
             collisions: SortedMap::new(),
-            elections: Elections::default(),
+            elections: ElectionMetrics::default(),
             transaction: None,
         }
     }
@@ -71,17 +71,17 @@ impl ClusterState {
         epoch: i32,
         records: &[MetadataRecord],
     ) -> Result<MetadataDelta, MetadataError> {
-        self.fold(epoch, records.iter().zip(base_offset..))
+        self.apply_records(epoch, records.iter().zip(base_offset..))
     }
 
-    fn fold<'a>(
+    fn apply_records<'a>(
         &mut self,
         epoch: i32,
         records: impl Iterator<Item = (&'a MetadataRecord, i64)>,
     ) -> Result<MetadataDelta, MetadataError> {
         let mut delta = MetadataDelta::default();
         for (record, offset) in records {
-            self.elections.note(&self.image, record, offset);
+            self.elections.update(&self.image, record, offset);
             self.image.apply(record, &mut delta)?;
             self.image.provenance = Provenance { last_contained_offset: offset, last_contained_epoch: epoch };
             match record {
@@ -94,7 +94,7 @@ impl ClusterState {
                 _ => {}
             }
         }
-        self.follow(&delta);
+        self.update_derived_state(&delta);
         Ok(delta)
     }
 
@@ -112,14 +112,14 @@ impl ClusterState {
                         ready.extend(self.transaction.take().unwrap_or_default());
                     }
                     (Some(_), MetadataRecord::AbortTransaction(_)) => self.transaction = None,
-                    (Some(held), record) => held.push((offset, record)),
+                    (Some(buffered), record) => buffered.push((offset, record)),
                     (None, record) => ready.push((offset, record)),
                 }
             }
         } else {
             self.image.apply_control(batch)?;
         }
-        self.fold(epoch, ready.iter().map(|(offset, record)| (record, *offset)))?;
+        self.apply_records(epoch, ready.iter().map(|(offset, record)| (record, *offset)))?;
         self.image.provenance =
             Provenance { last_contained_offset: header.last_offset(), last_contained_epoch: epoch };
         Ok(())
@@ -131,7 +131,7 @@ impl ClusterState {
     }
 
     /// Whether no metadata transaction is open.
-    pub(crate) const fn is_whole(&self) -> bool {
+    pub(crate) const fn has_no_open_transaction(&self) -> bool {
         self.transaction.is_none()
     }
 
@@ -141,13 +141,13 @@ impl ClusterState {
         self.register_offsets = publisher.register_offsets().clone();
         self.image = publisher.into_image();
         if let Some(delta) = delta {
-            self.follow(&delta);
+            self.update_derived_state(&delta);
         }
     }
 
-    fn follow(&mut self, delta: &MetadataDelta) {
-        invariants::assert_sound(delta, &self.image);
-        self.index.follow(delta, &self.image);
+    fn update_derived_state(&mut self, delta: &MetadataDelta) {
+        invariants::assert_invariants(delta, &self.image);
+        self.index.apply_delta(delta, &self.image);
         for topic in delta.topics.values() {
             let Some(key) = topic_name::collision_key(&topic.name) else { continue };
             if topic.removed.is_some() {
@@ -191,7 +191,7 @@ impl ClusterState {
         for broker in self.image.cluster.brokers() {
             self.heartbeats.register(broker.id, broker.fenced);
             if !broker.fenced {
-                self.heartbeats.contact(broker.id, broker.epoch, now, cause);
+                self.heartbeats.track_contact(broker.id, broker.epoch, now, cause);
             }
         }
     }
@@ -219,8 +219,8 @@ impl ClusterState {
         self.config.topic(&own).get(topic::UNCLEAN_LEADER_ELECTION_ENABLE)
     }
 
-    pub(crate) fn partition_rules(&self) -> Rules {
-        Rules { elr_enabled: self.image.features.elr_enabled(), eras: self.eras }
+    pub(crate) fn partition_rules(&self) -> PartitionChangeRules {
+        PartitionChangeRules { elr_enabled: self.image.features.elr_enabled(), eras: self.eras }
     }
 
     /// Returns the smaller of a topic's `min.insync.replicas` and its replica count.

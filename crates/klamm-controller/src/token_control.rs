@@ -10,14 +10,14 @@ use klamm_wire::{ErrorCode, StrBytes};
 use crate::state::ClusterState;
 
 /// The maximum number of tokens removed in one sweep (`MAX_RECORDS_PER_EXPIRATION`).
-const MAX_REMOVED: usize = 1000;
+const MAX_RECORDS_PER_EXPIRATION: usize = 1000;
 /// The maximum total size of a token's principal names, in bytes. It equals the maximum size of a
 /// metadata log batch (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
-const MAX_NAMES: usize = 8 << 20;
+const MAX_PRINCIPAL_BYTES: usize = 8 << 20;
 
 /// The parameters of a token to create.
 #[derive(Debug)]
-pub(crate) struct Asked {
+pub(crate) struct TokenSpec {
     pub(crate) owner: Principal,
     pub(crate) requester: Principal,
     pub(crate) renewers: Vec<Principal>,
@@ -48,14 +48,14 @@ pub(crate) fn create(
     state: &ClusterState,
     rng: &mut Rng,
     now_ms: i64,
-    asked: Asked,
+    requested: TokenSpec,
 ) -> Result<DelegationToken, ErrorCode> {
-    let Asked { owner, requester, renewers, lifetime_ms } = asked;
+    let TokenSpec { owner, requester, renewers, lifetime_ms } = requested;
     if renewers.iter().any(|renewer| *renewer.kind != *Principal::USER) {
         return Err(ErrorCode::InvalidPrincipalType);
     }
-    let people = renewers.iter().chain([&owner, &requester]);
-    if people.map(|somebody| somebody.kind.len() + somebody.name.len() + 2).sum::<usize>() > MAX_NAMES {
+    let principals = renewers.iter().chain([&owner, &requester]);
+    if principals.map(|principal| principal.kind.len() + principal.name.len() + 2).sum::<usize>() > MAX_PRINCIPAL_BYTES {
         return Err(ErrorCode::RecordListTooLarge);
     }
     let max = state.config.get(broker::DELEGATION_TOKEN_MAX_LIFETIME_MS);
@@ -75,14 +75,14 @@ pub(crate) fn create(
 pub(crate) fn renew(
     state: &ClusterState,
     token: &DelegationToken,
-    somebody: &Principal,
+    principal: &Principal,
     now_ms: i64,
     period_ms: i64,
 ) -> Result<i64, ErrorCode> {
     if token.is_over(now_ms) {
         return Err(ErrorCode::DelegationTokenExpired);
     }
-    if !token.can_be_renewed_by(somebody) {
+    if !token.can_be_renewed_by(principal) {
         return Err(ErrorCode::DelegationTokenOwnerMismatch);
     }
     let period = at_most(state.config.get(broker::DELEGATION_TOKEN_EXPIRY_TIME_MS), period_ms);
@@ -97,11 +97,11 @@ pub(crate) fn renew(
 /// Returns an error if the token has expired, or `principal` is neither its owner nor a renewer.
 pub(crate) fn expire(
     token: &DelegationToken,
-    somebody: &Principal,
+    principal: &Principal,
     now_ms: i64,
     period_ms: i64,
 ) -> Result<Option<i64>, ErrorCode> {
-    if !token.can_be_renewed_by(somebody) {
+    if !token.can_be_renewed_by(principal) {
         return Err(ErrorCode::DelegationTokenOwnerMismatch);
     }
     if period_ms < 0 {
@@ -114,20 +114,20 @@ pub(crate) fn expire(
 }
 
 /// Adds records that remove expired tokens. Returns `true` if there may be more.
-pub(crate) fn remove_the_ended(tokens: &TokensImage, now_ms: i64, records: &mut Vec<MetadataRecord>) -> bool {
-    let ended = tokens.iter().filter(|token| token.is_over(now_ms)).take(MAX_REMOVED);
-    records.extend(ended.map(|token| removal(token.id.clone())));
-    records.len() >= MAX_REMOVED
+pub(crate) fn sweep_expired(tokens: &TokensImage, now_ms: i64, records: &mut Vec<MetadataRecord>) -> bool {
+    let expired = tokens.iter().filter(|token| token.is_over(now_ms)).take(MAX_RECORDS_PER_EXPIRATION);
+    records.extend(expired.map(|token| removal_record(token.id.clone())));
+    records.len() >= MAX_RECORDS_PER_EXPIRATION
 }
 
 /// Returns the record that removes a token.
-pub(crate) fn removal(token_id: StrBytes) -> MetadataRecord {
+pub(crate) fn removal_record(token_id: StrBytes) -> MetadataRecord {
     RemoveDelegationTokenRecord { token_id }.into()
 }
 
 /// Returns `requested` capped at `limit`, or `limit` if `requested` is not positive.
-fn at_most(limit: i64, asked: i64) -> i64 {
-    if asked > 0 { limit.min(asked) } else { limit }
+fn at_most(limit: i64, requested: i64) -> i64 {
+    if requested > 0 { limit.min(requested) } else { limit }
 }
 
 fn new_id(tokens: &TokensImage, rng: &mut Rng) -> StrBytes {

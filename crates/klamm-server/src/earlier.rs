@@ -54,7 +54,7 @@ pub(crate) fn take_up(
     lines.extend(keep_log_dirs(dir, &brokers, handover.as_ref().map(Handover::metadata), config)?);
     dir.add_nodes(brokers.iter().chain(controllers).copied())?;
     if let Some(handover) = &handover {
-        handover.carry_out(&mut dir.disks).map_err(|error| unreadable(dir, error))?;
+        handover.execute(&mut dir.disks).map_err(|error| unreadable(dir, error))?;
     }
     for line in lines {
         tracing::warn!("{line}");
@@ -143,7 +143,7 @@ impl Kept<'_> {
             return None;
         }
         let new =
-            ControllerSettings::new(NodeId(0), "").of_release(self.release, self.eras).bootstrap_features;
+            ControllerSettings::new(NodeId(0), "").with_release(self.release, self.eras).bootstrap_features;
         let names: SortedSet<String> =
             new.keys().cloned().chain(self.image.features.iter().map(|(name, _)| name.to_string())).collect();
         let lowered = features::above(&self.image.features, self.release);
@@ -346,7 +346,7 @@ fn drop_bad_copies(
         };
         let mut has_one = false;
         for path in log_dirs.iter().filter(has_copy) {
-            let is_bad = metadata.map_or(Ok(false), |metadata| metadata.is_outrun_by(disk.as_ref(), path));
+            let is_bad = metadata.map_or(Ok(false), |metadata| metadata.is_behind(disk.as_ref(), path));
             let done = is_bad.and_then(|is_bad| {
                 if is_bad || std::mem::replace(&mut has_one, true) {
                     disk.remove_dir(&format!("{path}/{METADATA_TOPIC}-0"))?;

@@ -17,7 +17,7 @@ use crate::controller::{Controller, check_size};
 
 /// Handles the ACL requests that any controller can respond to. Returns `false` if the request
 /// needs the active controller.
-pub(super) fn answer(
+pub(super) fn try_handle_locally(
     controller: &Controller,
     ctx: &mut Ctx<'_>,
     to: ReplyTo,
@@ -29,8 +29,8 @@ pub(super) fn answer(
         Request::DescribeAcls(_) if controller.authorizer.is_none() => ctx.reply(to, disabled()),
         Request::DescribeAcls(request) => ctx.reply(to, describe(&controller.state.image.acls, request)),
         request if controller.authorizer.is_none() => {
-            let refusal = ApiError::new(ErrorCode::SecurityDisabled, "No Authorizer is configured.");
-            super::answer(ctx, to, error_response(request, version, refusal));
+            let error = ApiError::new(ErrorCode::SecurityDisabled, "No Authorizer is configured.");
+            super::respond_or_close(ctx, to, error_response(request, version, error));
         }
         _ => return false,
     }
@@ -47,7 +47,7 @@ pub(super) fn create(
     let mut records = Vec::new();
     let release = controller.settings.kafka_version;
     let acls = &controller.state.image.acls;
-    let mut errors = if request.creations.iter().any(names_any) {
+    let mut errors = if request.creations.iter().any(has_filter_only_values) {
         vec![Some(ErrorCode::UnknownServerError.into()); request.creations.len()]
     } else {
         acl_control::create(acls, release, ctx.rng, &request.creations, &mut records)
@@ -68,7 +68,7 @@ pub(super) fn create(
 
 /// Whether an ACL to be created uses `ANY` or `MATCH`, which are valid only in filters. Kafka
 /// cannot construct such an ACL (`ResourcePattern`, `AccessControlEntry`).
-const fn names_any(acl: &AclCreation) -> bool {
+const fn has_filter_only_values(acl: &AclCreation) -> bool {
     acl.resource_type == 1
         || matches!(acl.resource_pattern_type, 1 | 2)
         || acl.operation == 1

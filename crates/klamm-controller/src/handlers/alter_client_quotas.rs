@@ -21,10 +21,10 @@ pub(super) fn handle(
 ) {
     let mut records: Vec<MetadataRecord> = Vec::new();
     let mut results: SortedMap<QuotaEntity, Option<ApiError>> = SortedMap::new();
-    for asked in &request.entries {
-        let parts = asked.entity.iter().map(|part| (part.entity_type.clone(), part.entity_name.clone()));
+    for requested in &request.entries {
+        let parts = requested.entity.iter().map(|part| (part.entity_type.clone(), part.entity_name.clone()));
         let entity = QuotaEntity::new(parts);
-        let error = match values(asked) {
+        let error = match values(requested) {
             Some(values) if !results.contains_key(&entity) => {
                 match quota_control::alter(&controller.state.image.client_quotas, &entity, &values) {
                     Ok(changed) => {
@@ -51,10 +51,10 @@ pub(super) fn handle(
 }
 
 /// Returns the requested values by key, or `None` if a key appears twice.
-fn values(asked: &Asked) -> Option<SortedMap<StrBytes, Option<f64>>> {
+fn values(requested: &Asked) -> Option<SortedMap<StrBytes, Option<f64>>> {
     let mut seen = SortedSet::new();
-    let once = asked.ops.iter().all(|op| seen.insert(&op.key));
-    once.then(|| asked.ops.iter().map(|op| (op.key.clone(), (!op.remove).then_some(op.value))).collect())
+    let is_unique = requested.ops.iter().all(|op| seen.insert(&op.key));
+    is_unique.then(|| requested.ops.iter().map(|op| (op.key.clone(), (!op.remove).then_some(op.value))).collect())
 }
 
 fn entry(entity: &QuotaEntity, error: Option<&ApiError>) -> EntryData {

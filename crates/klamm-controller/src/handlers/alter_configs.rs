@@ -7,7 +7,7 @@ use klamm_wire::ApiError;
 use klamm_wire::messages::alter_configs_response::AlterConfigsResourceResponse;
 use klamm_wire::messages::{AlterConfigsRequest, AlterConfigsResponse, ResponseKind};
 
-use super::configs::{Answer, Asked, each_resource};
+use super::configs::{ResourceResult, RequestedResource, alter_resources};
 use crate::config_control;
 use crate::controller::Controller;
 
@@ -18,12 +18,12 @@ pub(super) fn handle(
     incoming: &Incoming,
     request: &AlterConfigsRequest,
 ) {
-    let (mut records, answers) = each_resource(
+    let (mut records, results) = alter_resources(
         controller.settings.kafka_version,
         authorizer,
         &incoming.origin,
         &request.resources,
-        |resource| Asked {
+        |resource| RequestedResource {
             kind: resource.resource_type,
             name: resource.resource_name.clone(),
             keys: resource.configs.iter().map(|c| (c.name.clone(), c.value.is_some())).collect(),
@@ -37,7 +37,7 @@ pub(super) fn handle(
         records.clear();
     }
     let response =
-        AlterConfigsResponse::default().with_responses(answers.into_iter().map(response).collect());
+        AlterConfigsResponse::default().with_responses(results.into_iter().map(response).collect());
     controller.commit(
         ctx,
         incoming.reply_to,
@@ -47,10 +47,10 @@ pub(super) fn handle(
     );
 }
 
-fn response(answer: Answer) -> AlterConfigsResourceResponse {
+fn response(result: ResourceResult) -> AlterConfigsResourceResponse {
     AlterConfigsResourceResponse::default()
-        .with_error_code(answer.error.as_ref().map_or(0, |error| error.code.code()))
-        .with_error_message(answer.error.as_ref().and_then(ApiError::text))
-        .with_resource_type(answer.kind)
-        .with_resource_name(answer.name)
+        .with_error_code(result.error.as_ref().map_or(0, |error| error.code.code()))
+        .with_error_message(result.error.as_ref().and_then(ApiError::text))
+        .with_resource_type(result.kind)
+        .with_resource_name(result.name)
 }

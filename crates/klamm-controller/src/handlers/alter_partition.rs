@@ -18,12 +18,12 @@ pub(super) fn handle(
     let altered = replication_control::alter_partition(&controller.state, version, request, &mut records);
     let response =
         altered.unwrap_or_else(|error| AlterPartitionResponse::default().with_error_code(error.code.code()));
-    trace_refusals(controller, ctx, request, &response);
+    trace_rejections(controller, ctx, request, &response);
     let response = ResponseKind::AlterPartition(response);
     controller.commit(ctx, to, &records, "proposed by the leader", response);
 }
 
-fn trace_refusals(
+fn trace_rejections(
     controller: &Controller,
     ctx: &mut Ctx<'_>,
     request: &AlterPartitionRequest,

@@ -27,14 +27,14 @@ pub(super) fn handle(
     };
     if let Err(error) = check_size(&records) {
         records.clear();
-        response = refused(request, &error);
+        response = error_response(request, &error);
     }
     let response = ResponseKind::AlterPartitionReassignments(response);
     controller.commit(ctx, to, &records, "reassignment", response);
 }
 
 /// Builds a response with the same error for every requested partition.
-fn refused(
+fn error_response(
     request: &AlterPartitionReassignmentsRequest,
     error: &ApiError,
 ) -> AlterPartitionReassignmentsResponse {

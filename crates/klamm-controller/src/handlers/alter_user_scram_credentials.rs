@@ -28,53 +28,53 @@ pub(super) fn handle(
     request: &AlterUserScramCredentialsRequest,
 ) {
     let image = &controller.state.image.scram;
-    let deletions = request.deletions.iter().map(|asked| (&asked.name, delete(image, asked)));
-    let upsertions = request.upsertions.iter().map(|asked| (&asked.name, upsert(asked)));
+    let deletions = request.deletions.iter().map(|change| (&change.name, delete(image, change)));
+    let upsertions = request.upsertions.iter().map(|change| (&change.name, upsert(change)));
     let mut results: SortedMap<&StrBytes, Result<MetadataRecord, ApiError>> = SortedMap::new();
     for (user, result) in deletions.chain(upsertions) {
         let result = match results.get(user) {
             None => result,
-            Some(Ok(_)) => Err(ApiError::new(ErrorCode::DuplicateResource, TWICE)),
+            Some(Ok(_)) => Err(ApiError::new(ErrorCode::DuplicateResource, ALTERED_TWICE_MESSAGE)),
             // The first error for a user is kept, however often the user appears.
             Some(Err(_)) => continue,
         };
         results.insert(user, result);
     }
-    let answer = |(user, result): (&&StrBytes, &Result<_, ApiError>)| {
+    let to_user_result = |(user, result): (&&StrBytes, &Result<_, ApiError>)| {
         let error = result.as_ref().err();
         AlterUserScramCredentialsResult::default()
             .with_user((*user).clone())
             .with_error_code(error.map_or(0, |error| error.code.code()))
             .with_error_message(error.and_then(ApiError::text))
     };
-    let answers = results.iter().map(answer).collect();
+    let user_results = results.iter().map(to_user_result).collect();
     let records: Vec<_> = results.into_iter().filter_map(|(_, result)| result.ok()).collect();
-    let response = AlterUserScramCredentialsResponse::default().with_results(answers);
+    let response = AlterUserScramCredentialsResponse::default().with_results(user_results);
     controller.commit(ctx, to, &records, "credentials", ResponseKind::AlterUserScramCredentials(response));
 }
 
-const TWICE: &str = "A user credential cannot be altered twice in the same request";
+const ALTERED_TWICE_MESSAGE: &str = "A user credential cannot be altered twice in the same request";
 
-fn delete(image: &ScramImage, asked: &ScramCredentialDeletion) -> Result<MetadataRecord, ApiError> {
-    let mechanism = check_user(&asked.name, asked.mechanism)?;
-    if image.get(&asked.name, mechanism).is_none() {
+fn delete(image: &ScramImage, change: &ScramCredentialDeletion) -> Result<MetadataRecord, ApiError> {
+    let mechanism = check_user(&change.name, change.mechanism)?;
+    if image.get(&change.name, mechanism).is_none() {
         let message = "Attempt to delete a user credential that does not exist";
         return Err(ApiError::new(ErrorCode::ResourceNotFound, message));
     }
-    let record = RemoveUserScramCredentialRecord { name: asked.name.clone(), mechanism: mechanism.id() };
+    let record = RemoveUserScramCredentialRecord { name: change.name.clone(), mechanism: mechanism.id() };
     Ok(record.into())
 }
 
-fn upsert(asked: &ScramCredentialUpsertion) -> Result<MetadataRecord, ApiError> {
-    let mechanism = check_user(&asked.name, asked.mechanism)?;
-    if asked.iterations < *ITERATIONS.start() {
+fn upsert(change: &ScramCredentialUpsertion) -> Result<MetadataRecord, ApiError> {
+    let mechanism = check_user(&change.name, change.mechanism)?;
+    if change.iterations < *ITERATIONS.start() {
         return Err(ApiError::new(ErrorCode::UnacceptableCredential, "Too few iterations"));
     }
-    if asked.iterations > *ITERATIONS.end() {
+    if change.iterations > *ITERATIONS.end() {
         return Err(ApiError::new(ErrorCode::UnacceptableCredential, "Too many iterations"));
     }
-    let credential = mechanism.credential(&asked.salted_password, asked.salt.clone(), asked.iterations);
-    Ok(credential_record(asked.name.clone(), mechanism, &credential).into())
+    let credential = mechanism.credential(&change.salted_password, change.salt.clone(), change.iterations);
+    Ok(credential_record(change.name.clone(), mechanism, &credential).into())
 }
 
 fn check_user(name: &StrBytes, mechanism: i8) -> Result<ScramMechanism, ApiError> {

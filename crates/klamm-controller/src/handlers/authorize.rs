@@ -7,15 +7,15 @@ use klamm_metadata::{AclOperation, Authorizer};
 use klamm_wire::{ApiError, Request};
 
 /// Returns the authorization error for the request, or `None` if it is authorized.
-pub(super) fn refusal(authorizer: &Authorizer, request: &Request) -> Option<ApiError> {
+pub(super) fn authorize_request(authorizer: &Authorizer, request: &Request) -> Option<ApiError> {
     if !authorizer.is_on() {
         return None;
     }
-    let needed = needed(request).filter(|operation| !authorizer.allows_cluster(*operation))?;
-    Some(lacks(request, needed))
+    let required_operation = required_operation(request).filter(|operation| !authorizer.allows_cluster(*operation))?;
+    Some(lacks(request, required_operation))
 }
 
-fn needed(request: &Request) -> Option<AclOperation> {
+fn required_operation(request: &Request) -> Option<AclOperation> {
     Some(match request {
         Request::Fetch(_)
         | Request::FetchSnapshot(_)

@@ -21,7 +21,7 @@ pub(crate) fn track(
 ) {
     let id = NodeId(request.broker_id.0);
     if controller.state.check_broker_epoch(id, request.broker_epoch).is_ok() {
-        controller.state.heartbeats.contact(id, request.broker_epoch, now, cause);
+        controller.state.heartbeats.track_contact(id, request.broker_epoch, now, cause);
     }
 }
 
@@ -69,7 +69,7 @@ pub(super) fn handle(
         controller.state.heartbeats.end_session(id, request.broker_epoch);
     } else if waited.is_zero() {
         // A queued heartbeat was already tracked on arrival.
-        controller.state.heartbeats.contact(id, request.broker_epoch, ctx.now, ctx.trace.effect());
+        controller.state.heartbeats.track_contact(id, request.broker_epoch, ctx.now, ctx.trace.effect());
     }
     controller.state.heartbeats.touch(id, heartbeat.next.is_fenced(), request.current_metadata_offset);
     let cause = match heartbeat.next {
@@ -82,6 +82,6 @@ pub(super) fn handle(
     controller.commit(ctx, to, &records, cause, ResponseKind::BrokerHeartbeat(heartbeat.response));
     if heartbeat.next == BrokerState::ControlledShutdown {
         let end = controller.raft.next_offset() - 1;
-        controller.state.heartbeats.note_controlled_shutdown(id, end);
+        controller.state.heartbeats.maybe_update_controlled_shutdown_offset(id, end);
     }
 }

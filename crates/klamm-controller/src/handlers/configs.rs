@@ -10,7 +10,7 @@ use klamm_wire::{ApiError, ErrorCode, KafkaVersion, StrBytes};
 use crate::controller::check_size;
 
 /// One resource of a request.
-pub(super) struct Asked {
+pub(super) struct RequestedResource {
     pub(super) kind: i8,
     pub(super) name: StrBytes,
     /// Each key, and whether it has a value or needs none.
@@ -18,7 +18,7 @@ pub(super) struct Asked {
 }
 
 /// The result for one resource.
-pub(super) struct Answer {
+pub(super) struct ResourceResult {
     pub(super) kind: i8,
     pub(super) name: StrBytes,
     pub(super) error: Option<ApiError>,
@@ -26,30 +26,30 @@ pub(super) struct Answer {
 
 /// Validates, authorizes and alters each resource independently: an error for one does not affect
 /// the others.
-pub(super) fn each_resource<T>(
+pub(super) fn alter_resources<T>(
     release: KafkaVersion,
     authorizer: &Authorizer,
     origin: &Origin,
     resources: &[T],
-    asked: impl Fn(&T) -> Asked,
+    requested: impl Fn(&T) -> RequestedResource,
     alter: impl Fn(&T, ConfigResource) -> Result<Vec<MetadataRecord>, ApiError>,
-) -> (Vec<MetadataRecord>, Vec<Answer>) {
+) -> (Vec<MetadataRecord>, Vec<ResourceResult>) {
     let mut seen = SortedSet::new();
     let identity = |resource: &T| {
-        let asked = asked(resource);
-        (asked.kind, asked.name)
+        let requested = requested(resource);
+        (requested.kind, requested.name)
     };
-    let repeated: SortedSet<_> =
+    let duplicates: SortedSet<_> =
         resources.iter().map(identity).filter(|identity| !seen.insert(identity.clone())).collect();
     let mut records = Vec::new();
-    let mut answers = Vec::new();
+    let mut results = Vec::new();
     for resource in resources {
-        let asked = asked(resource);
+        let requested = requested(resource);
         let before = records.len();
-        let outcome = if repeated.contains(&(asked.kind, asked.name.clone())) {
+        let outcome = if duplicates.contains(&(requested.kind, requested.name.clone())) {
             Err(invalid("Each resource must appear at most once."))
         } else {
-            target(release, origin, &asked).and_then(|target| {
+            target(release, origin, &requested).and_then(|target| {
                 authorizer
                     .check_config(AclOperation::AlterConfigs, target.kind, &target.name)
                     .map_err(ApiError::explained)?;
@@ -60,33 +60,33 @@ pub(super) fn each_resource<T>(
         if outcome.is_err() {
             records.truncate(before);
         }
-        answers.push(Answer { kind: asked.kind, name: asked.name, error: outcome.err() });
+        results.push(ResourceResult { kind: requested.kind, name: requested.name, error: outcome.err() });
     }
-    (records, answers)
+    (records, results)
 }
 
 fn invalid(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidRequest, message)
 }
 
-fn target(release: KafkaVersion, origin: &Origin, asked: &Asked) -> Result<ConfigResource, ApiError> {
+fn target(release: KafkaVersion, origin: &Origin, requested: &RequestedResource) -> Result<ConfigResource, ApiError> {
     let mut keys = SortedSet::new();
-    if !asked.keys.iter().all(|(key, _)| keys.insert(key)) {
+    if !requested.keys.iter().all(|(key, _)| keys.insert(key)) {
         return Err(invalid("Error due to duplicate config keys"));
     }
     let nulls: Vec<&str> =
-        asked.keys.iter().filter(|(_, has_value)| !has_value).map(|(key, _)| &**key).collect();
+        requested.keys.iter().filter(|(_, has_value)| !has_value).map(|(key, _)| &**key).collect();
     if !nulls.is_empty() {
         return Err(invalid(format!("Null value not supported for : {}", nulls.join(", "))));
     }
-    let kind = ConfigResourceKind::from_code_in(asked.kind, release)
+    let kind = ConfigResourceKind::from_code_in(requested.kind, release)
         // klamm has no runtime loggers whose level could be set.
         .filter(|kind| *kind != ConfigResourceKind::BrokerLogger)
-        .ok_or_else(|| invalid(format!("Unknown resource type {}", asked.kind)))?;
-    if kind == ConfigResourceKind::Broker && !asked.name.is_empty() {
-        check_broker(origin, &asked.name)?;
+        .ok_or_else(|| invalid(format!("Unknown resource type {}", requested.kind)))?;
+    if kind == ConfigResourceKind::Broker && !requested.name.is_empty() {
+        check_broker(origin, &requested.name)?;
     }
-    Ok(ConfigResource { kind, name: asked.name.clone() })
+    Ok(ConfigResource { kind, name: requested.name.clone() })
 }
 
 /// Checks that a forwarded request names the forwarding broker, because a broker alters only its

@@ -22,7 +22,7 @@ pub(super) fn handle(
     let mut records = Vec::new();
     let strict = incoming.api_version >= STRICT_QUOTA_SINCE;
     let quotas = &controller.state.image.client_quotas;
-    let mut quota = controller.mutation_quotas.of_request(quotas, incoming, strict, ctx.wall.millis());
+    let mut quota = controller.mutation_quotas.for_request(quotas, incoming, strict, ctx.wall.millis());
     let planned = replication_control::create_partitions(
         &controller.state,
         ctx.rng,
@@ -34,13 +34,13 @@ pub(super) fn handle(
     let planned = planned.and_then(|response| check_size(&records).map(|()| response));
     let mut response = planned.unwrap_or_else(|error| {
         records.clear();
-        let refuse = |topic: &CreatePartitionsTopic| {
+        let reject = |topic: &CreatePartitionsTopic| {
             CreatePartitionsTopicResult::default()
                 .with_name(topic.name.clone())
                 .with_error_code(error.code.code())
                 .with_error_message(error.text())
         };
-        let results = request.topics.iter().map(refuse).collect();
+        let results = request.topics.iter().map(reject).collect();
         CreatePartitionsResponse::default().with_results(results)
     });
     response.throttle_time_ms = quota.throttle_ms();

@@ -6,7 +6,7 @@ use klamm_wire::messages::create_topics_response::CreatableTopicResult;
 use klamm_wire::messages::{CreateTopicsRequest, CreateTopicsResponse, ResponseKind};
 
 use crate::controller::{Controller, check_size};
-use crate::replication_control::{self, not_created};
+use crate::replication_control::{self, create_topic_error};
 
 /// The first version that supports `THROTTLING_QUOTA_EXCEEDED` (KIP-599).
 const STRICT_QUOTA_SINCE: i16 = 6;
@@ -21,7 +21,7 @@ pub(super) fn handle(
     let mut records = Vec::new();
     let strict = incoming.api_version >= STRICT_QUOTA_SINCE;
     let quotas = &controller.state.image.client_quotas;
-    let mut quota = controller.mutation_quotas.of_request(quotas, incoming, strict, ctx.wall.millis());
+    let mut quota = controller.mutation_quotas.for_request(quotas, incoming, strict, ctx.wall.millis());
     let created = replication_control::create_topics(
         &controller.state,
         ctx.rng,
@@ -33,9 +33,9 @@ pub(super) fn handle(
     .and_then(|response| check_size(&records).map(|()| response));
     let mut response = created.unwrap_or_else(|error| {
         records.clear();
-        let refused: Vec<CreatableTopicResult> =
-            request.topics.iter().map(|topic| not_created(&topic.name.0, &error)).collect();
-        CreateTopicsResponse::default().with_topics(refused)
+        let failed: Vec<CreatableTopicResult> =
+            request.topics.iter().map(|topic| create_topic_error(&topic.name.0, &error)).collect();
+        CreateTopicsResponse::default().with_topics(failed)
     });
     response.throttle_time_ms = quota.throttle_ms();
     if request.validate_only {

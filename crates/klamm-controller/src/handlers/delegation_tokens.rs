@@ -12,13 +12,13 @@ use klamm_wire::messages::{
 use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::controller::Controller;
-use crate::token_control::{self, Asked};
+use crate::token_control::{self, TokenSpec};
 
 /// Sends an error response and returns `true` if the principal may not make this token request.
-pub(super) fn refuse(ctx: &mut Ctx<'_>, rights: &Authorizer, incoming: &Incoming) -> bool {
-    let asker = incoming.origin.principal();
-    let refusal = refusal(incoming.api_version, &incoming.request, &asker, rights);
-    refusal.map(|refusal| ctx.reply(incoming.reply_to, refusal)).is_some()
+pub(super) fn reject_if_unauthorized(ctx: &mut Ctx<'_>, authorizer: &Authorizer, incoming: &Incoming) -> bool {
+    let principal = incoming.origin.principal();
+    let response = refusal(incoming.api_version, &incoming.request, &principal, authorizer);
+    response.map(|response| ctx.reply(incoming.reply_to, response)).is_some()
 }
 
 /// Handles CreateDelegationToken.
@@ -34,10 +34,10 @@ pub(super) fn create(
     let renewer =
         |kind: &StrBytes, name: &StrBytes| Principal { kind: kind.clone(), ..Principal::user(name.clone()) };
     let renewers = request.renewers.iter().map(|r| renewer(&r.principal_type, &r.principal_name)).collect();
-    let asked = Asked { owner, requester, renewers, lifetime_ms: request.max_lifetime_ms };
+    let spec = TokenSpec { owner, requester, renewers, lifetime_ms: request.max_lifetime_ms };
     let state = &controller.state;
     let created = token_control::key(state)
-        .and_then(|key| Ok((key, token_control::create(state, ctx.rng, ctx.wall.millis(), asked)?)));
+        .and_then(|key| Ok((key, token_control::create(state, ctx.rng, ctx.wall.millis(), spec)?)));
     let (records, response) = match created {
         Err(error) => (Vec::new(), response.with_error_code(error.code())),
         Ok((key, token)) => {
@@ -64,11 +64,11 @@ pub(super) fn renew(
     let now_ms = ctx.wall.millis();
     let state = &controller.state;
     let renewed = find(controller, &request.hmac).and_then(|token| {
-        let somebody = incoming.origin.principal();
-        let expires_ms = token_control::renew(state, token, &somebody, now_ms, request.renew_period_ms)?;
-        Ok((ending(token, expires_ms), expires_ms))
+        let principal = incoming.origin.principal();
+        let expires_ms = token_control::renew(state, token, &principal, now_ms, request.renew_period_ms)?;
+        Ok((expiry_update(token, expires_ms), expires_ms))
     });
-    let (records, error, expires_ms) = changed(renewed);
+    let (records, error, expires_ms) = split_result(renewed);
     let response =
         RenewDelegationTokenResponse::default().with_error_code(error).with_expiry_timestamp_ms(expires_ms);
     let response = ResponseKind::RenewDelegationToken(response);
@@ -84,14 +84,14 @@ pub(super) fn expire(
 ) {
     let now_ms = ctx.wall.millis();
     let expired = find(controller, &request.hmac).and_then(|token| {
-        let somebody = incoming.origin.principal();
-        let expires_ms = token_control::expire(token, &somebody, now_ms, request.expiry_time_period_ms)?;
+        let principal = incoming.origin.principal();
+        let expires_ms = token_control::expire(token, &principal, now_ms, request.expiry_time_period_ms)?;
         Ok(match expires_ms {
-            Some(expires_ms) => (ending(token, expires_ms), expires_ms),
-            None => (token_control::removal(token.id.clone()), now_ms),
+            Some(expires_ms) => (expiry_update(token, expires_ms), expires_ms),
+            None => (token_control::removal_record(token.id.clone()), now_ms),
         })
     });
-    let (records, error, expires_ms) = changed(expired);
+    let (records, error, expires_ms) = split_result(expired);
     let response =
         ExpireDelegationTokenResponse::default().with_error_code(error).with_expiry_timestamp_ms(expires_ms);
     let response = ResponseKind::ExpireDelegationToken(response);
@@ -105,14 +105,14 @@ fn find<'a>(controller: &'a Controller, hmac: &[u8]) -> Result<&'a DelegationTok
 
 /// Splits the result of an expiry change into the records to commit, the error code and the expiry
 /// time.
-fn changed(ending: Result<(MetadataRecord, i64), ErrorCode>) -> (Vec<MetadataRecord>, i16, i64) {
-    match ending {
+fn split_result(expiry_update: Result<(MetadataRecord, i64), ErrorCode>) -> (Vec<MetadataRecord>, i16, i64) {
+    match expiry_update {
         Ok((record, expires_ms)) => (vec![record], ErrorCode::None.code(), expires_ms),
         Err(error) => (Vec::new(), error.code(), 0),
     }
 }
 
 /// Returns the record that sets a token's expiry time.
-fn ending(token: &DelegationToken, expires_ms: i64) -> MetadataRecord {
+fn expiry_update(token: &DelegationToken, expires_ms: i64) -> MetadataRecord {
     DelegationToken { expires_ms, ..token.clone() }.record().into()
 }

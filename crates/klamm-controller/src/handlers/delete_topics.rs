@@ -22,7 +22,7 @@ pub(super) fn handle(
     let mut records = Vec::new();
     let strict = incoming.api_version >= STRICT_QUOTA_SINCE;
     let quotas = &controller.state.image.client_quotas;
-    let mut quota = controller.mutation_quotas.of_request(quotas, incoming, strict, ctx.wall.millis());
+    let mut quota = controller.mutation_quotas.for_request(quotas, incoming, strict, ctx.wall.millis());
     let deleted = replication_control::delete_topics(
         &controller.state,
         authorizer,
@@ -34,14 +34,14 @@ pub(super) fn handle(
     .and_then(|response| check_size(&records).map(|()| response));
     let mut response = deleted.unwrap_or_else(|error| {
         records.clear();
-        let refused = |name, id| {
+        let error_result = |name, id| {
             DeletableTopicResult::default()
                 .with_name(name)
                 .with_topic_id(id)
                 .with_error_code(error.code.code())
         };
-        let by_name = request.topic_names.iter().map(|name| refused(Some(name.clone()), Uuid::nil()));
-        let by_either = request.topics.iter().map(|topic| refused(topic.name.clone(), topic.topic_id));
+        let by_name = request.topic_names.iter().map(|name| error_result(Some(name.clone()), Uuid::nil()));
+        let by_either = request.topics.iter().map(|topic| error_result(topic.name.clone(), topic.topic_id));
         DeleteTopicsResponse::default().with_responses(by_name.chain(by_either).collect())
     });
     response.throttle_time_ms = quota.throttle_ms();

@@ -19,7 +19,7 @@ pub(super) fn handle(
     authorizer: &Authorizer,
     request: &DescribeClusterRequest,
 ) {
-    let mut response = describe(controller, version, request).unwrap_or_else(|refusal| *refusal);
+    let mut response = describe(controller, version, request).unwrap_or_else(|error_response| *error_response);
     if authorizer.is_on() && response.error_code == 0 && request.include_cluster_authorized_operations {
         response.cluster_authorized_operations = authorizer.operations(ResourceType::Cluster, CLUSTER_NAME);
     }
@@ -33,10 +33,10 @@ fn describe(
 ) -> Result<DescribeClusterResponse, Box<DescribeClusterResponse>> {
     if !controller.state.image.features.knows_controllers() {
         let message = "Direct-to-controller communication is not supported with the current MetadataVersion.";
-        let refusal = DescribeClusterResponse::default()
+        let error_response = DescribeClusterResponse::default()
             .with_error_code(ErrorCode::UnsupportedVersion.code())
             .with_error_message(Some(StrBytes::from_static_str(message)));
-        return Err(Box::new(refusal));
+        return Err(Box::new(error_response));
     }
     let response = begin(EndpointType::Controller, version, request)?;
     let (addresses, registered) = (&controller.settings.addresses, &controller.state.image.controllers);

@@ -19,9 +19,9 @@ pub(super) fn handle(
     let source = Source { node: state.node, image: &state.image, config: &state.config };
     let response = if authorizer.is_on() {
         let mut request = request.clone();
-        let refused = take_refused(authorizer, &mut request);
+        let unauthorized = take_refused(authorizer, &mut request);
         let mut response = answer(&source, &request);
-        response.results.extend(refused);
+        response.results.extend(unauthorized);
         response
     } else {
         answer(&source, request)

@@ -16,13 +16,13 @@ pub(super) fn handle(
     version: i16,
     request: &DescribeQuorumRequest,
 ) {
-    let asks_for_metadata = match request.topics.as_slice() {
+    let is_metadata_partition = match request.topics.as_slice() {
         [topic] if &*topic.topic_name.0 == METADATA_TOPIC => {
             matches!(topic.partitions.as_slice(), [partition] if partition.partition_index == 0)
         }
         _ => false,
     };
-    let response = if asks_for_metadata { describe(controller, ctx, version) } else { refuse(request) };
+    let response = if is_metadata_partition { describe(controller, ctx, version) } else { unknown_partition_response(request) };
     ctx.reply(to, ResponseKind::DescribeQuorum(response));
 }
 
@@ -30,7 +30,7 @@ fn describe(controller: &mut Controller, ctx: &Ctx<'_>, version: i16) -> Describ
     let raft = &mut controller.raft;
     let mut partition = PartitionData::default();
     let mut nodes = Vec::new();
-    match raft.described(ctx) {
+    match raft.describe_replicas(ctx) {
         Some((mut voters, mut observers)) => {
             // Directory ids and the node list were added in version 2, and cannot be encoded in
             // older responses.
@@ -75,7 +75,7 @@ fn topic_name() -> klamm_wire::messages::TopicName {
 }
 
 /// Builds a response with `UNKNOWN_TOPIC_OR_PARTITION` for every requested partition.
-fn refuse(request: &DescribeQuorumRequest) -> DescribeQuorumResponse {
+fn unknown_partition_response(request: &DescribeQuorumRequest) -> DescribeQuorumResponse {
     let error = ErrorCode::UnknownTopicOrPartition;
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|partition| {

@@ -25,13 +25,13 @@ pub(super) fn handle(
     };
     let response = elected.unwrap_or_else(|error| {
         records.clear();
-        refused(request, &error)
+        error_response(request, &error)
     });
     controller.commit(ctx, to, &records, "election on request", ResponseKind::ElectLeaders(response));
 }
 
 /// Builds a response with the same error for every requested partition.
-fn refused(request: &ElectLeadersRequest, error: &ApiError) -> ElectLeadersResponse {
+fn error_response(request: &ElectLeadersRequest, error: &ApiError) -> ElectLeadersResponse {
     let topic = |topic: &TopicPartitions| {
         let partitions = topic.partitions.iter().map(|index| {
             PartitionResult::default()

@@ -18,18 +18,18 @@ impl Controller {
     /// and others).
     pub fn deadline(&self, incoming: &Incoming) -> Option<Timestamp> {
         let timeout_ms = match &*incoming.request {
-            Request::BrokerHeartbeat(_) => return Some(incoming.arrived? + self.heartbeat_patience()),
+            Request::BrokerHeartbeat(_) => return Some(incoming.arrived? + self.heartbeat_timeout()),
             Request::CreateTopics(r) if !r.topics.is_empty() => r.timeout_ms,
             Request::DeleteTopics(r) if !(r.topics.is_empty() && r.topic_names.is_empty()) => r.timeout_ms,
             Request::CreatePartitions(r) if !r.topics.is_empty() => r.timeout_ms,
             Request::AlterPartitionReassignments(r) if !r.topics.is_empty() => r.timeout_ms,
-            Request::ElectLeaders(r) if r.topic_partitions.as_ref().is_none_or(|asked| !asked.is_empty()) => {
+            Request::ElectLeaders(r) if r.topic_partitions.as_ref().is_none_or(|topics| !topics.is_empty()) => {
                 r.timeout_ms
             }
             _ => return None,
         };
-        let patience = Duration::from_millis(u64::try_from(timeout_ms).unwrap_or(0));
-        Some(incoming.arrived? + patience)
+        let timeout = Duration::from_millis(u64::try_from(timeout_ms).unwrap_or(0));
+        Some(incoming.arrived? + timeout)
     }
 
     /// Whether a request's deadline has passed.
@@ -37,14 +37,14 @@ impl Controller {
         self.deadline(incoming).is_some_and(|deadline| deadline <= now)
     }
 
-    fn heartbeat_patience(&self) -> Duration {
+    fn heartbeat_timeout(&self) -> Duration {
         millis(i64::from(self.state.config.get(broker::BROKER_HEARTBEAT_INTERVAL_MS))) / 2
     }
 }
 
 /// Responds with `REQUEST_TIMED_OUT` and returns `true` if the request has expired. Heartbeats are
 /// handled by `broker_heartbeat::expire` instead.
-pub(super) fn answer(controller: &Controller, ctx: &mut Ctx<'_>, incoming: &Incoming) -> bool {
+pub(super) fn reject_if_expired(controller: &Controller, ctx: &mut Ctx<'_>, incoming: &Incoming) -> bool {
     let api = match *incoming.request {
         Request::CreateTopics(_) => "CreateTopics",
         Request::DeleteTopics(_) => "DeleteTopics",

@@ -7,7 +7,7 @@ use klamm_wire::messages::FetchRequest;
 use klamm_wire::{ErrorCode, FetchResponse};
 
 use crate::controller::Controller;
-use crate::raft::Wanted;
+use crate::raft::FetchParams;
 
 pub(super) fn handle(
     controller: &mut Controller,
@@ -17,11 +17,11 @@ pub(super) fn handle(
     request: &FetchRequest,
 ) {
     if request.cluster_id.as_ref().is_some_and(|id| *id != controller.state.cluster_id) {
-        ctx.reply(to, refusal(ErrorCode::InconsistentClusterId));
+        ctx.reply(to, error_response(ErrorCode::InconsistentClusterId));
         return;
     }
-    let Some(wanted) = wanted(version, request) else {
-        ctx.reply(to, refusal(ErrorCode::InvalidRequest));
+    let Some(wanted) = fetch_params(version, request) else {
+        ctx.reply(to, error_response(ErrorCode::InvalidRequest));
         return;
     };
     controller.raft.fetch_or_wait(ctx, to, wanted, request.max_wait_ms);
@@ -29,7 +29,7 @@ pub(super) fn handle(
 
 /// Extracts the fetch parameters. Returns `None` unless the request is for exactly the metadata
 /// partition, the only log that a controller has.
-fn wanted(version: i16, request: &FetchRequest) -> Option<Wanted> {
+fn fetch_params(version: i16, request: &FetchRequest) -> Option<FetchParams> {
     let [topic] = request.topics.as_slice() else { return None };
     let [partition] = topic.partitions.as_slice() else { return None };
     let is_metadata = topic.topic_id == METADATA_TOPIC_ID || &*topic.topic.0 == METADATA_TOPIC;
@@ -38,7 +38,7 @@ fn wanted(version: i16, request: &FetchRequest) -> Option<Wanted> {
     }
     let limit = |bytes: i32| usize::try_from(bytes).unwrap_or(0);
     let from = if version >= 15 { request.replica_state.replica_id } else { request.replica_id };
-    Some(Wanted {
+    Some(FetchParams {
         from: NodeId(from.0),
         directory_id: partition.replica_directory_id,
         offset: partition.fetch_offset,
@@ -49,6 +49,6 @@ fn wanted(version: i16, request: &FetchRequest) -> Option<Wanted> {
     })
 }
 
-fn refusal(error_code: ErrorCode) -> FetchResponse {
+fn error_response(error_code: ErrorCode) -> FetchResponse {
     FetchResponse { error_code, ..FetchResponse::default() }
 }

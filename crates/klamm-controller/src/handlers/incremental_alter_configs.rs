@@ -8,7 +8,7 @@ use klamm_wire::messages::incremental_alter_configs_response::AlterConfigsResour
 use klamm_wire::messages::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse, ResponseKind};
 use klamm_wire::{ApiError, ErrorCode};
 
-use super::configs::{Answer, Asked, each_resource};
+use super::configs::{ResourceResult, RequestedResource, alter_resources};
 use crate::config_control::{self, ConfigOp, ConfigOps};
 use crate::controller::Controller;
 
@@ -20,18 +20,18 @@ pub(super) fn handle(
     request: &IncrementalAlterConfigsRequest,
 ) {
     let release = controller.settings.kafka_version;
-    let (mut records, answers) = each_resource(
+    let (mut records, results) = alter_resources(
         release,
         authorizer,
         &incoming.origin,
         &request.resources,
-        asked,
+        requested_resource,
         |resource, target| alter(controller, resource, &target),
     );
     if request.validate_only {
         records.clear();
     }
-    let responses = answers.into_iter().map(response).collect();
+    let responses = results.into_iter().map(response).collect();
     let response = IncrementalAlterConfigsResponse::default().with_responses(responses);
     controller.commit(
         ctx,
@@ -42,11 +42,11 @@ pub(super) fn handle(
     );
 }
 
-fn asked(resource: &AlterConfigsResource) -> Asked {
+fn requested_resource(resource: &AlterConfigsResource) -> RequestedResource {
     let has_value = |config: &AlterableConfig| {
         config.value.is_some() || ConfigOp::from_code(config.config_operation) == Some(ConfigOp::Delete)
     };
-    Asked {
+    RequestedResource {
         kind: resource.resource_type,
         name: resource.resource_name.clone(),
         keys: resource.configs.iter().map(|config| (config.name.clone(), has_value(config))).collect(),
@@ -71,10 +71,10 @@ fn alter(
     config_control::incremental_alter(&controller.state, target, &ops, false)
 }
 
-fn response(answer: Answer) -> AlterConfigsResourceResponse {
+fn response(result: ResourceResult) -> AlterConfigsResourceResponse {
     AlterConfigsResourceResponse::default()
-        .with_error_code(answer.error.as_ref().map_or(0, |error| error.code.code()))
-        .with_error_message(answer.error.as_ref().and_then(ApiError::text))
-        .with_resource_type(answer.kind)
-        .with_resource_name(answer.name)
+        .with_error_code(result.error.as_ref().map_or(0, |error| error.code.code()))
+        .with_error_message(result.error.as_ref().and_then(ApiError::text))
+        .with_resource_type(result.kind)
+        .with_resource_name(result.name)
 }

@@ -22,14 +22,14 @@ pub(super) fn handle(
     let release = controller.settings.kafka_version;
     let node = controller.settings.node;
     let mut response = UpdateFeaturesResponse::default().with_error_message(None);
-    let refused = request.feature_updates.iter().find_map(|update| {
+    let first_error = request.feature_updates.iter().find_map(|update| {
         feature_control::update(&controller.state, release, node, update, &mut records).err()
     });
     let kraft_version = request.feature_updates.iter().find(|update| &*update.feature == KRAFT_VERSION);
     let kraft_version = kraft_version.map(|update| update.max_version_level);
-    let refused =
-        refused.or_else(|| kraft_version.and_then(|level| controller.raft.check_kraft_version(level).err()));
-    if let Some(error) = &refused {
+    let first_error =
+        first_error.or_else(|| kraft_version.and_then(|level| controller.raft.check_kraft_version(level).err()));
+    if let Some(error) = &first_error {
         records.clear();
         let message = format!(
             "The update failed for all features since the following feature had an error: {}",
@@ -48,8 +48,8 @@ pub(super) fn handle(
     }
     if request.validate_only {
         records.clear();
-    } else if let Some(level) = kraft_version.filter(|_| refused.is_none()) {
-        controller.raise_kraft_version(ctx, level);
+    } else if let Some(level) = kraft_version.filter(|_| first_error.is_none()) {
+        controller.upgrade_kraft_version(ctx, level);
     }
     controller.commit(ctx, to, &records, "features", ResponseKind::UpdateFeatures(response));
 }

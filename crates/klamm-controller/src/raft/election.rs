@@ -13,7 +13,7 @@ use klamm_wire::messages::{
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::Raft;
-use super::connections::Purpose;
+use super::request_manager::RequestKind;
 use super::leader::LeaderState;
 use super::quorum_state::State;
 
@@ -23,19 +23,19 @@ const VOTE_VERSION_WITHOUT_PRE_VOTE: i16 = 1;
 
 /// The votes of one election (`EpochElection`).
 #[derive(Debug, Clone)]
-pub(super) struct Election {
+pub(super) struct EpochElection {
     /// Each voter's vote, or `None` if it has not responded.
     votes: SortedMap<NodeId, Option<bool>>,
 }
 
-impl Election {
+impl EpochElection {
     /// Creates an election in which `me` votes for itself.
     fn new(voters: &[NodeId], me: NodeId) -> Self {
         Self { votes: voters.iter().map(|voter| (*voter, (*voter == me).then_some(true))).collect() }
     }
 
-    fn count(&self, answer: Option<bool>) -> usize {
-        self.votes.values().filter(|vote| **vote == answer).count()
+    fn count(&self, received: Option<bool>) -> usize {
+        self.votes.values().filter(|vote| **vote == received).count()
     }
 
     fn majority(&self) -> usize {
@@ -73,11 +73,11 @@ pub(super) fn metadata_topic() -> TopicName {
 impl Raft {
     /// Starts an election: as a prospective candidate if pre-vote is enabled, otherwise as a
     /// candidate in a new epoch.
-    pub(super) fn stand(&mut self, ctx: &mut Ctx<'_>, cause: &'static str) -> Result<(), LogError> {
+    pub(super) fn start_election(&mut self, ctx: &mut Ctx<'_>, cause: &'static str) -> Result<(), LogError> {
         if !self.config.pre_vote {
             return self.become_candidate(ctx, 0, cause);
         }
-        let election = Election::new(&self.voters, self.me);
+        let election = EpochElection::new(&self.voters, self.me);
         let won = election.is_granted();
         let (leader, deadline) = (self.leader(), self.election_deadline(ctx));
         let state = State::Prospective { leader, election, deadline };
@@ -92,7 +92,7 @@ impl Raft {
         retries: u32,
         cause: &'static str,
     ) -> Result<(), LogError> {
-        let election = Election::new(&self.voters, self.me);
+        let election = EpochElection::new(&self.voters, self.me);
         let deadline = self.election_deadline(ctx);
         let state = State::Candidate { election, deadline, retries, backing_off: false };
         self.transition(ctx, self.epoch + 1, Some(self.me), state, cause)?;
@@ -101,7 +101,7 @@ impl Raft {
 
     /// Resumes a candidacy that a restart interrupted, in the same epoch.
     pub(super) fn resume_candidacy(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
-        let election = Election::new(&self.voters, self.me);
+        let election = EpochElection::new(&self.voters, self.me);
         let deadline = self.election_deadline(ctx);
         let state = State::Candidate { election, deadline, retries: 0, backing_off: false };
         self.transition(ctx, self.epoch, self.voted, state, "was a candidate before its restart")?;
@@ -134,7 +134,7 @@ impl Raft {
             return;
         }
         for voter in election.unrecorded() {
-            if !self.connections.is_ready(voter, ctx.now) {
+            if !self.request_manager.is_ready(voter, ctx.now) {
                 continue;
             }
             let partition = vote_request::PartitionData::default()
@@ -153,7 +153,7 @@ impl Raft {
                 .with_voter_id(BrokerId(voter.0))
                 .with_topics(vec![topic]);
             let version = if self.config.pre_vote { VOTE_VERSION } else { VOTE_VERSION_WITHOUT_PRE_VOTE };
-            self.send(ctx, voter, version, request.into(), Purpose::Vote { pre_vote });
+            self.send(ctx, voter, version, request.into(), RequestKind::Vote { pre_vote });
         }
     }
 
@@ -169,38 +169,38 @@ impl Raft {
             ctx.reply(to, ResponseKind::Vote(response));
             return Ok(());
         }
-        let asked = match request.topics.as_slice() {
+        let requested = match request.topics.as_slice() {
             [topic] if &*topic.topic_name.0 == METADATA_TOPIC => match topic.partitions.as_slice() {
                 [partition] if partition.partition_index == 0 => Some(partition),
                 _ => None,
             },
             _ => None,
         };
-        let Some(asked) = asked else {
+        let Some(requested) = requested else {
             let response = VoteResponse::default().with_error_code(ErrorCode::InvalidRequest.code());
             ctx.reply(to, ResponseKind::Vote(response));
             return Ok(());
         };
-        let (candidate, epoch) = (NodeId(asked.replica_id.0), asked.replica_epoch);
+        let (candidate, epoch) = (NodeId(requested.replica_id.0), requested.replica_epoch);
         let (last_epoch, last_offset, pre_vote) =
-            (asked.last_offset_epoch, asked.last_offset, asked.pre_vote);
+            (requested.last_offset_epoch, requested.last_offset, requested.pre_vote);
         // A candidate has bumped its epoch past its last record. The sender of a pre-vote has not.
-        let impossible = if pre_vote { last_epoch > epoch } else { last_epoch >= epoch };
-        let refused = if last_offset < 0 || last_epoch < 0 || impossible {
+        let is_illegal_epoch = if pre_vote { last_epoch > epoch } else { last_epoch >= epoch };
+        let error = if last_offset < 0 || last_epoch < 0 || is_illegal_epoch {
             Some(ErrorCode::InvalidRequest)
         } else if epoch < self.epoch {
             Some(ErrorCode::FencedLeaderEpoch)
         } else if candidate.0 < 0 {
             Some(ErrorCode::InvalidRequest)
-        } else if request.voter_id.0 >= 0 && !self.is_meant(request.voter_id, asked.voter_directory_id) {
+        } else if request.voter_id.0 >= 0 && !self.is_valid_voter_key(request.voter_id, requested.voter_directory_id) {
             Some(ErrorCode::InvalidVoterKey)
         } else {
             None
         };
-        if refused.is_none() && epoch > self.epoch {
+        if error.is_none() && epoch > self.epoch {
             self.become_unattached(ctx, epoch, None, "another controller stands in a later epoch")?;
         }
-        let (granted, cause) = match refused {
+        let (granted, cause) = match error {
             Some(ErrorCode::FencedLeaderEpoch) => (false, "its epoch is over"),
             Some(_) => (false, "the request makes no sense"),
             None => {
@@ -213,7 +213,7 @@ impl Raft {
         }
         ctx.trace(TraceKind::VoteAnswered { candidate, epoch, pre_vote, granted, cause });
         let partition = vote_response::PartitionData::default()
-            .with_error_code(refused.unwrap_or(ErrorCode::None).code())
+            .with_error_code(error.unwrap_or(ErrorCode::None).code())
             .with_leader_id(BrokerId(self.leader_or_none()))
             .with_leader_epoch(self.epoch)
             .with_vote_granted(granted);
@@ -226,7 +226,7 @@ impl Raft {
 
     /// Whether a request's voter id and directory id identify this controller. A replaced disk has
     /// lost its votes, so it counts as a different voter (`isValidVoterKey`).
-    fn is_meant(&self, voter: BrokerId, directory_id: Uuid) -> bool {
+    fn is_valid_voter_key(&self, voter: BrokerId, directory_id: Uuid) -> bool {
         voter.0 == self.me.0 && (directory_id.is_nil() || directory_id == self.directory_id)
     }
 
@@ -262,7 +262,7 @@ impl Raft {
             State::Unattached { deadline, .. } => *deadline = new_deadline,
             State::Prospective { election, deadline, .. } => {
                 *deadline = new_deadline;
-                *election = Election::new(&self.voters, self.me);
+                *election = EpochElection::new(&self.voters, self.me);
             }
             _ => return Ok(()),
         }
@@ -278,27 +278,27 @@ impl Raft {
         pre_vote: bool,
         response: &VoteResponse,
     ) -> Result<bool, LogError> {
-        let answer = response.topics.first().and_then(|topic| topic.partitions.first());
-        let Some(answer) = answer.filter(|_| response.error_code == 0) else { return Ok(false) };
+        let received = response.topics.first().and_then(|topic| topic.partitions.first());
+        let Some(received) = received.filter(|_| response.error_code == 0) else { return Ok(false) };
         let handled =
-            self.on_common_response(ctx, answer.error_code, answer.leader_id.0, answer.leader_epoch)?;
+            self.on_common_response(ctx, received.error_code, received.leader_id.0, received.leader_epoch)?;
         if let Some(handled) = handled {
             return Ok(handled);
         }
-        if answer.error_code != 0 {
+        if received.error_code != 0 {
             return Ok(false);
         }
         match &mut self.state {
             State::Prospective { election, .. } if pre_vote => {
-                election.record(from, answer.vote_granted);
+                election.record(from, received.vote_granted);
                 if election.is_granted() {
                     self.become_candidate(ctx, 0, "has a majority of pre-votes")?;
                 } else if election.is_rejected() {
-                    self.give_up_prospect(ctx, "has no majority of pre-votes")?;
+                    self.on_pre_vote_lost(ctx, "has no majority of pre-votes")?;
                 }
             }
             State::Candidate { election, .. } if !pre_vote => {
-                election.record(from, answer.vote_granted);
+                election.record(from, received.vote_granted);
                 if election.is_rejected() && !self.config.pre_vote {
                     self.back_off_candidacy(ctx);
                 }
@@ -311,7 +311,7 @@ impl Raft {
 
     /// Follows the known leader again after a lost pre-vote, or becomes unattached
     /// (`prospectiveTransitionAfterElectionLoss`).
-    pub(super) fn give_up_prospect(
+    pub(super) fn on_pre_vote_lost(
         &mut self,
         ctx: &mut Ctx<'_>,
         cause: &'static str,
@@ -336,15 +336,15 @@ impl Raft {
     }
 
     /// Checks a request's cluster id, and returns its data for the metadata partition.
-    pub(super) fn of_this_quorum<'a, P>(
+    pub(super) fn validate_request<'a, P>(
         &self,
         cluster_id: Option<&StrBytes>,
-        asked: Option<&'a P>,
+        requested: Option<&'a P>,
     ) -> Result<&'a P, ErrorCode> {
         if cluster_id.is_some_and(|id| *id != self.cluster_id) {
             return Err(ErrorCode::InconsistentClusterId);
         }
-        asked.ok_or(ErrorCode::InvalidRequest)
+        requested.ok_or(ErrorCode::InvalidRequest)
     }
 
     /// Handles the epoch and leader in any response from another controller
@@ -366,8 +366,8 @@ impl Raft {
         if epoch > self.epoch
             || matches!(error, ErrorCode::FencedLeaderEpoch | ErrorCode::NotLeaderOrFollower)
         {
-            let news = self.learn_leader(ctx, leader, epoch, "heard of in an answer")?;
-            return Ok(Some(news));
+            let transitioned = self.maybe_transition(ctx, leader, epoch, "heard of in an answer")?;
+            return Ok(Some(transitioned));
         }
         if let Some(leader) = leader
             && self.leader().is_none()
@@ -386,7 +386,7 @@ impl Raft {
 
     /// Transitions to the epoch and leader that another controller reported (`maybeTransition`).
     /// Returns `true` if the state changed.
-    pub(super) fn learn_leader(
+    pub(super) fn maybe_transition(
         &mut self,
         ctx: &mut Ctx<'_>,
         leader: Option<NodeId>,

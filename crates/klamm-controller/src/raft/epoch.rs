@@ -16,7 +16,7 @@ use klamm_wire::messages::{
 };
 
 use super::Raft;
-use super::connections::Purpose;
+use super::request_manager::RequestKind;
 use super::election::metadata_topic;
 use super::quorum_state::State;
 
@@ -30,8 +30,8 @@ impl Raft {
         }
         let interval = self.config.fetch_timeout / 2;
         leader.begin_epoch_at = ctx.now + interval;
-        for voter in leader.silent_voters(self.me, ctx.now, interval) {
-            if !self.connections.is_ready(voter, ctx.now) {
+        for voter in leader.inactive_voters(self.me, ctx.now, interval) {
+            if !self.request_manager.is_ready(voter, ctx.now) {
                 continue;
             }
             let partition = begin_quorum_epoch_request::PartitionData::default()
@@ -44,7 +44,7 @@ impl Raft {
                 .with_cluster_id(Some(self.cluster_id.clone()))
                 .with_voter_id(BrokerId(voter.0))
                 .with_topics(vec![topic]);
-            self.send(ctx, voter, 1, request.into(), Purpose::BeginQuorumEpoch);
+            self.send(ctx, voter, 1, request.into(), RequestKind::BeginQuorumEpoch);
         }
     }
 
@@ -55,16 +55,16 @@ impl Raft {
         to: ReplyTo,
         request: &BeginQuorumEpochRequest,
     ) -> Result<(), LogError> {
-        let asked = request.topics.first().and_then(|topic| topic.partitions.first());
-        let asked = match self.of_this_quorum(request.cluster_id.as_ref(), asked) {
-            Ok(asked) => asked,
+        let requested = request.topics.first().and_then(|topic| topic.partitions.first());
+        let requested = match self.validate_request(request.cluster_id.as_ref(), requested) {
+            Ok(requested) => requested,
             Err(error) => {
                 let response = BeginQuorumEpochResponse::default().with_error_code(error.code());
                 ctx.reply(to, ResponseKind::BeginQuorumEpoch(response));
                 return Ok(());
             }
         };
-        let error = self.hear_of_leader(ctx, NodeId(asked.leader_id.0), asked.leader_epoch)?;
+        let error = self.on_leader_reported(ctx, NodeId(requested.leader_id.0), requested.leader_epoch)?;
         let partition = begin_quorum_epoch_response::PartitionData::default()
             .with_error_code(error.code())
             .with_leader_id(BrokerId(self.leader_or_none()))
@@ -78,7 +78,7 @@ impl Raft {
     }
 
     /// Validates and applies the leader and epoch of a BeginQuorumEpoch or EndQuorumEpoch request.
-    fn hear_of_leader(
+    fn on_leader_reported(
         &mut self,
         ctx: &mut Ctx<'_>,
         leader: NodeId,
@@ -90,7 +90,7 @@ impl Raft {
         if leader.0 < 0 || leader == self.me {
             return Ok(ErrorCode::InvalidRequest);
         }
-        self.learn_leader(ctx, Some(leader), epoch, "the leader makes itself known")?;
+        self.maybe_transition(ctx, Some(leader), epoch, "the leader makes itself known")?;
         Ok(ErrorCode::None)
     }
 
@@ -100,7 +100,7 @@ impl Raft {
         let State::Resigned { unacked, successors, .. } = &self.state else { return };
         let (unacked, successors) = (unacked.clone(), successors.clone());
         for voter in unacked {
-            if !self.connections.is_ready(voter, ctx.now) {
+            if !self.request_manager.is_ready(voter, ctx.now) {
                 continue;
             }
             let candidates = successors
@@ -116,7 +116,7 @@ impl Raft {
             let request = EndQuorumEpochRequest::default()
                 .with_cluster_id(Some(self.cluster_id.clone()))
                 .with_topics(vec![topic]);
-            self.send(ctx, voter, 1, request.into(), Purpose::EndQuorumEpoch);
+            self.send(ctx, voter, 1, request.into(), RequestKind::EndQuorumEpoch);
         }
     }
 
@@ -128,18 +128,18 @@ impl Raft {
         to: ReplyTo,
         request: &EndQuorumEpochRequest,
     ) -> Result<(), LogError> {
-        let asked = request.topics.first().and_then(|topic| topic.partitions.first());
-        let asked = match self.of_this_quorum(request.cluster_id.as_ref(), asked) {
-            Ok(asked) => asked,
+        let requested = request.topics.first().and_then(|topic| topic.partitions.first());
+        let requested = match self.validate_request(request.cluster_id.as_ref(), requested) {
+            Ok(requested) => requested,
             Err(error) => {
                 let response = EndQuorumEpochResponse::default().with_error_code(error.code());
                 ctx.reply(to, ResponseKind::EndQuorumEpoch(response));
                 return Ok(());
             }
         };
-        let leader = NodeId(asked.leader_id.0);
-        let error = self.hear_of_leader(ctx, leader, asked.leader_epoch)?;
-        let candidates = asked.preferred_candidates.iter().map(|replica| replica.candidate_id.0);
+        let leader = NodeId(requested.leader_id.0);
+        let error = self.on_leader_reported(ctx, leader, requested.leader_epoch)?;
+        let candidates = requested.preferred_candidates.iter().map(|replica| replica.candidate_id.0);
         let successors: Vec<i32> = candidates.collect();
         let wait = self.successor_backoff(&successors);
         if let State::Follower(follower) = &mut self.state
@@ -163,13 +163,13 @@ impl Raft {
     /// Returns how long to wait before starting an election, based on this controller's position
     /// among the preferred successors (`strictExponentialElectionBackoffMs`).
     fn successor_backoff(&self, successors: &[i32]) -> Duration {
-        let longest = self.config.election_backoff_max;
+        let max_backoff = self.config.election_backoff_max;
         match successors.iter().position(|id| *id == self.me.0) {
-            None => longest,
+            None => max_backoff,
             Some(0) => Duration::ZERO,
             Some(position) => {
-                let base = longest / (1 << (successors.len() - 1).min(30));
-                (base * (1 << (position - 1).min(30))).min(longest)
+                let base = max_backoff / (1 << (successors.len() - 1).min(30));
+                (base * (1 << (position - 1).min(30))).min(max_backoff)
             }
         }
     }
@@ -181,17 +181,17 @@ impl Raft {
         from: NodeId,
         response: &EndQuorumEpochResponse,
     ) -> Result<bool, LogError> {
-        let answer = response.topics.first().and_then(|topic| topic.partitions.first());
-        let Some(answer) = answer.filter(|_| response.error_code == 0) else { return Ok(false) };
+        let received = response.topics.first().and_then(|topic| topic.partitions.first());
+        let Some(received) = received.filter(|_| response.error_code == 0) else { return Ok(false) };
         let handled =
-            self.on_common_response(ctx, answer.error_code, answer.leader_id.0, answer.leader_epoch)?;
+            self.on_common_response(ctx, received.error_code, received.leader_id.0, received.leader_epoch)?;
         if let Some(handled) = handled {
             return Ok(handled);
         }
         if let State::Resigned { unacked, .. } = &mut self.state {
             unacked.remove(&from);
         }
-        Ok(answer.error_code == 0)
+        Ok(received.error_code == 0)
     }
 
     /// Handles a BeginQuorumEpoch response.
@@ -200,10 +200,10 @@ impl Raft {
         ctx: &mut Ctx<'_>,
         response: &BeginQuorumEpochResponse,
     ) -> Result<bool, LogError> {
-        let answer = response.topics.first().and_then(|topic| topic.partitions.first());
-        let Some(answer) = answer.filter(|_| response.error_code == 0) else { return Ok(false) };
+        let received = response.topics.first().and_then(|topic| topic.partitions.first());
+        let Some(received) = received.filter(|_| response.error_code == 0) else { return Ok(false) };
         let handled =
-            self.on_common_response(ctx, answer.error_code, answer.leader_id.0, answer.leader_epoch)?;
-        Ok(handled.unwrap_or(answer.error_code == 0))
+            self.on_common_response(ctx, received.error_code, received.leader_id.0, received.leader_epoch)?;
+        Ok(handled.unwrap_or(received.error_code == 0))
     }
 }

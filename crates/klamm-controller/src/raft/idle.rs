@@ -16,15 +16,15 @@ impl Raft {
     /// Adds the delayed fetches that are fully caught up, and this controller's own fetch, to
     /// `traffic`.
     pub(crate) fn idle_traffic(&self, traffic: &mut IdleTraffic) {
-        if self.is_persisting() || self.closing.is_some() {
+        if self.is_persisting() || self.shutdown_deadline.is_some() {
             return;
         }
         let (end, committed) = (self.log.log_end_offset(), self.high_watermark.unwrap_or(-1));
         if self.is_leader() {
-            for (to, wanted, until) in self.fetches.iter() {
+            for (to, params, until) in self.fetch_purgatory.iter() {
                 let ReplyTo::Node { node: from, call } = to else { continue };
-                let holds_all = wanted.offset == end && wanted.high_watermark == committed;
-                if from == wanted.from && wanted.current_leader_epoch == self.epoch && holds_all {
+                let is_caught_up = params.offset == end && params.high_watermark == committed;
+                if from == params.from && params.current_leader_epoch == self.epoch && is_caught_up {
                     traffic.parked.push(ParkedFetch { from, call, until });
                 }
             }
@@ -32,7 +32,7 @@ impl Raft {
         if let State::Follower(follower) = &self.state
             && follower.download.is_none()
             && self.log.recovery_point() >= end
-            && let Some(call) = self.connections.fetching_from(follower.leader)
+            && let Some(call) = self.request_manager.fetching_from(follower.leader)
         {
             let wait = Duration::from_millis(u64::from(MAX_FETCH_WAIT_MS.unsigned_abs()));
             traffic.fetches.push(RepeatedFetch { call, to: follower.leader, wait });
@@ -59,13 +59,13 @@ impl Raft {
         };
         let is_idle =
             |to: ReplyTo| matches!(to, ReplyTo::Node { node, call } if peers.parked.contains(&(node, call)));
-        let parked = self.fetches.iter().filter(|(to, ..)| !is_idle(*to)).map(|(_, _, until)| until);
-        let cleaning = self.snapshots.next_deadline().map(|at| at.max(self.cleans_at(clock)));
+        let parked = self.fetch_purgatory.iter().filter(|(to, ..)| !is_idle(*to)).map(|(_, _, until)| until);
+        let cleaning = self.snapshots.next_deadline().map(|at| at.max(self.next_cleanup_at(clock)));
         parked
             .chain([state])
             .chain(self.retry_at)
-            .chain(self.closing)
-            .chain(self.change.as_ref().map(VoterChange::deadline))
+            .chain(self.shutdown_deadline)
+            .chain(self.voter_change.as_ref().map(VoterChange::deadline))
             .chain(cleaning)
             .min()
             .unwrap_or(Timestamp::MAX)
@@ -73,29 +73,29 @@ impl Raft {
 
     fn repeats_fetch(&self, peers: &IdlePeers) -> bool {
         let State::Follower(follower) = &self.state else { return false };
-        self.connections.fetching_from(follower.leader).is_some_and(|call| peers.fetches.contains(&call))
+        self.request_manager.fetching_from(follower.leader).is_some_and(|call| peers.fetches.contains(&call))
     }
 
     /// Returns the earliest time at which snapshot cleanup may delete something.
-    fn cleans_at(&self, clock: IdleClock) -> Timestamp {
+    fn next_cleanup_at(&self, clock: IdleClock) -> Timestamp {
         let sizes = self.snapshots.total_size() + self.log.size();
-        let several = self.snapshots.oldest_of_several_ms();
-        let too_large = u64::try_from(self.config.retention_bytes).is_ok_and(|most| sizes > most);
-        let too_old = several.map(|oldest| match self.config.retention_ms {
+        let oldest_snapshot_ms = self.snapshots.oldest_of_several_ms();
+        let too_large = u64::try_from(self.config.retention_bytes).is_ok_and(|max_bytes| sizes > max_bytes);
+        let too_old = oldest_snapshot_ms.map(|oldest| match self.config.retention_ms {
             _ if too_large => i64::MIN,
             retention if retention >= 0 => oldest.saturating_add(retention).saturating_add(1),
             _ => i64::MAX,
         });
         let next = [too_old, self.log.next_on_time_ms()].into_iter().flatten().min();
         // With nothing left to clean, the next run is the last.
-        let last = self.snapshots.next_deadline().filter(|_| several.is_none() && next.is_none());
+        let last = self.snapshots.next_deadline().filter(|_| oldest_snapshot_ms.is_none() && next.is_none());
         last.unwrap_or_else(|| next.map_or(Timestamp::MAX, |millis| clock.when(millis)))
     }
 
     /// Skips the snapshot cleanups and BeginQuorumEpoch checks that are due before `until`.
     pub(crate) fn skip_tasks(&mut self, until: Timestamp) {
         if let Some(at) = self.snapshots.next_deadline() {
-            self.snapshots.clean_later(first_from(at, CLEAN_INTERVAL, until));
+            self.snapshots.reschedule_cleanup(first_from(at, CLEAN_INTERVAL, until));
         }
         let interval = self.config.fetch_timeout / 2;
         if let State::Leader(leader) = &mut self.state {
@@ -110,13 +110,13 @@ impl Raft {
         from: NodeId,
         call: CallId,
         until: Timestamp,
-        asked: Timestamp,
+        sent_at: Timestamp,
     ) {
-        let Some(directory_id) = self.fetches.wait_until(ReplyTo::Node { node: from, call }, until) else {
+        let Some(directory_id) = self.fetch_purgatory.postpone(ReplyTo::Node { node: from, call }, until) else {
             return;
         };
         if let State::Leader(leader) = &mut self.state {
-            leader.note_idle_fetch(from, directory_id, asked, clock.wall_at(asked));
+            leader.record_idle_fetch(from, directory_id, sent_at, clock.wall_at(sent_at));
         }
     }
 

@@ -10,16 +10,16 @@ use klamm_wire::messages::BrokerId;
 use klamm_wire::messages::describe_quorum_response::ReplicaState as DescribedReplica;
 
 use super::quorum_state::State;
-use super::voters::VoterSets;
+use super::voters::VoterSetHistory;
 use super::{Raft, RaftConfig};
 
 /// The time without a fetch after which an observer is dropped
 /// (`LeaderState.OBSERVER_SESSION_TIMEOUT_MS`).
-const OBSERVER_SESSION: Duration = Duration::from_secs(300);
+const OBSERVER_SESSION_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The leader's state for one voter or observer.
 #[derive(Debug, Clone, Default)]
-struct Replica {
+struct ReplicaState {
     /// The directory id in the replica's fetches.
     directory_id: Uuid,
     /// The directory id in the voter set, if the log records one.
@@ -32,13 +32,13 @@ struct Replica {
     last_caught_up_ms: i64,
 }
 
-impl Replica {
+impl ReplicaState {
     fn new(voting_directory: Option<Uuid>) -> Self {
         Self { voting_directory, last_fetch_ms: -1, last_caught_up_ms: -1, ..Self::default() }
     }
 
     /// Whether a fetch with this directory id comes from the voter (`ReplicaState.matchesKey`).
-    fn votes_from(&self, directory_id: Uuid) -> bool {
+    fn matches_key(&self, directory_id: Uuid) -> bool {
         self.voting_directory.is_none_or(|voting| voting == directory_id)
     }
 }
@@ -49,8 +49,8 @@ pub(super) struct LeaderState {
     me: NodeId,
     /// The start offset of the epoch.
     pub(super) epoch_start: i64,
-    voters: SortedMap<NodeId, Replica>,
-    observers: SortedMap<(NodeId, Uuid), Replica>,
+    voters: SortedMap<NodeId, ReplicaState>,
+    observers: SortedMap<(NodeId, Uuid), ReplicaState>,
     /// The voters that have fetched since the check-quorum timer was last reset.
     fetched: SortedSet<NodeId>,
     /// When the leader resigns unless a majority fetches first. `None` if it is the only voter.
@@ -64,14 +64,14 @@ impl LeaderState {
     pub(super) fn new(
         now: Timestamp,
         epoch_start: i64,
-        voters: &VoterSets,
+        voters: &VoterSetHistory,
         me: NodeId,
         config: &RaftConfig,
     ) -> Self {
         // `LeaderState.CHECK_QUORUM_TIMEOUT_FACTOR`
         let check_quorum_timeout = config.check_quorum.then_some(config.fetch_timeout * 3 / 2);
-        let replica = |id| (id, Replica::new(voters.directory_of(id)));
-        let voters: SortedMap<NodeId, Replica> = voters.ids().into_iter().map(replica).collect();
+        let replica = |id| (id, ReplicaState::new(voters.directory_of(id)));
+        let voters: SortedMap<NodeId, ReplicaState> = voters.ids().into_iter().map(replica).collect();
         let is_alone = voters.len() == 1;
         Self {
             me,
@@ -86,15 +86,15 @@ impl LeaderState {
     }
 
     /// Switches to a new voter set, keeping each replica's state (`updateVoterAndObserverStates`).
-    pub(super) fn follow_voters(&mut self, voters: &VoterSets, now: Timestamp) {
+    pub(super) fn update_voters(&mut self, voters: &VoterSetHistory, now: Timestamp) {
         let before = std::mem::take(&mut self.voters);
         let before = before.into_iter().filter(|(_, replica)| replica.last_fetch.is_some());
         self.observers.extend(before.map(|(id, replica)| ((id, replica.directory_id), replica)));
         for id in voters.ids() {
             let directory = voters.directory_of(id);
             let known = directory.and_then(|directory| self.observers.remove(&(id, directory)));
-            let replica = known.unwrap_or_else(|| Replica::new(directory));
-            self.voters.insert(id, Replica { voting_directory: directory, ..replica });
+            let replica = known.unwrap_or_else(|| ReplicaState::new(directory));
+            self.voters.insert(id, ReplicaState { voting_directory: directory, ..replica });
         }
         self.fetched.retain(|id| self.voters.contains_key(id));
         let timeout = self.check_quorum_timeout.filter(|_| self.voters.len() > 1);
@@ -107,7 +107,7 @@ impl LeaderState {
     }
 
     fn is_voter(&self, id: NodeId, directory_id: Uuid) -> bool {
-        self.voters.get(&id).is_some_and(|voter| voter.votes_from(directory_id))
+        self.voters.get(&id).is_some_and(|voter| voter.matches_key(directory_id))
     }
 
     /// Whether an observer can become a voter without delaying commits: it has caught up, and has
@@ -121,10 +121,10 @@ impl LeaderState {
 
     /// Returns the voter or observer state for a node and directory id, adding an observer if
     /// needed.
-    fn replica_mut(&mut self, id: NodeId, directory_id: Uuid) -> &mut Replica {
-        match self.voters.get_mut(&id).filter(|voter| voter.votes_from(directory_id)) {
+    fn replica_mut(&mut self, id: NodeId, directory_id: Uuid) -> &mut ReplicaState {
+        match self.voters.get_mut(&id).filter(|voter| voter.matches_key(directory_id)) {
             Some(voter) => voter,
-            None => self.observers.entry((id, directory_id)).or_insert_with(|| Replica::new(None)),
+            None => self.observers.entry((id, directory_id)).or_insert_with(|| ReplicaState::new(None)),
         }
     }
 
@@ -140,13 +140,13 @@ impl LeaderState {
     }
 
     /// Returns the other voters that have not fetched for `interval`.
-    pub(super) fn silent_voters(&self, me: NodeId, now: Timestamp, interval: Duration) -> Vec<NodeId> {
-        let silent = |replica: &Replica| replica.last_fetch.is_none_or(|last| last + interval <= now);
-        self.voters.iter().filter(|(id, r)| **id != me && silent(r)).map(|(id, _)| *id).collect()
+    pub(super) fn inactive_voters(&self, me: NodeId, now: Timestamp, interval: Duration) -> Vec<NodeId> {
+        let is_inactive = |replica: &ReplicaState| replica.last_fetch.is_none_or(|last| last + interval <= now);
+        self.voters.iter().filter(|(id, r)| **id != me && is_inactive(r)).map(|(id, _)| *id).collect()
     }
 
     /// Counts a voter as reachable for check quorum (`updateCheckQuorumForFollowingVoter`).
-    pub(super) fn note_contact(&mut self, voter: NodeId, now: Timestamp) {
+    pub(super) fn update_check_quorum(&mut self, voter: NodeId, now: Timestamp) {
         if !self.voters.contains_key(&voter) {
             return;
         }
@@ -160,7 +160,7 @@ impl LeaderState {
     }
 
     /// Updates a replica's state from its fetch (`ReplicaState.updateFollowerState`).
-    pub(super) fn note_fetch(
+    pub(super) fn update_replica_state(
         &mut self,
         ctx: &Ctx<'_>,
         from: NodeId,
@@ -181,12 +181,12 @@ impl LeaderState {
         replica.last_fetch = Some(ctx.now);
         replica.end_offset = Some(offset);
         if self.is_voter(from, directory_id) {
-            self.note_contact(from, ctx.now);
+            self.update_check_quorum(from, ctx.now);
         }
     }
 
     /// Records a skipped idle fetch, at time `at`, from a replica that is caught up.
-    pub(super) fn note_idle_fetch(&mut self, from: NodeId, directory_id: Uuid, at: Timestamp, wall_ms: i64) {
+    pub(super) fn record_idle_fetch(&mut self, from: NodeId, directory_id: Uuid, at: Timestamp, wall_ms: i64) {
         let votes = self.is_voter(from, directory_id);
         let replica =
             if votes { self.voters.get_mut(&from) } else { self.observers.get_mut(&(from, directory_id)) };
@@ -196,7 +196,7 @@ impl LeaderState {
             replica.last_fetch = Some(at);
         }
         if votes {
-            self.note_contact(from, at);
+            self.update_check_quorum(from, at);
         }
     }
 
@@ -204,7 +204,7 @@ impl LeaderState {
     /// leader's flushed end offset.
     pub(super) fn majority_offset(&self, me: NodeId, own_end: i64) -> Option<i64> {
         let end =
-            |(id, replica): (&NodeId, &Replica)| if *id == me { Some(own_end) } else { replica.end_offset };
+            |(id, replica): (&NodeId, &ReplicaState)| if *id == me { Some(own_end) } else { replica.end_offset };
         let mut ends: Vec<Option<i64>> = self.voters.iter().map(end).collect();
         ends.sort_unstable_by(|a, b| b.cmp(a));
         ends[ends.len() / 2]
@@ -219,7 +219,7 @@ impl Raft {
 
     /// Returns the states of the voters and the observers for DescribeQuorum, or `None` if this is
     /// not the leader.
-    pub(crate) fn described(
+    pub(crate) fn describe_replicas(
         &mut self,
         ctx: &Ctx<'_>,
     ) -> Option<(Vec<DescribedReplica>, Vec<DescribedReplica>)> {
@@ -227,9 +227,9 @@ impl Raft {
         let State::Leader(leader) = &mut self.state else { return None };
         leader
             .observers
-            .retain(|_, replica| replica.last_fetch.is_some_and(|last| last + OBSERVER_SESSION > ctx.now));
+            .retain(|_, replica| replica.last_fetch.is_some_and(|last| last + OBSERVER_SESSION_TIMEOUT > ctx.now));
         let now_ms = ctx.wall.millis();
-        let describe = |id: NodeId, directory_id: Uuid, replica: &Replica| {
+        let describe = |id: NodeId, directory_id: Uuid, replica: &ReplicaState| {
             let (end, fetched, caught_up) = if id == me {
                 (own_end, now_ms, now_ms)
             } else {
@@ -243,10 +243,10 @@ impl Raft {
                 .with_last_caught_up_timestamp(caught_up)
         };
         // Static voters (`controller.quorum.voters`) have no directory id.
-        let voter = |(id, replica): (&NodeId, &Replica)| {
+        let voter = |(id, replica): (&NodeId, &ReplicaState)| {
             describe(*id, replica.voting_directory.unwrap_or_default(), replica)
         };
-        let observer = |((id, directory_id), replica): (&(NodeId, Uuid), &Replica)| {
+        let observer = |((id, directory_id), replica): (&(NodeId, Uuid), &ReplicaState)| {
             describe(*id, *directory_id, replica)
         };
         Some((leader.voters.iter().map(voter).collect(), leader.observers.iter().map(observer).collect()))

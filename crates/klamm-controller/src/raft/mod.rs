@@ -8,10 +8,10 @@
 //! This module does not interpret metadata records.
 
 mod batch;
-mod connections;
+mod request_manager;
 mod election;
 mod epoch;
-mod fetches;
+mod fetch_purgatory;
 mod idle;
 mod leader;
 mod quorum_state;
@@ -25,7 +25,7 @@ mod voters;
 
 pub(crate) use batch::{MAX_RECORDS_PER_BATCH, join};
 pub(crate) use quorum_state::{ElectionState, QUORUM_STATE};
-pub(crate) use replication::Wanted;
+pub(crate) use replication::FetchParams;
 pub(crate) use storage::storage_error;
 
 use std::sync::Arc;
@@ -39,15 +39,15 @@ use klamm_node::{CallId, Ctx, Era, Eras, EventId, NodeId, Rng, SendError, Timest
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{Request, Response, StrBytes, Uuid};
 
-use crate::counts::LogCounts;
+use crate::metrics::RaftMetrics;
 use crate::settings::ControllerSettings;
-use connections::{Connections, Purpose};
-use fetches::ParkedFetches;
+use request_manager::{RequestManager, RequestKind};
+use fetch_purgatory::FetchPurgatory;
 use quorum_state::State;
 use snapshot::Snapshots;
 use storage::{check_or_write_meta, log_config};
 use voter_changes::VoterChange;
-use voters::VoterSets;
+use voters::VoterSetHistory;
 
 /// The controller's log directory on its disk.
 pub(crate) const LOG_DIR: &str = "logs";
@@ -106,11 +106,11 @@ pub(crate) struct Raft {
     cluster_id: StrBytes,
     /// The current voters, derived from `voter_sets`.
     voters: Vec<NodeId>,
-    voter_sets: VoterSets,
+    voter_sets: VoterSetHistory,
     /// The voter change in progress on this leader.
-    change: Option<VoterChange>,
+    voter_change: Option<VoterChange>,
     /// Controllers to query for the leader (`controller.quorum.bootstrap.servers`).
-    contacts: Vec<NodeId>,
+    bootstrap_controllers: Vec<NodeId>,
     config: RaftConfig,
     /// A dedicated random stream, so that elections do not affect other random values.
     rng: Rng,
@@ -121,8 +121,8 @@ pub(crate) struct Raft {
     /// The end of the known committed range.
     high_watermark: Option<i64>,
     snapshots: Snapshots,
-    connections: Connections,
-    fetches: ParkedFetches,
+    request_manager: RequestManager,
+    fetch_purgatory: FetchPurgatory,
     /// The contents of `quorum-state`, including a write in progress.
     written: Option<ElectionState>,
     /// The write of `quorum-state` in progress.
@@ -130,10 +130,10 @@ pub(crate) struct Raft {
     /// When the next request backoff ends.
     retry_at: Option<Timestamp>,
     /// The trace event of the last state transition, which is the cause of the state's deadlines.
-    since: Option<EventId>,
+    transition_event: Option<EventId>,
     /// The deadline of a graceful shutdown in progress.
-    closing: Option<Timestamp>,
-    pub(crate) counts: LogCounts,
+    shutdown_deadline: Option<Timestamp>,
+    pub(crate) metrics: RaftMetrics,
 }
 
 impl Raft {
@@ -172,9 +172,9 @@ impl Raft {
             directory_id,
             cluster_id: settings.cluster_id.clone(),
             voters: Vec::new(),
-            voter_sets: VoterSets::new(settings.voters.clone()),
-            change: None,
-            contacts: settings.contacts.clone(),
+            voter_sets: VoterSetHistory::new(settings.voters.clone()),
+            voter_change: None,
+            bootstrap_controllers: settings.bootstrap_controllers.clone(),
             config: RaftConfig::new(config, settings.eras),
             rng: Rng::stream(directory_id.as_u64_pair().1, &stream),
             epoch: 0,
@@ -182,14 +182,14 @@ impl Raft {
             state: State::Unattached { leader: None, deadline: Timestamp::MAX },
             high_watermark: None,
             snapshots,
-            connections: Connections::default(),
-            fetches: ParkedFetches::default(),
+            request_manager: RequestManager::default(),
+            fetch_purgatory: FetchPurgatory::default(),
             written: None,
             persisting: None,
             retry_at: None,
-            since: None,
-            closing: None,
-            counts: LogCounts::default(),
+            transition_event: None,
+            shutdown_deadline: None,
+            metrics: RaftMetrics::default(),
             disk,
         };
         raft.truncate_to_latest_snapshot(now_ms)?;
@@ -199,34 +199,34 @@ impl Raft {
 
     /// Restores the election state of the previous incarnation (`QuorumState.initialize`).
     pub(crate) fn start(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
-        let left = ElectionState::read(self.disk.as_ref(), self.log.dir())?;
-        self.epoch = left.epoch;
-        self.voted = left.voted;
-        self.written = Some(left);
+        let stored = ElectionState::read(self.disk.as_ref(), self.log.dir())?;
+        self.epoch = stored.epoch;
+        self.voted = stored.voted;
+        self.written = Some(stored);
         self.flush(ctx.wall.millis())?;
         let deadline = self.election_deadline(ctx);
         let last_epoch = self.last_epoch();
-        if left.epoch < last_epoch {
+        if stored.epoch < last_epoch {
             // The log has a later epoch than the quorum-state file.
             let state = State::Unattached { leader: None, deadline };
             self.transition(ctx, last_epoch, None, state, "started")?;
-        } else if left.leader == Some(self.me) {
+        } else if stored.leader == Some(self.me) {
             // This controller was the leader of the epoch. It must neither vote for another
             // candidate in that epoch, nor write a different record at one of its offsets.
             let successors: Vec<NodeId> = self.others().collect();
             let state =
                 State::Resigned { unacked: successors.iter().copied().collect(), successors, deadline };
-            self.transition(ctx, left.epoch, left.voted, state, "led the epoch before its restart")?;
-        } else if left.voted == Some(self.me) && self.is_voter() {
+            self.transition(ctx, stored.epoch, stored.voted, state, "led the epoch before its restart")?;
+        } else if stored.voted == Some(self.me) && self.is_voter() {
             self.resume_candidacy(ctx)?;
-        } else if let Some(leader) = left.leader.filter(|leader| self.voters.contains(leader)) {
-            self.become_follower(ctx, left.epoch, leader, "followed it before its restart")?;
+        } else if let Some(leader) = stored.leader.filter(|leader| self.voters.contains(leader)) {
+            self.become_follower(ctx, stored.epoch, leader, "followed it before its restart")?;
         } else {
             let state = State::Unattached { leader: None, deadline };
-            self.transition(ctx, left.epoch, left.voted, state, "started")?;
+            self.transition(ctx, stored.epoch, stored.voted, state, "started")?;
         }
         if self.is_only_voter() && self.is_voter() && !self.is_leader() {
-            self.stand(ctx, "is the only voter")?;
+            self.start_election(ctx, "is the only voter")?;
         }
         self.poll(ctx)
     }
@@ -244,9 +244,9 @@ impl Raft {
     pub(crate) fn poll(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         self.expire_fetches(ctx);
         self.clean_snapshots(ctx)?;
-        self.end_voter_change(ctx)?;
+        self.maybe_complete_voter_change(ctx)?;
         if [self.state_deadline(), self.retry_at].into_iter().flatten().any(|at| at <= ctx.now) {
-            ctx.follow(self.since);
+            ctx.follow(self.transition_event);
         }
         // This converges quickly: each state leads to one with a future deadline or none.
         for _ in 0..4 {
@@ -256,13 +256,13 @@ impl Raft {
                 break;
             }
         }
-        self.retry_at = self.connections.next_ready(ctx.now);
+        self.retry_at = self.request_manager.next_ready(ctx.now);
         Ok(())
     }
 
     fn poll_state(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let now = ctx.now;
-        if self.closing.is_some() {
+        if self.shutdown_deadline.is_some() {
             if matches!(self.state, State::Leader(_)) {
                 self.become_resigned(ctx, "shuts down")?;
             }
@@ -271,14 +271,14 @@ impl Raft {
         }
         match &self.state {
             State::Unattached { deadline, .. } if *deadline <= now && self.is_voter() => {
-                self.stand(ctx, "has no leader for an election timeout")
+                self.start_election(ctx, "has no leader for an election timeout")
             }
             State::Unattached { .. } => {
                 self.send_fetch(ctx);
                 Ok(())
             }
             State::Follower(follower) if follower.fetch_deadline <= now && self.is_voter() => {
-                self.stand(ctx, "its leader has not answered for a fetch timeout")
+                self.start_election(ctx, "its leader has not answered for a fetch timeout")
             }
             State::Follower(_) if self.is_installing() => Ok(()),
             State::Follower(_) => {
@@ -286,7 +286,7 @@ impl Raft {
                 Ok(())
             }
             State::Prospective { deadline, .. } if *deadline <= now => {
-                self.give_up_prospect(ctx, "got too few pre-votes in time")
+                self.on_pre_vote_lost(ctx, "got too few pre-votes in time")
             }
             State::Candidate { deadline, backing_off: true, retries, .. } if *deadline <= now => {
                 let retries = retries + 1;
@@ -294,7 +294,7 @@ impl Raft {
             }
             State::Candidate { deadline, backing_off: false, .. } if *deadline <= now => {
                 if self.config.pre_vote {
-                    self.stand(ctx, "got too few votes in time")
+                    self.start_election(ctx, "got too few votes in time")
                 } else {
                     self.back_off_candidacy(ctx);
                     Ok(())
@@ -326,14 +326,14 @@ impl Raft {
 
     /// Returns when [`poll`](Self::poll) must be called next.
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
-        let change = self.change.as_ref().map(VoterChange::deadline);
-        let others = [self.retry_at, self.fetches.next_deadline(), self.snapshots.next_deadline(), change];
+        let voter_change = self.voter_change.as_ref().map(VoterChange::deadline);
+        let others = [self.retry_at, self.fetch_purgatory.next_deadline(), self.snapshots.next_deadline(), voter_change];
         others.into_iter().flatten().chain(self.state_deadline()).min()
     }
 
     /// Records `cause` as the trace cause of the timers that the current step set.
     pub(crate) fn stamp_timers(&mut self, cause: Option<EventId>) {
-        self.fetches.stamp(cause);
+        self.fetch_purgatory.stamp(cause);
     }
 
     /// Returns the next deadline of the current state.
@@ -351,13 +351,13 @@ impl Raft {
                 leader.check_quorum_at().map_or(leader.begin_epoch_at, |at| at.min(leader.begin_epoch_at)),
             ),
         };
-        if self.closing.is_some() { self.closing } else { state }
+        if self.shutdown_deadline.is_some() { self.shutdown_deadline } else { state }
     }
 
     /// Sends a request to another controller.
-    fn send(&mut self, ctx: &mut Ctx<'_>, to: NodeId, version: i16, request: Request, purpose: Purpose) {
+    fn send(&mut self, ctx: &mut Ctx<'_>, to: NodeId, version: i16, request: Request, request_kind: RequestKind) {
         let call = ctx.send(to, version, request, self.config.request_timeout_ms);
-        self.connections.sent(to, call, purpose);
+        self.request_manager.on_request_sent(to, call, request_kind);
     }
 
     /// Handles the response to, or failure of, a request to another controller.
@@ -367,48 +367,48 @@ impl Raft {
         call: CallId,
         result: Result<Response, SendError>,
     ) -> Result<(), LogError> {
-        let Some((from, purpose)) = self.connections.answered(call) else { return Ok(()) };
+        let Some((from, request_kind)) = self.request_manager.complete(call) else { return Ok(()) };
         let response = match result {
             Ok(response) => response,
             Err(error) => {
-                self.connections.disconnected(from, ctx.now, &mut self.rng);
-                if purpose == Purpose::ApiVersions {
+                self.request_manager.on_disconnect(from, ctx.now, &mut self.rng);
+                if request_kind == RequestKind::ApiVersions {
                     self.on_api_versions_response(ctx, from, Err(error))?;
                 }
                 return Ok(());
             }
         };
-        self.connections.reached(from);
+        self.request_manager.on_node_reached(from);
         let before = self.epoch;
-        let well = match (purpose, response) {
-            (Purpose::Fetch, Response::Fetch(response)) => self.on_fetch_response(ctx, response)?,
-            (Purpose::Vote { pre_vote }, Response::Other(kind)) => match *kind {
+        let succeeded = match (request_kind, response) {
+            (RequestKind::Fetch, Response::Fetch(response)) => self.on_fetch_response(ctx, response)?,
+            (RequestKind::Vote { pre_vote }, Response::Other(kind)) => match *kind {
                 ResponseKind::Vote(response) => self.on_vote_response(ctx, from, pre_vote, &response)?,
                 _ => false,
             },
-            (Purpose::BeginQuorumEpoch, Response::Other(kind)) => match *kind {
+            (RequestKind::BeginQuorumEpoch, Response::Other(kind)) => match *kind {
                 ResponseKind::BeginQuorumEpoch(response) => self.on_begin_epoch_response(ctx, &response)?,
                 _ => false,
             },
-            (Purpose::EndQuorumEpoch, Response::Other(kind)) => match *kind {
+            (RequestKind::EndQuorumEpoch, Response::Other(kind)) => match *kind {
                 ResponseKind::EndQuorumEpoch(response) => self.on_end_epoch_response(ctx, from, &response)?,
                 _ => false,
             },
-            (Purpose::ApiVersions, Response::Other(kind)) => match *kind {
+            (RequestKind::ApiVersions, Response::Other(kind)) => match *kind {
                 ResponseKind::ApiVersions(response) => {
                     self.on_api_versions_response(ctx, from, Ok(&response))?
                 }
                 _ => false,
             },
-            (Purpose::FetchSnapshot, Response::Other(kind)) => match *kind {
+            (RequestKind::FetchSnapshot, Response::Other(kind)) => match *kind {
                 ResponseKind::FetchSnapshot(response) => self.on_fetch_snapshot_response(ctx, response)?,
                 _ => false,
             },
             _ => false,
         };
-        if !well && before == self.epoch {
+        if !succeeded && before == self.epoch {
             // An immediate retry would get the same response.
-            self.connections.back_off(from, ctx.now + self.config.retry_backoff);
+            self.request_manager.back_off(from, ctx.now + self.config.retry_backoff);
         }
         Ok(())
     }
@@ -424,18 +424,18 @@ impl Raft {
     }
 
     /// Starts a graceful shutdown: a leader resigns and waits for a successor.
-    pub(crate) fn begin_shutdown(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
-        self.closing = Some(ctx.now + SHUTDOWN_TIMEOUT);
+    pub(crate) fn start_shutdown(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
+        self.shutdown_deadline = Some(ctx.now + SHUTDOWN_TIMEOUT);
         self.poll(ctx)
     }
 
     /// Whether a graceful shutdown can complete (`maybeCompleteShutdown`): another controller is
     /// the leader, no other voter is reachable, or the timeout has expired.
-    pub(crate) fn may_close(&self, now: Timestamp) -> bool {
-        let Some(deadline) = self.closing else { return false };
+    pub(crate) fn can_complete_shutdown(&self, now: Timestamp) -> bool {
+        let Some(deadline) = self.shutdown_deadline else { return false };
         let another_leads = self.leader().is_some_and(|leader| leader != self.me);
         let was_leader = matches!(self.state, State::Leader(_) | State::Resigned { .. });
-        let alone = self.others().all(|other| self.connections.is_unreachable(other));
+        let alone = self.others().all(|other| self.request_manager.is_unreachable(other));
         deadline <= now || another_leads || !was_leader || alone
     }
 

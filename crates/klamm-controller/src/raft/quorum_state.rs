@@ -7,7 +7,7 @@ use klamm_node::{Ctx, NodeId, Timestamp, TraceKind};
 use klamm_sorted::SortedSet;
 
 use super::Raft;
-use super::election::Election;
+use super::election::EpochElection;
 use super::leader::LeaderState;
 use super::snapshot::SnapshotDownload;
 
@@ -22,13 +22,13 @@ pub(super) enum State {
     /// Requests pre-votes without bumping the epoch (KIP-996).
     Prospective {
         leader: Option<NodeId>,
-        election: Election,
+        election: EpochElection,
         deadline: Timestamp,
     },
     /// Has voted for itself and requests votes. Without pre-vote, it may also be backing off after
     /// a lost election.
     Candidate {
-        election: Election,
+        election: EpochElection,
         deadline: Timestamp,
         retries: u32,
         backing_off: bool,
@@ -190,8 +190,8 @@ impl Raft {
             let (to, leader) = (self.state.name(), self.leader());
             ctx.trace(TraceKind::QuorumState { from, to, epoch, leader, cause });
         }
-        self.since = ctx.trace.effect();
-        self.connections.reset();
+        self.transition_event = ctx.trace.effect();
+        self.request_manager.reset();
         self.persist()
     }
 

@@ -9,7 +9,7 @@ use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
 use klamm_wire::{ErrorCode, FetchPartition, FetchResponse, StrBytes, Uuid};
 
 use super::Raft;
-use super::connections::Purpose;
+use super::request_manager::RequestKind;
 use super::quorum_state::State;
 
 /// The maximum time that the leader may delay a fetch, in milliseconds
@@ -21,7 +21,7 @@ const FETCH_VERSION: i16 = 18;
 
 /// The parameters of a fetch from a voter or an observer.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Wanted {
+pub(crate) struct FetchParams {
     pub(crate) from: NodeId,
     pub(crate) directory_id: Uuid,
     pub(crate) offset: i64,
@@ -34,7 +34,7 @@ pub(crate) struct Wanted {
 }
 
 /// The result of validating a fetch offset and epoch against the local log.
-enum Validity {
+enum OffsetValidation {
     Valid,
     Diverging { epoch: i32, end_offset: i64 },
     Snapshot { end_offset: i64, epoch: i32 },
@@ -76,73 +76,73 @@ impl Raft {
     /// Builds the response to a fetch, and returns whether it can be sent immediately
     /// (`tryCompleteFetchRequest`). If `update_state` is true, also updates the fetcher's replica
     /// state.
-    pub(super) fn read_for(&mut self, ctx: &Ctx<'_>, wanted: Wanted, note: bool) -> (FetchResponse, bool) {
+    pub(super) fn try_complete_fetch(&mut self, ctx: &Ctx<'_>, params: FetchParams, update_state: bool) -> (FetchResponse, bool) {
         // An epoch of -1 matches any leader epoch.
-        let asked_epoch =
-            if wanted.current_leader_epoch == -1 { self.epoch } else { wanted.current_leader_epoch };
-        if let Some(error) = self.leader_only_error(asked_epoch) {
+        let request_epoch =
+            if params.current_leader_epoch == -1 { self.epoch } else { params.current_leader_epoch };
+        if let Some(error) = self.leader_only_error(request_epoch) {
             return (self.fetch_response(FetchPartition::error(0, error)), true);
         }
         let mut partition = FetchPartition::error(0, ErrorCode::None);
-        let mut worth_sending;
-        match self.validate_offset(wanted.offset, wanted.last_fetched_epoch) {
-            Validity::Valid => {
+        let mut can_complete;
+        match self.validate_offset(params.offset, params.last_fetched_epoch) {
+            OffsetValidation::Valid => {
                 let leader_end = self.log.log_end_offset();
                 if let State::Leader(leader) = &mut self.state
-                    && note
-                    && wanted.from.0 >= 0
-                    && wanted.from != self.me
+                    && update_state
+                    && params.from.0 >= 0
+                    && params.from != self.me
                 {
-                    leader.note_fetch(ctx, wanted.from, wanted.directory_id, wanted.offset, leader_end);
+                    leader.update_replica_state(ctx, params.from, params.directory_id, params.offset, leader_end);
                 }
                 self.update_leader_high_watermark();
-                match self.read_log(wanted.offset, wanted.max_bytes) {
+                match self.read_log(params.offset, params.max_bytes) {
                     Ok(records) => {
-                        worth_sending = !records.is_empty();
+                        can_complete = !records.is_empty();
                         partition.records = records;
                     }
                     Err(error) => {
-                        worth_sending = true;
+                        can_complete = true;
                         partition.error_code = error.code();
                     }
                 }
             }
-            Validity::Diverging { epoch, end_offset } => {
-                worth_sending = true;
+            OffsetValidation::Diverging { epoch, end_offset } => {
+                can_complete = true;
                 let end = EpochEndOffset::default().with_epoch(epoch).with_end_offset(end_offset);
                 partition.diverging_epoch = Some(end);
             }
-            Validity::Snapshot { end_offset, epoch } => {
-                worth_sending = true;
+            OffsetValidation::Snapshot { end_offset, epoch } => {
+                can_complete = true;
                 let id = klamm_wire::messages::fetch_response::SnapshotId::default();
                 partition.snapshot_id = Some(id.with_end_offset(end_offset).with_epoch(epoch));
             }
         }
         let high_watermark = self.high_watermark.unwrap_or(-1);
-        worth_sending |= wanted.high_watermark < high_watermark;
+        can_complete |= params.high_watermark < high_watermark;
         partition.log_start_offset = self.log.log_start_offset();
         partition.high_watermark = high_watermark;
-        (self.fetch_response(partition), worth_sending)
+        (self.fetch_response(partition), can_complete)
     }
 
     /// Checks for divergence from a fetcher whose last record, at `offset - 1`, has the given epoch
     /// (`RaftLog.validateOffsetAndEpoch`).
-    fn validate_offset(&self, offset: i64, epoch: i32) -> Validity {
+    fn validate_offset(&self, offset: i64, epoch: i32) -> OffsetValidation {
         let latest = self.snapshots.latest();
         if offset == 0 && latest.is_some() || self.needs_snapshot(offset, epoch) {
             return match latest {
-                Some(id) => Validity::Snapshot { end_offset: id.end_offset, epoch: id.epoch },
-                None => Validity::Valid,
+                Some(id) => OffsetValidation::Snapshot { end_offset: id.end_offset, epoch: id.epoch },
+                None => OffsetValidation::Valid,
             };
         }
         if self.log.log_start_offset() == 0 && offset == 0 {
-            return Validity::Valid;
+            return OffsetValidation::Valid;
         }
         let end = self.end_offset_for_epoch(epoch);
         if end.1 == epoch && end.0 >= offset {
-            Validity::Valid
+            OffsetValidation::Valid
         } else {
-            Validity::Diverging { epoch: end.1, end_offset: end.0 }
+            OffsetValidation::Diverging { epoch: end.1, end_offset: end.0 }
         }
     }
 
@@ -187,7 +187,7 @@ impl Raft {
     /// is in flight (`maybeSendFetchToBestNode`).
     pub(super) fn send_fetch(&mut self, ctx: &mut Ctx<'_>) {
         // Appended records must be durable before the leader counts them as replicated.
-        if self.connections.is_fetching() || self.log.recovery_point() < self.log.log_end_offset() {
+        if self.request_manager.is_fetching() || self.log.recovery_point() < self.log.log_end_offset() {
             return;
         }
         let leader = match &self.state {
@@ -196,16 +196,16 @@ impl Raft {
             _ => return,
         };
         let to =
-            leader.filter(|leader| self.connections.is_ready(*leader, ctx.now)).or_else(|| self.anybody(ctx));
+            leader.filter(|leader| self.request_manager.is_ready(*leader, ctx.now)).or_else(|| self.find_ready_bootstrap_server(ctx));
         let Some(to) = to else { return };
         if let State::Follower(follower) = &self.state
             && let Some(download) = &follower.download
             && to == follower.leader
         {
             let request = self.fetch_snapshot_request(download);
-            return self.send(ctx, to, 1, request.into(), Purpose::FetchSnapshot);
+            return self.send(ctx, to, 1, request.into(), RequestKind::FetchSnapshot);
         }
-        let asked = Asked::default()
+        let fetch_partition = Asked::default()
             .with_partition(0)
             .with_current_leader_epoch(self.epoch)
             .with_fetch_offset(self.log.log_end_offset())
@@ -217,7 +217,7 @@ impl Raft {
         let topic = FetchTopic::default()
             .with_topic(TopicName(StrBytes::from_static_str(METADATA_TOPIC)))
             .with_topic_id(METADATA_TOPIC_ID)
-            .with_partitions(vec![asked]);
+            .with_partitions(vec![fetch_partition]);
         let request = FetchRequest::default()
             .with_cluster_id(Some(self.cluster_id.clone()))
             .with_replica_state(Asker::default().with_replica_id(BrokerId(self.me.0)))
@@ -226,15 +226,15 @@ impl Raft {
             .with_max_bytes(self.config.fetch_max_bytes)
             .with_session_epoch(0)
             .with_topics(vec![topic]);
-        self.send(ctx, to, FETCH_VERSION, request.into(), Purpose::Fetch);
+        self.send(ctx, to, FETCH_VERSION, request.into(), RequestKind::Fetch);
     }
 
     /// Picks a random other controller that is ready for a request (`findReadyBootstrapServer`).
-    fn anybody(&mut self, ctx: &Ctx<'_>) -> Option<NodeId> {
-        let contacts = self.contacts.iter().filter(|contact| !self.voters.contains(contact));
+    fn find_ready_bootstrap_server(&mut self, ctx: &Ctx<'_>) -> Option<NodeId> {
+        let contacts = self.bootstrap_controllers.iter().filter(|contact| !self.voters.contains(contact));
         let others = self.voters.iter().chain(contacts).copied().filter(|other| *other != self.me);
         let others: Vec<NodeId> = others.collect();
-        let ready = |voter: &NodeId| self.connections.is_ready(*voter, ctx.now);
+        let ready = |voter: &NodeId| self.request_manager.is_ready(*voter, ctx.now);
         if !others.iter().any(ready) {
             return None;
         }
@@ -250,44 +250,44 @@ impl Raft {
         ctx: &mut Ctx<'_>,
         mut response: FetchResponse,
     ) -> Result<bool, LogError> {
-        let answer = response.topics.pop().and_then(|mut topic| topic.partitions.pop());
-        let Some(answer) = answer.filter(|_| response.error_code == ErrorCode::None) else {
+        let received = response.topics.pop().and_then(|mut topic| topic.partitions.pop());
+        let Some(received) = received.filter(|_| response.error_code == ErrorCode::None) else {
             return Ok(false);
         };
-        let (leader, epoch) = answer
+        let (leader, epoch) = received
             .current_leader
             .as_ref()
             .map_or((-1, -1), |leader| (leader.leader_id.0, leader.leader_epoch));
-        let handled = self.on_common_response(ctx, answer.error_code.code(), leader, epoch)?;
+        let handled = self.on_common_response(ctx, received.error_code.code(), leader, epoch)?;
         if let Some(handled) = handled {
             return Ok(handled);
         }
-        if answer.error_code != ErrorCode::None || !matches!(self.state, State::Follower(_)) {
+        if received.error_code != ErrorCode::None || !matches!(self.state, State::Follower(_)) {
             return Ok(false);
         }
         let now_ms = ctx.wall.millis();
-        if let Some(end) = &answer.diverging_epoch {
+        if let Some(end) = &received.diverging_epoch {
             self.truncate_to_divergence(ctx, end.end_offset, end.epoch)?;
-        } else if let Some(id) = &answer.snapshot_id {
-            self.begin_download(id.end_offset, id.epoch);
+        } else if let Some(id) = &received.snapshot_id {
+            self.start_download(id.end_offset, id.epoch);
         } else {
-            if !answer.records.is_empty() {
+            if !received.records.is_empty() {
                 let info = self
                     .log
-                    .append_as_follower(self.disk.as_mut(), &answer.records, self.epoch, now_ms)
+                    .append_as_follower(self.disk.as_mut(), &received.records, self.epoch, now_ms)
                     .map_err(super::storage_error)?;
-                self.counts.note_fetch(now_ms, info.records);
+                self.metrics.record_fetch(now_ms, info.records);
                 self.flush(now_ms)?;
-                self.voters_appended(&answer.records, ctx.now)?;
+                self.update_voters_after_append(&received.records, ctx.now)?;
             }
-            self.update_follower_high_watermark(answer.high_watermark);
+            self.update_follower_high_watermark(received.high_watermark);
         }
-        self.note_successful_fetch(ctx);
+        self.reset_fetch_timeout(ctx);
         Ok(true)
     }
 
     /// Resets the fetch timeout after a successful fetch from the leader.
-    pub(super) fn note_successful_fetch(&mut self, ctx: &Ctx<'_>) {
+    pub(super) fn reset_fetch_timeout(&mut self, ctx: &Ctx<'_>) {
         let timeout = self.config.fetch_timeout;
         if let State::Follower(follower) = &mut self.state {
             follower.fetch_deadline = ctx.now + timeout;
@@ -325,7 +325,7 @@ impl Raft {
             )));
         }
         self.log.truncate_to(self.disk.as_mut(), target, ctx.wall.millis())?;
-        self.voters_truncated(ctx.now);
+        self.update_voters_after_truncation(ctx.now);
         if target < log_end {
             ctx.trace(TraceKind::LogTruncated {
                 partition: TopicPartition::new(StrBytes::from_static_str(METADATA_TOPIC), 0),

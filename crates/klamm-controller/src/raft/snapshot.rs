@@ -27,7 +27,7 @@ pub(super) struct SnapshotDownload {
 
 /// A snapshot that is written but not yet durable.
 #[derive(Debug, Clone, Copy)]
-struct Pending {
+struct PendingSnapshot {
     flush: FlushId,
     id: SnapshotId,
     installs: bool,
@@ -38,7 +38,7 @@ struct Pending {
 pub(super) struct Snapshots {
     /// Each snapshot's id, size in bytes, and last record timestamp in milliseconds, sorted by id.
     files: Vec<(SnapshotId, u64, i64)>,
-    pending: Option<Pending>,
+    pending: Option<PendingSnapshot>,
     clean_at: Option<Timestamp>,
 }
 
@@ -82,7 +82,7 @@ impl Snapshots {
     }
 
     /// Reschedules the next cleanup.
-    pub(super) const fn clean_later(&mut self, at: Timestamp) {
+    pub(super) const fn reschedule_cleanup(&mut self, at: Timestamp) {
         self.clean_at = Some(at);
     }
 
@@ -134,16 +134,16 @@ impl Raft {
     ) -> Result<(), LogError> {
         let path = self.snapshot_path(id);
         match self.disk.replace_file(&path, bytes)? {
-            FlushState::Done => self.note_written(ctx, id, installs),
+            FlushState::Done => self.on_snapshot_durable(ctx, id, installs),
             FlushState::Pending(flush) => {
-                self.snapshots.pending = Some(Pending { flush, id, installs });
+                self.snapshots.pending = Some(PendingSnapshot { flush, id, installs });
                 Ok(())
             }
         }
     }
 
     /// Registers a snapshot once its file is durable, and installs it if it was fetched.
-    fn note_written(&mut self, ctx: &mut Ctx<'_>, id: SnapshotId, installs: bool) -> Result<(), LogError> {
+    fn on_snapshot_durable(&mut self, ctx: &mut Ctx<'_>, id: SnapshotId, installs: bool) -> Result<(), LogError> {
         let bytes = self.disk.read_file(&self.snapshot_path(id))?.unwrap_or_default();
         let timestamp = snapshot::last_timestamp(&bytes).unwrap_or(0);
         self.snapshots.files.retain(|(known, ..)| *known != id);
@@ -171,7 +171,7 @@ impl Raft {
             return Ok(false);
         };
         if written {
-            self.note_written(ctx, pending.id, pending.installs)?;
+            self.on_snapshot_durable(ctx, pending.id, pending.installs)?;
         }
         Ok(true)
     }
@@ -183,7 +183,7 @@ impl Raft {
         self.log.truncate_fully_and_start_at(self.disk.as_mut(), id.end_offset, None, now_ms)?;
         // The next fetch waits until the log is flushed, even though it is empty.
         self.flush(now_ms)?;
-        self.forget_snapshots_before(id)?;
+        self.delete_snapshots_before(id)?;
         self.high_watermark =
             Some(self.high_watermark.map_or(id.end_offset, |known| known.max(id.end_offset)));
         self.log.update_high_watermark(id.end_offset);
@@ -192,7 +192,7 @@ impl Raft {
             follower.download = None;
         }
         ctx.trace(TraceKind::SnapshotLoaded { end_offset: id.end_offset, epoch: id.epoch });
-        self.note_successful_fetch(ctx);
+        self.reset_fetch_timeout(ctx);
         Ok(())
     }
 
@@ -203,12 +203,12 @@ impl Raft {
         let end = (self.log.latest_epoch().unwrap_or(0), self.log.log_end_offset());
         if (latest.epoch, latest.end_offset) > end {
             self.log.truncate_fully_and_start_at(self.disk.as_mut(), latest.end_offset, None, now_ms)?;
-            self.forget_snapshots_before(latest)?;
+            self.delete_snapshots_before(latest)?;
         }
         Ok(())
     }
 
-    fn forget_snapshots_before(&mut self, id: SnapshotId) -> Result<(), LogError> {
+    fn delete_snapshots_before(&mut self, id: SnapshotId) -> Result<(), LogError> {
         let old: Vec<SnapshotId> =
             self.snapshots.files.iter().map(|(known, ..)| *known).filter(|known| *known < id).collect();
         for old in old {
@@ -228,7 +228,7 @@ impl Raft {
         while let [(_, _, timestamp), (next, ..), ..] = self.snapshots.files[..] {
             let size: u64 =
                 self.snapshots.files.iter().map(|(_, size, _)| size).sum::<u64>() + self.log.size();
-            let too_large = u64::try_from(self.config.retention_bytes).is_ok_and(|most| size > most);
+            let too_large = u64::try_from(self.config.retention_bytes).is_ok_and(|max_bytes| size > max_bytes);
             let too_old =
                 self.config.retention_ms >= 0 && now_ms.saturating_sub(timestamp) > self.config.retention_ms;
             if !(too_large || too_old) || next.end_offset > self.log.high_watermark() {
@@ -238,7 +238,7 @@ impl Raft {
             // committed.
             let _ = self.log.maybe_increment_log_start_offset(self.disk.as_mut(), next.end_offset);
             self.log.delete_old_segments(self.disk.as_mut(), now_ms)?;
-            self.forget_snapshots_before(next)?;
+            self.delete_snapshots_before(next)?;
             self.manager.checkpoint_logs(self.disk.as_mut(), &mut std::iter::once(&self.log))?;
         }
         self.log.on_time(self.disk.as_mut(), now_ms)?;
@@ -249,7 +249,7 @@ impl Raft {
 
     /// Starts fetching a snapshot, because the leader no longer has the records that this follower
     /// needs.
-    pub(super) fn begin_download(&mut self, end_offset: i64, epoch: i32) {
+    pub(super) fn start_download(&mut self, end_offset: i64, epoch: i32) {
         let id = SnapshotId { end_offset, epoch };
         if let State::Follower(follower) = &mut self.state {
             follower.download =
@@ -283,9 +283,9 @@ impl Raft {
         to: ReplyTo,
         request: &FetchSnapshotRequest,
     ) -> Result<(), LogError> {
-        let asked = request.topics.first().and_then(|topic| topic.partitions.first());
-        let asked = match self.of_this_quorum(request.cluster_id.as_ref(), asked) {
-            Ok(asked) => asked,
+        let requested = request.topics.first().and_then(|topic| topic.partitions.first());
+        let requested = match self.validate_request(request.cluster_id.as_ref(), requested) {
+            Ok(requested) => requested,
             Err(error) => {
                 let response = FetchSnapshotResponse::default().with_error_code(error.code());
                 ctx.reply(to, ResponseKind::FetchSnapshot(response));
@@ -296,23 +296,23 @@ impl Raft {
             .with_leader_id(BrokerId(self.leader_or_none()))
             .with_leader_epoch(self.epoch);
         let mut partition = fetch_snapshot_response::PartitionSnapshot::default().with_current_leader(leader);
-        let id = SnapshotId { end_offset: asked.snapshot_id.end_offset, epoch: asked.snapshot_id.epoch };
-        let position = usize::try_from(asked.position).unwrap_or(usize::MAX);
+        let id = SnapshotId { end_offset: requested.snapshot_id.end_offset, epoch: requested.snapshot_id.epoch };
+        let position = usize::try_from(requested.position).unwrap_or(usize::MAX);
         let contents = self.read_snapshot(id)?;
-        let error = match (self.leader_only_error(asked.current_leader_epoch), &contents) {
+        let error = match (self.leader_only_error(requested.current_leader_epoch), &contents) {
             (Some(error), _) => error,
             (None, None) => ErrorCode::SnapshotNotFound,
             (None, Some(bytes)) if position >= bytes.len() => ErrorCode::PositionOutOfRange,
             (None, Some(bytes)) => {
-                let most = usize::try_from(request.max_bytes).unwrap_or(0).max(1);
-                partition.unaligned_records = bytes.slice(position..(position + most).min(bytes.len()));
+                let max_bytes = usize::try_from(request.max_bytes).unwrap_or(0).max(1);
+                partition.unaligned_records = bytes.slice(position..(position + max_bytes).min(bytes.len()));
                 partition.size = bytes.len() as i64;
-                partition.position = asked.position;
+                partition.position = requested.position;
                 partition.snapshot_id = fetch_snapshot_response::SnapshotId::default()
                     .with_end_offset(id.end_offset)
                     .with_epoch(id.epoch);
                 if let State::Leader(leader) = &mut self.state {
-                    leader.note_contact(NodeId(request.replica_id.0), ctx.now);
+                    leader.update_check_quorum(NodeId(request.replica_id.0), ctx.now);
                 }
                 ErrorCode::None
             }
@@ -332,30 +332,30 @@ impl Raft {
         ctx: &mut Ctx<'_>,
         mut response: FetchSnapshotResponse,
     ) -> Result<bool, LogError> {
-        let answer = response.topics.pop().and_then(|mut topic| topic.partitions.pop());
-        let Some(answer) = answer.filter(|_| response.error_code == 0) else { return Ok(false) };
-        let leader = &answer.current_leader;
+        let received = response.topics.pop().and_then(|mut topic| topic.partitions.pop());
+        let Some(received) = received.filter(|_| response.error_code == 0) else { return Ok(false) };
+        let leader = &received.current_leader;
         let handled =
-            self.on_common_response(ctx, answer.error_code, leader.leader_id.0, leader.leader_epoch)?;
+            self.on_common_response(ctx, received.error_code, leader.leader_id.0, leader.leader_epoch)?;
         if let Some(handled) = handled {
             return Ok(handled);
         }
         let State::Follower(follower) = &mut self.state else { return Ok(true) };
         let Some(download) = &mut follower.download else { return Ok(true) };
-        let id = &answer.snapshot_id;
+        let id = &received.snapshot_id;
         let expected = (download.id.end_offset, download.id.epoch, download.bytes.len() as i64);
-        if answer.error_code != 0 || (id.end_offset, id.epoch, answer.position) != expected {
+        if received.error_code != 0 || (id.end_offset, id.epoch, received.position) != expected {
             // The leader has deleted the snapshot in the meantime. Its next Fetch response names
             // another.
             follower.download = None;
-            return Ok(answer.error_code == ErrorCode::SnapshotNotFound.code());
+            return Ok(received.error_code == ErrorCode::SnapshotNotFound.code());
         }
-        download.bytes.extend_from_slice(&answer.unaligned_records);
-        if download.bytes.len() as i64 >= answer.size {
+        download.bytes.extend_from_slice(&received.unaligned_records);
+        if download.bytes.len() as i64 >= received.size {
             let (id, bytes) = (download.id, std::mem::take(&mut download.bytes));
             self.write_snapshot(ctx, id, &bytes, true)?;
         }
-        self.note_successful_fetch(ctx);
+        self.reset_fetch_timeout(ctx);
         Ok(true)
     }
 

@@ -43,7 +43,7 @@ impl Raft {
             inspect_batches(batch).map_err(|error| AppendError::new(error.code, error.message))?;
         let origin = AppendOrigin::Raft;
         let info = self.log.append_as_leader(self.disk.as_mut(), &inspected, self.epoch, now_ms, origin)?;
-        self.counts.note_append(now_ms, info.last_offset + 1, info.records);
+        self.metrics.record_append(now_ms, info.last_offset + 1, info.records);
         Ok(info.first_offset)
     }
 

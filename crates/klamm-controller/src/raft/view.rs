@@ -26,7 +26,7 @@ impl Raft {
     }
 
     /// Whether this controller is a follower that has successfully fetched from its leader.
-    pub(crate) const fn follows(&self) -> bool {
+    pub(crate) const fn is_following(&self) -> bool {
         matches!(&self.state, State::Follower(follower) if follower.has_fetched)
     }
 
@@ -44,8 +44,8 @@ impl Raft {
 
     /// Returns the epoch of the last record.
     pub(super) fn last_epoch(&self) -> i32 {
-        let of_snapshot = || self.snapshots.latest().map_or(0, |latest| latest.epoch);
-        self.log.latest_epoch().unwrap_or_else(of_snapshot)
+        let snapshot_epoch = || self.snapshots.latest().map_or(0, |latest| latest.epoch);
+        self.log.latest_epoch().unwrap_or_else(snapshot_epoch)
     }
 
     pub(crate) const fn log_start_offset(&self) -> i64 {

@@ -17,7 +17,7 @@ use klamm_wire::record::control::{ControlType, control_batch};
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
 
 use super::Raft;
-use super::connections::Purpose;
+use super::request_manager::RequestKind;
 use super::quorum_state::State;
 
 /// The ApiVersions version that reports features with a minimum level of 0.
@@ -26,7 +26,7 @@ const API_VERSIONS_VERSION: i16 = 4;
 /// A voter change in progress.
 #[derive(Debug, Clone)]
 pub(super) struct VoterChange {
-    kind: Kind,
+    kind: VoterChangeKind,
     /// The sender of the request, until the response is sent.
     to: Option<ReplyTo>,
     /// The offset of the record with the new voter set, once it is written.
@@ -35,7 +35,7 @@ pub(super) struct VoterChange {
 }
 
 #[derive(Debug, Clone, Copy)]
-enum Kind {
+enum VoterChangeKind {
     Add { voter: Voter, ack_when_committed: bool },
     Remove,
 }
@@ -47,33 +47,33 @@ impl VoterChange {
     }
 
     /// Sends the response, unless it was already sent.
-    fn answer(&mut self, ctx: &mut Ctx<'_>, result: Result<(), ApiError>) {
+    fn respond(&mut self, ctx: &mut Ctx<'_>, result: Result<(), ApiError>) {
         let Some(to) = self.to.take() else { return };
         match self.kind {
-            Kind::Add { .. } => ctx.reply(to, added(result)),
-            Kind::Remove => ctx.reply(to, removed(result)),
+            VoterChangeKind::Add { .. } => ctx.reply(to, add_voter_response(result)),
+            VoterChangeKind::Remove => ctx.reply(to, remove_voter_response(result)),
         }
     }
 }
 
-fn added(result: Result<(), ApiError>) -> ResponseKind {
-    let (code, message) = parts(result);
+fn add_voter_response(result: Result<(), ApiError>) -> ResponseKind {
+    let (code, message) = error_fields(result);
     let response = AddRaftVoterResponse::default().with_error_code(code).with_error_message(message);
     ResponseKind::AddRaftVoter(response)
 }
 
-fn removed(result: Result<(), ApiError>) -> ResponseKind {
-    let (code, message) = parts(result);
+fn remove_voter_response(result: Result<(), ApiError>) -> ResponseKind {
+    let (code, message) = error_fields(result);
     let response = RemoveRaftVoterResponse::default().with_error_code(code).with_error_message(message);
     ResponseKind::RemoveRaftVoter(response)
 }
 
-fn parts(result: Result<(), ApiError>) -> (i16, Option<StrBytes>) {
+fn error_fields(result: Result<(), ApiError>) -> (i16, Option<StrBytes>) {
     result.err().map_or((0, None), |error| (error.code.code(), error.text()))
 }
 
 /// Returns an error with the default message of its code (`RaftUtil.addVoterResponse`).
-fn meaning(code: ErrorCode) -> ApiError {
+fn default_error(code: ErrorCode) -> ApiError {
     ApiError::explained(code)
 }
 
@@ -115,7 +115,7 @@ impl Raft {
                     ),
                 )),
             })
-            .and_then(|()| match self.connections.is_ready(voter.id, ctx.now) {
+            .and_then(|()| match self.request_manager.is_ready(voter.id, ctx.now) {
                 true => Ok(()),
                 false => Err(ApiError::new(
                     ErrorCode::RequestTimedOut,
@@ -123,14 +123,14 @@ impl Raft {
                 )),
             });
         if let Err(error) = checked {
-            return ctx.reply(to, added(Err(error)));
+            return ctx.reply(to, add_voter_response(Err(error)));
         }
         let request_versions = ApiVersionsRequest::default()
             .with_client_software_name(StrBytes::from_static_str("klamm"))
             .with_client_software_version(StrBytes::from_static_str(env!("CARGO_PKG_VERSION")));
-        self.send(ctx, voter.id, API_VERSIONS_VERSION, request_versions.into(), Purpose::ApiVersions);
-        self.change = Some(VoterChange {
-            kind: Kind::Add { voter, ack_when_committed: request.ack_when_committed },
+        self.send(ctx, voter.id, API_VERSIONS_VERSION, request_versions.into(), RequestKind::ApiVersions);
+        self.voter_change = Some(VoterChange {
+            kind: VoterChangeKind::Add { voter, ack_when_committed: request.ack_when_committed },
             to: Some(to),
             offset: None,
             deadline: self.change_deadline(ctx),
@@ -146,11 +146,11 @@ impl Raft {
         from: NodeId,
         result: Result<&ApiVersionsResponse, SendError>,
     ) -> Result<bool, LogError> {
-        let Some(mut change) = self.change.take() else { return Ok(true) };
+        let Some(mut change) = self.voter_change.take() else { return Ok(true) };
         let voter = match change.kind {
-            Kind::Add { voter, .. } if voter.id == from && change.offset.is_none() => voter,
+            VoterChangeKind::Add { voter, .. } if voter.id == from && change.offset.is_none() => voter,
             _ => {
-                self.change = Some(change);
+                self.voter_change = Some(change);
                 return Ok(true);
             }
         };
@@ -162,8 +162,8 @@ impl Raft {
             )
         });
         let mut quorum = self.quorum_image();
-        let refusal = match supported {
-            Err(SendError::TimedOut) => Some(meaning(ErrorCode::RequestTimedOut)),
+        let error = match supported {
+            Err(SendError::TimedOut) => Some(default_error(ErrorCode::RequestTimedOut)),
             Ok((0, (min, max))) if !(min..=max).contains(&quorum.kraft_version) => Some(ApiError::new(
                 ErrorCode::InvalidRequest,
                 format!(
@@ -183,14 +183,14 @@ impl Raft {
                 "Aborted add voter operation for since API_VERSIONS returned an error BROKER_NOT_AVAILABLE",
             )),
         };
-        if let Some(refusal) = refusal {
-            change.answer(ctx, Err(refusal));
+        if let Some(error) = error {
+            change.respond(ctx, Err(error));
             return Ok(result.is_ok());
         }
         quorum.voters.push(voter);
         quorum.voters.sort_unstable();
-        if matches!(change.kind, Kind::Add { ack_when_committed: false, .. }) {
-            change.answer(ctx, Ok(()));
+        if matches!(change.kind, VoterChangeKind::Add { ack_when_committed: false, .. }) {
+            change.respond(ctx, Ok(()));
         }
         self.write_voters(ctx, change, &quorum)?;
         Ok(true)
@@ -225,11 +225,11 @@ impl Raft {
         match checked {
             Ok(quorum) => {
                 let deadline = self.change_deadline(ctx);
-                let change = VoterChange { kind: Kind::Remove, to: Some(to), offset: None, deadline };
+                let change = VoterChange { kind: VoterChangeKind::Remove, to: Some(to), offset: None, deadline };
                 self.write_voters(ctx, change, &quorum)
             }
             Err(error) => {
-                ctx.reply(to, removed(Err(error)));
+                ctx.reply(to, remove_voter_response(Err(error)));
                 Ok(())
             }
         }
@@ -237,14 +237,14 @@ impl Raft {
 
     /// Checks that this controller can handle a voter change request.
     fn check_request(&self, cluster_id: Option<&StrBytes>) -> Result<(), ApiError> {
-        if let Some(asked) = cluster_id.filter(|id| **id != self.cluster_id) {
+        if let Some(requested) = cluster_id.filter(|id| **id != self.cluster_id) {
             let message =
-                format!("The given id \"{asked}\" doesn't match the cluster id \"{}\"", self.cluster_id);
+                format!("The given id \"{requested}\" doesn't match the cluster id \"{}\"", self.cluster_id);
             return Err(ApiError::new(ErrorCode::InconsistentClusterId, message));
         }
         match self.leader_only_error(self.epoch) {
             Some(error) => Err(error.into()),
-            None if self.closing.is_some() => Err(ErrorCode::BrokerNotAvailable.into()),
+            None if self.shutdown_deadline.is_some() => Err(ErrorCode::BrokerNotAvailable.into()),
             None => Ok(()),
         }
     }
@@ -270,15 +270,15 @@ impl Raft {
     }
 
     /// Checks that the voters can be changed now, and returns the current voter set.
-    fn check_change(&self, what: &str) -> Result<QuorumImage, ApiError> {
-        let wait = |why: String| Err(ApiError::new(ErrorCode::RequestTimedOut, why));
-        if self.change.is_some() {
-            return wait(
+    fn check_change(&self, operation: &str) -> Result<QuorumImage, ApiError> {
+        let timed_out = |message: String| Err(ApiError::new(ErrorCode::RequestTimedOut, message));
+        if self.voter_change.is_some() {
+            return timed_out(
                 "Request timed out waiting for leader to handle previous voter change request".to_owned(),
             );
         }
         let Some(high_watermark) = self.high_watermark else {
-            return wait(
+            return timed_out(
                 "Request timed out waiting for leader to establish HWM and fence previous voter changes"
                     .to_owned(),
             );
@@ -286,9 +286,9 @@ impl Raft {
         match self.voter_sets.logged() {
             None => Err(ApiError::new(
                 ErrorCode::UnsupportedVersion,
-                format!("Cluster doesn't support {what} voter because the {KRAFT_VERSION} feature is 0"),
+                format!("Cluster doesn't support {operation} voter because the {KRAFT_VERSION} feature is 0"),
             )),
-            Some((offset, _)) if *offset >= high_watermark => wait(format!(
+            Some((offset, _)) if *offset >= high_watermark => timed_out(format!(
                 "Request timed out waiting for voters to commit the latest voter change at Optional[{offset}] with \
                  HWM {high_watermark}"
             )),
@@ -309,7 +309,7 @@ impl Raft {
     ) -> Result<(), LogError> {
         self.append_control(ctx, vec![quorum.voters_record()])?;
         change.offset = Some(self.log.log_end_offset() - 1);
-        self.change = Some(change);
+        self.voter_change = Some(change);
         self.advance(ctx)
     }
 
@@ -323,20 +323,20 @@ impl Raft {
         let batch = control_batch(BatchBuilder::new(), now_ms, records).to_bytes();
         let offset = self.append_batch(&batch, now_ms).map_err(super::storage_error)?;
         let read = self.read_log(offset, 1).map_err(|error| self.corrupt(&error))?;
-        self.voters_appended(&read, ctx.now)
+        self.update_voters_after_append(&read, ctx.now)
     }
 
     /// Completes a change that is committed or has timed out. A leader that is no longer a voter
     /// resigns.
-    pub(super) fn end_voter_change(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
+    pub(super) fn maybe_complete_voter_change(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let high_watermark = self.high_watermark.unwrap_or(0);
         let is_committed =
             |change: &mut VoterChange| change.offset.is_some_and(|offset| offset < high_watermark);
-        if let Some(mut change) = self.change.take_if(is_committed) {
-            change.answer(ctx, Ok(()));
+        if let Some(mut change) = self.voter_change.take_if(is_committed) {
+            change.respond(ctx, Ok(()));
         }
-        if let Some(mut change) = self.change.take_if(|change| change.deadline <= ctx.now) {
-            change.answer(ctx, Err(meaning(ErrorCode::RequestTimedOut)));
+        if let Some(mut change) = self.voter_change.take_if(|change| change.deadline <= ctx.now) {
+            change.respond(ctx, Err(default_error(ErrorCode::RequestTimedOut)));
         }
         if let State::Leader(_) = &self.state
             && !self.is_voter()
@@ -349,8 +349,8 @@ impl Raft {
 
     /// Fails the change in progress, because this controller is no longer the leader.
     pub(super) fn abandon_voter_change(&mut self, ctx: &mut Ctx<'_>) {
-        if let Some(mut change) = self.change.take() {
-            change.answer(ctx, Err(meaning(ErrorCode::NotLeaderOrFollower)));
+        if let Some(mut change) = self.voter_change.take() {
+            change.respond(ctx, Err(default_error(ErrorCode::NotLeaderOrFollower)));
         }
     }
 
@@ -373,7 +373,7 @@ impl Raft {
 
     /// Upgrades `kraft.version` after [`check_kraft_version`](Self::check_kraft_version) has
     /// passed.
-    pub(crate) fn raise_kraft_version(&mut self, ctx: &mut Ctx<'_>, level: i16) -> Result<(), LogError> {
+    pub(crate) fn upgrade_kraft_version(&mut self, ctx: &mut Ctx<'_>, level: i16) -> Result<(), LogError> {
         if level == self.quorum_image().kraft_version {
             return Ok(());
         }
@@ -394,10 +394,10 @@ impl Raft {
     }
 }
 
-fn check_voter(voter: Voter, what: &str) -> Result<(), ApiError> {
+fn check_voter(voter: Voter, operation: &str) -> Result<(), ApiError> {
     if voter.id.0 >= 0 && !voter.directory_id.is_nil() {
         return Ok(());
     }
-    let message = format!("{what} voter request didn't include a valid voter");
+    let message = format!("{operation} voter request didn't include a valid voter");
     Err(ApiError::new(ErrorCode::InvalidRequest, message))
 }

@@ -30,7 +30,7 @@ impl Raft {
             self.append_control(ctx, vec![voters])?;
         }
         if let State::Leader(leader) = &mut self.state {
-            leader.note_contact(NodeId(request.voter_id), ctx.now);
+            leader.update_check_quorum(NodeId(request.voter_id), ctx.now);
         }
         self.advance(ctx)?;
         Ok(ErrorCode::None)
@@ -43,18 +43,18 @@ impl Raft {
         if let Some(error) = self.leader_only_error(request.current_leader_epoch) {
             return Err(error);
         }
-        if self.closing.is_some() {
+        if self.shutdown_deadline.is_some() {
             return Err(ErrorCode::BrokerNotAvailable);
         }
         let voter = Voter { id: NodeId(request.voter_id), directory_id: request.voter_directory_id };
         let levels = &request.k_raft_version_feature;
         let (min, max) = (levels.min_supported_version, levels.max_supported_version);
-        let listens =
+        let has_listener =
             request.listeners.iter().any(|it| it.name.eq_ignore_ascii_case(&self.config.listener_name));
-        if voter.id.0 < 0 || voter.directory_id.is_nil() || !listens || min < 0 || max < min {
+        if voter.id.0 < 0 || voter.directory_id.is_nil() || !has_listener || min < 0 || max < min {
             return Err(ErrorCode::InvalidRequest);
         }
-        let high_watermark = self.high_watermark.filter(|_| self.change.is_none());
+        let high_watermark = self.high_watermark.filter(|_| self.voter_change.is_none());
         let high_watermark = high_watermark.ok_or(ErrorCode::RequestTimedOut)?;
         if self.voter_sets.logged().is_some_and(|(offset, _)| *offset >= high_watermark) {
             return Err(ErrorCode::RequestTimedOut);

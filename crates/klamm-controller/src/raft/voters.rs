@@ -15,17 +15,17 @@ use super::storage::LOAD_BYTES;
 
 /// The history of voter sets that are still in the log.
 #[derive(Debug, Clone)]
-pub(super) struct VoterSets {
+pub(super) struct VoterSetHistory {
     /// `controller.quorum.voters`
-    fixed: Vec<NodeId>,
+    static_voters: Vec<NodeId>,
     /// The voter sets in the log, each with the last offset of its batch.
     logged: Vec<(i64, QuorumImage)>,
 }
 
-impl VoterSets {
-    pub(super) fn new(mut fixed: Vec<NodeId>) -> Self {
-        fixed.sort_unstable();
-        Self { fixed, logged: Vec::new() }
+impl VoterSetHistory {
+    pub(super) fn new(mut static_voters: Vec<NodeId>) -> Self {
+        static_voters.sort_unstable();
+        Self { static_voters, logged: Vec::new() }
     }
 
     /// Returns the latest voter set in the log, with its offset.
@@ -37,7 +37,7 @@ impl VoterSets {
     pub(super) fn ids(&self) -> Vec<NodeId> {
         match self.logged() {
             Some((_, quorum)) => quorum.voters.iter().map(|voter| voter.id).collect(),
-            None => self.fixed.clone(),
+            None => self.static_voters.clone(),
         }
     }
 
@@ -52,7 +52,7 @@ impl VoterSets {
     pub(super) fn contains(&self, voter: Voter) -> bool {
         match self.logged() {
             Some((_, quorum)) => quorum.voters.contains(&voter),
-            None => self.fixed.contains(&voter.id),
+            None => self.static_voters.contains(&voter.id),
         }
     }
 
@@ -62,11 +62,11 @@ impl VoterSets {
             return Ok(false);
         }
         let mut quorum = self.logged.last().map_or_else(QuorumImage::default, |(_, quorum)| quorum.clone());
-        let news = quorum.apply(batch)?;
-        if news {
+        let changed = quorum.apply(batch)?;
+        if changed {
             self.logged.push((batch.header.last_offset(), quorum));
         }
-        Ok(news)
+        Ok(changed)
     }
 
     /// Removes the voter sets at offsets `>= end`.
@@ -98,7 +98,7 @@ impl Raft {
         if let Some(id) = self.latest_snapshot()
             && let Some(contents) = self.read_snapshot(id)?
         {
-            self.note_voters(&[contents])?;
+            self.apply_voter_records(&[contents])?;
             // Offsets inside a snapshot are not log offsets.
             self.voter_sets.logged.iter_mut().for_each(|(offset, _)| *offset = id.end_offset - 1);
             next = next.max(id.end_offset);
@@ -106,16 +106,16 @@ impl Raft {
         while next < self.log.log_end_offset() {
             let read = self.log.read(self.disk.as_ref(), next, LOAD_BYTES, FetchIsolation::LogEnd, true);
             let records = read.map_err(|error| self.corrupt(&error))?.records;
-            let Some(end) = self.note_voters(&records)?.filter(|end| *end > next) else { break };
+            let Some(end) = self.apply_voter_records(&records)?.filter(|end| *end > next) else { break };
             next = end;
         }
-        self.follow_voters(now);
+        self.update_voters(now);
         Ok(())
     }
 
     /// Applies the voter records in the given batches, and returns the end offset of the last
     /// batch.
-    fn note_voters(&mut self, records: &[Bytes]) -> Result<Option<i64>, LogError> {
+    fn apply_voter_records(&mut self, records: &[Bytes]) -> Result<Option<i64>, LogError> {
         let mut end = None;
         for batch in BatchIter::new(join(records)) {
             let batch = batch.map_err(|error| self.corrupt(&error))?;
@@ -126,25 +126,25 @@ impl Raft {
     }
 
     /// Applies any voter sets in newly appended batches. They take effect immediately.
-    pub(super) fn voters_appended(&mut self, records: &[Bytes], now: Timestamp) -> Result<(), LogError> {
+    pub(super) fn update_voters_after_append(&mut self, records: &[Bytes], now: Timestamp) -> Result<(), LogError> {
         let known = self.voter_sets.logged.len();
-        self.note_voters(records)?;
+        self.apply_voter_records(records)?;
         if self.voter_sets.logged.len() != known {
-            self.follow_voters(now);
+            self.update_voters(now);
         }
         Ok(())
     }
 
     /// Reverts to the previous voter set if truncation removed the latest.
-    pub(super) fn voters_truncated(&mut self, now: Timestamp) {
+    pub(super) fn update_voters_after_truncation(&mut self, now: Timestamp) {
         self.voter_sets.truncate(self.log.log_end_offset());
-        self.follow_voters(now);
+        self.update_voters(now);
     }
 
-    fn follow_voters(&mut self, now: Timestamp) {
+    fn update_voters(&mut self, now: Timestamp) {
         self.voters = self.voter_sets.ids();
         if let State::Leader(leader) = &mut self.state {
-            leader.follow_voters(&self.voter_sets, now);
+            leader.update_voters(&self.voter_sets, now);
         }
     }
 }

@@ -10,7 +10,7 @@ use klamm_wire::messages::{AlterPartitionRequest, AlterPartitionResponse, Broker
 use klamm_wire::{ApiError, ErrorCode};
 
 use super::{default_dir, leaders};
-use crate::partition_change::{Election, PartitionChange};
+use crate::partition_change::{Election, PartitionChangeBuilder};
 use crate::state::ClusterState;
 
 /// A proposed ISR: each member with its broker epoch. An epoch of -1 is not checked.
@@ -27,21 +27,21 @@ pub(crate) fn alter_partition(
     let sender = NodeId(request.broker_id.0);
     state.check_broker_epoch(sender, request.broker_epoch)?;
     let topics = request.topics.iter().map(|topic| {
-        let mut answer = TopicData::default().with_topic_id(topic.topic_id);
+        let mut topic_response = TopicData::default().with_topic_id(topic.topic_id);
         let image = state.image.topics.by_id(topic.topic_id);
         for partition in &topic.partitions {
             let result = match image {
                 None => Err(ErrorCode::UnknownTopicId),
                 Some(image) => alter(state, version, sender, image, partition, records),
             };
-            answer.partitions.push(match result {
+            topic_response.partitions.push(match result {
                 Ok(now) => committed(partition.partition_index, &now),
                 Err(code) => PartitionData::default()
                     .with_partition_index(partition.partition_index)
                     .with_error_code(code.code()),
             });
         }
-        answer
+        topic_response
     });
     let topics = topics.collect();
     Ok(AlterPartitionResponse::default().with_topics(topics))
@@ -79,7 +79,7 @@ fn alter(
     let default_dir = |id: NodeId| default_dir(cluster, id);
     let election =
         if state.unclean_election_enabled(&topic.name) { Election::Unclean } else { Election::Online };
-    let change = PartitionChange::new(
+    let change = PartitionChangeBuilder::new(
         partition,
         &acceptable,
         &default_dir,
@@ -126,16 +126,16 @@ fn validate(
     if !valid || isr.iter().all(|(id, _)| *id != partition.leader) {
         return Err(ErrorCode::InvalidRequest);
     }
-    let asked =
+    let requested_state =
         LeaderRecoveryState::from_code(request.leader_recovery_state).ok_or(ErrorCode::InvalidRequest)?;
-    let recovering = asked == LeaderRecoveryState::Recovering;
+    let recovering = requested_state == LeaderRecoveryState::Recovering;
     if recovering && (isr.len() > 1 || partition.leader_recovery_state == LeaderRecoveryState::Recovered) {
         return Err(ErrorCode::InvalidRequest);
     }
     if isr.iter().any(|(id, epoch)| !is_eligible(state, *id, *epoch)) {
         return Err(ErrorCode::IneligibleReplica);
     }
-    Ok(asked)
+    Ok(requested_state)
 }
 
 /// Whether a broker may be in an ISR: it is active, and its epoch matches the one that the leader

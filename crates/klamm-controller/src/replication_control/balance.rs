@@ -21,7 +21,7 @@ pub(crate) fn balance_leaders(state: &ClusterState, records: &mut Vec<MetadataRe
     if state.index.reassigning().next().is_some() {
         return false;
     }
-    let worth_it = imbalanced_brokers(state, percentage);
+    let brokers_over_threshold = imbalanced_brokers(state, percentage);
     let preferred = |key: &TopicIdPartition| {
         let partition = state.image.topics.partition(key.topic_id, key.partition);
         partition.map(|partition| partition.preferred_replica())
@@ -29,7 +29,7 @@ pub(crate) fn balance_leaders(state: &ClusterState, records: &mut Vec<MetadataRe
     let imbalanced: Vec<_> = state
         .index
         .imbalanced()
-        .filter(|key| preferred(key).is_some_and(|broker| worth_it.contains(&broker)))
+        .filter(|key| preferred(key).is_some_and(|broker| brokers_over_threshold.contains(&broker)))
         .collect();
     elect_all(state, &imbalanced, Election::Preferred, records)
 }

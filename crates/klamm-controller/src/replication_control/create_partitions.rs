@@ -26,19 +26,19 @@ pub(crate) fn create_partitions(
     let mut seen = SortedSet::new();
     let duplicates: SortedSet<&StrBytes> =
         request.topics.iter().map(|topic| &topic.name.0).filter(|name| !seen.insert(*name)).collect();
-    let (wanted, refused): (Vec<&CreatePartitionsTopic>, Vec<&CreatePartitionsTopic>) = request
+    let (authorized, denied): (Vec<&CreatePartitionsTopic>, Vec<&CreatePartitionsTopic>) = request
         .topics
         .iter()
         .filter(|topic| !duplicates.contains(&topic.name.0))
         .partition(|topic| authorizer.allows(AclOperation::Alter, ResourceType::Topic, &topic.name));
-    check_total_partitions(state, &wanted)?;
+    check_total_partitions(state, &authorized)?;
     let duplicate = ApiError::new(ErrorCode::InvalidRequest, "Duplicate topic name.");
     let mut results: Vec<CreatePartitionsTopicResult> =
         duplicates.iter().map(|name| result(name, Some(&duplicate))).collect();
     let unauthorized = ErrorCode::TopicAuthorizationFailed.into();
-    results.extend(refused.into_iter().map(|topic| result(&topic.name.0, Some(&unauthorized))));
-    for topic in wanted {
-        let outcome = grow(state, rng, topic, quota, records);
+    results.extend(denied.into_iter().map(|topic| result(&topic.name.0, Some(&unauthorized))));
+    for topic in authorized {
+        let outcome = add_partitions(state, rng, topic, quota, records);
         results.push(result(&topic.name.0, outcome.err().as_ref()));
     }
     Ok(CreatePartitionsResponse::default().with_results(results))
@@ -65,7 +65,7 @@ fn result(name: &StrBytes, error: Option<&ApiError>) -> CreatePartitionsTopicRes
         .with_error_message(error.and_then(ApiError::text))
 }
 
-fn grow(
+fn add_partitions(
     state: &ClusterState,
     rng: &mut Rng,
     request: &CreatePartitionsTopic,

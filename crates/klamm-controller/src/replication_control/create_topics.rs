@@ -33,12 +33,12 @@ pub(crate) fn create_topics(
     let all = authorizer.allows_cluster(AclOperation::Create);
     let is_allowed =
         |operation, topic: &CreatableTopic| authorizer.allows(operation, ResourceType::Topic, &topic.name);
-    let (wanted, refused): (Vec<&CreatableTopic>, Vec<&CreatableTopic>) = request
+    let (authorized, denied): (Vec<&CreatableTopic>, Vec<&CreatableTopic>) = request
         .topics
         .iter()
         .filter(|topic| !duplicates.contains(&topic.name.0) && &*topic.name.0 != METADATA_TOPIC)
         .partition(|topic| all || is_allowed(AclOperation::Create, topic));
-    check_total_partitions(state, &wanted)?;
+    check_total_partitions(state, &authorized)?;
     let create = |topic| {
         let mut result = create_topic_result(state, rng, topic, quota, records);
         if result.error_code == 0 && !is_allowed(AclOperation::DescribeConfigs, topic) {
@@ -46,10 +46,10 @@ pub(crate) fn create_topics(
         }
         result
     };
-    let mut results: Vec<CreatableTopicResult> = wanted.into_iter().map(create).collect();
+    let mut results: Vec<CreatableTopicResult> = authorized.into_iter().map(create).collect();
     results.extend(
         duplicates.iter().map(|name| {
-            not_created(name, &ApiError::new(ErrorCode::InvalidRequest, "Duplicate topic name."))
+            create_topic_error(name, &ApiError::new(ErrorCode::InvalidRequest, "Duplicate topic name."))
         }),
     );
     if request.topics.iter().any(|topic| &*topic.name.0 == METADATA_TOPIC)
@@ -57,10 +57,10 @@ pub(crate) fn create_topics(
     {
         let message = format!("Creation of internal topic {METADATA_TOPIC} is prohibited.");
         let name = StrBytes::from_static_str(METADATA_TOPIC);
-        results.push(not_created(&name, &ApiError::new(ErrorCode::InvalidRequest, message)));
+        results.push(create_topic_error(&name, &ApiError::new(ErrorCode::InvalidRequest, message)));
     }
     let unauthorized = ApiError::new(ErrorCode::TopicAuthorizationFailed, "Authorization failed.");
-    results.extend(refused.into_iter().map(|topic| not_created(&topic.name.0, &unauthorized)));
+    results.extend(denied.into_iter().map(|topic| create_topic_error(&topic.name.0, &unauthorized)));
     Ok(CreateTopicsResponse::default().with_topics(results))
 }
 
@@ -96,7 +96,7 @@ fn check_total_partitions(state: &ClusterState, topics: &[&CreatableTopic]) -> R
 }
 
 /// Builds the result for a topic that was not created.
-pub(crate) fn not_created(name: &StrBytes, error: &ApiError) -> CreatableTopicResult {
+pub(crate) fn create_topic_error(name: &StrBytes, error: &ApiError) -> CreatableTopicResult {
     // -1 and an empty config list are the schema's values for a topic that was not created.
     CreatableTopicResult::default()
         .with_name(name.clone().into())
@@ -114,7 +114,7 @@ fn create_topic_result(
     quota: &mut MutationQuota<'_>,
     records: &mut Vec<MetadataRecord>,
 ) -> CreatableTopicResult {
-    create_topic(state, rng, topic, quota, records).unwrap_or_else(|error| not_created(&topic.name.0, &error))
+    create_topic(state, rng, topic, quota, records).unwrap_or_else(|error| create_topic_error(&topic.name.0, &error))
 }
 
 fn create_topic(
@@ -128,7 +128,7 @@ fn create_topic(
     check_name(state, name)?;
     let config_records = config_records(state, topic)?;
     let assignments =
-        if topic.assignments.is_empty() { placed(state, rng, topic)? } else { assigned(state, topic)? };
+        if topic.assignments.is_empty() { place_replicas(state, rng, topic)? } else { assigned(state, topic)? };
     let topic_id = rng.uuid();
     let mut partitions = Vec::with_capacity(assignments.len());
     for (index, replicas) in assignments.iter().enumerate() {
@@ -140,7 +140,7 @@ fn create_topic(
     records.push(MetadataRecord::Topic(TopicRecord { name: name.clone(), topic_id }));
     records.extend(config_records);
     records.extend(partitions);
-    Ok(created(state, topic, topic_id, &assignments))
+    Ok(created_topic_result(state, topic, topic_id, &assignments))
 }
 
 fn check_name(state: &ClusterState, name: &StrBytes) -> Result<(), ApiError> {
@@ -231,7 +231,7 @@ fn all_fenced_in_assignment(index: i32) -> ApiError {
 }
 
 /// Places the replicas automatically.
-fn placed(state: &ClusterState, rng: &mut Rng, topic: &CreatableTopic) -> Result<Vec<Vec<NodeId>>, ApiError> {
+fn place_replicas(state: &ClusterState, rng: &mut Rng, topic: &CreatableTopic) -> Result<Vec<Vec<NodeId>>, ApiError> {
     if topic.replication_factor < -1 || topic.replication_factor == 0 {
         return Err(ApiError::new(
             ErrorCode::InvalidReplicationFactor,
@@ -276,21 +276,21 @@ fn no_active(topic: &CreatableTopic, index: usize, replicas: &[NodeId]) -> ApiEr
 }
 
 /// Builds the result for a new topic, including its effective configuration (KIP-525).
-fn created(
+fn created_topic_result(
     state: &ClusterState,
     topic: &CreatableTopic,
     topic_id: Uuid,
     assignments: &[Vec<NodeId>],
 ) -> CreatableTopicResult {
-    let own: SortedMap<String, String> = topic
+    let overrides: SortedMap<String, String> = topic
         .configs
         .iter()
         .filter_map(|config| Some((config.name.to_string(), config.value.as_ref()?.to_string())))
         .collect();
-    let configs = state.config.topic(&own).describe_all().into_iter().map(|described| {
+    let configs = state.config.topic(&overrides).describe_all().into_iter().map(|described| {
         // Echo the given values verbatim. A broker would return the parsed value.
         let source = source_of(state, &described);
-        let value = own.get(&described.name).cloned().or(described.value);
+        let value = overrides.get(&described.name).cloned().or(described.value);
         CreatableTopicConfigs::default()
             .with_name(StrBytes::from_string(described.name))
             .with_value(value.map(StrBytes::from_string))
@@ -312,10 +312,10 @@ fn created(
 /// synonym of the key (`KafkaConfigSchema.resolveEffectiveTopicConfig`), whereas a broker that
 /// describes the topic checks only the first.
 fn source_of(state: &ClusterState, described: &Described) -> ConfigSource {
-    let behind = topic_key(&described.name).map_or(&[][..], |key| key.synonyms);
+    let synonyms = topic_key(&described.name).map_or(&[][..], |key| key.synonyms);
     let set = || {
         let mut sources =
-            behind.iter().filter_map(|synonym| Some(state.config.describe(synonym.name)?.source));
+            synonyms.iter().filter_map(|synonym| Some(state.config.describe(synonym.name)?.source));
         sources.find(|source| *source != ConfigSource::Default)
     };
     match described.source {

@@ -28,11 +28,11 @@ pub(crate) fn delete_topics(
         });
     }
     let mut responses = Vec::new();
-    let mut refuse = |name: Option<&StrBytes>, id: Uuid, error: &ApiError| {
+    let mut reject = |name: Option<&StrBytes>, id: Uuid, error: &ApiError| {
         responses.push(result(name, id, Some(error)));
     };
-    let mut names = Once::default();
-    let mut ids = Once::default();
+    let mut names = DuplicateTracker::default();
+    let mut ids = DuplicateTracker::default();
     for name in &request.topic_names {
         names.add(name.0.clone());
     }
@@ -40,12 +40,12 @@ pub(crate) fn delete_topics(
         match (&topic.name, topic.topic_id.is_nil()) {
             (Some(name), true) => names.add(name.0.clone()),
             (None, false) => ids.add(topic.topic_id),
-            (None, true) => refuse(
+            (None, true) => reject(
                 None,
                 Uuid::nil(),
                 &ApiError::new(ErrorCode::InvalidRequest, "Neither topic name nor id were specified."),
             ),
-            (Some(name), false) => refuse(
+            (Some(name), false) => reject(
                 Some(&name.0),
                 topic.topic_id,
                 &ApiError::new(
@@ -55,57 +55,57 @@ pub(crate) fn delete_topics(
             ),
         }
     }
-    let twice = |what| ApiError::new(ErrorCode::InvalidRequest, format!("Duplicate topic {what}."));
+    let duplicate_error = |what| ApiError::new(ErrorCode::InvalidRequest, format!("Duplicate topic {what}."));
     for name in &names.repeated {
-        refuse(Some(name), Uuid::nil(), &twice("name"));
+        reject(Some(name), Uuid::nil(), &duplicate_error("name"));
     }
     for id in &ids.repeated {
-        refuse(None, *id, &twice("id"));
+        reject(None, *id, &duplicate_error("id"));
     }
     let all = authorizer.allows_cluster(AclOperation::Delete);
-    let may = |operation, name: &str| all || authorizer.allows(operation, ResourceType::Topic, name);
+    let is_allowed = |operation, name: &str| all || authorizer.allows(operation, ResourceType::Topic, name);
     let unauthorized = ApiError::explained(ErrorCode::TopicAuthorizationFailed);
     let topics = &state.image.topics;
     let mut chosen: SortedMap<Uuid, StrBytes> = SortedMap::new();
     for id in &ids.single {
         match topics.by_id(*id) {
-            Some(topic) if may(AclOperation::Delete, &topic.name) => {
+            Some(topic) if is_allowed(AclOperation::Delete, &topic.name) => {
                 chosen.insert(*id, topic.name.clone());
             }
             // Reveal the topic's name only to a principal that may describe it.
             Some(topic) => {
-                let name = may(AclOperation::Describe, &topic.name).then_some(&topic.name);
-                refuse(name, *id, &unauthorized);
+                let name = is_allowed(AclOperation::Describe, &topic.name).then_some(&topic.name);
+                reject(name, *id, &unauthorized);
             }
-            None => refuse(None, *id, &ApiError::explained(ErrorCode::UnknownTopicId)),
+            None => reject(None, *id, &ApiError::explained(ErrorCode::UnknownTopicId)),
         }
     }
     for name in &names.single {
-        if !may(AclOperation::Describe, name) {
-            refuse(Some(name), Uuid::nil(), &unauthorized);
+        if !is_allowed(AclOperation::Describe, name) {
+            reject(Some(name), Uuid::nil(), &unauthorized);
             continue;
         }
         let Some(id) = topics.id(name) else {
-            refuse(Some(name), Uuid::nil(), &ApiError::explained(ErrorCode::UnknownTopicOrPartition));
+            reject(Some(name), Uuid::nil(), &ApiError::explained(ErrorCode::UnknownTopicOrPartition));
             continue;
         };
-        if !may(AclOperation::Delete, name) {
-            refuse(Some(name), Uuid::nil(), &unauthorized);
+        if !is_allowed(AclOperation::Delete, name) {
+            reject(Some(name), Uuid::nil(), &unauthorized);
             continue;
         }
         if ids.repeated.contains(&id) || chosen.insert(id, name.clone()).is_some() {
             chosen.remove(&id);
             let message = "The provided topic name maps to an ID that was already supplied.";
-            refuse(Some(name), id, &ApiError::new(ErrorCode::InvalidRequest, message));
+            reject(Some(name), id, &ApiError::new(ErrorCode::InvalidRequest, message));
         }
     }
     for (id, name) in chosen {
         let partitions = topics.by_id(id).map_or(0, |topic| topic.partitions.len());
-        let refused = quota.record(partitions).err();
-        if refused.is_none() {
+        let quota_error = quota.record(partitions).err();
+        if quota_error.is_none() {
             records.push(MetadataRecord::RemoveTopic(RemoveTopicRecord { topic_id: id }));
         }
-        responses.push(result(Some(&name), id, refused.as_ref()));
+        responses.push(result(Some(&name), id, quota_error.as_ref()));
     }
     Ok(DeleteTopicsResponse::default().with_responses(responses))
 }
@@ -119,18 +119,18 @@ fn result(name: Option<&StrBytes>, id: Uuid, error: Option<&ApiError>) -> Deleta
 }
 
 /// Separates the values that appear once from those that appear more often.
-struct Once<T> {
+struct DuplicateTracker<T> {
     single: SortedSet<T>,
     repeated: SortedSet<T>,
 }
 
-impl<T> Default for Once<T> {
+impl<T> Default for DuplicateTracker<T> {
     fn default() -> Self {
         Self { single: SortedSet::new(), repeated: SortedSet::new() }
     }
 }
 
-impl<T: Ord> Once<T> {
+impl<T: Ord> DuplicateTracker<T> {
     fn add(&mut self, value: T) {
         if self.repeated.contains(&value) {
             return;

@@ -9,7 +9,7 @@ use klamm_wire::{ApiError, ErrorCode, Uuid};
 
 use super::default_dir;
 use super::leaders::{self, LeaderUpdate, registration_change, update_leaders};
-use crate::partition_change::PartitionChange;
+use crate::partition_change::PartitionChangeBuilder;
 use crate::state::ClusterState;
 
 /// Handles a broker's offline log directories: its replicas in them leave their ISRs
@@ -21,15 +21,15 @@ pub(crate) fn directories_offline(
     records: &mut Vec<MetadataRecord>,
 ) {
     let Some(broker) = state.image.cluster.broker(id) else { return };
-    let newly: Vec<Uuid> = broker.log_dirs.iter().copied().filter(|dir| offline.contains(dir)).collect();
-    if newly.is_empty() {
+    let newly_offline: Vec<Uuid> = broker.log_dirs.iter().copied().filter(|dir| offline.contains(dir)).collect();
+    if newly_offline.is_empty() {
         return;
     }
     let update = LeaderUpdate { remove: Some(id), ..LeaderUpdate::default() };
-    for dir in &newly {
+    for dir in &newly_offline {
         update_leaders(state, update, &state.index.in_directory(*dir), records);
     }
-    let online = broker.log_dirs.iter().copied().filter(|dir| !newly.contains(dir)).collect();
+    let online = broker.log_dirs.iter().copied().filter(|dir| !newly_offline.contains(dir)).collect();
     records.extend(registration_change(state, id, |record| record.log_dirs = online));
 }
 
@@ -119,7 +119,7 @@ fn assign(
     let acceptable =
         |id: NodeId| cluster.is_active(id) && leaders::has_online_replica(state, partition.directory(id), id);
     let default_dir = |id: NodeId| default_dir(cluster, id);
-    let record = PartitionChange::new(
+    let record = PartitionChangeBuilder::new(
         partition,
         &acceptable,
         &default_dir,

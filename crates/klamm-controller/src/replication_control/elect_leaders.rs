@@ -48,13 +48,13 @@ pub(crate) fn elect_leaders(
                     .with_partition_result(elected)
             })
             .collect(),
-        None => elect_everywhere(state, election, records),
+        None => elect_all_partitions(state, election, records),
     };
     Ok(ElectLeadersResponse::default().with_replica_election_results(results))
 }
 
 /// Runs an election for every partition. Partitions that need none are omitted from the results.
-fn elect_everywhere(
+fn elect_all_partitions(
     state: &ClusterState,
     election: ElectionType,
     records: &mut Vec<MetadataRecord>,
@@ -91,7 +91,7 @@ fn elect(
         state.image.topics.by_name(topic).ok_or_else(|| unknown(format!("No such topic as {topic}")))?;
     let partition =
         image.partition(index).ok_or_else(|| unknown(format!("No such partition as {topic}-{index}")))?;
-    let (needed, how) = match election {
+    let (needed, strategy) = match election {
         ElectionType::Preferred => (partition.leader != partition.preferred_replica(), Election::Preferred),
         ElectionType::Unclean => (!partition.has_leader(), Election::Unclean),
     };
@@ -99,7 +99,7 @@ fn elect(
         return Err(ApiError::explained(ErrorCode::ElectionNotNeeded));
     }
     let key = TopicIdPartition { topic_id: image.id, partition: index };
-    match elect_leader(state, key, how) {
+    match elect_leader(state, key, strategy) {
         Some(record) => {
             records.push(record);
             Ok(())

@@ -7,7 +7,7 @@ use klamm_wire::Uuid;
 
 use super::default_dir;
 use crate::inspect::Candidate;
-use crate::partition_change::{Election, PartitionChange, has_every_record};
+use crate::partition_change::{Election, PartitionChangeBuilder, has_all_committed_records};
 use crate::state::ClusterState;
 
 /// The maximum number of elections in one run of leader rebalancing or of the unclean election
@@ -26,13 +26,13 @@ pub(crate) struct LeaderUpdate {
 }
 
 /// A topic's election settings, cached because partitions are processed grouped by topic.
-struct TopicFacts {
+struct TopicSettings {
     topic_id: Uuid,
     unclean: bool,
     min_isr: usize,
 }
 
-impl TopicFacts {
+impl TopicSettings {
     fn of(state: &ClusterState, topic_id: Uuid) -> Option<Self> {
         let unclean = state.unclean_election_enabled(&state.image.topics.by_id(topic_id)?.name);
         Some(Self { topic_id, unclean, min_isr: state.effective_min_isr(topic_id) })
@@ -65,37 +65,37 @@ pub(crate) fn update_leaders(
 fn for_each_partition(
     state: &ClusterState,
     partitions: &[TopicIdPartition],
-    mut each: impl FnMut(&TopicFacts, i32) -> Option<()>,
+    mut each: impl FnMut(&TopicSettings, i32) -> Option<()>,
 ) {
-    let mut facts: Option<TopicFacts> = None;
+    let mut settings: Option<TopicSettings> = None;
     for key in partitions {
-        if facts.as_ref().is_none_or(|facts| facts.topic_id != key.topic_id) {
-            facts = TopicFacts::of(state, key.topic_id);
+        if settings.as_ref().is_none_or(|settings| settings.topic_id != key.topic_id) {
+            settings = TopicSettings::of(state, key.topic_id);
         }
-        if let Some(facts) = &facts {
-            let _ = each(facts, key.partition);
+        if let Some(settings) = &settings {
+            let _ = each(settings, key.partition);
         }
     }
 }
 
 fn change(
     state: &ClusterState,
-    topic: &TopicFacts,
+    topic: &TopicSettings,
     partition_id: i32,
     update: LeaderUpdate,
-    with: impl for<'a> FnOnce(PartitionChange<'a>) -> PartitionChange<'a>,
+    with: impl for<'a> FnOnce(PartitionChangeBuilder<'a>) -> PartitionChangeBuilder<'a>,
 ) -> Option<MetadataRecord> {
     let image = &state.image;
     let partition = image.topics.partition(topic.topic_id, partition_id)?;
-    let acceptable = |id: NodeId| may_lead(state, partition, update, id);
+    let acceptable = |id: NodeId| is_acceptable_leader(state, partition, update, id);
     let default_dir = |id: NodeId| default_dir(&image.cluster, id);
     let rules = state.partition_rules();
-    let change = PartitionChange::new(partition, &acceptable, &default_dir, topic.min_isr, rules);
+    let change = PartitionChangeBuilder::new(partition, &acceptable, &default_dir, topic.min_isr, rules);
     with(change).build(topic.topic_id, partition_id).map(MetadataRecord::PartitionChange)
 }
 
 /// Whether a replica's broker can lead: it is active, and the replica's directory is online.
-fn may_lead(
+fn is_acceptable_leader(
     state: &ClusterState,
     partition: &PartitionRegistration,
     update: LeaderUpdate,
@@ -112,12 +112,12 @@ pub(crate) fn candidates(
     state: &ClusterState,
     partition: TopicIdPartition,
 ) -> Option<(Vec<Candidate>, bool)> {
-    let topic = TopicFacts::of(state, partition.topic_id)?;
+    let topic = TopicSettings::of(state, partition.topic_id)?;
     let partition = state.image.topics.partition(partition.topic_id, partition.partition)?;
     let candidate = |id: &NodeId| Candidate {
         id: *id,
-        has_every_record: has_every_record(&partition.isr, &partition.elr, *id),
-        is_able: may_lead(state, partition, LeaderUpdate::default(), *id),
+        has_all_committed_records: has_all_committed_records(&partition.isr, &partition.elr, *id),
+        is_acceptable_leader: is_acceptable_leader(state, partition, LeaderUpdate::default(), *id),
     };
     Some((partition.replicas.iter().map(candidate).collect(), topic.unclean))
 }
@@ -239,8 +239,8 @@ pub(super) fn elect_leader(
 pub(super) fn change_partition(
     state: &ClusterState,
     partition: TopicIdPartition,
-    with: impl for<'a> FnOnce(PartitionChange<'a>) -> PartitionChange<'a>,
+    with: impl for<'a> FnOnce(PartitionChangeBuilder<'a>) -> PartitionChangeBuilder<'a>,
 ) -> Option<MetadataRecord> {
-    let topic = TopicFacts::of(state, partition.topic_id)?;
+    let topic = TopicSettings::of(state, partition.topic_id)?;
     change(state, &topic, partition.partition, LeaderUpdate::default(), with)
 }

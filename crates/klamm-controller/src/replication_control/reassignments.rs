@@ -181,9 +181,9 @@ pub(crate) fn list_reassignments(
     let topics: Vec<OngoingTopicReassignment> = match &request.topics {
         Some(topics) => topics
             .iter()
-            .filter_map(|asked| {
-                let topic = state.image.topics.by_name(&asked.name.0)?;
-                ongoing(topic, asked.partition_indexes.iter().copied())
+            .filter_map(|requested| {
+                let topic = state.image.topics.by_name(&requested.name.0)?;
+                ongoing(topic, requested.partition_indexes.iter().copied())
             })
             .collect(),
         None => {

@@ -22,20 +22,20 @@ fn cluster() -> Harness {
 }
 
 #[test]
-fn a_shrink_and_an_expansion_move_the_partition_epoch_only() {
+fn isr_shrink_and_expansion_bump_only_the_partition_epoch() {
     let mut h = cluster();
     let partition = h.partition("t", 0);
     assert_eq!((partition.leader_epoch, partition.partition_epoch), (1, 3));
     assert_eq!(ids(&partition.isr), [1, 2]);
     let request = h.proposal("t", 1, &[1]);
     let response = h.alter_partition(request);
-    let answer = &response.topics[0].partitions[0];
-    assert_eq!((answer.leader_id, answer.leader_epoch, answer.partition_epoch), (BrokerId(1), 1, 4));
-    assert_eq!(answer.isr, [BrokerId(1)]);
+    let result = &response.topics[0].partitions[0];
+    assert_eq!((result.leader_id, result.leader_epoch, result.partition_epoch), (BrokerId(1), 1, 4));
+    assert_eq!(result.isr, [BrokerId(1)]);
 }
 
 #[test]
-fn a_proposal_that_changes_nothing_succeeds_without_a_record() {
+fn no_op_isr_change_succeeds_without_a_record() {
     let mut h = cluster();
     let end = h.controller.high_watermark();
     let request = h.proposal("t", 1, &[1, 2]);
@@ -44,7 +44,7 @@ fn a_proposal_that_changes_nothing_succeeds_without_a_record() {
 }
 
 #[test]
-fn a_proposal_is_refused_for_the_first_thing_that_is_wrong_with_it() {
+fn invalid_isr_change_returns_the_first_failing_check() {
     let mut h = cluster();
     let check = |h: &mut Harness, change: &dyn Fn(&mut PartitionData), expected| {
         let mut request = h.proposal("t", 1, &[1, 2]);
@@ -89,10 +89,10 @@ fn a_proposal_is_refused_for_the_first_thing_that_is_wrong_with_it() {
 }
 
 #[test]
-fn a_broker_on_its_way_down_cannot_join() {
+fn broker_in_controlled_shutdown_cannot_join_isr() {
     let mut h = cluster();
     h.create_assigned("other", &[2, 1], &[]);
-    let request = h.heartbeat_of(2).with_want_shut_down(true);
+    let request = h.heartbeat_request(2).with_want_shut_down(true);
     h.broker_heartbeat(request);
     assert!(h.image().cluster.broker(NodeId(2)).unwrap().in_controlled_shutdown);
     let request = h.proposal("t", 1, &[1, 2]);
@@ -100,11 +100,11 @@ fn a_broker_on_its_way_down_cannot_join() {
 }
 
 #[test]
-fn version_2_names_members_without_epochs() {
+fn version_2_accepts_isr_without_broker_epochs() {
     let mut h = cluster();
     let mut request = h.proposal("t", 1, &[]);
     request.topics[0].partitions[0].new_isr = vec![BrokerId(1)];
-    let Response::Other(_) = h.ask(2, Request::AlterPartition(request)) else {
+    let Response::Other(_) = h.round_trip(2, Request::AlterPartition(request)) else {
         panic!("unexpected Fetch response")
     };
     assert_eq!(ids(&h.partition("t", 0).isr), [1]);

@@ -11,28 +11,28 @@ fn code(code: i16) -> ErrorCode {
 }
 
 #[test]
-fn a_broker_registers_fenced_and_is_unfenced_once_it_has_read_its_registration() {
+fn broker_registers_fenced_and_is_unfenced_once_caught_up() {
     let mut h = Harness::new();
     let next = h.controller.high_watermark();
     let response = h.register_broker(Harness::registration(1, 1));
     assert_eq!((response.error_code, response.broker_epoch), (0, next));
     assert!(h.image().cluster.broker(NodeId(1)).unwrap().fenced);
 
-    let behind = h.heartbeat_of(1).with_current_metadata_offset(next - 1);
+    let behind = h.heartbeat_request(1).with_current_metadata_offset(next - 1);
     let response = h.broker_heartbeat(behind);
     assert_eq!((response.is_caught_up, response.is_fenced), (false, true));
 
-    let wants_to_stay = h.heartbeat_of(1).with_want_fence(true);
-    assert!(h.broker_heartbeat(wants_to_stay).is_fenced);
+    let want_fence = h.heartbeat_request(1).with_want_fence(true);
+    assert!(h.broker_heartbeat(want_fence).is_fenced);
 
     let response = h.heartbeat(1);
     assert_eq!((response.is_caught_up, response.is_fenced, response.should_shut_down), (true, false, false));
     assert!(h.image().cluster.is_active(NodeId(1)));
-    assert!(h.decisions().contains(&TraceKind::BrokerUnfenced { broker: NodeId(1) }));
+    assert!(h.trace_events().contains(&TraceKind::BrokerUnfenced { broker: NodeId(1) }));
 }
 
 #[test]
-fn a_registration_is_refused_for_what_it_says() {
+fn invalid_registrations_are_rejected() {
     let mut h = Harness::new();
     h.start_broker(1, 1);
     let good = || Harness::registration(2, 1);
@@ -56,7 +56,7 @@ fn a_registration_is_refused_for_what_it_says() {
 }
 
 #[test]
-fn a_second_process_of_a_broker_waits_for_the_first_ones_session_to_end() {
+fn new_incarnation_is_rejected_until_old_session_expires() {
     let mut h = Harness::new();
     let first = h.start_broker(1, 1);
     let response = h.register_broker(Harness::registration(1, 2));
@@ -72,12 +72,12 @@ fn a_second_process_of_a_broker_waits_for_the_first_ones_session_to_end() {
     assert_eq!(response.error_code, 0);
     assert!(response.broker_epoch > first);
 
-    let stale = h.heartbeat_of(1).with_broker_epoch(first);
+    let stale = h.heartbeat_request(1).with_broker_epoch(first);
     assert_eq!(code(h.broker_heartbeat(stale).error_code), ErrorCode::StaleBrokerEpoch);
 }
 
 #[test]
-fn brokers_that_fall_silent_are_fenced_one_at_a_time() {
+fn brokers_with_expired_sessions_are_fenced_one_at_a_time() {
     let mut h = Harness::new();
     h.start_brokers(1..=3);
     h.create_assigned("t", &[1, 2, 3], &[]);
@@ -88,7 +88,7 @@ fn brokers_that_fall_silent_are_fenced_one_at_a_time() {
     // 10 ms later.
     h.advance(2_136);
     let fenced: Vec<_> = h
-        .decisions()
+        .trace_events()
         .into_iter()
         .filter(|kind| matches!(kind, TraceKind::BrokerFenced { .. } | TraceKind::IsrChanged { .. }))
         .skip(1)
@@ -108,7 +108,7 @@ fn brokers_that_fall_silent_are_fenced_one_at_a_time() {
 }
 
 #[test]
-fn a_broker_that_was_fenced_for_silence_comes_back_with_its_old_epoch() {
+fn broker_fenced_by_session_timeout_is_unfenced_with_same_epoch() {
     let mut h = Harness::new();
     let epoch = h.start_broker(1, 1);
     h.advance(11_000);
@@ -121,14 +121,14 @@ fn a_broker_that_was_fenced_for_silence_comes_back_with_its_old_epoch() {
 }
 
 #[test]
-fn a_controlled_shutdown_hands_leadership_over_before_it_is_granted() {
+fn controlled_shutdown_moves_leadership_before_it_is_granted() {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
     h.create_assigned("t", &[1, 2], &[]);
     h.heartbeat(2);
     let lagging = h.controller.high_watermark() - 1;
 
-    let request = h.heartbeat_of(1).with_want_shut_down(true);
+    let request = h.heartbeat_request(1).with_want_shut_down(true);
     let response = h.broker_heartbeat(request);
     assert_eq!((response.is_fenced, response.should_shut_down), (false, false));
     let partition = h.partition("t", 0);
@@ -136,34 +136,34 @@ fn a_controlled_shutdown_hands_leadership_over_before_it_is_granted() {
     assert!(h.image().cluster.broker(NodeId(1)).unwrap().in_controlled_shutdown);
 
     // Broker 2 has not seen that it is the leader, so broker 1 must keep running.
-    let request = h.heartbeat_of(2).with_current_metadata_offset(lagging);
+    let request = h.heartbeat_request(2).with_current_metadata_offset(lagging);
     h.broker_heartbeat(request);
-    let request = h.heartbeat_of(1).with_want_shut_down(true);
+    let request = h.heartbeat_request(1).with_want_shut_down(true);
     assert!(!h.broker_heartbeat(request).should_shut_down);
 
     h.heartbeat(2);
-    let request = h.heartbeat_of(1).with_want_shut_down(true);
+    let request = h.heartbeat_request(1).with_want_shut_down(true);
     let response = h.broker_heartbeat(request);
     assert_eq!((response.is_fenced, response.should_shut_down), (true, true));
     assert!(h.image().cluster.broker(NodeId(1)).unwrap().fenced);
 }
 
 #[test]
-fn a_broker_without_leaderships_may_go_at_once() {
+fn broker_without_leaderships_shuts_down_immediately() {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
     h.create_assigned("t", &[1, 2], &[]);
-    let request = h.heartbeat_of(2).with_want_shut_down(true);
+    let request = h.heartbeat_request(2).with_want_shut_down(true);
     assert!(h.broker_heartbeat(request).should_shut_down);
     assert_eq!(ids(&h.partition("t", 0).isr), [1]);
 }
 
 #[test]
-fn a_new_process_leaves_every_isr_first() {
+fn new_incarnation_starts_outside_every_isr() {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
     h.create_assigned("t", &[1, 2], &[]);
-    let request = h.heartbeat_of(2).with_want_fence(true).with_want_shut_down(true);
+    let request = h.heartbeat_request(2).with_want_fence(true).with_want_shut_down(true);
     assert!(h.broker_heartbeat(request).should_shut_down);
     // The old incarnation was allowed to shut down, so the new one need not wait for its session to
     // expire.
@@ -173,7 +173,7 @@ fn a_new_process_leaves_every_isr_first() {
 }
 
 #[test]
-fn an_unregistered_broker_is_gone_from_every_isr() {
+fn unregistered_broker_is_removed_from_every_isr() {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
     h.create_assigned("t", &[1, 2], &[]);
@@ -189,7 +189,7 @@ fn an_unregistered_broker_is_gone_from_every_isr() {
 }
 
 #[test]
-fn an_offline_directory_takes_its_replicas_out_of_their_isrs() {
+fn offline_directory_removes_its_replicas_from_isrs() {
     let mut h = Harness::new();
     let two_dirs = vec![Uuid::from_u128(5000), Uuid::from_u128(5001)];
     let request = Harness::registration(1, 1).with_log_dirs(two_dirs.clone());
@@ -200,14 +200,14 @@ fn an_offline_directory_takes_its_replicas_out_of_their_isrs() {
     let dir = Harness::registration(2, 1).log_dirs[0];
     assert_eq!(h.partition("t", 0).directories[0], dir);
 
-    let request = h.heartbeat_of(2).with_offline_log_dirs(vec![dir]);
+    let request = h.heartbeat_request(2).with_offline_log_dirs(vec![dir]);
     assert_eq!(h.broker_heartbeat(request).error_code, 0);
     let partition = h.partition("t", 0);
     assert_eq!((partition.leader, ids(&partition.isr)), (NodeId(1), vec![1]));
 }
 
 #[test]
-fn producer_ids_come_in_blocks_of_a_thousand() {
+fn producer_ids_are_allocated_in_blocks_of_1000() {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
     let request = |h: &Harness, broker| {

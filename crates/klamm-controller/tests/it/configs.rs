@@ -56,7 +56,7 @@ fn cluster() -> Harness {
 }
 
 #[test]
-fn keys_are_set_deleted_appended_and_subtracted() {
+fn incremental_alter_supports_set_delete_append_and_subtract() {
     let mut h = cluster();
     set_topic(&mut h, "t", "retention.ms", "1000");
     assert_eq!(value(&h, "t", "retention.ms").unwrap(), "1000");
@@ -68,7 +68,7 @@ fn keys_are_set_deleted_appended_and_subtracted() {
 }
 
 #[test]
-fn a_change_is_refused_in_kafkas_words() {
+fn invalid_config_changes_return_kafka_error_messages() {
     let mut h = cluster();
     use ConfigResourceKind as K;
     use ErrorCode as E;
@@ -157,7 +157,7 @@ fn a_change_is_refused_in_kafkas_words() {
 }
 
 #[test]
-fn the_brokers_default_reaches_the_controllers_own_decisions() {
+fn cluster_default_config_affects_controller_elections() {
     let mut h = cluster();
     h.fence(2);
     h.heartbeat(2);
@@ -167,7 +167,7 @@ fn the_brokers_default_reaches_the_controllers_own_decisions() {
     assert_eq!(alter(&mut h, change).0, ErrorCode::None);
     assert_eq!(h.partition("t", 0).leader.0, -1);
     // The next change to the partition uses the new default.
-    let request = h.heartbeat_of(2).with_want_fence(true);
+    let request = h.heartbeat_request(2).with_want_fence(true);
     h.broker_heartbeat(request);
     h.heartbeat(2);
     assert_eq!(h.partition("t", 0).leader, NodeId(2));
@@ -178,7 +178,7 @@ fn the_brokers_default_reaches_the_controllers_own_decisions() {
 }
 
 #[test]
-fn resources_fail_one_by_one_and_validation_alone_changes_nothing() {
+fn resources_fail_independently_and_validate_only_changes_nothing() {
     let mut h = cluster();
     let set = |name| resource(ConfigResourceKind::Topic, name, &[("retention.ms", SET, Some("5"))]);
     let request = IncrementalAlterConfigsRequest::default()
@@ -205,7 +205,7 @@ fn resources_fail_one_by_one_and_validation_alone_changes_nothing() {
 }
 
 #[test]
-fn the_older_api_replaces_the_whole_configuration() {
+fn legacy_alter_configs_replaces_entire_configuration() {
     let mut h = cluster();
     set_topic(&mut h, "t", "retention.ms", "1000");
     let config = alter_configs_request::AlterableConfig::default()
@@ -222,7 +222,7 @@ fn the_older_api_replaces_the_whole_configuration() {
 }
 
 #[test]
-fn with_elr_min_isr_is_the_clusters_and_a_change_forgets_who_was_eligible() {
+fn with_elr_min_isr_is_cluster_level_and_changing_it_clears_elr() {
     let mut h = Harness::with_elr(&[("min.insync.replicas", "2")]);
     let cluster_wide = h.image().configs.value(&ConfigResource::broker_default(), "min.insync.replicas");
     assert_eq!(cluster_wide.map(|value| value.to_string()), Some("2".to_owned()));
@@ -237,12 +237,12 @@ fn with_elr_min_isr_is_the_clusters_and_a_change_forgets_who_was_eligible() {
 
     let own = resource(ConfigResourceKind::Broker, "1", &[("min.insync.replicas", SET, Some("1"))]);
     assert_eq!(alter(&mut h, own).0, ErrorCode::InvalidConfig);
-    let gone = resource(ConfigResourceKind::Broker, "", &[("min.insync.replicas", DELETE, None)]);
-    assert_eq!(alter(&mut h, gone).0, ErrorCode::InvalidConfig);
+    let removal = resource(ConfigResourceKind::Broker, "", &[("min.insync.replicas", DELETE, None)]);
+    assert_eq!(alter(&mut h, removal).0, ErrorCode::InvalidConfig);
 }
 
 #[test]
-fn elr_is_turned_on_and_off_while_the_cluster_runs() {
+fn elr_can_be_enabled_and_disabled_at_run_time() {
     let mut h = Harness::with(&[("min.insync.replicas", "2")]);
     h.start_brokers(1..=2);
     h.create_assigned("t", &[1, 2], &[]);
@@ -280,6 +280,6 @@ fn set_elr(h: &mut Harness, level: i16, upgrade_type: i8) {
         .with_feature(text("eligible.leader.replicas.version"))
         .with_max_version_level(level)
         .with_upgrade_type(upgrade_type);
-    let answer = h.update_features(UpdateFeaturesRequest::default().with_feature_updates(vec![update]));
-    assert_eq!(answer.error_code, 0, "{answer:?}");
+    let response = h.update_features(UpdateFeaturesRequest::default().with_feature_updates(vec![update]));
+    assert_eq!(response.error_code, 0, "{response:?}");
 }

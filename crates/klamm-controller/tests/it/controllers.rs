@@ -11,14 +11,14 @@ use klamm_wire::{ErrorCode, Response, Uuid};
 use crate::harness::{CLUSTER, Harness};
 
 #[test]
-fn the_log_names_the_controllers_once_one_is_gone() {
+fn unregistering_a_controller_writes_the_other_registrations() {
     let mut h = Harness::leader_of_three();
     assert!(!h.image().controllers.are_named());
     assert!(h.image().controllers.is_registered(NodeId(101)));
-    let asked = h.send(0, UnregisterControllerRequest::default().with_controller_id(101).into());
-    assert_eq!(h.answer(asked), None, "the response waits for a majority");
-    let named: Vec<i32> = h.image().controllers.iter().map(|(id, _)| id.0).collect();
-    assert_eq!(named, [100, 102]);
+    let pending = h.send(0, UnregisterControllerRequest::default().with_controller_id(101).into());
+    assert_eq!(h.response(pending), None, "the response waits for a majority");
+    let registered_ids: Vec<i32> = h.image().controllers.iter().map(|(id, _)| id.0).collect();
+    assert_eq!(registered_ids, [100, 102]);
     assert!(!h.image().controllers.is_registered(NodeId(101)));
     // A snapshot contains the same registrations as the log.
     let registered = snapshot::records(h.image()).into_iter().filter_map(|record| match record {
@@ -41,10 +41,10 @@ fn update(epoch: i32) -> UpdateRaftVoterRequest {
         .with_k_raft_version_feature(KRaftVersionFeature::default().with_max_supported_version(1))
 }
 
-fn told(h: &mut Harness, request: UpdateRaftVoterRequest) -> UpdateRaftVoterResponse {
-    match h.ask(0, request.into()) {
+fn update_voter(h: &mut Harness, request: UpdateRaftVoterRequest) -> UpdateRaftVoterResponse {
+    match h.round_trip(0, request.into()) {
         Response::Other(kind) => match *kind {
-            ResponseKind::UpdateRaftVoter(answer) => answer,
+            ResponseKind::UpdateRaftVoter(response) => response,
             other => panic!("{other:?}"),
         },
         Response::Fetch(_) => panic!("unexpected Fetch response"),
@@ -52,7 +52,7 @@ fn told(h: &mut Harness, request: UpdateRaftVoterRequest) -> UpdateRaftVoterResp
 }
 
 #[test]
-fn a_voter_says_where_it_listens() {
+fn update_raft_voter_validates_the_request() {
     let mut h = Harness::leader_of_three();
     let epoch = h.controller.epoch();
     let levels = |min: i16, max: i16| {
@@ -72,12 +72,12 @@ fn a_voter_says_where_it_listens() {
         (update(epoch).with_voter_id(103), ErrorCode::VoterNotFound),
     ];
     for (request, expected) in cases {
-        let answer = told(&mut h, request.clone());
-        assert_eq!(ErrorCode::from_code(answer.error_code), Some(expected), "{request:?}");
-        let leader = &answer.current_leader;
+        let response = update_voter(&mut h, request.clone());
+        assert_eq!(ErrorCode::from_code(response.error_code), Some(expected), "{request:?}");
+        let leader = &response.current_leader;
         assert_eq!((leader.leader_id.0, leader.leader_epoch), (100, epoch));
     }
     h.resign();
-    let answer = told(&mut h, update(epoch));
-    assert_eq!(answer.error_code, ErrorCode::NotLeaderOrFollower.code());
+    let response = update_voter(&mut h, update(epoch));
+    assert_eq!(response.error_code, ErrorCode::NotLeaderOrFollower.code());
 }

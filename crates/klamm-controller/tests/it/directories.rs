@@ -41,15 +41,15 @@ fn errors(response: &AssignReplicasToDirsResponse) -> Vec<Option<ErrorCode>> {
 }
 
 #[test]
-fn a_broker_with_several_directories_picks_one_itself_and_says_which() {
+fn broker_with_several_directories_reports_its_own_assignment() {
     let (mut h, t) = cluster();
     let before = h.partition("t", 0);
     assert_eq!(before.directory(NodeId(3)), Some(DIRECTORY_UNASSIGNED));
     assert!(before.directory(NodeId(1)).is_some_and(|dir| dir != DIRECTORY_UNASSIGNED));
     let request = assign(&h, B, &[(t, 0), (t, 1), (Uuid::from_u128(77), 0)]);
-    let answer = h.assign_replicas_to_dirs(request.clone());
+    let response = h.assign_replicas_to_dirs(request.clone());
     assert_eq!(
-        errors(&answer),
+        errors(&response),
         [Some(ErrorCode::None), Some(ErrorCode::UnknownTopicOrPartition), Some(ErrorCode::UnknownTopicId)]
     );
     let after = h.partition("t", 0);
@@ -63,16 +63,16 @@ fn a_broker_with_several_directories_picks_one_itself_and_says_which() {
     assert_eq!(errors(&h.assign_replicas_to_dirs(request.clone()))[0], Some(ErrorCode::None));
     assert_eq!(h.controller.high_watermark(), end);
     let stale = request.with_broker_epoch(h.epoch(3) - 1);
-    let refused = h.assign_replicas_to_dirs(stale);
-    assert_eq!(ErrorCode::from_code(refused.error_code), Some(ErrorCode::StaleBrokerEpoch));
+    let rejected = h.assign_replicas_to_dirs(stale);
+    assert_eq!(ErrorCode::from_code(rejected.error_code), Some(ErrorCode::StaleBrokerEpoch));
 }
 
 #[test]
-fn a_replica_that_is_put_into_an_offline_directory_leaves_the_isr() {
+fn replica_assigned_to_offline_directory_leaves_isr() {
     for (dir, known) in [(B, true), (DIRECTORY_LOST, false)] {
         let (mut h, t) = cluster();
         if known {
-            let failed = h.heartbeat_of(3).with_offline_log_dirs(vec![B]);
+            let failed = h.heartbeat_request(3).with_offline_log_dirs(vec![B]);
             assert_eq!(h.broker_heartbeat(failed).error_code, 0);
             // The controller does not know that the replica is in that directory, so it stays the
             // leader.
@@ -91,7 +91,7 @@ fn a_replica_that_is_put_into_an_offline_directory_leaves_the_isr() {
 }
 
 #[test]
-fn a_directory_that_goes_offline_takes_only_its_own_replicas_out_of_their_isrs() {
+fn offline_directory_removes_only_its_own_replicas_from_isrs() {
     let (mut h, t) = cluster();
     h.create_assigned("u", &[3, 1, 2], &[]);
     let u = h.image().topics.id("u").expect("the topic exists");
@@ -99,7 +99,7 @@ fn a_directory_that_goes_offline_takes_only_its_own_replicas_out_of_their_isrs()
         let request = assign(&h, dir, &[(topic, 0)]);
         h.assign_replicas_to_dirs(request);
     }
-    let failed = h.heartbeat_of(3).with_offline_log_dirs(vec![B]);
+    let failed = h.heartbeat_request(3).with_offline_log_dirs(vec![B]);
     assert_eq!(h.broker_heartbeat(failed.clone()).error_code, 0);
     assert_eq!((h.partition("t", 0).leader, ids(&h.partition("t", 0).isr)), (NodeId(3), vec![3, 1, 2]));
     assert_eq!((h.partition("u", 0).leader, ids(&h.partition("u", 0).isr)), (NodeId(1), vec![1, 2]));

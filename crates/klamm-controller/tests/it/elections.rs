@@ -16,7 +16,7 @@ fn summary(partition: &PartitionRegistration) -> (i32, i32, i32, Vec<i32>, Vec<i
 }
 
 #[test]
-fn the_first_in_sync_replica_in_order_of_assignment_takes_over() {
+fn first_in_sync_replica_in_assignment_order_is_elected() {
     let mut h = Harness::new();
     h.start_brokers(1..=4);
     h.create_assigned("t", &[3, 2, 4], &[]);
@@ -28,7 +28,7 @@ fn the_first_in_sync_replica_in_order_of_assignment_takes_over() {
 }
 
 #[test]
-fn the_last_in_sync_replica_stays_in_the_isr_and_leads_again_two_epochs_later() {
+fn last_in_sync_replica_stays_in_isr_and_is_reelected_two_epochs_later() {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
     h.create_assigned("t", &[1, 2], &[]);
@@ -43,7 +43,7 @@ fn the_last_in_sync_replica_stays_in_the_isr_and_leads_again_two_epochs_later() 
 }
 
 #[test]
-fn an_unclean_election_happens_only_where_it_is_allowed() {
+fn unclean_election_happens_only_if_enabled() {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
     h.create_assigned("safe", &[1, 2], &[]);
@@ -65,7 +65,7 @@ fn an_unclean_election_happens_only_where_it_is_allowed() {
 }
 
 #[test]
-fn a_sweep_elects_uncleanly_once_it_is_allowed() {
+fn periodic_task_elects_unclean_leader_once_enabled() {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
     h.create_assigned("t", &[1, 2], &[]);
@@ -83,7 +83,7 @@ fn a_sweep_elects_uncleanly_once_it_is_allowed() {
 }
 
 #[test]
-fn leadership_goes_back_to_the_preferred_replica_in_time() {
+fn auto_leader_rebalance_restores_preferred_leader() {
     let run = |config: &[(&str, &str)]| {
         let mut h = Harness::with(config);
         h.start_brokers(1..=2);
@@ -126,7 +126,7 @@ fn imbalanced(config: &[(&str, &str)], count: usize, kept: usize) -> Harness {
 }
 
 #[test]
-fn the_old_percentage_holds_the_balancer_back_when_it_is_set() {
+fn legacy_imbalance_percentage_limits_rebalancing() {
     let led_by_1 = |config: &[(&str, &str)], count, kept| {
         let mut h = imbalanced(config, count, kept);
         for _ in 0..61 {
@@ -146,7 +146,7 @@ fn the_old_percentage_holds_the_balancer_back_when_it_is_set() {
 }
 
 #[test]
-fn a_preferred_election_on_request_moves_leadership_at_once() {
+fn requested_preferred_election_moves_leadership_immediately() {
     let mut h = imbalanced(&[], 1, 1);
     assert_eq!(summary(&h.partition("away-0", 0)), (2, 1, 2, vec![2, 1], vec![]));
     assert_eq!(h.elect("away-0", 0), ErrorCode::None);
@@ -159,7 +159,7 @@ fn a_preferred_election_on_request_moves_leadership_at_once() {
 }
 
 #[test]
-fn a_preferred_replica_that_is_not_in_sync_cannot_be_elected() {
+fn out_of_sync_preferred_replica_cannot_be_elected() {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
     h.create_assigned("t", &[1, 2], &[]);
@@ -172,7 +172,7 @@ fn a_preferred_replica_that_is_not_in_sync_cannot_be_elected() {
 }
 
 #[test]
-fn an_unclean_election_on_request_asks_no_configuration() {
+fn requested_unclean_election_ignores_topic_config() {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
     h.create_assigned("t", &[1, 2], &[]);
@@ -188,16 +188,16 @@ fn an_unclean_election_on_request_asks_no_configuration() {
 }
 
 #[test]
-fn an_election_everywhere_answers_only_where_there_was_something_to_do() {
+fn election_for_all_partitions_omits_those_that_need_none() {
     let mut h = imbalanced(&[], 2, 2);
     h.create_assigned("stuck", &[1, 2], &[]);
     h.fence(1);
     h.heartbeat(1);
     let request = h.proposal("home-0", 2, &[2, 1]);
     assert_eq!(h.propose(request), ErrorCode::None);
-    let everywhere = ElectLeadersRequest::default().with_topic_partitions(None);
-    let response = h.elect_leaders(everywhere);
-    let mut answered: Vec<(String, Vec<i16>)> = response
+    let all_partitions = ElectLeadersRequest::default().with_topic_partitions(None);
+    let response = h.elect_leaders(all_partitions);
+    let mut results: Vec<(String, Vec<i16>)> = response
         .replica_election_results
         .iter()
         .map(|topic| {
@@ -205,7 +205,7 @@ fn an_election_everywhere_answers_only_where_there_was_something_to_do() {
             (topic.topic.to_string(), codes)
         })
         .collect();
-    answered.sort();
+    results.sort();
     let unavailable = ErrorCode::PreferredLeaderNotAvailable.code();
     let expected = [
         ("away-0", vec![unavailable]),
@@ -214,14 +214,14 @@ fn an_election_everywhere_answers_only_where_there_was_something_to_do() {
         ("home-1", vec![unavailable]),
         ("stuck", vec![unavailable]),
     ];
-    assert_eq!(answered, expected.map(|(name, codes)| (name.to_owned(), codes)));
+    assert_eq!(results, expected.map(|(name, codes)| (name.to_owned(), codes)));
     // An empty request is not validated, not even its election type.
     let nothing = ElectLeadersRequest::default().with_election_type(9).with_topic_partitions(Some(vec![]));
     assert_eq!(h.elect_leaders(nothing).error_code, 0);
 }
 
 #[test]
-fn a_thousand_elections_a_pass_and_the_next_pass_at_once() {
+fn rebalance_elects_1000_leaders_per_pass_and_continues_immediately() {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
     let assignments: Vec<_> = (0..1_500).map(|index| crate::harness::assignment(index, &[1, 2])).collect();
@@ -251,7 +251,7 @@ fn a_thousand_elections_a_pass_and_the_next_pass_at_once() {
 }
 
 #[test]
-fn eligible_leader_replicas_take_over_when_the_isr_is_empty() {
+fn eligible_leader_replica_is_elected_when_isr_is_empty() {
     let mut h = Harness::with_elr(&[("min.insync.replicas", "2")]);
     h.start_brokers(1..=3);
     h.create_assigned("t", &[1, 2, 3], &[]);
@@ -275,7 +275,7 @@ fn eligible_leader_replicas_take_over_when_the_isr_is_empty() {
 }
 
 #[test]
-fn with_nobody_eligible_the_last_leader_is_elected_uncleanly() {
+fn last_known_leader_is_elected_uncleanly_when_elr_is_empty() {
     let mut h = Harness::with_elr(&[("min.insync.replicas", "2")]);
     h.start_brokers(1..=2);
     h.create_assigned("t", &[1, 2], &[]);
@@ -294,7 +294,7 @@ fn with_nobody_eligible_the_last_leader_is_elected_uncleanly() {
 }
 
 #[test]
-fn a_clean_shutdown_keeps_a_replica_eligible() {
+fn clean_shutdown_keeps_replica_in_elr() {
     let mut h = Harness::with_elr(&[("min.insync.replicas", "2")]);
     h.start_brokers(1..=2);
     h.create_assigned("t", &[1, 2], &[]);

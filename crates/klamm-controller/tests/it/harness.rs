@@ -41,10 +41,10 @@ pub struct Harness {
     next_call: u64,
 }
 
-macro_rules! ask {
+macro_rules! round_trip {
     ($name:ident, $version:expr, $kind:ident, $request:ident -> $response:ident) => {
         pub fn $name(&mut self, request: klamm_wire::messages::$request) -> klamm_wire::messages::$response {
-            match self.ask($version, request.into()) {
+            match self.round_trip($version, request.into()) {
                 Response::Other(kind) => match *kind {
                     ResponseKind::$kind(response) => response,
                     other => panic!("unexpected response: {other:?}"),
@@ -121,10 +121,10 @@ impl Harness {
         while let Some(at) = self.effects.iter().position(|effect| matches!(effect, Effect::Send { .. })) {
             let Effect::Send { call, request, .. } = self.effects.remove(at) else { continue };
             let Request::Vote(vote) = *request else { continue };
-            let asked = &vote.topics[0].partitions[0];
+            let requested = &vote.topics[0].partitions[0];
             let granted = vote_response::PartitionData::default()
                 .with_leader_id(BrokerId(-1))
-                .with_leader_epoch(asked.replica_epoch)
+                .with_leader_epoch(requested.replica_epoch)
                 .with_vote_granted(true);
             let topic = vote_response::TopicData::default().with_partitions(vec![granted]);
             let response = ResponseKind::Vote(VoteResponse::default().with_topics(vec![topic]));
@@ -152,9 +152,9 @@ impl Harness {
     }
 
     /// Stops the controller, gracefully or not, and starts a new incarnation on the same disk.
-    pub fn restart(self, in_order: bool) -> Self {
+    pub fn restart(self, graceful: bool) -> Self {
         let mut old = self;
-        if in_order {
+        if graceful {
             old.step(|controller, ctx| controller.shut_down(ctx));
         }
         let mut disk = old.controller.into_disk();
@@ -190,7 +190,7 @@ impl Harness {
     }
 
     /// Takes the response to a request, if it has arrived.
-    pub fn answer(&mut self, reply_to: ReplyTo) -> Option<Response> {
+    pub fn response(&mut self, reply_to: ReplyTo) -> Option<Response> {
         let at = self
             .effects
             .iter()
@@ -202,26 +202,26 @@ impl Harness {
     }
 
     /// Sends a request, and returns the response, which must arrive in the same step.
-    pub fn ask(&mut self, api_version: i16, request: Request) -> Response {
+    pub fn round_trip(&mut self, api_version: i16, request: Request) -> Response {
         let reply_to = self.send(api_version, request);
-        self.answer(reply_to).expect("no response within the step")
+        self.response(reply_to).expect("no response within the step")
     }
 
-    ask!(register_broker, 4, BrokerRegistration, BrokerRegistrationRequest -> BrokerRegistrationResponse);
-    ask!(broker_heartbeat, 1, BrokerHeartbeat, BrokerHeartbeatRequest -> BrokerHeartbeatResponse);
-    ask!(create_topics, 7, CreateTopics, CreateTopicsRequest -> CreateTopicsResponse);
-    ask!(delete_topics, 6, DeleteTopics, DeleteTopicsRequest -> DeleteTopicsResponse);
-    ask!(create_partitions, 3, CreatePartitions, CreatePartitionsRequest -> CreatePartitionsResponse);
-    ask!(assign_replicas_to_dirs, 0, AssignReplicasToDirs, AssignReplicasToDirsRequest -> AssignReplicasToDirsResponse);
-    ask!(alter_partition, 3, AlterPartition, AlterPartitionRequest -> AlterPartitionResponse);
-    ask!(incremental_alter_configs, 1, IncrementalAlterConfigs, IncrementalAlterConfigsRequest -> IncrementalAlterConfigsResponse);
-    ask!(alter_configs, 2, AlterConfigs, AlterConfigsRequest -> AlterConfigsResponse);
-    ask!(elect_leaders, 2, ElectLeaders, ElectLeadersRequest -> ElectLeadersResponse);
-    ask!(alter_reassignments, 1, AlterPartitionReassignments, AlterPartitionReassignmentsRequest -> AlterPartitionReassignmentsResponse);
-    ask!(list_reassignments, 0, ListPartitionReassignments, ListPartitionReassignmentsRequest -> ListPartitionReassignmentsResponse);
-    ask!(update_features, 2, UpdateFeatures, UpdateFeaturesRequest -> UpdateFeaturesResponse);
-    ask!(unregister_broker, 0, UnregisterBroker, UnregisterBrokerRequest -> UnregisterBrokerResponse);
-    ask!(allocate_producer_ids, 0, AllocateProducerIds, AllocateProducerIdsRequest -> AllocateProducerIdsResponse);
+    round_trip!(register_broker, 4, BrokerRegistration, BrokerRegistrationRequest -> BrokerRegistrationResponse);
+    round_trip!(broker_heartbeat, 1, BrokerHeartbeat, BrokerHeartbeatRequest -> BrokerHeartbeatResponse);
+    round_trip!(create_topics, 7, CreateTopics, CreateTopicsRequest -> CreateTopicsResponse);
+    round_trip!(delete_topics, 6, DeleteTopics, DeleteTopicsRequest -> DeleteTopicsResponse);
+    round_trip!(create_partitions, 3, CreatePartitions, CreatePartitionsRequest -> CreatePartitionsResponse);
+    round_trip!(assign_replicas_to_dirs, 0, AssignReplicasToDirs, AssignReplicasToDirsRequest -> AssignReplicasToDirsResponse);
+    round_trip!(alter_partition, 3, AlterPartition, AlterPartitionRequest -> AlterPartitionResponse);
+    round_trip!(incremental_alter_configs, 1, IncrementalAlterConfigs, IncrementalAlterConfigsRequest -> IncrementalAlterConfigsResponse);
+    round_trip!(alter_configs, 2, AlterConfigs, AlterConfigsRequest -> AlterConfigsResponse);
+    round_trip!(elect_leaders, 2, ElectLeaders, ElectLeadersRequest -> ElectLeadersResponse);
+    round_trip!(alter_reassignments, 1, AlterPartitionReassignments, AlterPartitionReassignmentsRequest -> AlterPartitionReassignmentsResponse);
+    round_trip!(list_reassignments, 0, ListPartitionReassignments, ListPartitionReassignmentsRequest -> ListPartitionReassignmentsResponse);
+    round_trip!(update_features, 2, UpdateFeatures, UpdateFeaturesRequest -> UpdateFeaturesResponse);
+    round_trip!(unregister_broker, 0, UnregisterBroker, UnregisterBrokerRequest -> UnregisterBrokerResponse);
+    round_trip!(allocate_producer_ids, 0, AllocateProducerIds, AllocateProducerIdsRequest -> AllocateProducerIdsResponse);
 
     /// Advances time, firing each timer in order.
     pub fn advance(&mut self, millis: u64) {
@@ -250,7 +250,7 @@ impl Harness {
     }
 
     /// Builds the registration request of a broker's incarnation.
-    pub fn registration(broker: i32, process: u64) -> BrokerRegistrationRequest {
+    pub fn registration(broker: i32, incarnation: u64) -> BrokerRegistrationRequest {
         let feature = |feature: &klamm_metadata::SupportedFeature| {
             Feature::default()
                 .with_name(StrBytes::from_static_str(feature.name))
@@ -261,7 +261,7 @@ impl Harness {
         BrokerRegistrationRequest::default()
             .with_broker_id(BrokerId(broker))
             .with_cluster_id(StrBytes::from_static_str(CLUSTER))
-            .with_incarnation_id(Uuid::from_u64_pair(broker as u64 + 1000, process))
+            .with_incarnation_id(Uuid::from_u64_pair(broker as u64 + 1000, incarnation))
             .with_listeners(vec![
                 Listener::default()
                     .with_name("PLAINTEXT".into())
@@ -274,7 +274,7 @@ impl Harness {
             .with_previous_broker_epoch(-1)
     }
 
-    pub fn heartbeat_of(&self, broker: i32) -> BrokerHeartbeatRequest {
+    pub fn heartbeat_request(&self, broker: i32) -> BrokerHeartbeatRequest {
         BrokerHeartbeatRequest::default()
             .with_broker_id(BrokerId(broker))
             .with_broker_epoch(self.epoch(broker))
@@ -283,13 +283,13 @@ impl Harness {
 
     /// Sends a heartbeat from a broker that has read the entire metadata log.
     pub fn heartbeat(&mut self, broker: i32) -> BrokerHeartbeatResponse {
-        let request = self.heartbeat_of(broker);
+        let request = self.heartbeat_request(broker);
         self.broker_heartbeat(request)
     }
 
     /// Registers an incarnation of a broker and unfences it.
-    pub fn start_broker(&mut self, broker: i32, process: u64) -> i64 {
-        let response = self.register_broker(Self::registration(broker, process));
+    pub fn start_broker(&mut self, broker: i32, incarnation: u64) -> i64 {
+        let response = self.register_broker(Self::registration(broker, incarnation));
         assert_eq!(response.error_code, 0);
         let heartbeat = self.heartbeat(broker);
         assert!(!heartbeat.is_fenced, "broker {broker} is still fenced");
@@ -304,7 +304,7 @@ impl Harness {
 
     /// Fences a broker with a heartbeat that sets `want_fence`.
     pub fn fence(&mut self, broker: i32) {
-        let request = self.heartbeat_of(broker).with_want_fence(true);
+        let request = self.heartbeat_request(broker).with_want_fence(true);
         let response = self.broker_heartbeat(request);
         assert_eq!((response.error_code, response.is_fenced), (0, true));
     }
@@ -371,12 +371,12 @@ impl Harness {
     /// Requests an election for partition 0 of a topic. `election_type` is 0 for preferred and 1
     /// for unclean.
     pub fn elect(&mut self, topic: &str, election_type: i8) -> ErrorCode {
-        let asked = TopicPartitions::default()
+        let requested = TopicPartitions::default()
             .with_topic(StrBytes::from_string(topic.to_owned()).into())
             .with_partitions(vec![0]);
         let request = ElectLeadersRequest::default()
             .with_election_type(election_type)
-            .with_topic_partitions(Some(vec![asked]));
+            .with_topic_partitions(Some(vec![requested]));
         let response = self.elect_leaders(request);
         let code = match response.error_code {
             0 => response.replica_election_results[0].partition_result[0].error_code,
@@ -407,8 +407,8 @@ impl Harness {
             .with_topics(vec![topic]);
         let response = self.alter_reassignments(request);
         assert_eq!(response.error_code, 0);
-        let answer = &response.responses[0].partitions[0];
-        error(answer.error_code, &answer.error_message)
+        let response = &response.responses[0].partitions[0];
+        error(response.error_code, &response.error_message)
     }
 
     /// Sends an AlterPartition request for one partition, and returns its error code.
@@ -441,7 +441,7 @@ impl Harness {
     }
 
     pub fn fetch(&mut self, offset: i64, last_fetched_epoch: i32) -> FetchResponse {
-        match self.ask(17, Self::fetch_request(offset, last_fetched_epoch).into()) {
+        match self.round_trip(17, Self::fetch_request(offset, last_fetched_epoch).into()) {
             Response::Fetch(response) => response,
             Response::Other(_) => panic!("expected a Fetch response"),
         }
@@ -462,7 +462,7 @@ impl Harness {
         publisher.into_image()
     }
 
-    pub fn decisions(&self) -> Vec<TraceKind> {
+    pub fn trace_events(&self) -> Vec<TraceKind> {
         self.trace.events().map(|event| event.kind.clone()).collect()
     }
 }

@@ -7,7 +7,7 @@ use klamm_wire::{ErrorCode, Request, Response};
 use crate::harness::Harness;
 
 #[test]
-fn a_new_log_begins_with_a_leader_and_the_metadata_version() {
+fn new_log_starts_with_leader_change_and_metadata_version() {
     let mut h = Harness::new();
     let response = h.fetch(0, 0);
     let partition = &response.topics[0].partitions[0];
@@ -21,26 +21,26 @@ fn a_new_log_begins_with_a_leader_and_the_metadata_version() {
 }
 
 #[test]
-fn a_fetch_at_the_end_waits_for_records_or_its_time() {
+fn fetch_at_log_end_waits_for_records_or_max_wait() {
     let mut h = Harness::new();
     let end = h.controller.high_watermark();
     let waiting = h.send(17, Harness::fetch_request(end, 1).into());
-    assert_eq!(h.answer(waiting), None);
+    assert_eq!(h.response(waiting), None);
     h.register_broker(Harness::registration(1, 1));
-    let Some(Response::Fetch(response)) = h.answer(waiting) else { panic!("no response") };
+    let Some(Response::Fetch(response)) = h.response(waiting) else { panic!("no response") };
     assert!(!response.topics[0].partitions[0].records.is_empty());
 
     let end = h.controller.high_watermark();
     let waiting = h.send(17, Harness::fetch_request(end, 1).into());
     h.advance(499);
-    assert_eq!(h.answer(waiting), None);
+    assert_eq!(h.response(waiting), None);
     h.advance(1);
-    let Some(Response::Fetch(response)) = h.answer(waiting) else { panic!("no response") };
+    let Some(Response::Fetch(response)) = h.response(waiting) else { panic!("no response") };
     assert!(response.topics[0].partitions[0].records.is_empty());
 }
 
 #[test]
-fn a_fetch_answered_by_records_reaches_brokers_before_the_client_is_answered() {
+fn delayed_fetch_completes_before_client_response() {
     let mut h = Harness::new();
     h.start_brokers(1..=1);
     let end = h.controller.high_watermark();
@@ -60,7 +60,7 @@ fn a_fetch_answered_by_records_reaches_brokers_before_the_client_is_answered() {
 }
 
 #[test]
-fn a_fetcher_whose_log_diverged_is_told_where() {
+fn diverged_fetcher_gets_diverging_epoch() {
     let mut h = Harness::new().restart(false);
     let diverging = |h: &mut Harness, offset, epoch| {
         let response = h.fetch(offset, epoch);
@@ -72,34 +72,34 @@ fn a_fetcher_whose_log_diverged_is_told_where() {
 }
 
 #[test]
-fn fetches_of_anything_else_are_refused() {
+fn invalid_fetches_are_rejected() {
     let mut h = Harness::new();
-    let ask = |h: &mut Harness, request: FetchRequest| match h.ask(17, request.into()) {
+    let send_fetch = |h: &mut Harness, request: FetchRequest| match h.round_trip(17, request.into()) {
         Response::Fetch(response) => response,
         Response::Other(_) => panic!("expected a Fetch response"),
     };
     let good = || Harness::fetch_request(0, 0);
-    assert_eq!(ask(&mut h, good().with_topics(vec![])).error_code, ErrorCode::InvalidRequest);
+    assert_eq!(send_fetch(&mut h, good().with_topics(vec![])).error_code, ErrorCode::InvalidRequest);
     let other = good().with_cluster_id(Some("other".into()));
-    assert_eq!(ask(&mut h, other).error_code, ErrorCode::InconsistentClusterId);
+    assert_eq!(send_fetch(&mut h, other).error_code, ErrorCode::InconsistentClusterId);
     let mut epoch = good();
     epoch.topics[0].partitions[0].current_leader_epoch = 9;
-    assert_eq!(ask(&mut h, epoch).topics[0].partitions[0].error_code, ErrorCode::UnknownLeaderEpoch);
+    assert_eq!(send_fetch(&mut h, epoch).topics[0].partitions[0].error_code, ErrorCode::UnknownLeaderEpoch);
     let mut beyond = good();
     beyond.topics[0].partitions[0].fetch_offset = 99;
     beyond.topics[0].partitions[0].last_fetched_epoch = 1;
-    assert!(ask(&mut h, beyond).topics[0].partitions[0].diverging_epoch.is_some());
+    assert!(send_fetch(&mut h, beyond).topics[0].partitions[0].diverging_epoch.is_some());
 }
 
 #[test]
-fn everything_survives_a_restart() {
-    for in_order in [true, false] {
+fn metadata_survives_restart() {
+    for graceful in [true, false] {
         let mut h = Harness::new();
         h.start_brokers(1..=3);
         h.create_topic("t", 4, 3, &[("retention.ms", "1")]);
         h.fence(2);
         let before = h.image().clone();
-        let mut h = h.restart(in_order);
+        let mut h = h.restart(graceful);
         let after = h.image().clone();
         assert_eq!((&after.topics, &after.cluster), (&before.topics, &before.cluster));
         assert_eq!((&after.configs, &after.features), (&before.configs, &before.features));

@@ -11,6 +11,6 @@ mod harness;
 mod log;
 mod properties;
 mod reassignments;
-mod stored;
-mod succession;
+mod offline_metadata;
+mod activation;
 mod topics;

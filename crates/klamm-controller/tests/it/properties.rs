@@ -12,7 +12,7 @@ const BROKERS: i32 = 4;
 
 #[derive(Debug, Clone)]
 enum Step {
-    Register { broker: i32, process: u64 },
+    Register { broker: i32, incarnation: u64 },
     Heartbeat { broker: i32 },
     WantFence { broker: i32 },
     WantShutDown { broker: i32 },
@@ -23,13 +23,13 @@ enum Step {
     CancelReassignment { name: u8 },
     Elect { name: u8, unclean: bool },
     Advance { millis: u64 },
-    Restart { in_order: bool },
+    Restart { graceful: bool },
 }
 
 fn step() -> impl Strategy<Value = Step> {
     let broker = 1..=BROKERS;
     prop_oneof![
-        2 => (broker.clone(), 1..3_u64).prop_map(|(broker, process)| Step::Register { broker, process }),
+        2 => (broker.clone(), 1..3_u64).prop_map(|(broker, incarnation)| Step::Register { broker, incarnation }),
         6 => broker.clone().prop_map(|broker| Step::Heartbeat { broker }),
         3 => broker.clone().prop_map(|broker| Step::WantFence { broker }),
         1 => broker.clone().prop_map(|broker| Step::WantShutDown { broker }),
@@ -43,7 +43,7 @@ fn step() -> impl Strategy<Value = Step> {
         1 => (0..3_u8).prop_map(|name| Step::CancelReassignment { name }),
         2 => (0..3_u8, any::<bool>()).prop_map(|(name, unclean)| Step::Elect { name, unclean }),
         2 => (0..12_000_u64).prop_map(|millis| Step::Advance { millis }),
-        1 => any::<bool>().prop_map(|in_order| Step::Restart { in_order }),
+        1 => any::<bool>().prop_map(|graceful| Step::Restart { graceful }),
     ]
 }
 
@@ -53,13 +53,13 @@ fn name(name: u8) -> String {
 
 fn run(mut h: Harness, step: &Step) -> Harness {
     match step {
-        Step::Register { broker, process } => {
-            h.register_broker(Harness::registration(*broker, *process));
+        Step::Register { broker, incarnation } => {
+            h.register_broker(Harness::registration(*broker, *incarnation));
         }
         Step::Heartbeat { broker } | Step::WantFence { broker } | Step::WantShutDown { broker } => {
             if h.image().cluster.broker(klamm_node::NodeId(*broker)).is_some() {
                 let request = h
-                    .heartbeat_of(*broker)
+                    .heartbeat_request(*broker)
                     .with_want_fence(matches!(step, Step::WantFence { .. }))
                     .with_want_shut_down(matches!(step, Step::WantShutDown { .. }));
                 assert_eq!(h.broker_heartbeat(request).error_code, 0);
@@ -102,7 +102,7 @@ fn run(mut h: Harness, step: &Step) -> Harness {
             h.elect(&name(*topic), i8::from(*unclean));
         }
         Step::Advance { millis } => h.advance(*millis),
-        Step::Restart { in_order } => h = h.restart(*in_order),
+        Step::Restart { graceful } => h = h.restart(*graceful),
     }
     h
 }
@@ -171,7 +171,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn the_rules_hold_whatever_brokers_do(steps in prop::collection::vec(step(), 1..60), elr in any::<bool>()) {
+    fn invariants_hold_for_any_broker_actions(steps in prop::collection::vec(step(), 1..60), elr in any::<bool>()) {
         let first = simulate(&steps, elr);
         prop_assert_eq!(first, simulate(&steps, elr), "the controller is deterministic");
     }

@@ -43,7 +43,7 @@ fn propose(h: &mut Harness, leader: i32, isr: &[i32]) -> ErrorCode {
 const DONE: (ErrorCode, String) = (ErrorCode::None, String::new());
 
 #[test]
-fn a_replica_is_replaced_in_two_steps_and_the_second_bumps_the_leader_epoch() {
+fn replica_is_replaced_in_two_steps_and_completion_bumps_leader_epoch() {
     let mut h = cluster(&[]);
     assert_eq!(h.reassign("t", Some(&[1, 2, 4])), DONE);
     assert_eq!(state(&h), "L=1 e=0 pe=1 isr=[1, 2, 3] elr=[] replicas=[1, 2, 4, 3] adding=[4] removing=[3]");
@@ -55,7 +55,7 @@ fn a_replica_is_replaced_in_two_steps_and_the_second_bumps_the_leader_epoch() {
 }
 
 #[test]
-fn a_leader_that_is_removed_hears_of_its_successor() {
+fn removed_leader_gets_new_leader_elected_error() {
     let mut h = cluster(&[]);
     assert_eq!(h.reassign("t", Some(&[4, 2, 3])), DONE);
     assert_eq!(state(&h), "L=1 e=0 pe=1 isr=[1, 2, 3] elr=[] replicas=[4, 2, 3, 1] adding=[4] removing=[1]");
@@ -64,7 +64,7 @@ fn a_leader_that_is_removed_hears_of_its_successor() {
 }
 
 #[test]
-fn a_cancelled_move_leaves_what_was() {
+fn cancellation_restores_original_replicas() {
     let mut h = cluster(&[]);
     let none = (ErrorCode::NoReassignmentInProgress, String::new());
     assert_eq!(h.reassign("t", None), none);
@@ -81,7 +81,7 @@ fn a_cancelled_move_leaves_what_was() {
 }
 
 #[test]
-fn a_move_whose_origins_are_out_of_sync_is_cancelled_only_uncleanly() {
+fn cancellation_with_original_replicas_out_of_sync_requires_unclean_election() {
     for unclean in ["false", "true"] {
         let mut h = cluster(&[("unclean.leader.election.enable", unclean)]);
         h.reassign("t", Some(&[4, 5, 1]));
@@ -109,7 +109,7 @@ fn a_move_whose_origins_are_out_of_sync_is_cancelled_only_uncleanly() {
 }
 
 #[test]
-fn a_target_that_dies_keeps_the_move_open_and_leaders_can_still_change() {
+fn fenced_target_keeps_reassignment_open_and_leader_can_change() {
     let mut h = cluster(&[]);
     h.reassign("t", Some(&[1, 2, 4]));
     h.fence(4);
@@ -122,7 +122,7 @@ fn a_target_that_dies_keeps_the_move_open_and_leaders_can_still_change() {
 }
 
 #[test]
-fn a_new_order_and_a_smaller_set_take_effect_at_once() {
+fn reordering_and_shrinking_complete_immediately() {
     let mut h = cluster(&[]);
     assert_eq!(h.reassign("t", Some(&[3, 1, 2])), DONE);
     assert_eq!(state(&h), "L=1 e=0 pe=1 isr=[1, 2, 3] elr=[] replicas=[3, 1, 2] adding=[] removing=[]");
@@ -134,7 +134,7 @@ fn a_new_order_and_a_smaller_set_take_effect_at_once() {
 }
 
 #[test]
-fn a_smaller_set_waits_until_all_of_it_is_in_sync() {
+fn shrinking_waits_until_remaining_replicas_are_in_sync() {
     let mut h = cluster(&[]);
     h.fence(2);
     h.heartbeat(2);
@@ -145,7 +145,7 @@ fn a_smaller_set_waits_until_all_of_it_is_in_sync() {
 }
 
 #[test]
-fn a_second_move_takes_the_place_of_the_first() {
+fn second_reassignment_replaces_the_first() {
     let mut h = cluster(&[]);
     h.reassign("t", Some(&[1, 2, 4]));
     assert_eq!(h.reassign("t", Some(&[1, 2, 5])), DONE);
@@ -158,22 +158,22 @@ fn a_second_move_takes_the_place_of_the_first() {
 }
 
 #[test]
-fn the_replication_factor_can_be_guarded() {
+fn replication_factor_change_can_be_disallowed() {
     let mut h = cluster(&[]);
-    let refused = |from, to| {
+    let rf_change_error = |from, to| {
         let message = format!("The replication factor is changed from {from} to {to}");
         (ErrorCode::InvalidReplicationFactor, message)
     };
-    assert_eq!(h.reassign_with("t", Some(&[1, 2]), false), refused(3, 2));
-    assert_eq!(h.reassign_with("t", Some(&[1, 2, 3, 4]), false), refused(3, 4));
+    assert_eq!(h.reassign_with("t", Some(&[1, 2]), false), rf_change_error(3, 2));
+    assert_eq!(h.reassign_with("t", Some(&[1, 2, 3, 4]), false), rf_change_error(3, 4));
     assert_eq!(h.reassign_with("t", Some(&[1, 2, 4]), false), DONE);
     // A reassignment in progress is treated as complete.
-    assert_eq!(h.reassign_with("t", Some(&[1, 2, 4, 5]), false), refused(3, 4));
+    assert_eq!(h.reassign_with("t", Some(&[1, 2, 4, 5]), false), rf_change_error(3, 4));
     assert_eq!(h.reassign_with("t", Some(&[1, 2, 5]), false), DONE);
 }
 
 #[test]
-fn a_target_that_makes_no_sense_is_refused() {
+fn invalid_target_is_rejected() {
     let mut h = cluster(&[]);
     let check = |h: &mut Harness, topic: &str, replicas: &[i32], code, message: &str| {
         assert_eq!(h.reassign(topic, Some(replicas)), (code, message.to_owned()));
@@ -189,19 +189,19 @@ fn a_target_that_makes_no_sense_is_refused() {
 }
 
 #[test]
-fn every_step_of_a_move_is_told() {
+fn reassignment_emits_replicas_changed_events() {
     let mut h = cluster(&[]);
     h.reassign("t", Some(&[1, 2, 4]));
     propose(&mut h, 1, &[1, 2, 3, 4]);
     h.reassign("t", Some(&[4, 1, 2]));
-    let told: Vec<String> = h
-        .decisions()
+    let events: Vec<String> = h
+        .trace_events()
         .iter()
         .filter(|kind| matches!(kind, TraceKind::ReplicasChanged { .. }))
         .map(ToString::to_string)
         .collect();
     assert_eq!(
-        told,
+        events,
         [
             "t-0 replicas [1, 2, 4, 3] adding [4] removing [3]: reassignment",
             "t-0 replicas [1, 2, 4] adding [] removing []: proposed by the leader",
@@ -211,19 +211,19 @@ fn every_step_of_a_move_is_told() {
 }
 
 #[test]
-fn moves_under_way_are_listed() {
+fn reassignments_in_progress_are_listed() {
     let mut h = cluster(&[]);
     h.create_assigned("u", &[2, 3], &[]);
     h.create_assigned("v", &[2, 3], &[]);
     let list = |h: &mut Harness, topics: Option<&[(&str, &[i32])]>| {
         let topics = topics.map(|topics| {
-            let asked = topics.iter().map(|(name, indexes)| {
+            let requested = topics.iter().map(|(name, indexes)| {
                 let name = klamm_wire::StrBytes::from_string((*name).to_owned());
                 ListPartitionReassignmentsTopics::default()
                     .with_name(name.into())
                     .with_partition_indexes(indexes.to_vec())
             });
-            asked.collect()
+            requested.collect()
         });
         let response = h.list_reassignments(ListPartitionReassignmentsRequest::default().with_topics(topics));
         assert_eq!(response.error_code, 0);

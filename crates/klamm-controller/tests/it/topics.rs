@@ -20,7 +20,7 @@ fn create_one(
 }
 
 #[test]
-fn a_new_topic_is_led_by_its_preferred_replicas_in_epoch_0() {
+fn new_topic_is_led_by_preferred_replicas_in_epoch_0() {
     let mut h = Harness::new();
     h.start_brokers(1..=3);
     let result = h.create_topic("orders", 6, 3, &[("min.insync.replicas", "2")]);
@@ -49,7 +49,7 @@ fn replicas_and_leaders_are_spread_evenly() {
 }
 
 #[test]
-fn replicas_stand_in_different_racks_while_there_are_enough() {
+fn replicas_are_placed_in_different_racks_when_possible() {
     let mut h = Harness::new();
     let rack = |broker: i32| ["a", "b", "c"][broker as usize % 3];
     for broker in 1..=6 {
@@ -89,7 +89,7 @@ fn defaults_come_from_the_server_properties() {
 }
 
 #[test]
-fn a_topic_is_refused_in_kafkas_words() {
+fn invalid_topics_return_kafka_error_messages() {
     let mut h = Harness::new();
     h.start_brokers(1..=3);
     h.create_topic("foo.bar", 1, 1, &[]);
@@ -214,7 +214,7 @@ fn a_topic_is_refused_in_kafkas_words() {
 }
 
 #[test]
-fn validation_alone_creates_nothing() {
+fn validate_only_creates_nothing() {
     let mut h = Harness::new();
     h.start_brokers(1..=1);
     let request = CreateTopicsRequest::default()
@@ -227,7 +227,7 @@ fn validation_alone_creates_nothing() {
 }
 
 #[test]
-fn a_name_given_twice_is_refused_and_the_others_are_created() {
+fn duplicate_name_is_rejected_and_other_topics_are_created() {
     let mut h = Harness::new();
     h.start_brokers(1..=1);
     let topics = vec![creatable("a", 1, 1), creatable("b", 1, 1), creatable("a", 1, 1)];
@@ -300,7 +300,7 @@ fn topics_are_deleted_by_name_and_by_id_with_their_configuration() {
 }
 
 #[test]
-fn deletion_can_be_switched_off() {
+fn topic_deletion_can_be_disabled() {
     let mut h = Harness::with(&[("delete.topic.enable", "false")]);
     h.start_brokers(1..=1);
     h.create_topic("a", 1, 1, &[]);
@@ -311,7 +311,7 @@ fn deletion_can_be_switched_off() {
     assert_eq!(h.image().topics.len(), 1);
 }
 
-fn grow(
+fn add_partitions(
     h: &mut Harness,
     name: &'static str,
     count: i32,
@@ -335,14 +335,14 @@ fn grow(
 }
 
 #[test]
-fn a_topic_grows() {
+fn create_partitions_adds_partitions_and_validates_the_request() {
     let mut h = Harness::new();
     h.start_brokers(1..=3);
     h.create_topic("t", 2, 2, &[]);
-    assert_eq!(grow(&mut h, "t", 5, None), (ErrorCode::None, String::new()));
+    assert_eq!(add_partitions(&mut h, "t", 5, None), (ErrorCode::None, String::new()));
     assert_eq!(h.image().topics.by_name("t").unwrap().partitions.len(), 5);
     assert_eq!(h.partition("t", 4).replicas.len(), 2);
-    assert_eq!(grow(&mut h, "t", 6, Some(&[&[3, 1]])).0, ErrorCode::None);
+    assert_eq!(add_partitions(&mut h, "t", 6, Some(&[&[3, 1]])).0, ErrorCode::None);
     assert_eq!(ids(&h.partition("t", 5).replicas), [3, 1]);
 
     use ErrorCode as E;
@@ -379,13 +379,13 @@ fn a_topic_grows() {
         ),
         ("no", 3, None, E::UnknownTopicOrPartition, ""),
     ] {
-        assert_eq!(grow(&mut h, name, count, assignments), (code, message.to_owned()));
+        assert_eq!(add_partitions(&mut h, name, count, assignments), (code, message.to_owned()));
     }
     assert_eq!(h.image().topics.by_name("t").unwrap().partitions.len(), 6);
 }
 
 #[test]
-fn ten_thousand_partitions_are_created_in_one_request() {
+fn create_topics_is_limited_to_10000_records() {
     let mut h = Harness::new();
     h.start_brokers(1..=3);
     // With the TopicRecord, 10,000 partitions exceed the limit by one record, as in Kafka.

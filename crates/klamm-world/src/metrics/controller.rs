@@ -8,7 +8,7 @@ use crate::world::World;
 
 impl World {
     pub(super) fn controller_metrics(&self, controller: &Controller, now_ms: i64, to: &mut Gathered) {
-        let (counts, image) = (controller.counts(now_ms), controller.image());
+        let (counts, image) = (controller.metrics(now_ms), controller.image());
         let brokers = |is: fn(&klamm_metadata::BrokerRegistration) -> bool| {
             image.cluster.brokers().filter(|broker| is(broker)).count()
         };

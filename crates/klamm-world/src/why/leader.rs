@@ -70,7 +70,7 @@ impl Inquiry<'_> {
         let ids = |fits: &dyn Fn(&klamm_controller::Candidate) -> bool| -> Vec<NodeId> {
             candidates.iter().filter(|one| fits(one)).map(|one| one.id).collect()
         };
-        let complete = ids(&|one| one.has_every_record);
+        let complete = ids(&|one| one.has_all_committed_records);
         if complete.is_empty() {
             self.say("No replica is known to have all committed records.");
             let status = self.world.partition(&at.topic, at.partition);
@@ -85,7 +85,7 @@ impl Inquiry<'_> {
             self.say(format!("Only {} known to have all committed records.", replicas_are(&complete)));
             complete.iter().for_each(|id| self.trouble(*id));
         }
-        let others = ids(&|one| one.is_able && !one.has_every_record);
+        let others = ids(&|one| one.is_acceptable_leader && !one.has_all_committed_records);
         if !others.is_empty() {
             let may = if unclean {
                 "unclean.leader.election.enable is true, so the controller will elect one at its next \

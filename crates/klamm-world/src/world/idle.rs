@@ -193,7 +193,7 @@ impl World {
         for (broker, heartbeat) in traffic.iter().filter_map(|(id, at)| Some((*id, at.heartbeat?))) {
             let controller = self.slot(heartbeat.controller).and_then(|slot| self.slots[slot].node.as_ref());
             let Some(Node::Controller(controller)) = controller else { continue };
-            if !controller.takes_idly(broker, &heartbeat) {
+            if !controller.is_idle_heartbeat(broker, &heartbeat) {
                 continue;
             }
             let period = heartbeat.interval + self.network.round_trip(broker, heartbeat.controller)?;

@@ -92,7 +92,7 @@ impl World {
         self.settings.controllers.push(id);
         for slot in &mut self.slots {
             if let Some(Node::Controller(controller)) = &mut slot.node {
-                controller.meet(id);
+                controller.add_bootstrap_controller(id);
             }
         }
         self.start(id, out);
@@ -187,10 +187,10 @@ impl World {
     pub(super) fn controller_settings(&self, id: NodeId) -> ControllerSettings {
         let mut settings = ControllerSettings::new(id, self.cluster_id.clone());
         settings.voters.clone_from(&self.first_voters);
-        settings.contacts.clone_from(&self.settings.controllers);
+        settings.bootstrap_controllers.clone_from(&self.settings.controllers);
         settings.addresses.clone_from(&self.settings.controller_addresses);
         settings.config.clone_from(&self.settings.config);
-        settings.ended_before = self.ended_before;
-        settings.of_release(self.settings.kafka_version, self.settings.eras)
+        settings.stopped_before_offset = self.ended_before;
+        settings.with_release(self.settings.kafka_version, self.settings.eras)
     }
 }

@@ -1,7 +1,7 @@
 //! Applies cluster faults.
 
 use klamm_broker::{Broker, GroupView};
-use klamm_controller::{Controller, Unfit};
+use klamm_controller::{Controller, ForcedChangeError};
 use klamm_node::{NodeId, TopicPartition};
 use klamm_wire::{ApiKey, StrBytes};
 
@@ -23,7 +23,7 @@ impl World {
             Some(Node::Controller(controller)) if place.door.can_step(now) => Some((slot, &**controller)),
             _ => None,
         });
-        controllers.filter(|(_, controller)| controller.decides()).max_by_key(|(_, c)| c.epoch())
+        controllers.filter(|(_, controller)| controller.is_active_and_writable()).max_by_key(|(_, c)| c.epoch())
     }
 
     pub(crate) fn check_controller(&self, what: &'static str) -> Result<&Controller, FaultError> {
@@ -31,10 +31,10 @@ impl World {
     }
 
     pub(crate) fn check_cluster_fault(&self, fault: &ClusterFault) -> Result<(), FaultError> {
-        let unfit = |partition: &TopicPartition, unfit: Unfit| FaultError::Unfit {
+        let unfit = |partition: &TopicPartition, unfit: ForcedChangeError| FaultError::Unfit {
             node: unfit.broker,
             partition: partition.clone(),
-            why: unfit.why,
+            why: unfit.reason,
         };
         match fault {
             ClusterFault::MoveLeader { partition, to } => {

@@ -9,7 +9,7 @@ use crate::state::ClusterState;
 
 /// Emits a trace event for each change in `delta`. `state` already includes the changes, and
 /// `cause` is the reason for them.
-pub(crate) fn trace(ctx: &mut Ctx<'_>, state: &ClusterState, delta: &MetadataDelta, cause: &'static str) {
+pub(crate) fn trace_delta(ctx: &mut Ctx<'_>, state: &ClusterState, delta: &MetadataDelta, cause: &'static str) {
     if !ctx.tracing() {
         return;
     }
@@ -58,14 +58,14 @@ pub(crate) fn trace(ctx: &mut Ctx<'_>, state: &ClusterState, delta: &MetadataDel
             ctx.trace(TraceKind::ConfigChanged {
                 resource: describe(resource),
                 key: key.clone(),
-                value: state.image.configs.value(resource, key).map(|value| shown(resource, key, value)),
+                value: state.image.configs.value(resource, key).map(|value| redacted(resource, key, value)),
             });
         }
     }
 }
 
 /// Returns the value to trace, with sensitive broker configs redacted.
-fn shown(resource: &ConfigResource, key: &str, value: &StrBytes) -> StrBytes {
+fn redacted(resource: &ConfigResource, key: &str, value: &StrBytes) -> StrBytes {
     let key = broker_key(key).or_else(|| listener_key(key));
     match key.is_some_and(ConfigKey::is_sensitive) && resource.kind == ConfigResourceKind::Broker {
         true => StrBytes::from_static_str("[hidden]"),

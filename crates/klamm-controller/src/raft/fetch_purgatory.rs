@@ -7,27 +7,27 @@ use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 
 use super::Raft;
-use super::replication::Wanted;
+use super::replication::FetchParams;
 
 /// The delayed fetches and their deadlines.
 #[derive(Debug, Clone, Default)]
-pub(super) struct ParkedFetches {
-    parked: SortedMap<u64, (ReplyTo, Wanted)>,
+pub(super) struct FetchPurgatory {
+    parked: SortedMap<u64, (ReplyTo, FetchParams)>,
     deadlines: TimerTable<u64>,
     next: u64,
 }
 
-impl ParkedFetches {
+impl FetchPurgatory {
     /// Returns each delayed fetch with its sender and deadline.
-    pub(super) fn iter(&self) -> impl Iterator<Item = (ReplyTo, &Wanted, Timestamp)> {
-        self.parked.iter().filter_map(|(id, (to, wanted))| Some((*to, wanted, self.deadlines.deadline(id)?)))
+    pub(super) fn iter(&self) -> impl Iterator<Item = (ReplyTo, &FetchParams, Timestamp)> {
+        self.parked.iter().filter_map(|(id, (to, params))| Some((*to, params, self.deadlines.deadline(id)?)))
     }
 
     /// Postpones the deadline of a fetch, and returns the fetcher's directory id.
-    pub(super) fn wait_until(&mut self, to: ReplyTo, until: Timestamp) -> Option<Uuid> {
-        let (id, (_, wanted)) = self.parked.iter().find(|(_, (asker, _))| *asker == to)?;
+    pub(super) fn postpone(&mut self, to: ReplyTo, until: Timestamp) -> Option<Uuid> {
+        let (id, (_, params)) = self.parked.iter().find(|(_, (sender, _))| *sender == to)?;
         self.deadlines.postpone(id, until);
-        Some(wanted.directory_id)
+        Some(params.directory_id)
     }
 
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
@@ -42,17 +42,17 @@ impl ParkedFetches {
 impl Raft {
     /// Responds to a fetch immediately, or delays it for up to `max_wait_ms` until there is new
     /// data.
-    pub(crate) fn fetch_or_wait(&mut self, ctx: &mut Ctx<'_>, to: ReplyTo, wanted: Wanted, max_wait_ms: i32) {
+    pub(crate) fn fetch_or_wait(&mut self, ctx: &mut Ctx<'_>, to: ReplyTo, params: FetchParams, max_wait_ms: i32) {
         let before = self.high_watermark;
-        let (response, worth_sending) = self.read_for(ctx, wanted, true);
-        if worth_sending || max_wait_ms <= 0 {
+        let (response, can_complete) = self.try_complete_fetch(ctx, params, true);
+        if can_complete || max_wait_ms <= 0 {
             ctx.reply(to, response);
         } else {
-            let id = self.fetches.next;
-            self.fetches.next += 1;
-            self.fetches.parked.insert(id, (to, wanted));
+            let id = self.fetch_purgatory.next;
+            self.fetch_purgatory.next += 1;
+            self.fetch_purgatory.parked.insert(id, (to, params));
             let wait = Duration::from_millis(u64::from(max_wait_ms.unsigned_abs()));
-            self.fetches.deadlines.set(id, ctx.now + wait);
+            self.fetch_purgatory.deadlines.set(id, ctx.now + wait);
         }
         if self.high_watermark != before {
             self.complete_fetches(ctx);
@@ -61,24 +61,24 @@ impl Raft {
 
     /// Completes the delayed fetches that now have new data.
     pub(super) fn complete_fetches(&mut self, ctx: &mut Ctx<'_>) {
-        let parked = std::mem::take(&mut self.fetches.parked);
-        for (id, (to, wanted)) in parked {
-            let (response, worth_sending) = self.read_for(ctx, wanted, true);
-            if worth_sending {
-                self.fetches.deadlines.cancel(&id);
+        let parked = std::mem::take(&mut self.fetch_purgatory.parked);
+        for (id, (to, params)) in parked {
+            let (response, can_complete) = self.try_complete_fetch(ctx, params, true);
+            if can_complete {
+                self.fetch_purgatory.deadlines.cancel(&id);
                 ctx.reply(to, response);
             } else {
-                self.fetches.parked.insert(id, (to, wanted));
+                self.fetch_purgatory.parked.insert(id, (to, params));
             }
         }
     }
 
     /// Completes the delayed fetches whose max wait time has expired.
     pub(super) fn expire_fetches(&mut self, ctx: &mut Ctx<'_>) {
-        while let Some((id, cause)) = self.fetches.deadlines.pop_due(ctx.now) {
+        while let Some((id, cause)) = self.fetch_purgatory.deadlines.pop_due(ctx.now) {
             ctx.follow(cause);
-            if let Some((to, wanted)) = self.fetches.parked.remove(&id) {
-                let (response, _) = self.read_for(ctx, wanted, false);
+            if let Some((to, params)) = self.fetch_purgatory.parked.remove(&id) {
+                let (response, _) = self.try_complete_fetch(ctx, params, false);
                 ctx.reply(to, response);
             }
         }

@@ -9,28 +9,28 @@ use klamm_wire::Uuid;
 /// An index of partitions by broker, updated from each metadata delta.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PartitionIndex {
-    isr: Held<NodeId>,
-    elr: Held<NodeId>,
+    isr: PartitionsByHolder<NodeId>,
+    elr: PartitionsByHolder<NodeId>,
     leaders: SortedMap<NodeId, usize>,
     leaderless: SortedSet<TopicIdPartition>,
     /// Partitions that are not led by their preferred replica.
     imbalanced: SortedSet<TopicIdPartition>,
     reassigning: SortedSet<TopicIdPartition>,
-    directories: Held<Uuid>,
+    directories: PartitionsByHolder<Uuid>,
 }
 
 /// Sorted partition indexes by holder (a broker or directory) and topic. Optimized for a new topic,
 /// which may add a thousand of them in order.
 #[derive(Debug, Clone)]
-struct Held<K>(SortedMap<(K, Uuid), Vec<i32>>);
+struct PartitionsByHolder<K>(SortedMap<(K, Uuid), Vec<i32>>);
 
-impl<K> Default for Held<K> {
+impl<K> Default for PartitionsByHolder<K> {
     fn default() -> Self {
         Self(SortedMap::new())
     }
 }
 
-impl<K: Ord + Copy> Held<K> {
+impl<K: Ord + Copy> PartitionsByHolder<K> {
     fn add(&mut self, holder: K, key: TopicIdPartition) {
         let indexes = self.0.entry((holder, key.topic_id)).or_default();
         if indexes.last().is_none_or(|last| *last < key.partition) {
@@ -62,13 +62,13 @@ impl<K: Ord + Copy> Held<K> {
 }
 
 /// Returns the elements of `before` that are not in `now`.
-fn gone<'a, T: PartialEq>(before: &'a [T], now: &'a [T]) -> impl Iterator<Item = &'a T> {
+fn difference<'a, T: PartialEq>(before: &'a [T], now: &'a [T]) -> impl Iterator<Item = &'a T> {
     before.iter().filter(|one| !now.contains(one))
 }
 
 impl PartitionIndex {
     /// Updates the index from `delta`. `image` already includes the changes.
-    pub(crate) fn follow(&mut self, delta: &MetadataDelta, image: &MetadataImage) {
+    pub(crate) fn apply_delta(&mut self, delta: &MetadataDelta, image: &MetadataImage) {
         for (topic_id, topic) in &delta.topics {
             let now = image.topics.by_id(*topic_id);
             for (index, before) in &topic.partitions {
@@ -116,9 +116,9 @@ impl PartitionIndex {
         now: Option<&PartitionRegistration>,
     ) {
         let now = now.map_or((&[][..], &[][..], &[][..]), |now| (&now.isr, &now.elr, &now.directories));
-        gone(&partition.isr, now.0).for_each(|id| self.isr.remove(*id, key));
-        gone(&partition.elr, now.1).for_each(|id| self.elr.remove(*id, key));
-        gone(&partition.directories, now.2).for_each(|dir| self.directories.remove(*dir, key));
+        difference(&partition.isr, now.0).for_each(|id| self.isr.remove(*id, key));
+        difference(&partition.elr, now.1).for_each(|id| self.elr.remove(*id, key));
+        difference(&partition.directories, now.2).for_each(|dir| self.directories.remove(*dir, key));
         self.leaderless.remove(&key);
         self.imbalanced.remove(&key);
         self.reassigning.remove(&key);
@@ -161,7 +161,7 @@ impl PartitionIndex {
     }
 
     /// Whether `broker` leads any partition.
-    pub(crate) fn leads(&self, broker: NodeId) -> bool {
+    pub(crate) fn has_leaderships(&self, broker: NodeId) -> bool {
         self.leaders.contains_key(&broker)
     }
 }
@@ -174,14 +174,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_holds_a_partition_is_known_after_each_change() {
+    fn index_tracks_isr_and_directory_changes() {
         let (topic_id, dirs) = (Uuid::from_u128(7), [1, 2].map(Uuid::from_u128));
         let key = TopicIdPartition { topic_id, partition: 0 };
         let (mut image, mut index) = (MetadataImage::default(), PartitionIndex::default());
         let mut apply = |records: &[MetadataRecord]| {
             let mut delta = MetadataDelta::default();
             records.iter().for_each(|record| image.apply(record, &mut delta).unwrap());
-            index.follow(&delta, &image);
+            index.apply_delta(&delta, &image);
             [1, 2].map(|id| (index.in_isr(NodeId(id)), index.in_directory(dirs[id as usize - 1])))
         };
         let partition = PartitionRecord {

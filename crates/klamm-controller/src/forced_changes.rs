@@ -10,15 +10,15 @@ use crate::replication_control;
 
 /// The error for a forced leader or ISR change that is invalid for one of its brokers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Unfit {
+pub struct ForcedChangeError {
     pub broker: NodeId,
     /// The reason, phrased to be followed by `of PARTITION`.
-    pub why: &'static str,
+    pub reason: &'static str,
 }
 
 impl Controller {
     /// Whether this is the active controller and its log is writable.
-    pub const fn decides(&self) -> bool {
+    pub const fn is_active_and_writable(&self) -> bool {
         !self.failed && self.is_active()
     }
 
@@ -27,17 +27,17 @@ impl Controller {
     /// # Errors
     ///
     /// Returns an error if the broker is already the leader, is not in the ISR, or is not active.
-    pub fn can_move_leader(&self, partition: &TopicPartition, to: NodeId) -> Result<(), Unfit> {
-        let unfit = |why| Err(Unfit { broker: to, why });
+    pub fn can_move_leader(&self, partition: &TopicPartition, to: NodeId) -> Result<(), ForcedChangeError> {
+        let reject = |reason| Err(ForcedChangeError { broker: to, reason });
         let registration = self.state.image.topics.partition_by_name(&partition.topic, partition.partition);
         match registration {
-            Some(registration) if registration.leader == to => unfit("is already the leader"),
-            Some(registration) if !registration.isr.contains(&to) => unfit("is not in the ISR"),
+            Some(registration) if registration.leader == to => reject("is already the leader"),
+            Some(registration) if !registration.isr.contains(&to) => reject("is not in the ISR"),
             Some(_) if !self.state.image.cluster.is_active(to) => {
-                unfit("is fenced or shutting down, so it cannot be the leader")
+                reject("is fenced or shutting down, so it cannot be the leader")
             }
             Some(_) => Ok(()),
-            None => unfit("is not a replica"),
+            None => reject("is not a replica"),
         }
     }
 
@@ -53,15 +53,15 @@ impl Controller {
     /// # Errors
     ///
     /// Returns an error if a broker is not a replica, or the ISR omits the leader.
-    pub fn can_set_isr(&self, partition: &TopicPartition, isr: &[NodeId]) -> Result<(), Unfit> {
+    pub fn can_set_isr(&self, partition: &TopicPartition, isr: &[NodeId]) -> Result<(), ForcedChangeError> {
         let registration = self.state.image.topics.partition_by_name(&partition.topic, partition.partition);
         let Some(registration) = registration else { return Ok(()) };
-        if let Some(stranger) = isr.iter().find(|id| !registration.replicas.contains(id)) {
-            return Err(Unfit { broker: *stranger, why: "is not a replica" });
+        if let Some(non_replica) = isr.iter().find(|id| !registration.replicas.contains(id)) {
+            return Err(ForcedChangeError { broker: *non_replica, reason: "is not a replica" });
         }
         if registration.has_leader() && !isr.contains(&registration.leader) {
-            let why = "must be in the ISR because it is the leader";
-            return Err(Unfit { broker: registration.leader, why });
+            let reason = "must be in the ISR because it is the leader";
+            return Err(ForcedChangeError { broker: registration.leader, reason });
         }
         Ok(())
     }

@@ -10,14 +10,14 @@ use crate::controller::Controller;
 /// Partition leader elections in the metadata log, by record offset. Standby controllers count them
 /// too.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Elections {
+pub(crate) struct ElectionMetrics {
     /// Records below this offset are already counted, or predate this controller's start.
     counted: i64,
     unclean: Vec<i64>,
     from_elr: Vec<i64>,
 }
 
-impl Elections {
+impl ElectionMetrics {
     /// Creates empty metrics that ignore records below `offset`.
     pub(crate) fn since(offset: i64) -> Self {
         Self { counted: offset, ..Self::default() }
@@ -25,7 +25,7 @@ impl Elections {
 
     /// Counts the election in a record, if any. Call this before applying the record to the image
     /// (`TopicDelta.updateElectionStats`).
-    pub(crate) fn note(&mut self, image: &MetadataImage, record: &MetadataRecord, offset: i64) {
+    pub(crate) fn update(&mut self, image: &MetadataImage, record: &MetadataRecord, offset: i64) {
         if offset < self.counted {
             return;
         }
@@ -51,7 +51,7 @@ impl Elections {
 
 /// Append, fetch and commit metrics of the metadata log.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct LogCounts {
+pub(crate) struct RaftMetrics {
     appended: Sensor,
     fetched: Sensor,
     commit_latency: Sensor,
@@ -60,20 +60,20 @@ pub(crate) struct LogCounts {
     uncommitted: VecDeque<(i64, i64, i64)>,
 }
 
-impl LogCounts {
+impl RaftMetrics {
     /// Records that this controller, as leader, appended `records` records ending at offset `end`.
-    pub(crate) fn note_append(&mut self, now_ms: i64, end: i64, records: i64) {
+    pub(crate) fn record_append(&mut self, now_ms: i64, end: i64, records: i64) {
         self.appended.record(now_ms, records as f64);
         self.uncommitted.push_back((end, records, now_ms));
     }
 
     /// Records that this controller fetched `records` records from the leader.
-    pub(crate) fn note_fetch(&mut self, now_ms: i64, records: i64) {
+    pub(crate) fn record_fetch(&mut self, now_ms: i64, records: i64) {
         self.fetched.record(now_ms, records as f64);
     }
 
     /// Records the commit latency of the batches that end at or before `committed`.
-    pub(crate) fn note_commit(&mut self, now_ms: i64, committed: i64) {
+    pub(crate) fn record_commit(&mut self, now_ms: i64, committed: i64) {
         while let Some((_, records, since)) = self.uncommitted.pop_front_if(|(end, ..)| *end <= committed) {
             self.commit_latency.record(now_ms, (now_ms - since).max(0) as f64 / records.max(1) as f64);
         }
@@ -87,7 +87,7 @@ impl LogCounts {
 
 /// A snapshot of a controller's metrics.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct ControllerCounts {
+pub struct ControllerMetrics {
     /// Unclean leader elections since startup.
     pub unclean_elections: u64,
     /// Elections from the ELR since startup.
@@ -108,10 +108,10 @@ pub struct ControllerCounts {
 
 impl Controller {
     /// Returns this controller's metrics at the wall-clock time `now_ms`.
-    pub fn counts(&self, now_ms: i64) -> ControllerCounts {
-        let (elections, log) = (&self.state.elections, &self.raft.counts);
+    pub fn metrics(&self, now_ms: i64) -> ControllerMetrics {
+        let (elections, log) = (&self.state.elections, &self.raft.metrics);
         let latency = &log.commit_latency;
-        ControllerCounts {
+        ControllerMetrics {
             unclean_elections: elections.unclean.len() as u64,
             elections_from_elr: elections.from_elr.len() as u64,
             append_rate: log.appended.rate(now_ms),

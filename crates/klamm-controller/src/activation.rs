@@ -10,14 +10,14 @@ use klamm_wire::error_response::error_response;
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
 
-use crate::controller::{Controller, Deferred};
+use crate::controller::{Controller, DeferredResponse};
 use crate::raft::join;
 use crate::state::ClusterState;
 use crate::{feature_control, replication_control};
 
 /// Returns the `NOT_CONTROLLER` error of a controller that is not, or no longer, active
 /// (`ControllerExceptions.newWrongControllerException`).
-pub(crate) fn not_active(leader: Option<NodeId>) -> ApiError {
+pub(crate) fn not_controller_error(leader: Option<NodeId>) -> ApiError {
     let message = match leader {
         Some(leader) => format!("The active controller appears to be node {leader}."),
         None => "No controller appears to be active.".to_owned(),
@@ -31,7 +31,7 @@ impl Controller {
     /// bootstrap records of a new cluster. A cluster that is restarted as an older release has its
     /// features downgraded to match.
     pub(crate) fn claim(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
-        self.active = Some(self.raft.epoch());
+        self.active_epoch = Some(self.raft.epoch());
         ctx.trace(TraceKind::ControllerElected { epoch: self.raft.epoch() });
         self.state.activate(ctx.now, ctx.trace.effect());
         let mut records = Vec::new();
@@ -45,22 +45,22 @@ impl Controller {
                 &self.state.config,
             ));
         } else {
-            records.extend(feature_control::fit(&self.state.image.features, self.settings.kafka_version));
+            records.extend(feature_control::downgrade_to_release(&self.state.image.features, self.settings.kafka_version));
         }
         self.write(ctx, &records, "bootstrap").map_err(crate::raft::storage_error)?;
-        self.fence_the_ended(ctx)?;
+        self.fence_stopped_brokers(ctx)?;
         self.start_timers(ctx.now);
         Ok(())
     }
 
     /// Fences the brokers that are known to have stopped, highest id first. The lowest id stays in
     /// the ISR longest, so partitions remain available if the cluster restarts with fewer brokers.
-    fn fence_the_ended(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
-        let ended_before = self.settings.ended_before;
+    fn fence_stopped_brokers(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
+        let stopped_before_offset = self.settings.stopped_before_offset;
         let brokers = self.state.image.cluster.brokers();
-        let ended = brokers.filter(|broker| !broker.fenced && broker.epoch < ended_before);
-        let ended: Vec<_> = ended.map(|broker| (broker.id, broker.epoch)).collect();
-        for (id, epoch) in ended.into_iter().rev() {
+        let stopped = brokers.filter(|broker| !broker.fenced && broker.epoch < stopped_before_offset);
+        let stopped: Vec<_> = stopped.map(|broker| (broker.id, broker.epoch)).collect();
+        for (id, epoch) in stopped.into_iter().rev() {
             self.state.heartbeats.end_session(id, epoch);
             let mut records = Vec::new();
             replication_control::broker_fenced(&self.state, id, &mut records);
@@ -74,18 +74,18 @@ impl Controller {
     /// Stops being the active controller: fails the requests with deferred responses, and reverts
     /// uncommitted records.
     pub(crate) fn renounce(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
-        let Some(epoch) = self.active.take() else { return Ok(()) };
+        let Some(epoch) = self.active_epoch.take() else { return Ok(()) };
         let deferred = std::mem::take(&mut self.deferred).into_values().flatten();
-        for Deferred { to, request, .. } in deferred {
-            let refusal =
-                request.and_then(|(version, request)| error_response(&request, version, not_active(None)));
-            match refusal {
-                Some(refusal) => ctx.reply(to, refusal),
+        for DeferredResponse { to, request, .. } in deferred {
+            let response =
+                request.and_then(|(version, request)| error_response(&request, version, not_controller_error(None)));
+            match response {
+                Some(response) => ctx.reply(to, response),
                 None => ctx.close(to),
             }
         }
         self.timers.clear();
-        self.raft.counts.resign();
+        self.raft.metrics.resign();
         let (from, committed) = (self.applied, self.raft.high_watermark());
         if from > committed {
             self.reset_state()?;
@@ -126,7 +126,7 @@ impl Controller {
                 }
                 if batch.header.last_offset() >= self.applied {
                     self.state.replay_batch(&batch).map_err(|error| self.raft.corrupt(&error))?;
-                    self.snapshots.note_records(batch.size() as u64, batch.header.max_timestamp);
+                    self.snapshots.count_records(batch.size() as u64, batch.header.max_timestamp);
                     self.applied = batch.header.next_offset();
                 }
             }
@@ -139,7 +139,7 @@ impl Controller {
 
     /// Applies the batches that the Raft layer appended after the active controller's last records,
     /// such as voter sets.
-    pub(crate) fn fold_own(&mut self) -> Result<(), LogError> {
+    pub(crate) fn apply_raft_batches(&mut self) -> Result<(), LogError> {
         while self.applied < self.raft.next_offset() {
             for batch in BatchIter::new(join(&self.raft.read_all(self.applied)?)) {
                 let batch = batch.map_err(|error| self.raft.corrupt(&error))?;
@@ -171,7 +171,7 @@ impl Controller {
     pub(crate) fn maybe_take_snapshot(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         if self.snapshots.is_due(ctx.now)
             && self.applied == self.raft.high_watermark()
-            && self.state.is_whole()
+            && self.state.has_no_open_transaction()
         {
             let timestamp = self.snapshots.last_record_ms();
             self.snapshots.reset(ctx.now);

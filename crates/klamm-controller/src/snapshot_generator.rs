@@ -29,7 +29,7 @@ impl SnapshotGenerator {
     }
 
     /// Counts applied records, given their size and the timestamp of the last one.
-    pub(crate) const fn note_records(&mut self, bytes: u64, timestamp_ms: i64) {
+    pub(crate) const fn count_records(&mut self, bytes: u64, timestamp_ms: i64) {
         self.bytes += bytes;
         self.last_record_ms = timestamp_ms;
     }

@@ -6,22 +6,22 @@ use klamm_wire::{ErrorCode, Response};
 use crate::harness::Harness;
 
 #[test]
-fn nothing_that_was_not_committed_is_answered_as_done() {
+fn uncommitted_requests_fail_with_not_controller() {
     let mut h = Harness::leader_of_three();
     let registration = h.send(4, Harness::registration(1, 1).into());
     let assignment =
         AssignReplicasToDirsRequest::default().with_broker_id(BrokerId(1)).with_broker_epoch(h.epoch(1));
     let assignment = h.send(0, assignment.into());
-    assert_eq!((h.answer(registration), h.answer(assignment)), (None, None), "both wait for a majority");
+    assert_eq!((h.response(registration), h.response(assignment)), (None, None), "both wait for a majority");
     h.resign();
     let code = |response| match response {
         Some(Response::Other(kind)) => match *kind {
-            ResponseKind::BrokerRegistration(answer) => answer.error_code,
-            ResponseKind::AssignReplicasToDirs(answer) => answer.error_code,
+            ResponseKind::BrokerRegistration(body) => body.error_code,
+            ResponseKind::AssignReplicasToDirs(body) => body.error_code,
             other => panic!("{other:?}"),
         },
         other => panic!("{other:?}"),
     };
-    assert_eq!(code(h.answer(registration)), ErrorCode::NotController.code());
-    assert_eq!(code(h.answer(assignment)), ErrorCode::NotController.code());
+    assert_eq!(code(h.response(registration)), ErrorCode::NotController.code());
+    assert_eq!(code(h.response(assignment)), ErrorCode::NotController.code());
 }

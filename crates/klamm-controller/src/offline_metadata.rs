@@ -47,7 +47,7 @@ impl StoredMetadata {
         let dir = dir();
         let voters = ElectionState::read_voters(disk, &dir)?;
         let epoch = ElectionState::read(disk, &dir)?.epoch;
-        let publisher = fold(disk, &dir)?;
+        let publisher = load_log_dir(disk, &dir)?;
         let end_offset = publisher.next_offset();
         if end_offset == 0 {
             return Ok(None);
@@ -69,7 +69,7 @@ impl StoredMetadata {
     /// # Errors
     ///
     /// Returns an error if the disk fails.
-    pub fn is_outrun_by(&self, disk: &dyn Disk, dir: &str) -> Result<bool, LogError> {
+    pub fn is_behind(&self, disk: &dyn Disk, dir: &str) -> Result<bool, LogError> {
         let (mut end, dir) = ((-1, 0), format!("{dir}/{METADATA_TOPIC}-0"));
         for entry in disk.list(&dir)? {
             if let Some(id) = SnapshotId::from_file_name(&entry.name) {
@@ -92,7 +92,7 @@ fn dir() -> String {
 }
 
 /// Loads the latest snapshot in a log directory, and the batches after it.
-fn fold(disk: &dyn Disk, dir: &str) -> Result<MetadataPublisher, LogError> {
+fn load_log_dir(disk: &dyn Disk, dir: &str) -> Result<MetadataPublisher, LogError> {
     let corrupt = |name: &str, error: &dyn std::fmt::Display| LogError::Corrupt {
         path: format!("{dir}/{name}"),
         message: error.to_string(),
@@ -122,7 +122,7 @@ fn fold(disk: &dyn Disk, dir: &str) -> Result<MetadataPublisher, LogError> {
 
 /// Appends a record that makes the voters static (`kraft.version` 0), because the voter set in the
 /// log does not match the controllers that are about to start.
-fn fix_voters(disk: &mut dyn Disk, epoch: i32) -> Result<(), LogError> {
+fn make_voters_static(disk: &mut dyn Disk, epoch: i32) -> Result<(), LogError> {
     let config = Arc::new(LogConfig { retention_ms: -1, retention_bytes: -1, ..LogConfig::default() });
     let settings = LogManagerSettings::new(LOG_DIR);
     let (mut manager, loaded) = LogManager::open(disk, settings, 0, &mut |_| Arc::clone(&config))?;
@@ -145,7 +145,7 @@ pub struct Handover {
     source: NodeId,
     metadata: StoredMetadata,
     voters: Vec<NodeId>,
-    are_the_same: bool,
+    voters_unchanged: bool,
     /// A new epoch, in which no controller has voted or is waiting for a leader.
     epoch: i32,
 }
@@ -182,22 +182,22 @@ impl Handover {
             let mut later = found.values().filter(|stored| Some(stored.end()) > last);
             later.any(|stored| stored.image.cluster.broker(*id).is_some())
         };
-        let are_the_same = voters.iter().all(|id| has_these_voters(id) && !has_been_broker(id));
-        if are_the_same {
+        let voters_unchanged = voters.iter().all(|id| has_these_voters(id) && !has_been_broker(id));
+        if voters_unchanged {
             // The other disks belong to an earlier quorum.
             found.retain(|id, _| voters.contains(id));
         } else if let Some(error) = failed {
             // The unreadable disk may have had the most complete log.
             return Err(error);
         }
-        let known = found.values().map(|stored| stored.epoch.max(stored.last_epoch)).max();
-        let most = found.into_iter().max_by_key(|(_, stored)| stored.end());
-        Ok(most.map(|(source, metadata)| Self {
+        let max_epoch = found.values().map(|stored| stored.epoch.max(stored.last_epoch)).max();
+        let most_complete = found.into_iter().max_by_key(|(_, stored)| stored.end());
+        Ok(most_complete.map(|(source, metadata)| Self {
             source,
             metadata,
             voters,
-            are_the_same,
-            epoch: known.unwrap_or(0).max(0) + 1,
+            voters_unchanged,
+            epoch: max_epoch.unwrap_or(0).max(0) + 1,
         }))
     }
 
@@ -212,24 +212,24 @@ impl Handover {
     /// # Errors
     ///
     /// Returns an error if a disk fails.
-    pub fn carry_out(&self, disks: &mut SortedMap<NodeId, Box<dyn Disk>>) -> Result<(), LogError> {
-        if self.are_the_same && self.voters.len() == 1 {
+    pub fn execute(&self, disks: &mut SortedMap<NodeId, Box<dyn Disk>>) -> Result<(), LogError> {
+        if self.voters_unchanged && self.voters.len() == 1 {
             return Ok(());
         }
-        if !self.are_the_same
+        if !self.voters_unchanged
             && self.metadata.image.quorum.kraft_version > 0
             && let Some(disk) = disks.get_mut(&self.source)
         {
-            fix_voters(disk.as_mut(), self.epoch)?;
+            make_voters_static(disk.as_mut(), self.epoch)?;
         }
         let state = ElectionState { leader: None, epoch: self.epoch, voted: None };
         let (state, path) = (state.render(&self.voters).into_bytes(), format!("{}/{QUORUM_STATE}", dir()));
         for id in self.voters.iter().filter(|id| **id != self.source) {
             let Some(mut disk) = disks.remove(id) else { continue };
             let done = match disks.get(&self.source) {
-                Some(from) if !self.are_the_same => {
-                    let beside = [(QUORUM_STATE, state.clone())];
-                    carry_log(from.as_ref(), disk.as_mut(), LOG_DIR, (METADATA_TOPIC, 0), &beside)
+                Some(from) if !self.voters_unchanged => {
+                    let extra_files = [(QUORUM_STATE, state.clone())];
+                    carry_log(from.as_ref(), disk.as_mut(), LOG_DIR, (METADATA_TOPIC, 0), &extra_files)
                 }
                 _ => disk.write_file(&path, &state).map_err(LogError::from),
             };

@@ -52,12 +52,12 @@ fn topics(disk: &dyn Disk) -> Vec<String> {
 
 fn hand_over(disks: &mut Disks, controllers: &[NodeId]) -> Vec<String> {
     let plan = Handover::plan(disks, controllers).unwrap().unwrap();
-    plan.carry_out(disks).unwrap();
+    plan.execute(disks).unwrap();
     plan.metadata().image.topics.iter().map(|topic| topic.name.to_string()).collect()
 }
 
 #[test]
-fn what_is_stored_is_what_the_controller_had() {
+fn stored_metadata_matches_controller_image() {
     let mut harness = Harness::new();
     harness.start_brokers(1..=3);
     harness.create_topic("t", 4, 3, &[("retention.ms", "1")]);
@@ -68,7 +68,7 @@ fn what_is_stored_is_what_the_controller_had() {
 }
 
 #[test]
-fn three_controllers_get_what_one_had_and_one_what_three_had() {
+fn handover_scales_from_one_controller_to_three_and_back() {
     let mut disks: Disks = THREE.into_iter().zip([with_topics(&["t"]), empty(), empty()]).collect();
     assert_eq!(hand_over(&mut disks, &THREE), ["t"]);
     for disk in disks.values() {
@@ -85,7 +85,7 @@ fn three_controllers_get_what_one_had_and_one_what_three_had() {
 }
 
 #[test]
-fn a_handover_that_was_interrupted_is_taken_up() {
+fn interrupted_handover_is_resumed() {
     let mut disks: Disks = THREE.into_iter().zip([with_topics(&["t"]), empty(), empty()]).collect();
     let before = disks[&NodeId(100)].read_file(STATE).unwrap().unwrap();
     hand_over(&mut disks, &THREE);
@@ -97,27 +97,27 @@ fn a_handover_that_was_interrupted_is_taken_up() {
 }
 
 #[test]
-fn controllers_that_have_their_log_keep_it() {
+fn unchanged_controllers_keep_their_logs() {
     let mut disks: Disks = THREE.into_iter().map(|node| (node, empty())).collect();
     disks.insert(NodeId(100), with_topics(&["t"]));
     hand_over(&mut disks, &THREE);
     let log = "logs/__cluster_metadata-0/00000000000000000000.log";
     // One controller has a shorter log, which is valid: it catches up through Raft replication.
-    let whole = disks[&NodeId(101)].read_file(log).unwrap().unwrap();
-    disks.get_mut(&NodeId(101)).unwrap().write_file(log, &whole[..200]).unwrap();
+    let full_log = disks[&NodeId(101)].read_file(log).unwrap().unwrap();
+    disks.get_mut(&NodeId(101)).unwrap().write_file(log, &full_log[..200]).unwrap();
     assert_eq!(hand_over(&mut disks, &THREE), ["t"]);
     assert_eq!(disks[&NodeId(101)].read_file(log).unwrap().unwrap().len(), 200);
 }
 
 #[test]
-fn other_controllers_are_the_voters_whatever_the_log_says() {
+fn changing_controllers_resets_the_voter_set_in_the_log() {
     let mut harness = Harness::new();
     let update = FeatureUpdateKey::default()
         .with_feature("kraft.version".into())
         .with_max_version_level(1)
         .with_upgrade_type(1);
-    let answer = harness.update_features(UpdateFeaturesRequest::default().with_feature_updates(vec![update]));
-    assert_eq!(answer.error_code, 0, "{answer:?}");
+    let response = harness.update_features(UpdateFeaturesRequest::default().with_feature_updates(vec![update]));
+    assert_eq!(response.error_code, 0, "{response:?}");
     let mut disks =
         Disks::from([(NodeId(100), disk_of(harness)), (NodeId(101), empty()), (NodeId(102), empty())]);
     let level = |disk: &dyn Disk| StoredMetadata::read(disk).unwrap().unwrap().image.quorum.kraft_version;

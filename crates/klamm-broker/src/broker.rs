@@ -163,7 +163,7 @@ impl Broker {
             share.dlq.on_response(replica_manager, services, ctx, id, result);
         } else if let Some(to) = coordinator_work.markers.remove(&call) {
             let (transactions, host) = &mut components.transactions();
-            transactions.on_markers_answered(host, ctx, to, &result);
+            transactions.on_markers_response(host, ctx, to, &result);
         }
         self.drain_actions(ctx);
     }
@@ -489,10 +489,10 @@ impl Broker {
             }
         } else if let Some((pending, responses)) = components.share.persister.completed_batches.pop_front() {
             let (groups, host) = &mut components.groups();
-            groups.on_share_answers(host, ctx, pending, responses);
+            groups.on_persister_results(host, ctx, pending, responses);
         } else if let Some((pending, responses, end_offsets)) = components.share.end_offsets.completed.pop_front() {
             let (groups, host) = &mut components.groups();
-            groups.share_offsets_known(host, ctx, pending, &responses, &end_offsets);
+            groups.on_share_end_offsets(host, ctx, pending, &responses, &end_offsets);
         } else {
             return false;
         }

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use klamm_coordinator::group::{Answers, Asks, GroupCoordinator, OffsetsAsked, ShareAsked};
-use klamm_coordinator::host::{CoordinatorTimer, InternalAppend, Leader, LogPiece, Topic};
+use klamm_coordinator::group::{PersisterResults, PersisterRequests, GroupCoordinator, PendingDescribeOffsets, PersisterCallback};
+use klamm_coordinator::host::{CoordinatorTimer, InternalAppend, Leader, LogChunk, Topic};
 use klamm_coordinator::marker::{MarkerOutcome, MarkersId};
 use klamm_coordinator::share_coordinator::ShareCoordinator;
 use klamm_coordinator::transaction::TransactionCoordinator;
@@ -79,7 +79,7 @@ impl Host for BrokerHost<'_> {
         self.replica_manager.append_internal_as(self.services, ctx, partition, batch, append_as)
     }
 
-    fn is_held_before_loading(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) -> bool {
+    fn is_paused_before_loading(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) -> bool {
         self.replica_manager.breakpoints.tell(ctx, PausePoint::CoordinatorLoading, partition)
     }
 
@@ -89,7 +89,7 @@ impl Host for BrokerHost<'_> {
         partition: &TopicPartition,
         offset: i64,
         max_bytes: usize,
-    ) -> Result<LogPiece, ErrorCode> {
+    ) -> Result<LogChunk, ErrorCode> {
         self.replica_manager.read_log(self.services, ctx, partition, offset, max_bytes)
     }
 
@@ -124,7 +124,7 @@ impl Host for BrokerHost<'_> {
         topics.filter(|topic| can_describe_topic(&self.authorizer, topic)).cloned().collect()
     }
 
-    fn may_create(&self, topic: &str) -> bool {
+    fn can_create_topic(&self, topic: &str) -> bool {
         self.authorizer.allows_cluster(AclOperation::Create)
             || allows_topic(&self.authorizer, AclOperation::Create, topic)
     }
@@ -139,11 +139,11 @@ impl Host for BrokerHost<'_> {
     fn leader(&self, partition: &TopicPartition) -> Leader {
         let topics = &self.services.image().topics;
         match topics.partition_by_name(&partition.topic, partition.partition) {
-            None => Leader::Gone,
+            None => Leader::UnknownPartition,
             Some(registration) if self.services.metadata().address(registration.leader).is_none() => {
-                Leader::Nobody
+                Leader::Unavailable
             }
-            Some(registration) => Leader::At(registration.leader),
+            Some(registration) => Leader::Broker(registration.leader),
         }
     }
 
@@ -188,7 +188,7 @@ impl Host for BrokerHost<'_> {
         self.services.controller_link.request_producer_ids(&self.services.config, ctx)
     }
 
-    fn tell(&mut self, event: CoordinatorEvent) {
+    fn enqueue_event(&mut self, event: CoordinatorEvent) {
         self.replica_manager.coordinator_events.push_back(event);
     }
 
@@ -205,7 +205,7 @@ impl Host for BrokerHost<'_> {
         self.replica_manager.markers.on_written(ctx, id, [outcome]);
     }
 
-    fn ask_share_coordinator(&mut self, ctx: &mut Ctx<'_>, requests: Asks, pending: ShareAsked) {
+    fn call_share_coordinator(&mut self, ctx: &mut Ctx<'_>, requests: PersisterRequests, pending: PersisterCallback) {
         self.share.persister.enqueue_batch(self.services, ctx, requests, pending);
     }
 
@@ -219,12 +219,12 @@ impl Host for BrokerHost<'_> {
         self.services.controller_link.create_streams_topics(&self.services.config, ctx, topics, error_ttl)
     }
 
-    fn ask_for_ends(
+    fn fetch_end_offsets(
         &mut self,
         ctx: &mut Ctx<'_>,
         partitions: SortedSet<TopicPartition>,
-        pending: OffsetsAsked,
-        responses: Answers,
+        pending: PendingDescribeOffsets,
+        responses: PersisterResults,
     ) {
         self.share.end_offsets.list_latest_offsets(self.services, ctx, partitions, pending, responses);
     }

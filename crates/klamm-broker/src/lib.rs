@@ -49,7 +49,7 @@ pub use config::BrokerSettings;
 pub use klamm_coordinator::group::{
     AssignedPartitions, GroupInspection, GroupMemberInspection, GroupView, assigned_partitions,
 };
-pub use klamm_coordinator::transaction::{TransactionCounts, TransactionView, TransactionViews};
+pub use klamm_coordinator::transaction::{TransactionMetrics, TransactionView, TransactionViews};
 pub use sasl::SaslState;
 #[cfg(feature = "oauth")]
 pub use sasl::signing_keys;

@@ -58,7 +58,7 @@ impl BrokerComponents {
         let Self { services, replica_manager, .. } = self;
         services.config.apply(&services.controller_link.metadata.image().configs);
         services.quotas.replication.update_limits(&services.config);
-        replica_manager.coordinator_events.push_back(CoordinatorEvent::Configured);
+        replica_manager.coordinator_events.push_back(CoordinatorEvent::ConfigChanged);
         if services.storage.dirs.cordon(&services.config.cordoned_log_dirs()) {
             services.controller_link.propagate_cordoned_dirs(&services.config, &services.storage.dirs, ctx);
         }

@@ -11,7 +11,7 @@ use klamm_wire::messages::WriteTxnMarkersRequest;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes, Uuid};
 
-use crate::group::modern::share::asked::{Answers, Asks, OffsetsAsked, ShareAsked};
+use crate::group::modern::share::pending::{PersisterResults, PersisterRequests, PendingDescribeOffsets, PersisterCallback};
 use crate::group::timer::GroupTimer;
 use crate::marker::{MarkerOutcome, MarkersId};
 use crate::share_coordinator::timer::ShareCoordinatorTimer;
@@ -58,11 +58,11 @@ pub trait Host {
         ctx: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
-        how: AppendAs,
+        append_as: AppendAs,
     ) -> Result<InternalAppend, ErrorCode>;
 
     /// Whether a breakpoint pauses a newly elected coordinator before it loads the partition.
-    fn is_held_before_loading(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) -> bool;
+    fn is_paused_before_loading(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) -> bool;
 
     /// Reads a partition that this broker leads, from `offset` up to the log end offset. Returns at
     /// least one batch if there is any.
@@ -76,7 +76,7 @@ pub trait Host {
         partition: &TopicPartition,
         offset: i64,
         max_bytes: usize,
-    ) -> Result<LogPiece, ErrorCode>;
+    ) -> Result<LogChunk, ErrorCode>;
 
     /// Returns the log start offset of the local replica.
     fn log_start(&self, partition: &TopicPartition) -> Option<i64>;
@@ -102,7 +102,7 @@ pub trait Host {
     fn topic_names(&self) -> Vec<StrBytes>;
 
     /// Whether the current request's client is authorized to create a topic.
-    fn may_create(&self, topic: &str) -> bool;
+    fn can_create_topic(&self, topic: &str) -> bool;
 
     /// Returns the known racks of a partition's replicas.
     fn partition_racks(&self, topic: &str, partition: i32) -> Vec<StrBytes>;
@@ -142,7 +142,7 @@ pub trait Host {
     fn request_producer_ids(&mut self, ctx: &mut Ctx<'_>) -> bool;
 
     /// Queues an event, which the coordinators receive before the current step ends.
-    fn tell(&mut self, event: CoordinatorEvent);
+    fn enqueue_event(&mut self, event: CoordinatorEvent);
 
     /// Sends transaction markers to the leader of their partitions. The response goes to
     /// `TransactionCoordinator::on_markers_response`.
@@ -153,7 +153,7 @@ pub trait Host {
 
     /// Sends requests to the share coordinator on behalf of a group. The results go to
     /// `GroupCoordinator::on_persister_results`.
-    fn ask_share_coordinator(&mut self, ctx: &mut Ctx<'_>, asks: Asks, asked: ShareAsked);
+    fn call_share_coordinator(&mut self, ctx: &mut Ctx<'_>, requests: PersisterRequests, callback: PersisterCallback);
 
     /// Requests that the controller create the internal topics of a Kafka Streams application,
     /// skipping topics with a request in flight. Returns the topics whose creation failed, with
@@ -163,17 +163,17 @@ pub trait Host {
         &mut self,
         ctx: &mut Ctx<'_>,
         topics: Vec<CreatableTopic>,
-        errors_last_ms: i32,
+        error_ttl_ms: i32,
     ) -> SortedMap<StrBytes, String>;
 
     /// Fetches end offsets from the partition leaders. The results go to
     /// `GroupCoordinator::on_share_end_offsets`.
-    fn ask_for_ends(
+    fn fetch_end_offsets(
         &mut self,
         ctx: &mut Ctx<'_>,
         partitions: SortedSet<TopicPartition>,
-        asked: OffsetsAsked,
-        answers: Answers,
+        callback: PendingDescribeOffsets,
+        results: PersisterResults,
     );
 }
 
@@ -189,15 +189,15 @@ pub struct Topic {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Leader {
     /// The partition does not exist.
-    Gone,
+    UnknownPartition,
     /// The partition has no reachable leader.
-    Nobody,
+    Unavailable,
     /// The broker that leads the partition.
-    At(NodeId),
+    Broker(NodeId),
 }
 
 /// The offset after the last committed record of each partition, or the error from fetching it.
-pub type Ends = SortedMap<TopicPartition, Result<i64, ErrorCode>>;
+pub type EndOffsets = SortedMap<TopicPartition, Result<i64, ErrorCode>>;
 
 /// The result of an append to an internal topic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -211,7 +211,7 @@ pub struct InternalAppend {
 
 /// A chunk of a log that a coordinator is loading.
 #[derive(Debug, Clone)]
-pub struct LogPiece {
+pub struct LogChunk {
     /// Whole batches, in order; empty at the end of the log.
     pub batches: Vec<RecordBatch>,
     /// The offset of the next read.
@@ -262,7 +262,7 @@ pub enum CoordinatorEvent {
         topics: Vec<(StrBytes, Uuid)>,
     },
     /// The broker's configuration changed.
-    Configured,
+    ConfigChanged,
     /// A request for producer ids has completed.
     ProducerIds {
         /// Whether the request succeeded.

@@ -23,14 +23,14 @@ pub struct TxnEnd {
 impl TxnEnd {
     /// Whether the producer id and epoch are both set, as a control batch requires
     /// (`MemoryRecordsBuilder.validateProducerState`).
-    pub const fn can_be_written(&self) -> bool {
+    pub const fn has_valid_producer(&self) -> bool {
         self.producer_id != NO_PRODUCER_ID && self.producer_epoch != NO_PRODUCER_EPOCH
     }
 
     /// Returns the control batch and the options for appending it.
     pub fn batch(&self, wall_ms: i64) -> (RecordBatch, AppendAs) {
-        let how = AppendAs { transaction_version: self.version, ..AppendOrigin::Coordinator.into() };
-        (self.marker.batch(self.producer_id, self.producer_epoch, wall_ms), how)
+        let append_as = AppendAs { transaction_version: self.version, ..AppendOrigin::Coordinator.into() };
+        (self.marker.batch(self.producer_id, self.producer_epoch, wall_ms), append_as)
     }
 
     /// Traces that the marker was appended to a partition.

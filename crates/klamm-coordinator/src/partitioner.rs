@@ -13,7 +13,7 @@ mod tests {
     use super::partition_for;
 
     #[test]
-    fn hashes_are_javas() {
+    fn partition_matches_java_hash_code() {
         // "polygenelubricants".hashCode() is Integer.MIN_VALUE. The other values come from
         // `jshell`.
         assert_eq!(partition_for("polygenelubricants", 50), 0);

@@ -16,8 +16,8 @@ pub(crate) fn compile(expression: &str) -> Result<Regex, String> {
     if expression.len() > MAX_LENGTH {
         return Err(format!("expression is {} bytes long, the maximum is {MAX_LENGTH}", expression.len()));
     }
-    let whole = format!("^(?:{})$", unquote(expression));
-    let compiled = RegexBuilder::new(&whole).size_limit(MAX_COMPILED).dfa_size_limit(MAX_COMPILED).build();
+    let anchored = format!("^(?:{})$", unquote(expression));
+    let compiled = RegexBuilder::new(&anchored).size_limit(MAX_COMPILED).dfa_size_limit(MAX_COMPILED).build();
     compiled.map_err(|error| match error {
         regex::Error::CompiledTooBig(_) => "expression too large".to_owned(),
         error => {
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_expression_matches_whole_names() {
+    fn regex_must_match_whole_name() {
         let matches = |expression: &str, name: &str| compile(expression).unwrap().is_match(name);
         assert!(matches("foo.*", "foobar") && !matches("foo", "foobar") && !matches("bar|foo", "foobar"));
         assert!(matches(r"\Qa.b\E.", "a.bc") && !matches(r"\Qa.b\E.", "axbc"));

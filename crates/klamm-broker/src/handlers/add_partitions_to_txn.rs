@@ -19,7 +19,7 @@ use crate::components::BrokerComponents;
 use crate::auth_helper::allows_topic;
 use klamm_coordinator::host::is_internal;
 use klamm_coordinator::transaction::state::TransactionVersion;
-use klamm_coordinator::transaction::{AddPartitions, AddReply, BatchId};
+use klamm_coordinator::transaction::{AddPartitions, AddReply, AddPartitionsResponseId};
 
 /// The highest version that clients use.
 const LAST_CLIENT_VERSION: i16 = 3;
@@ -46,7 +46,7 @@ pub(crate) fn handle(
         if rc.api_version > LAST_CLIENT_VERSION { TransactionVersion::V2 } else { TransactionVersion::V0 };
     let authorizer = broker.services.authorizer(&rc);
     let batch =
-        broker.coordinators.transactions.begin_batch(ctx, rc.reply_to, rc.api_version, transactions.len());
+        broker.coordinators.transactions.start_add_partitions_response(ctx, rc.reply_to, rc.api_version, transactions.len());
     for transaction in transactions {
         let verify_only = transaction.verify_only;
         let add = partitions_of(transaction, client_version, batch);
@@ -77,7 +77,7 @@ pub(crate) fn handle(
 fn partitions_of(
     transaction: AddPartitionsToTxnTransaction,
     client_version: TransactionVersion,
-    batch: BatchId,
+    batch: AddPartitionsResponseId,
 ) -> AddPartitions {
     let topic = |topic: AddPartitionsToTxnTopic| (topic.name.0, topic.partitions);
     AddPartitions {

@@ -53,7 +53,7 @@ pub(crate) fn handle(
         topic.partitions.retain(|partition| {
             let exists = (0..count).contains(&partition.partition_index);
             if !exists {
-                topic_response.partitions.push(txn::refusal(partition.partition_index, error));
+                topic_response.partitions.push(txn::partition_result(partition.partition_index, error));
             }
             exists
         });
@@ -74,7 +74,7 @@ pub(crate) fn handle(
     }
     let commit = TxnCommit { request, response, guard: None };
     if commit.request.group_id.is_empty() {
-        return commit.refuse(ctx, &rc, ErrorCode::InvalidGroupId);
+        return commit.reject(ctx, &rc, ErrorCode::InvalidGroupId);
     }
     let operation = TransactionSupportedOperation::of_txn_offset_commit(rc.api_version);
     let bumps_epoch = operation.bumps_epoch();
@@ -99,7 +99,7 @@ pub(crate) fn handle(
             let waiter = Waiter::TxnOffsetCommit(Box::new(CommitWaiter { rc, commit, topic_partition }));
             pending_requests.verification.add_or_verify(broker.services.metadata(), txn_data, waiter);
         }
-        Err(error) => commit.refuse(ctx, &rc, coordinator_error(error)),
+        Err(error) => commit.reject(ctx, &rc, coordinator_error(error)),
     }
 }
 
@@ -117,7 +117,7 @@ pub(crate) fn on_verified(
 ) {
     let CommitWaiter { rc, commit, topic_partition } = waiter;
     match errors.get(&topic_partition) {
-        Some(error) => commit.refuse(ctx, &rc, coordinator_error(*error)),
+        Some(error) => commit.reject(ctx, &rc, coordinator_error(*error)),
         None => commit_now(broker, ctx, &rc, commit),
     }
 }

@@ -45,7 +45,7 @@ pub(crate) fn handle(
         for partition in partitions(marker) {
             let is_local = broker.replica_manager.replicas.slot_by_name(&partition).is_some();
             let is_offsets_topic = partition.topic.as_str() == GROUP_METADATA_TOPIC;
-            if is_local && !end.can_be_written() {
+            if is_local && !end.has_valid_producer() {
                 if !is_offsets_topic {
                     return ctx.reply(rc.reply_to, ResponseKind::WriteTxnMarkers(failed(&request)));
                 }

@@ -164,7 +164,7 @@ impl Broker {
                 (groups.expiry_interval(), from(groups.next_expiry_ms(*partition)))
             }
             CoordinatorTimer::Transaction(timer) => {
-                let (period, next) = coordinators.transactions.sweep(timer)?;
+                let (period, next) = coordinators.transactions.periodic_task_schedule(timer)?;
                 (period, from(next))
             }
             CoordinatorTimer::Share(timer) => (coordinators.share_coordinator.idle_interval(timer)?, None),

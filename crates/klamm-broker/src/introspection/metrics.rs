@@ -1,7 +1,7 @@
 //! Read-only inputs for a broker's metrics: its counters since startup, and the state of its
 //! replicas.
 
-use klamm_coordinator::transaction::TransactionCounts;
+use klamm_coordinator::transaction::TransactionMetrics;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
@@ -89,8 +89,8 @@ impl Broker {
     }
 
     /// Returns the transaction coordinator's gauges.
-    pub fn transaction_counts(&self, now_ms: i64) -> TransactionCounts {
-        self.components.coordinators.transactions.counts(now_ms)
+    pub fn transaction_counts(&self, now_ms: i64) -> TransactionMetrics {
+        self.components.coordinators.transactions.metrics(now_ms)
     }
 
     /// Returns this broker's dead-letter queue metrics for each share group.

@@ -1,7 +1,7 @@
 //! Reads a partition for a fetch, and applies the checks and limits (`ReplicaManager.readFromLog`).
 
 use bytes::{Bytes, BytesMut};
-use klamm_coordinator::host::LogPiece;
+use klamm_coordinator::host::LogChunk;
 use klamm_log::{FetchData, FetchIsolation, ReadError};
 use klamm_metadata::{AclOperation, ResourceType};
 use klamm_node::{Ctx, NodeId, TopicPartition};
@@ -332,11 +332,11 @@ impl ReplicaManager {
         partition: &TopicPartition,
         offset: i64,
         max_bytes: usize,
-    ) -> Result<LogPiece, ErrorCode> {
+    ) -> Result<LogChunk, ErrorCode> {
         let slot = self.local_partition(services, partition)?;
         let partition = self.replicas.get(slot).ok_or(ErrorCode::NotLeaderOrFollower)?;
         if offset >= partition.log.log_end_offset() {
-            return Ok(LogPiece { batches: Vec::new(), next_offset: offset });
+            return Ok(LogChunk { batches: Vec::new(), next_offset: offset });
         }
         let dir = partition.dir;
         let data =
@@ -355,7 +355,7 @@ impl ReplicaManager {
             batches.push(batch.map_err(|error| error.code)?);
         }
         let next_offset = batches.last().map_or(offset, |batch| batch.header.next_offset());
-        Ok(LogPiece { batches, next_offset })
+        Ok(LogChunk { batches, next_offset })
     }
 }
 

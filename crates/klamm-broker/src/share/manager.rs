@@ -18,7 +18,7 @@ use crate::services::BrokerServices;
 use crate::config::BrokerConfig;
 use crate::replication::ReplicaManager;
 use crate::replication::purgatory::{OpId, Purgatory};
-use klamm_coordinator::share_coordinator::ask::{Answer, Ask};
+use klamm_coordinator::share_coordinator::request::{ShareStateResult, ShareStateRequest};
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 use klamm_coordinator::share_coordinator::state::{StateBatch, UNINITIALIZED_START_OFFSET};
 
@@ -262,7 +262,7 @@ impl SharePartitionManager {
             self.partitions.insert(key.clone(), cached);
             replica_manager.has_share_listeners = true;
             let callback = Callback::Load(key.clone(), instance);
-            self.persister.enqueue(services, ctx, key.clone(), Ask::Read { leader_epoch }, callback);
+            self.persister.enqueue(services, ctx, key.clone(), ShareStateRequest::Read { leader_epoch }, callback);
         }
         self.partitions.get_mut(key).ok_or(ErrorCode::NotLeaderOrFollower)
     }
@@ -273,7 +273,7 @@ impl SharePartitionManager {
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         callback: Callback,
-        response: Answer,
+        response: ShareStateResult,
     ) {
         self.draining.retain(|_, cached| cached.partition.has_dead_letters());
         match callback {
@@ -345,7 +345,7 @@ impl SharePartitionManager {
         ctx: &mut Ctx<'_>,
         key: &SharePartitionKey,
         instance: u64,
-        response: &Answer,
+        response: &ShareStateResult,
     ) {
         let max_deliveries = self.config.limits(services.image(), &key.group).max_deliveries;
         let Some(cached) = self.get_instance(key, instance) else { return };

@@ -13,7 +13,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use super::batch::InFlightBatch;
 use super::record_state::{InFlightState, RecordState};
-use klamm_coordinator::share_coordinator::ask::Ask;
+use klamm_coordinator::share_coordinator::request::ShareStateRequest;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
 /// The maximum number of offsets that a share-partition's stored state may span.
@@ -194,8 +194,8 @@ impl SharePartition {
     }
 
     /// Builds the share coordinator write for `changes`.
-    pub(super) fn write_operation(&self, changes: &[StateBatch]) -> Ask {
-        Ask::Write {
+    pub(super) fn write_operation(&self, changes: &[StateBatch]) -> ShareStateRequest {
+        ShareStateRequest::Write {
             state_epoch: self.state_epoch,
             leader_epoch: self.leader_epoch,
             start_offset: self.start_offset,

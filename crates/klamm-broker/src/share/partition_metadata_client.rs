@@ -13,7 +13,7 @@ use klamm_wire::{Api, ApiKey, ErrorCode, Response};
 use rustc_hash::FxHashMap;
 
 use crate::services::BrokerServices;
-use klamm_coordinator::group::{Answers, OffsetsAsked};
+use klamm_coordinator::group::{PersisterResults, PendingDescribeOffsets};
 
 /// The base of the exponential backoff. The first retry waits twice this long
 /// (`REQUEST_BACKOFF_MS`).
@@ -36,8 +36,8 @@ struct Lookup {
     /// The number of leaders that have not responded yet.
     missing: usize,
     end_offsets: EndOffsets,
-    requested: OffsetsAsked,
-    responses: Answers,
+    requested: PendingDescribeOffsets,
+    responses: PersisterResults,
 }
 
 /// The request to one leader.
@@ -56,7 +56,7 @@ pub(crate) struct PartitionMetadataClient {
     lookups: SortedMap<u64, Lookup>,
     requests: SortedMap<u64, LeaderRequest>,
     /// Completed lookups that have not been delivered to the group coordinator yet.
-    pub(crate) completed: VecDeque<(OffsetsAsked, Answers, EndOffsets)>,
+    pub(crate) completed: VecDeque<(PendingDescribeOffsets, PersisterResults, EndOffsets)>,
     /// Retry timers.
     pub(crate) timers: TimerTable<u64>,
     /// The in-flight requests.
@@ -81,8 +81,8 @@ impl PartitionMetadataClient {
         services: &BrokerServices,
         ctx: &mut Ctx<'_>,
         partitions: SortedSet<TopicPartition>,
-        requested: OffsetsAsked,
-        responses: Answers,
+        requested: PendingDescribeOffsets,
+        responses: PersisterResults,
     ) {
         let mut end_offsets = EndOffsets::new();
         let mut by_leader: SortedMap<NodeId, SortedSet<TopicPartition>> = SortedMap::new();

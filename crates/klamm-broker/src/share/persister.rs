@@ -24,9 +24,9 @@ use rustc_hash::FxHashMap;
 
 use super::purgatory::PendingId;
 use crate::services::BrokerServices;
-use klamm_coordinator::group::{Answers, Asks, ShareAsked};
+use klamm_coordinator::group::{PersisterResults, PersisterRequests, PersisterCallback};
 use klamm_coordinator::host::SHARE_GROUP_STATE_TOPIC;
-use klamm_coordinator::share_coordinator::ask::{Answer, Ask};
+use klamm_coordinator::share_coordinator::request::{ShareStateResult, ShareStateRequest};
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
@@ -57,7 +57,7 @@ pub(crate) enum Callback {
 #[derive(Debug, Clone)]
 struct PendingRequest {
     key: SharePartitionKey,
-    operation: Ask,
+    operation: ShareStateRequest,
     attempts: u32,
     callback: Callback,
 }
@@ -72,11 +72,11 @@ pub(crate) struct Persister {
     /// Requests that are waiting for `__share_group_state` to be created.
     awaiting_topic: Vec<u64>,
     /// Results that have not been processed yet.
-    pub(crate) completed: VecDeque<(Callback, Answer)>,
+    pub(crate) completed: VecDeque<(Callback, ShareStateResult)>,
     /// Batches of requests from the group coordinator that are not complete yet.
     batches: SortedMap<u64, Batch>,
     /// Completed batches that have not been delivered to the group coordinator yet.
-    pub(crate) completed_batches: VecDeque<(ShareAsked, Answers)>,
+    pub(crate) completed_batches: VecDeque<(PersisterCallback, PersisterResults)>,
     /// Retry timers.
     pub(crate) timers: TimerTable<u64>,
     /// The in-flight requests.
@@ -87,8 +87,8 @@ pub(crate) struct Persister {
 #[derive(Debug, Clone)]
 struct Batch {
     missing: usize,
-    results: Answers,
-    requested: ShareAsked,
+    results: PersisterResults,
+    requested: PersisterCallback,
 }
 
 impl Persister {
@@ -97,7 +97,7 @@ impl Persister {
         self.ops.len()
     }
 
-    fn add_batch_result(&mut self, id: u64, key: SharePartitionKey, state_result: Answer) {
+    fn add_batch_result(&mut self, id: u64, key: SharePartitionKey, state_result: ShareStateResult) {
         let Some(batch) = self.batches.get_mut(&id) else { return };
         batch.results.push((key, state_result));
         batch.missing -= 1;
@@ -115,7 +115,7 @@ impl Persister {
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         key: SharePartitionKey,
-        operation: Ask,
+        operation: ShareStateRequest,
         callback: Callback,
     ) {
         let id = self.next;
@@ -135,15 +135,15 @@ impl Persister {
         &mut self,
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
-        operations: Asks,
-        requested: ShareAsked,
+        operations: PersisterRequests,
+        requested: PersisterCallback,
     ) {
         let id = self.next;
         self.next += 1;
         if operations.is_empty() {
-            return self.completed_batches.push_back((requested, Answers::new()));
+            return self.completed_batches.push_back((requested, PersisterResults::new()));
         }
-        self.batches.insert(id, Batch { missing: operations.len(), results: Answers::new(), requested });
+        self.batches.insert(id, Batch { missing: operations.len(), results: PersisterResults::new(), requested });
         for (key, operation) in operations {
             self.enqueue(services, ctx, key, operation, Callback::Group(id));
         }
@@ -210,7 +210,7 @@ impl Persister {
                 services,
                 ctx,
                 id,
-                Answer::error(partition, ErrorCode::UnknownServerError, message),
+                ShareStateResult::error(partition, ErrorCode::UnknownServerError, message),
             );
         };
         match state_result.error {
@@ -229,7 +229,7 @@ impl Persister {
         if op.attempts >= MAX_ATTEMPTS {
             let message = format!("Exhausted max retries to complete {} RPC without success.", name(&op.operation));
             let message = Some(StrBytes::from_string(message));
-            let state_result = Answer { error, message, ..Answer::ok(op.key.partition) };
+            let state_result = ShareStateResult { error, message, ..ShareStateResult::ok(op.key.partition) };
             self.awaiting_topic.retain(|waiting| *waiting != id);
             return self.finish(services, ctx, id, state_result);
         }
@@ -237,7 +237,7 @@ impl Persister {
         self.timers.set(id, ctx.now + Duration::from_millis(wait));
     }
 
-    fn finish(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, id: u64, mut state_result: Answer) {
+    fn finish(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, id: u64, mut state_result: ShareStateResult) {
         let Some(op) = self.ops.remove(&id) else { return };
         if state_result.error != ErrorCode::None {
             let reason = state_result.message.as_deref().or_else(|| state_result.error.message()).unwrap_or_default();
@@ -258,20 +258,20 @@ impl Persister {
 }
 
 /// Returns the name of an operation in Kafka's error messages.
-const fn name(operation: &Ask) -> &'static str {
+const fn name(operation: &ShareStateRequest) -> &'static str {
     match operation {
-        Ask::Initialize { .. } => "initialize state",
-        Ask::Read { .. } => "read state",
-        Ask::Write { .. } => "write state",
-        Ask::Delete => "delete state",
-        Ask::Summary => "read state summary",
+        ShareStateRequest::Initialize { .. } => "initialize state",
+        ShareStateRequest::Read { .. } => "read state",
+        ShareStateRequest::Write { .. } => "write state",
+        ShareStateRequest::Delete => "delete state",
+        ShareStateRequest::Summary => "read state summary",
     }
 }
 
-fn request(key: &SharePartitionKey, operation: &Ask) -> Request {
+fn request(key: &SharePartitionKey, operation: &ShareStateRequest) -> Request {
     let (group, topic, partition): (StrBytes, _, _) = (key.group.clone(), key.topic_id, key.partition);
     match operation {
-        Ask::Initialize { state_epoch, start_offset } => {
+        ShareStateRequest::Initialize { state_epoch, start_offset } => {
             use initialize_share_group_state_request::{InitializeStateData, PartitionData};
             let requested = PartitionData::default()
                 .with_partition(partition)
@@ -280,13 +280,13 @@ fn request(key: &SharePartitionKey, operation: &Ask) -> Request {
             let topic = InitializeStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
             InitializeShareGroupStateRequest::default().with_group_id(group).with_topics(vec![topic]).into()
         }
-        Ask::Read { leader_epoch } => {
+        ShareStateRequest::Read { leader_epoch } => {
             use read_share_group_state_request::PartitionData;
             let requested = PartitionData::default().with_partition(partition).with_leader_epoch(*leader_epoch);
             let topic = ReadStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
             ReadShareGroupStateRequest::default().with_group_id(group).with_topics(vec![topic]).into()
         }
-        Ask::Write { state_epoch, leader_epoch, start_offset, delivery_complete_count, batches } => {
+        ShareStateRequest::Write { state_epoch, leader_epoch, start_offset, delivery_complete_count, batches } => {
             use write_share_group_state_request::PartitionData;
             let batches = batches.iter().map(|batch| {
                 WireBatch::default()
@@ -305,13 +305,13 @@ fn request(key: &SharePartitionKey, operation: &Ask) -> Request {
             let topic = WriteStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
             WriteShareGroupStateRequest::default().with_group_id(group).with_topics(vec![topic]).into()
         }
-        Ask::Delete => {
+        ShareStateRequest::Delete => {
             use delete_share_group_state_request::{DeleteStateData, PartitionData};
             let requested = PartitionData::default().with_partition(partition);
             let topic = DeleteStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
             DeleteShareGroupStateRequest::default().with_group_id(group).with_topics(vec![topic]).into()
         }
-        Ask::Summary => {
+        ShareStateRequest::Summary => {
             use read_share_group_state_summary_request::PartitionData;
             let requested = PartitionData::default().with_partition(partition);
             let topic = ReadStateSummaryData::default().with_topic_id(topic).with_partitions(vec![requested]);
@@ -320,13 +320,13 @@ fn request(key: &SharePartitionKey, operation: &Ask) -> Request {
     }
 }
 
-fn basic_result(partition: i32, error: i16, message: Option<StrBytes>) -> Answer {
+fn basic_result(partition: i32, error: i16, message: Option<StrBytes>) -> ShareStateResult {
     let error = ErrorCode::from_code(error).unwrap_or(ErrorCode::UnknownServerError);
-    Answer { error, message, ..Answer::ok(partition) }
+    ShareStateResult { error, message, ..ShareStateResult::ok(partition) }
 }
 
 /// Extracts the result for a single share-partition from a response.
-fn state_result(kind: ResponseKind) -> Option<Answer> {
+fn state_result(kind: ResponseKind) -> Option<ShareStateResult> {
     match kind {
         ResponseKind::InitializeShareGroupState(response) => {
             let found = response.results.into_iter().next()?.partitions.into_iter().next()?;
@@ -340,7 +340,7 @@ fn state_result(kind: ResponseKind) -> Option<Answer> {
                 state: batch.delivery_state,
                 count: batch.delivery_count,
             });
-            Some(Answer {
+            Some(ShareStateResult {
                 state_epoch: found.state_epoch,
                 start_offset: found.start_offset,
                 batches: batches.collect(),
@@ -357,7 +357,7 @@ fn state_result(kind: ResponseKind) -> Option<Answer> {
         }
         ResponseKind::ReadShareGroupStateSummary(response) => {
             let found = response.results.into_iter().next()?.partitions.into_iter().next()?;
-            Some(Answer {
+            Some(ShareStateResult {
                 state_epoch: found.state_epoch,
                 leader_epoch: found.leader_epoch,
                 start_offset: found.start_offset,

@@ -145,9 +145,9 @@ impl ConsumerConfig {
             assignors: config
                 .get(group::GROUP_CONSUMER_ASSIGNORS)
                 .iter()
-                .filter_map(|name| Assignor::named(name))
+                .filter_map(|name| Assignor::from_name(name))
                 .collect(),
-            migration: MigrationPolicy::named(&config.get(group::GROUP_CONSUMER_MIGRATION_POLICY)),
+            migration: MigrationPolicy::from_name(&config.get(group::GROUP_CONSUMER_MIGRATION_POLICY)),
             regex_refresh_interval_ms: config.get(group::GROUP_CONSUMER_REGEX_REFRESH_INTERVAL_MS),
         }
     }
@@ -169,7 +169,7 @@ pub(crate) enum MigrationPolicy {
 
 impl MigrationPolicy {
     /// Parses a policy name, ignoring case.
-    fn named(name: &str) -> Self {
+    fn from_name(name: &str) -> Self {
         match name.to_ascii_lowercase().as_str() {
             "bidirectional" => Self::Bidirectional,
             "upgrade" => Self::Upgrade,
@@ -220,12 +220,12 @@ impl GroupConfig {
 
     /// Returns the topic id to store with a committed offset. It is nil before 4.0, whose records
     /// have no such field.
-    pub(crate) fn kept_id(&self, topic: Uuid) -> Uuid {
+    pub(crate) fn stored_topic_id(&self, topic: Uuid) -> Uuid {
         if self.release < KafkaVersion::V4_0 { Uuid::nil() } else { topic }
     }
 
     /// Returns the initial epoch of a consumer group: 1 since 4.3, and 0 before.
-    pub(crate) fn first_group_epoch(&self) -> i32 {
+    pub(crate) fn initial_group_epoch(&self) -> i32 {
         i32::from(self.release >= KafkaVersion::V4_3)
     }
 }

@@ -49,10 +49,10 @@ impl Shard {
     /// Lists the groups that match the state and type filters. An empty filter matches everything.
     /// Case and surrounding whitespace are ignored.
     pub(crate) fn list(&self, states: &[StrBytes], types: &[StrBytes]) -> Vec<ListedGroup> {
-        let named = |filter: &[StrBytes], name: &str| {
+        let matches_filter = |filter: &[StrBytes], name: &str| {
             filter.is_empty() || filter.iter().any(|wanted| wanted.trim().eq_ignore_ascii_case(name))
         };
-        let wanted = |group: &&Group| named(states, group.state_name()) && named(types, group.type_name());
+        let wanted = |group: &&Group| matches_filter(states, group.state_name()) && matches_filter(types, group.type_name());
         let listed = self.groups.iter().map(|(_, group)| group).filter(wanted).map(|group| {
             ListedGroup::default()
                 .with_group_id(GroupId::from(group.id().clone()))

@@ -10,8 +10,8 @@ use klamm_node::{Ctx, Timestamp};
 use klamm_wire::StrBytes;
 
 use super::config::GroupConfig;
-use super::done::Done;
-use super::gather::Gathers;
+use super::deferred::DeferredEvent;
+use super::aggregate::ResponseAggregator;
 use super::timer::GroupTimer;
 use crate::host::Host;
 use crate::runtime::StateLog;
@@ -23,9 +23,9 @@ pub(crate) struct Env<'e, 'c> {
     pub(crate) ctx: &'e mut Ctx<'c>,
     pub(crate) config: &'e GroupConfig,
     /// Responses that span several groups.
-    pub(crate) gathers: &'e mut Gathers,
+    pub(crate) aggregator: &'e mut ResponseAggregator,
     /// The shard's log.
-    pub(crate) log: &'e mut StateLog<Done>,
+    pub(crate) log: &'e mut StateLog<DeferredEvent>,
 }
 
 impl Env<'_, '_> {
@@ -43,23 +43,23 @@ impl Env<'_, '_> {
 
     /// Returns a consumer group's session timeout, in milliseconds.
     pub(crate) fn consumer_session_timeout_ms(&self, group: &StrBytes) -> i32 {
-        self.of_group(group, CONSUMER_SESSION_TIMEOUT_MS, self.config.consumer.session_timeout_ms)
+        self.group_config_or(group, CONSUMER_SESSION_TIMEOUT_MS, self.config.consumer.session_timeout_ms)
     }
 
     /// Returns a consumer group's heartbeat interval, in milliseconds.
     pub(crate) fn consumer_heartbeat_interval_ms(&self, group: &StrBytes) -> i32 {
-        self.of_group(group, CONSUMER_HEARTBEAT_INTERVAL_MS, self.config.consumer.heartbeat_interval_ms)
+        self.group_config_or(group, CONSUMER_HEARTBEAT_INTERVAL_MS, self.config.consumer.heartbeat_interval_ms)
     }
 
     /// Returns the minimum interval between a consumer group's target assignments, in milliseconds.
     pub(crate) fn consumer_assignment_interval_ms(&self, group: &StrBytes) -> i32 {
-        self.of_group(group, CONSUMER_ASSIGNMENT_INTERVAL_MS, self.config.consumer.assignment_interval_ms)
+        self.group_config_or(group, CONSUMER_ASSIGNMENT_INTERVAL_MS, self.config.consumer.assignment_interval_ms)
     }
 
     /// Returns a group's override of an integer setting, or `default` if it has none.
-    pub(crate) fn of_group(&self, group: &StrBytes, key: Key<i32>, default: i32) -> i32 {
-        let own = self.host.group_override(group, key.name());
-        own.and_then(|value| value.trim().parse().ok()).unwrap_or(default)
+    pub(crate) fn group_config_or(&self, group: &StrBytes, key: Key<i32>, default: i32) -> i32 {
+        let overridden = self.host.group_override(group, key.name());
+        overridden.and_then(|value| value.trim().parse().ok()).unwrap_or(default)
     }
 
     /// Sets a timer to fire in `after_ms` milliseconds. A negative delay counts as 0.

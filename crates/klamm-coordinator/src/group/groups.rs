@@ -70,7 +70,7 @@ impl Group {
             Self::Classic(group) => group.generation(),
             Self::Consumer(group) => group.base.epoch,
             Self::Share(group) => group.base.epoch,
-            Self::Streams(group) => group.at.epoch,
+            Self::Streams(group) => group.metadata.epoch,
         }
     }
 
@@ -85,7 +85,7 @@ impl Group {
     }
 
     /// Whether a JoinGroup request is valid for this group.
-    pub(crate) fn takes_classic_members(&self) -> bool {
+    pub(crate) fn accepts_classic_members(&self) -> bool {
         match self {
             Self::Classic(_) | Self::Consumer(_) => true,
             // An empty streams group is replaced by a classic group.
@@ -138,12 +138,12 @@ impl Group {
 pub(crate) struct Groups {
     all: SortedMap<StrBytes, Group>,
     /// The epoch of a consumer group that has no epoch record yet.
-    pub(crate) first_epoch: i32,
+    pub(crate) initial_epoch: i32,
 }
 
 impl Groups {
-    pub(crate) const fn new(first_epoch: i32) -> Self {
-        Self { all: SortedMap::new(), first_epoch }
+    pub(crate) const fn new(initial_epoch: i32) -> Self {
+        Self { all: SortedMap::new(), initial_epoch }
     }
 
     pub(crate) fn group(&self, id: &StrBytes) -> Option<&Group> {

@@ -24,7 +24,7 @@ pub struct GroupInspection {
     pub target_epoch: i32,
     /// The metadata offset below which every topic creation is reflected in a consumer group's
     /// epoch; `None` if unknown.
-    pub topics_known: Option<i64>,
+    pub checked_metadata_offset: Option<i64>,
     /// The members. In a consumer group they are ordered by id.
     pub members: Vec<GroupMemberInspection>,
     /// The committed offsets, including unreplicated ones that a failover may lose.
@@ -50,9 +50,9 @@ pub struct GroupMemberInspection {
     /// The session timeout, in milliseconds.
     pub session_timeout_ms: i32,
     /// Whether the member is exempt from session expiry because it is waiting for a response.
-    pub waits: bool,
+    pub awaits_response: bool,
     /// The API of a classic member's parked request: `JoinGroup` or `SyncGroup`.
-    pub asked: Option<&'static str>,
+    pub parked_api: Option<&'static str>,
     /// The subscribed topics.
     pub topics: SortedSet<StrBytes>,
     /// The assigned partitions.
@@ -101,8 +101,8 @@ fn classic(group: &ClassicGroup) -> GroupInspection {
         is_classic: true,
         is_reconciled: true,
         session_timeout_ms: member.session_timeout_ms,
-        waits: member.has_satisfied_heartbeat(),
-        asked: match (&member.joining, &member.syncing) {
+        awaits_response: member.has_satisfied_heartbeat(),
+        parked_api: match (&member.joining, &member.syncing) {
             (Some(_), _) => Some("JoinGroup"),
             (None, Some(_)) => Some("SyncGroup"),
             (None, None) => None,
@@ -114,7 +114,7 @@ fn classic(group: &ClassicGroup) -> GroupInspection {
         state: group.state().name(),
         epoch: group.generation(),
         target_epoch: group.generation(),
-        topics_known: None,
+        checked_metadata_offset: None,
         members: group.members().map(member).collect(),
         offsets: SortedMap::new(),
     }
@@ -132,13 +132,13 @@ fn consumer(group: &ConsumerGroup, session_timeout_ms: i32) -> GroupInspection {
             .classic
             .as_ref()
             .map_or(session_timeout_ms, |classic| classic.session_timeout_ms.max(session_timeout_ms)),
-        waits: false,
-        asked: None,
-        topics: group.topics_of(member),
-        assigned: flat(&member.assigned),
-        revoking: flat(&member.revoking),
+        awaits_response: false,
+        parked_api: None,
+        topics: group.subscribed_topics_of(member),
+        assigned: flatten_assignment(&member.assigned),
+        revoking: flatten_assignment(&member.revoking),
         target: target
-            .of(&member.id)
+            .for_member(&member.id)
             .into_iter()
             .flat_map(|(topic, partitions)| partitions.into_iter().map(move |partition| (topic, partition)))
             .collect(),
@@ -148,13 +148,13 @@ fn consumer(group: &ConsumerGroup, session_timeout_ms: i32) -> GroupInspection {
         state: group.state().name(),
         epoch: group.base.epoch,
         target_epoch: target.epoch,
-        topics_known: group.base.metadata_checked(),
+        checked_metadata_offset: group.base.metadata_checked(),
         members: group.members().map(member).collect(),
         offsets: SortedMap::new(),
     }
 }
 
-fn flat(assigned: &Assigned) -> AssignedPartitions {
+fn flatten_assignment(assigned: &Assigned) -> AssignedPartitions {
     let partitions = assigned.iter().flat_map(|(topic, partitions)| {
         partitions.iter().map(move |(partition, epoch)| ((*topic, *partition), *epoch))
     });

@@ -9,21 +9,21 @@ use super::groups::Group;
 use super::records;
 use super::shard::Shard;
 use super::timer::GroupTimer;
-use super::write::Failure;
-use crate::runtime::Piece;
+use super::write::WriteFailure;
+use crate::runtime::LoadedChunk;
 
 impl Shard {
     /// Replays a chunk of the log.
-    pub(crate) fn replay_piece(&mut self, piece: &Piece) {
-        for batch in &piece.batches {
+    pub(crate) fn replay_chunk(&mut self, chunk: &LoadedChunk) {
+        for batch in &chunk.batches {
             if batch.header.is_control() {
                 self.replay_control(batch);
             }
             for (offset, record) in records::decode(batch) {
-                self.replay_of(batch.header.producer_id, offset, record);
+                self.replay_with_producer(batch.header.producer_id, offset, record);
             }
         }
-        self.offsets.commit(piece.high_watermark);
+        self.offsets.commit(chunk.high_watermark);
     }
 
     /// Starts the session and expiration timers once the log is fully loaded.
@@ -105,9 +105,9 @@ impl Shard {
             }
         }
         // The groups have been removed, so no deferred event can start another rebalance.
-        while let Some(done) = env.log.next_abandoned() {
-            let failure = Failure { error: ErrorCode::NotCoordinator, in_log: true };
-            self.finish(env, done, Err(failure));
+        while let Some(deferred) = env.log.pop_abandoned() {
+            let failure = WriteFailure { error: ErrorCode::NotCoordinator, in_log: true };
+            self.complete_deferred(env, deferred, Err(failure));
         }
     }
 }

@@ -12,12 +12,12 @@
 mod classic;
 mod config;
 mod describe;
-mod done;
-mod doors;
+mod deferred;
+mod service;
 mod env;
-mod finish;
-mod force;
-mod gather;
+mod complete;
+mod faults;
+mod aggregate;
 mod groups;
 mod inspect;
 mod lifecycle;
@@ -41,20 +41,20 @@ use klamm_wire::{ErrorCode, StrBytes, Uuid};
 use crate::host::{CoordinatorEvent, GROUP_METADATA_TOPIC, Host};
 use crate::partition_for;
 pub use crate::runtime::coordinator_error;
-use crate::runtime::{Led, Loaded, Partitions, Piece, StateTopic};
+use crate::runtime::{OwnedPartition, LoadProgress, CoordinatorRuntime, LoadedChunk, StateTopic};
 
 pub use classic::assignment::assigned_partitions;
 pub use inspect::{AssignedPartitions, GroupInspection, GroupMemberInspection};
-pub use modern::share::asked::{Answers, Asks, OffsetsAsked, ShareAsked};
+pub use modern::share::pending::{PersisterResults, PersisterRequests, PendingDescribeOffsets, PersisterCallback};
 pub use offsets::fetch::GroupFetch;
 pub use offsets::txn;
 pub use timer::GroupTimer;
 pub use view::GroupView;
 
-use classic::member::Parked;
+use classic::member::ParkedRequest;
 use config::{GroupConfig, LOAD_BUFFER_SIZE};
-use done::Done;
-use gather::Gathers;
+use deferred::DeferredEvent;
+use aggregate::ResponseAggregator;
 
 use env::Env;
 use shard::Shard;
@@ -69,39 +69,39 @@ static TOPIC: StateTopic = StateTopic {
 #[derive(Debug, Clone)]
 pub struct GroupCoordinator {
     config: GroupConfig,
-    shards: Partitions<Shard, Done>,
-    gathers: Gathers,
+    shards: CoordinatorRuntime<Shard, DeferredEvent>,
+    aggregator: ResponseAggregator,
 }
 
 impl GroupCoordinator {
     /// Creates a coordinator with no partitions loaded.
     pub fn new(config: &BrokerConfig) -> Self {
         let config = GroupConfig::new(config);
-        let shards = Partitions::new(&TOPIC, config.partitions);
-        Self { config, shards, gathers: Gathers::default() }
+        let shards = CoordinatorRuntime::new(&TOPIC, config.partitions);
+        Self { config, shards, aggregator: ResponseAggregator::default() }
     }
 
     /// Handles an election, a resignation, a high watermark update, a topic deletion or a
     /// configuration change.
     pub fn on_event(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, event: CoordinatorEvent) {
-        self.shards.learn_count(host);
+        self.shards.refresh_partition_count(host);
         match event {
-            CoordinatorEvent::Elected { topic, partition, leader_epoch } if is_ours(&topic) => {
+            CoordinatorEvent::Elected { topic, partition, leader_epoch } if is_offsets_topic(&topic) => {
                 let shard = Shard::new(&self.config, partition);
-                if self.shards.elected(host, ctx, partition, leader_epoch, shard) {
+                if self.shards.on_election(host, ctx, partition, leader_epoch, shard) {
                     self.load(host, ctx, partition);
                 }
             }
-            CoordinatorEvent::Resigned { topic, partition } if is_ours(&topic) => {
-                self.resigned(host, ctx, partition);
+            CoordinatorEvent::Resigned { topic, partition } if is_offsets_topic(&topic) => {
+                self.on_resignation(host, ctx, partition);
             }
-            CoordinatorEvent::HighWatermark { topic, partition, offset } if is_ours(&topic) => {
+            CoordinatorEvent::HighWatermark { topic, partition, offset } if is_offsets_topic(&topic) => {
                 if let Ok((shard, mut env)) = self.serving(host, ctx, partition) {
                     shard.on_high_watermark(&mut env, offset);
                 }
             }
-            CoordinatorEvent::TopicsDeleted { topics } => self.topics_deleted(host, ctx, &topics),
-            CoordinatorEvent::Configured => self.config = GroupConfig::new(host.config()),
+            CoordinatorEvent::TopicsDeleted { topics } => self.on_topics_deleted(host, ctx, &topics),
+            CoordinatorEvent::ConfigChanged => self.config = GroupConfig::new(host.config()),
             CoordinatorEvent::Elected { .. }
             | CoordinatorEvent::Resigned { .. }
             | CoordinatorEvent::HighWatermark { .. }
@@ -124,7 +124,7 @@ impl GroupCoordinator {
             GroupTimer::Sync { group, .. } => shard.on_sync_timeout(&mut env, &group),
             GroupTimer::InitialRebalance { group, .. } => shard.on_initial_rebalance(&mut env, &group),
             GroupTimer::Session { group, member, .. } => {
-                if !shard.fence_silent(&mut env, &group, &member, "session expired") {
+                if !shard.fence_timed_out(&mut env, &group, &member, "session expired") {
                     shard.on_session_timeout(&mut env, &group, &member);
                 }
             }
@@ -132,10 +132,10 @@ impl GroupCoordinator {
                 shard.on_rebalance_timeout(&mut env, &group, &member);
             }
             GroupTimer::MemberJoin { group, member, .. } => {
-                shard.fence_silent(&mut env, &group, &member, "did not join in time");
+                shard.fence_timed_out(&mut env, &group, &member, "did not join in time");
             }
             GroupTimer::MemberSync { group, member, .. } => {
-                shard.fence_silent(&mut env, &group, &member, "did not sync in time");
+                shard.fence_timed_out(&mut env, &group, &member, "did not sync in time");
             }
         }
     }
@@ -144,7 +144,7 @@ impl GroupCoordinator {
     /// if its groups stay idle, or `None` if they never do.
     pub fn next_expiry_ms(&self, partition: i32) -> Option<i64> {
         match self.shards.serving(partition) {
-            Ok(led) => led.state.next_expiry_ms(self.config.offsets_retention_ms),
+            Ok(owned) => owned.state.next_expiry_ms(self.config.offsets_retention_ms),
             Err(_) => Some(i64::MIN),
         }
     }
@@ -160,31 +160,31 @@ impl GroupCoordinator {
     }
 
     fn load(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
-        let replay = |shard: &mut Shard, piece: Piece| shard.replay_piece(&piece);
+        let replay = |shard: &mut Shard, chunk: LoadedChunk| shard.replay_chunk(&chunk);
         match self.shards.load(host, ctx, partition, LOAD_BUFFER_SIZE, replay) {
-            Some(Loaded::Whole) => {
+            Some(LoadProgress::Complete) => {
                 if let Ok((shard, mut env)) = self.serving(host, ctx, partition) {
                     shard.on_loaded(&mut env);
                 }
             }
-            Some(Loaded::Unreadable) => self.resigned(host, ctx, partition),
-            Some(Loaded::InPart) | None => {}
+            Some(LoadProgress::Unreadable) => self.on_resignation(host, ctx, partition),
+            Some(LoadProgress::Partial) | None => {}
         }
     }
 
-    fn resigned(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
-        if let Some(Led { mut log, state }) = self.shards.resigned(host, partition) {
-            let (config, gathers) = (&self.config, &mut self.gathers);
-            state.unload(&mut Env { host, ctx, config, gathers, log: &mut log });
+    fn on_resignation(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
+        if let Some(OwnedPartition { mut log, state }) = self.shards.on_resignation(host, partition) {
+            let (config, aggregator) = (&self.config, &mut self.aggregator);
+            state.unload(&mut Env { host, ctx, config, aggregator, log: &mut log });
         }
     }
 
-    fn topics_deleted(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, topics: &[(StrBytes, Uuid)]) {
-        let (config, gathers) = (&self.config, &mut self.gathers);
-        for Led { log, state } in self.shards.all_serving_mut() {
-            let mut env = Env { host, ctx, config, gathers, log };
-            state.forget_topics(&mut env, topics);
-            state.share_topics_deleted(&mut env, &topics.iter().map(|(_, id)| *id).collect());
+    fn on_topics_deleted(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, topics: &[(StrBytes, Uuid)]) {
+        let (config, aggregator) = (&self.config, &mut self.aggregator);
+        for OwnedPartition { log, state } in self.shards.all_serving_mut() {
+            let mut env = Env { host, ctx, config, aggregator, log };
+            state.delete_topic_offsets(&mut env, topics);
+            state.on_share_topics_deleted(&mut env, &topics.iter().map(|(_, id)| *id).collect());
         }
     }
 
@@ -195,8 +195,8 @@ impl GroupCoordinator {
         ctx: &'a mut Ctx<'c>,
         partition: i32,
     ) -> Result<(&'a mut Shard, Env<'a, 'c>), ErrorCode> {
-        let Led { log, state } = self.shards.serving_mut(partition)?;
-        Ok((state, Env { host, ctx, config: &self.config, gathers: &mut self.gathers, log }))
+        let OwnedPartition { log, state } = self.shards.serving_mut(partition)?;
+        Ok((state, Env { host, ctx, config: &self.config, aggregator: &mut self.aggregator, log }))
     }
 
     /// Returns the shard that owns a group, with its `Env`, if the shard is fully loaded.
@@ -210,7 +210,7 @@ impl GroupCoordinator {
     }
 
     /// Like [`Self::shard_of`], but rejects an empty group id with `INVALID_GROUP_ID`.
-    fn shard_of_named<'a, 'c>(
+    fn shard_of_valid_group<'a, 'c>(
         &'a mut self,
         host: &'a mut dyn Host,
         ctx: &'a mut Ctx<'c>,
@@ -225,10 +225,10 @@ pub fn offsets_partition(partition: i32) -> TopicPartition {
     TopicPartition::new(StrBytes::from_static_str(GROUP_METADATA_TOPIC), partition)
 }
 
-fn is_ours(topic: &StrBytes) -> bool {
+fn is_offsets_topic(topic: &StrBytes) -> bool {
     topic.as_str() == GROUP_METADATA_TOPIC
 }
 
-const fn parked(rc: &RequestContext) -> Parked {
-    Parked { to: rc.reply_to, version: rc.api_version }
+const fn parked(rc: &RequestContext) -> ParkedRequest {
+    ParkedRequest { to: rc.reply_to, version: rc.api_version }
 }

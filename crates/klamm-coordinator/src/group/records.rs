@@ -18,7 +18,7 @@ use super::modern::consumer::records::ConsumerRecord;
 use super::modern::share::records::ShareRecord;
 use super::modern::streams::records::StreamsRecord;
 use super::offsets::store::OffsetAndMetadata;
-use crate::copies::{own, own_bytes};
+use crate::owned::{to_owned_str, to_owned_bytes};
 use crate::record::decode_batch;
 
 /// The version that Kafka writes since 2.3 (`GROUP_METADATA_VALUE_VERSION`).
@@ -58,7 +58,7 @@ pub(crate) struct GroupValue(GroupMetadataValue);
 impl GroupValue {
     /// Builds the value for a group's current state, with the assignment that `assignment` returns
     /// for each member.
-    pub(crate) fn of(group: &ClassicGroup, assignment: impl Fn(&Member) -> Bytes) -> Self {
+    pub(crate) fn from_group(group: &ClassicGroup, assignment: impl Fn(&Member) -> Bytes) -> Self {
         let members = group.members().map(|member| MemberMetadata {
             member_id: member.id.clone(),
             group_instance_id: member.instance_id.clone(),
@@ -90,12 +90,12 @@ impl GroupValue {
     /// Restores the group from the value.
     pub(crate) fn into_group(self, id: StrBytes) -> ClassicGroup {
         let value = self.0;
-        let protocol = value.protocol.as_ref().map(own);
+        let protocol = value.protocol.as_ref().map(to_owned_str);
         let members = value.members.into_iter().map(|m| Member {
-            id: own(&m.member_id),
-            instance_id: m.group_instance_id.as_ref().map(own),
-            client_id: own(&m.client_id),
-            client_host: own(&m.client_host),
+            id: to_owned_str(&m.member_id),
+            instance_id: m.group_instance_id.as_ref().map(to_owned_str),
+            client_id: to_owned_str(&m.client_id),
+            client_host: to_owned_str(&m.client_host),
             rebalance_timeout_ms: if m.rebalance_timeout == -1 {
                 m.session_timeout
             } else {
@@ -104,20 +104,20 @@ impl GroupValue {
             session_timeout_ms: m.session_timeout,
             protocols: vec![Protocol {
                 name: protocol.clone().unwrap_or_default(),
-                metadata: own_bytes(&m.subscription),
+                metadata: to_owned_bytes(&m.subscription),
             }],
-            assignment: own_bytes(&m.assignment),
+            assignment: to_owned_bytes(&m.assignment),
             joining: None,
             syncing: None,
             is_new: false,
         });
         let members = members.collect();
-        ClassicGroup::restored(
+        ClassicGroup::restore(
             id,
-            Some(&value.protocol_type).filter(|t| !t.is_empty()).map(own),
+            Some(&value.protocol_type).filter(|t| !t.is_empty()).map(to_owned_str),
             protocol,
             value.generation,
-            value.leader.as_ref().map(own),
+            value.leader.as_ref().map(to_owned_str),
             (value.current_state_timestamp != -1).then_some(value.current_state_timestamp),
             members,
         )
@@ -202,7 +202,7 @@ fn decode_offset(bytes: &Bytes) -> Option<OffsetAndMetadata> {
     Some(OffsetAndMetadata {
         offset: value.offset,
         leader_epoch: value.leader_epoch,
-        metadata: own(&value.metadata),
+        metadata: to_owned_str(&value.metadata),
         commit_timestamp: value.commit_timestamp,
         expire_timestamp: (value.expire_timestamp != -1).then_some(value.expire_timestamp),
         topic_id: value.topic_id,
@@ -210,7 +210,7 @@ fn decode_offset(bytes: &Bytes) -> Option<OffsetAndMetadata> {
 }
 
 /// Decodes a nullable value. Returns `Some(None)` for a tombstone and `None` for a malformed value.
-fn known<T>(value: Option<&Bytes>, read: impl Fn(&Bytes) -> Option<T>) -> Option<Option<T>> {
+fn decode_nullable<T>(value: Option<&Bytes>, read: impl Fn(&Bytes) -> Option<T>) -> Option<Option<T>> {
     match value {
         None => Some(None),
         Some(bytes) => read(bytes).map(Some),
@@ -220,21 +220,21 @@ fn known<T>(value: Option<&Bytes>, read: impl Fn(&Bytes) -> Option<T>) -> Option
 fn decode_record(key: &Bytes, value: Option<&Bytes>) -> Option<Record> {
     match GroupRecordKey::decode(key).ok()? {
         GroupRecordKey::OffsetCommit(OffsetCommitKey { group, topic, partition }) => {
-            let (group, topic) = (own(&group), own(&topic));
-            Some(Record::Offset { group, topic, partition, value: known(value, decode_offset)? })
+            let (group, topic) = (to_owned_str(&group), to_owned_str(&topic));
+            Some(Record::Offset { group, topic, partition, value: decode_nullable(value, decode_offset)? })
         }
         // Kafka used record type 0 for offsets until 0.9.
         GroupRecordKey::LegacyOffsetCommit(key) => {
             let LegacyOffsetCommitKey { group, topic, partition } = key;
-            let (group, topic) = (own(&group), own(&topic));
-            Some(Record::Offset { group, topic, partition, value: known(value, decode_offset)? })
+            let (group, topic) = (to_owned_str(&group), to_owned_str(&topic));
+            Some(Record::Offset { group, topic, partition, value: decode_nullable(value, decode_offset)? })
         }
         GroupRecordKey::GroupMetadata(GroupMetadataKey { group }) => {
-            let value = known(value, |bytes| {
+            let value = decode_nullable(value, |bytes| {
                 let (value, _) = GroupMetadataValue::from_versioned_bytes(bytes).ok()?;
                 Some(GroupValue(value))
             })?;
-            Some(Record::Group { group: own(&group), value })
+            Some(Record::Group { group: to_owned_str(&group), value })
         }
         key => {
             if let Some((group, record)) = ShareRecord::decode(key.clone(), value) {

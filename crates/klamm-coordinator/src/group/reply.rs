@@ -12,10 +12,10 @@ use klamm_wire::messages::{
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::classic::group::ClassicGroup;
-use super::classic::member::Parked;
+use super::classic::member::ParkedRequest;
 
 /// Sends a JoinGroup response.
-pub(crate) fn join(ctx: &mut Ctx<'_>, parked: Parked, mut response: JoinGroupResponse) {
+pub(crate) fn join(ctx: &mut Ctx<'_>, parked: ParkedRequest, mut response: JoinGroupResponse) {
     // The protocol name became nullable in version 7.
     response.protocol_name = match response.protocol_name {
         None if parked.version < 7 => Some(StrBytes::default()),
@@ -26,18 +26,18 @@ pub(crate) fn join(ctx: &mut Ctx<'_>, parked: Parked, mut response: JoinGroupRes
 }
 
 /// Sends a JoinGroup error response.
-pub(crate) fn join_error(ctx: &mut Ctx<'_>, parked: Parked, member: StrBytes, error: ErrorCode) {
+pub(crate) fn join_error(ctx: &mut Ctx<'_>, parked: ParkedRequest, member: StrBytes, error: ErrorCode) {
     let response = JoinGroupResponse::default().with_member_id(member).with_error_code(error.code());
     join(ctx, parked, response);
 }
 
 /// Sends a SyncGroup response.
-pub(crate) fn sync(ctx: &mut Ctx<'_>, parked: Parked, response: SyncGroupResponse) {
+pub(crate) fn sync(ctx: &mut Ctx<'_>, parked: ParkedRequest, response: SyncGroupResponse) {
     ctx.reply(parked.to, ResponseKind::SyncGroup(response));
 }
 
 /// Sends a SyncGroup error response.
-pub(crate) fn sync_error(ctx: &mut Ctx<'_>, parked: Parked, error: ErrorCode) {
+pub(crate) fn sync_error(ctx: &mut Ctx<'_>, parked: ParkedRequest, error: ErrorCode) {
     sync(ctx, parked, SyncGroupResponse::default().with_error_code(error.code()));
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn heartbeat(ctx: &mut Ctx<'_>, to: ReplyTo, error: ErrorCode) {
 
 /// Sends a LeaveGroup response. Before version 3 it covers a single member, whose error is at the
 /// top level.
-pub(crate) fn leave(ctx: &mut Ctx<'_>, parked: Parked, mut response: LeaveGroupResponse) {
+pub(crate) fn leave(ctx: &mut Ctx<'_>, parked: ParkedRequest, mut response: LeaveGroupResponse) {
     if parked.version < 3 {
         if response.error_code == 0 {
             response.error_code = response.members.first().map_or(0, |m| m.error_code);
@@ -60,9 +60,9 @@ pub(crate) fn leave(ctx: &mut Ctx<'_>, parked: Parked, mut response: LeaveGroupR
 
 /// Drops a parked request without a response, as Kafka does. The client waits until its request
 /// timeout.
-pub(crate) fn forget(
+pub(crate) fn drop_request(
     ctx: &mut Ctx<'_>,
-    _: Parked,
+    _: ParkedRequest,
     api: &'static str,
     group: &StrBytes,
     member: &StrBytes,
@@ -74,7 +74,7 @@ pub(crate) fn forget(
 }
 
 /// Builds a member's JoinGroup response for the current generation.
-pub(crate) fn generation(group: &ClassicGroup, member: &StrBytes, with_members: bool) -> JoinGroupResponse {
+pub(crate) fn join_response(group: &ClassicGroup, member: &StrBytes, with_members: bool) -> JoinGroupResponse {
     let members = if with_members { members(group) } else { Vec::new() };
     JoinGroupResponse::default()
         .with_members(members)
@@ -117,19 +117,19 @@ pub(crate) fn fail_fetch(group: &mut OffsetFetchResponseGroup, version: i16, err
 /// Merges the coordinator's results with the rejected topics. A topic that is in both gets one
 /// entry.
 pub(crate) fn commit(
-    mut refused: Vec<OffsetCommitResponseTopic>,
+    mut rejected: Vec<OffsetCommitResponseTopic>,
     topics: Vec<OffsetCommitResponseTopic>,
 ) -> OffsetCommitResponse {
-    if refused.is_empty() {
+    if rejected.is_empty() {
         return OffsetCommitResponse::default().with_topics(topics);
     }
     let known: SortedMap<StrBytes, usize> =
-        refused.iter().enumerate().map(|(i, topic)| (topic.name.0.clone(), i)).collect();
+        rejected.iter().enumerate().map(|(i, topic)| (topic.name.0.clone(), i)).collect();
     for topic in topics {
         match known.get(&topic.name.0) {
-            Some(i) => refused[*i].partitions.extend(topic.partitions),
-            None => refused.push(topic),
+            Some(i) => rejected[*i].partitions.extend(topic.partitions),
+            None => rejected.push(topic),
         }
     }
-    OffsetCommitResponse::default().with_topics(refused)
+    OffsetCommitResponse::default().with_topics(rejected)
 }

@@ -29,7 +29,7 @@ impl Shard {
     pub(crate) fn new(config: &GroupConfig, partition: i32) -> Self {
         Self {
             partition,
-            groups: Groups::new(config.first_group_epoch()),
+            groups: Groups::new(config.initial_group_epoch()),
             offsets: Offsets::default(),
             pending: PendingOffsets::default(),
         }
@@ -37,7 +37,7 @@ impl Shard {
 
     /// Creates a simple classic group if an offset is committed for an unknown group, as consumers
     /// with manual assignment do.
-    pub(crate) fn know_group(&mut self, group: &StrBytes, at_ms: i64) {
+    pub(crate) fn ensure_group_exists(&mut self, group: &StrBytes, at_ms: i64) {
         if !self.groups.contains(group) {
             self.groups.insert(Group::Classic(Box::new(ClassicGroup::new(group.clone(), at_ms))));
         }
@@ -48,8 +48,8 @@ impl Shard {
         match record {
             Record::Offset { group, topic, partition, value } => {
                 match &value {
-                    Some(value) => self.know_group(&group, value.commit_timestamp),
-                    None => self.pending.forget(&group, &topic, partition),
+                    Some(value) => self.ensure_group_exists(&group, value.commit_timestamp),
+                    None => self.pending.remove(&group, &topic, partition),
                 }
                 self.offsets.apply(offset, &group, &topic, partition, value);
             }

@@ -37,7 +37,7 @@ impl GroupCoordinator {
     /// Returns a view of every group on this broker, by group id. `name` resolves topic ids to
     /// names.
     pub fn views(&self, name: impl Fn(Uuid) -> Option<StrBytes>) -> BTreeMap<StrBytes, GroupView> {
-        self.shards.iter().flat_map(|led| led.state.views(led.log.epoch(), &name)).collect()
+        self.shards.iter().flat_map(|owned| owned.state.views(owned.log.epoch(), &name)).collect()
     }
 }
 
@@ -79,7 +79,7 @@ fn protocol(group: &Group) -> Option<StrBytes> {
     match group {
         Group::Classic(group) => group.protocol_name().cloned(),
         Group::Consumer(group) => group.preferred_assignor().cloned(),
-        Group::Share(_) => Some(StrBytes::from_static_str(super::modern::share::simple::NAME)),
+        Group::Share(_) => Some(StrBytes::from_static_str(super::modern::share::assignor::NAME)),
         Group::Streams(_) => Some(StrBytes::from_static_str(super::modern::streams::ASSIGNOR)),
     }
 }
@@ -110,7 +110,7 @@ fn assigned(
             .members()
             .map(|m| {
                 let topics = m.assigned.iter();
-                let partitions = topics.flat_map(|(id, has)| named(*id, &mut has.keys().copied()));
+                let partitions = topics.flat_map(|(id, assigned_indexes)| named(*id, &mut assigned_indexes.keys().copied()));
                 (m.id.clone(), partitions.collect())
             })
             .collect(),
@@ -118,7 +118,7 @@ fn assigned(
             .members()
             .map(|m| {
                 let topics = m.assigned.iter();
-                let partitions = topics.flat_map(|(id, has)| named(*id, &mut has.iter().copied()));
+                let partitions = topics.flat_map(|(id, assigned_indexes)| named(*id, &mut assigned_indexes.iter().copied()));
                 (m.id.clone(), partitions.collect())
             })
             .collect(),

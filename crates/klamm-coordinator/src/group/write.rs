@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use klamm_wire::ErrorCode;
 
-use super::done::Done;
+use super::deferred::DeferredEvent;
 use super::env::Env;
 use super::records::{Record, encode};
 use super::shard::Shard;
@@ -17,7 +17,7 @@ use crate::runtime::coordinator_error;
 /// The outcome of appending an operation's records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[must_use]
-pub(crate) enum Wrote {
+pub(crate) enum WriteOutcome {
     /// There was nothing to write.
     Nothing,
     /// The records are in the log.
@@ -28,7 +28,7 @@ pub(crate) enum Wrote {
 
 /// The reason that a write failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Failure {
+pub(crate) struct WriteFailure {
     /// The error to return to clients.
     pub(crate) error: ErrorCode,
     /// Whether the records are in the log despite the failure. If so they may still be committed,
@@ -45,8 +45,8 @@ impl Shard {
         env: &mut Env<'_, '_>,
         records: Vec<Record>,
         replay: bool,
-        done: Done,
-    ) -> Wrote {
+        deferred: DeferredEvent,
+    ) -> WriteOutcome {
         let appended = encode(&records, env.wall_ms(), env.config)
             .and_then(|batch| env.log.append(env.host, env.ctx, batch));
         match appended {
@@ -56,32 +56,32 @@ impl Shard {
                         self.replay(offset, record);
                     }
                 }
-                self.wait(env, done);
-                Wrote::Appended
+                self.defer(env, deferred);
+                WriteOutcome::Appended
             }
             Err(error) => {
                 let error = coordinator_error(error);
-                self.finish(env, done, Err(Failure { error, in_log: false }));
-                Wrote::Failed(error)
+                self.complete_deferred(env, deferred, Err(WriteFailure { error, in_log: false }));
+                WriteOutcome::Failed(error)
             }
         }
     }
 
     /// Runs `deferred` once all previous writes are committed.
-    pub(crate) fn after_writes(&mut self, env: &mut Env<'_, '_>, done: Done) {
+    pub(crate) fn after_writes(&mut self, env: &mut Env<'_, '_>, deferred: DeferredEvent) {
         if env.log.is_committed() {
-            self.finish(env, done, Ok(()));
+            self.complete_deferred(env, deferred, Ok(()));
         } else {
-            self.wait(env, done);
+            self.defer(env, deferred);
         }
     }
 
     /// Like [`Self::after_writes`], for use right after an append.
-    pub(crate) fn wait(&mut self, env: &mut Env<'_, '_>, done: Done) {
-        let is_first = env.log.waiting() == 0;
-        env.log.wait(env.ctx.now + Duration::from_millis(env.config.commit_timeout_ms), done);
+    pub(crate) fn defer(&mut self, env: &mut Env<'_, '_>, deferred: DeferredEvent) {
+        let is_first = env.log.pending_events() == 0;
+        env.log.defer(env.ctx.now + Duration::from_millis(env.config.commit_timeout_ms), deferred);
         if is_first {
-            env.log.watch(env.host);
+            env.log.update_write_timer(env.host);
         }
         if let Some(high_watermark) = env.host.high_watermark(&env.log.name()) {
             self.on_high_watermark(env, high_watermark);
@@ -94,22 +94,22 @@ impl Shard {
             return;
         }
         self.offsets.commit(offset);
-        if env.log.waiting() == 0 {
+        if env.log.pending_events() == 0 {
             return;
         }
-        while let Some(done) = env.log.next_committed() {
-            self.finish(env, done, Ok(()));
+        while let Some(deferred) = env.log.pop_committed() {
+            self.complete_deferred(env, deferred, Ok(()));
         }
-        env.log.watch(env.host);
+        env.log.update_write_timer(env.host);
     }
 
     /// Fails the deferred events whose write timeout has expired. The state is not reverted,
     /// because their records may still be committed.
     pub(crate) fn on_write_timeout(&mut self, env: &mut Env<'_, '_>) {
-        while let Some(done) = env.log.next_late(env.ctx.now) {
+        while let Some(deferred) = env.log.pop_expired(env.ctx.now) {
             let error = coordinator_error(ErrorCode::RequestTimedOut);
-            self.finish(env, done, Err(Failure { error, in_log: true }));
+            self.complete_deferred(env, deferred, Err(WriteFailure { error, in_log: true }));
         }
-        env.log.watch(env.host);
+        env.log.update_write_timer(env.host);
     }
 }

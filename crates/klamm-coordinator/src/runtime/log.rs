@@ -5,7 +5,7 @@ use klamm_node::{Ctx, Timestamp, TopicPartition};
 use klamm_wire::{ErrorCode, RecordBatch};
 
 use super::topic::StateTopic;
-use super::waiting::Waiting;
+use super::deferred_queue::DeferredEventQueue;
 use crate::host::{Host, InternalAppend};
 
 /// A coordinator's handle to a partition's log. `W` is the type of deferred events.
@@ -15,17 +15,17 @@ pub(crate) struct StateLog<W> {
     partition: i32,
     /// The leader epoch.
     epoch: i32,
-    stage: Stage,
+    load_state: LoadState,
     /// The log end offset after this coordinator's last append.
     written: i64,
     /// The last high watermark reported to the coordinator.
     committed: i64,
-    waiting: Waiting<W>,
+    pending_events: DeferredEventQueue<W>,
 }
 
 /// The load state of a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Stage {
+enum LoadState {
     /// The log is being loaded, and the next read starts at this offset.
     Loading(i64),
     /// The log is fully loaded, and the partition serves requests.
@@ -34,7 +34,7 @@ enum Stage {
 
 /// A chunk of a log that is being loaded.
 #[derive(Debug)]
-pub(crate) struct Piece {
+pub(crate) struct LoadedChunk {
     /// The batches to replay, in order.
     pub(crate) batches: Vec<RecordBatch>,
     /// The high watermark at the time of the read.
@@ -49,10 +49,10 @@ impl<W> StateLog<W> {
             topic,
             partition,
             epoch,
-            stage: Stage::Loading(start),
+            load_state: LoadState::Loading(start),
             written: start,
             committed: start,
-            waiting: Waiting::new(),
+            pending_events: DeferredEventQueue::new(),
         }
     }
 
@@ -67,13 +67,13 @@ impl<W> StateLog<W> {
     }
 
     /// Updates the leader epoch when this broker remains the leader.
-    pub(super) fn lead_on(&mut self, epoch: i32) {
+    pub(super) fn update_epoch(&mut self, epoch: i32) {
         self.epoch = self.epoch.max(epoch);
     }
 
     /// Whether the log is fully loaded.
     pub(crate) fn is_serving(&self) -> bool {
-        self.stage == Stage::Serving
+        self.load_state == LoadState::Serving
     }
 
     /// Returns the last high watermark reported to the coordinator.
@@ -83,21 +83,21 @@ impl<W> StateLog<W> {
 
     /// Reads the next chunk. Returns `None` at the end of the log, after which the partition serves
     /// requests.
-    pub(super) fn read_on(
+    pub(super) fn read_next_chunk(
         &mut self,
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
         max_bytes: usize,
-    ) -> Result<Option<Piece>, ErrorCode> {
-        let Stage::Loading(offset) = self.stage else { return Ok(None) };
+    ) -> Result<Option<LoadedChunk>, ErrorCode> {
+        let LoadState::Loading(offset) = self.load_state else { return Ok(None) };
         let name = self.name();
-        let piece = host.read(ctx, &name, offset, max_bytes)?;
+        let chunk = host.read(ctx, &name, offset, max_bytes)?;
         let high_watermark = host.high_watermark(&name).unwrap_or(0);
-        if !piece.batches.is_empty() && piece.next_offset > offset {
-            self.stage = Stage::Loading(piece.next_offset);
-            return Ok(Some(Piece { batches: piece.batches, high_watermark }));
+        if !chunk.batches.is_empty() && chunk.next_offset > offset {
+            self.load_state = LoadState::Loading(chunk.next_offset);
+            return Ok(Some(LoadedChunk { batches: chunk.batches, high_watermark }));
         }
-        self.stage = Stage::Serving;
+        self.load_state = LoadState::Serving;
         self.written = offset;
         self.committed = high_watermark.min(offset);
         Ok(None)
@@ -129,9 +129,9 @@ impl<W> StateLog<W> {
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
         batch: RecordBatch,
-        how: AppendAs,
+        append_as: AppendAs,
     ) -> Result<InternalAppend, ErrorCode> {
-        let append = host.append_as(ctx, &self.name(), batch, how)?;
+        let append = host.append_as(ctx, &self.name(), batch, append_as)?;
         Ok(self.appended(append))
     }
 
@@ -148,8 +148,8 @@ impl<W> StateLog<W> {
 
     /// Defers `event` until all previous writes are committed, or until `deadline`. Call
     /// [`Self::update_write_timer`] to enforce the deadline.
-    pub(crate) fn wait(&mut self, deadline: Timestamp, what: W) {
-        self.waiting.push(self.written, deadline, what);
+    pub(crate) fn defer(&mut self, deadline: Timestamp, event: W) {
+        self.pending_events.push(self.written, deadline, event);
     }
 
     /// Advances the high watermark to `offset`. Returns `false` if it did not move.
@@ -160,31 +160,31 @@ impl<W> StateLog<W> {
     }
 
     /// Pops the next deferred event whose writes are committed.
-    pub(crate) fn next_committed(&mut self) -> Option<W> {
-        self.waiting.next_committed(self.committed)
+    pub(crate) fn pop_committed(&mut self) -> Option<W> {
+        self.pending_events.pop_committed(self.committed)
     }
 
     /// Pops the next deferred event whose deadline has passed. Its records may still be committed
     /// later.
-    pub(crate) fn next_late(&mut self, now: Timestamp) -> Option<W> {
-        self.waiting.next_late(now)
+    pub(crate) fn pop_expired(&mut self, now: Timestamp) -> Option<W> {
+        self.pending_events.pop_expired(now)
     }
 
     /// Pops the next deferred event, committed or not, after a loss of leadership.
-    pub(crate) fn next_abandoned(&mut self) -> Option<W> {
-        self.waiting.next()
+    pub(crate) fn pop_abandoned(&mut self) -> Option<W> {
+        self.pending_events.pop()
     }
 
     /// Returns the number of deferred events.
-    pub(crate) fn waiting(&self) -> usize {
-        self.waiting.len()
+    pub(crate) fn pending_events(&self) -> usize {
+        self.pending_events.len()
     }
 
     /// Sets the write timer to the earliest deadline of the deferred events, or cancels it if there
     /// are none.
-    pub(crate) fn watch(&self, host: &mut dyn Host) {
+    pub(crate) fn update_write_timer(&self, host: &mut dyn Host) {
         let timer = (self.topic.write_timeout)(self.partition);
-        match self.waiting.first_deadline() {
+        match self.pending_events.first_deadline() {
             Some(first) => host.set_timer(timer, first),
             None => host.cancel_timer(&timer),
         }

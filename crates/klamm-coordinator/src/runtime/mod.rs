@@ -11,9 +11,9 @@ mod partitions;
 #[cfg(test)]
 mod tests;
 mod topic;
-mod waiting;
+mod deferred_queue;
 
 pub use error::coordinator_error;
-pub(crate) use log::{Piece, StateLog};
-pub(crate) use partitions::{Led, Loaded, Partitions};
+pub(crate) use log::{LoadedChunk, StateLog};
+pub(crate) use partitions::{OwnedPartition, LoadProgress, CoordinatorRuntime};
 pub(crate) use topic::StateTopic;

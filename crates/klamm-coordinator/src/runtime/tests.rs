@@ -6,7 +6,7 @@ use std::time::Duration;
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ErrorCode, KafkaVersion, RecordBatch};
 
-use super::{Led, Loaded, Partitions, Piece, StateTopic};
+use super::{OwnedPartition, LoadProgress, CoordinatorRuntime, LoadedChunk, StateTopic};
 use crate::group::GroupTimer;
 use crate::host::{CoordinatorTimer, GROUP_METADATA_TOPIC};
 use crate::testing::{Driver, FakeBroker, broker_config};
@@ -22,62 +22,62 @@ const WRITE_TIMEOUT: CoordinatorTimer = CoordinatorTimer::Group(GroupTimer::Writ
 
 /// A stub coordinator. Its state is the base offsets of the batches, and its deferred events are
 /// strings.
-struct Bare {
+struct StubCoordinator {
     driver: Driver,
-    partitions: Partitions<Vec<i64>, &'static str>,
+    partitions: CoordinatorRuntime<Vec<i64>, &'static str>,
 }
 
-impl Bare {
+impl StubCoordinator {
     /// Creates a stub whose log has `batches` batches of one record each.
     fn new(batches: i64) -> Self {
         let log = (0..batches).map(|offset| batch().stamped(offset, 0)).collect();
         let broker = FakeBroker::with_log(broker_config(KafkaVersion::NEWEST, &[]), log);
-        Self { driver: Driver::new(broker), partitions: Partitions::new(&TOPIC, 1) }
+        Self { driver: Driver::new(broker), partitions: CoordinatorRuntime::new(&TOPIC, 1) }
     }
 
     /// Creates a stub that has loaded an empty log, and whose appends are not committed
     /// immediately.
     fn serving() -> Self {
-        let mut bare = Self::new(0);
-        assert!(bare.elect(1));
-        assert_eq!(bare.load(), Some(Loaded::Whole));
-        bare.driver.broker.commits = false;
-        bare
+        let mut stub = Self::new(0);
+        assert!(stub.elect(1));
+        assert_eq!(stub.load(), Some(LoadProgress::Complete));
+        stub.driver.broker.auto_commit = false;
+        stub
     }
 
     fn elect(&mut self, epoch: i32) -> bool {
         let partitions = &mut self.partitions;
-        self.driver.step(|broker, ctx| partitions.elected(broker, ctx, 0, epoch, Vec::new()))
+        self.driver.step(|broker, ctx| partitions.on_election(broker, ctx, 0, epoch, Vec::new()))
     }
 
-    fn load(&mut self) -> Option<Loaded> {
+    fn load(&mut self) -> Option<LoadProgress> {
         let partitions = &mut self.partitions;
-        let replay = |state: &mut Vec<i64>, piece: Piece| {
-            state.extend(piece.batches.iter().map(|batch| batch.header.base_offset));
+        let replay = |state: &mut Vec<i64>, chunk: LoadedChunk| {
+            state.extend(chunk.batches.iter().map(|batch| batch.header.base_offset));
         };
         self.driver.step(|broker, ctx| partitions.load(broker, ctx, 0, 1, replay))
     }
 
-    fn led(&mut self) -> &mut Led<Vec<i64>, &'static str> {
+    fn owned(&mut self) -> &mut OwnedPartition<Vec<i64>, &'static str> {
         self.partitions.serving_mut(0).unwrap()
     }
 
     /// Appends a record and defers `event` with a timeout of `seconds`.
-    fn write(&mut self, who: &'static str, seconds: u64) {
+    fn write(&mut self, event: &'static str, seconds: u64) {
         let log = &mut self.partitions.serving_mut(0).unwrap().log;
         self.driver.step(|broker, ctx| {
             log.append(broker, ctx, batch()).unwrap();
-            log.wait(ctx.now + Duration::from_secs(seconds), who);
-            log.watch(broker);
+            log.defer(ctx.now + Duration::from_secs(seconds), event);
+            log.update_write_timer(broker);
         });
     }
 
     fn committed(&mut self) -> Vec<&'static str> {
-        std::iter::from_fn(|| self.led().log.next_committed()).collect()
+        std::iter::from_fn(|| self.owned().log.pop_committed()).collect()
     }
 
     /// Returns the write timer's deadline, in seconds on the test clock.
-    fn given_up_at(&self) -> Option<i64> {
+    fn write_deadline_secs(&self) -> Option<i64> {
         self.driver.broker.timers.deadline(&WRITE_TIMEOUT).map(|at| at.as_millis() / 1000)
     }
 }
@@ -89,110 +89,110 @@ fn batch() -> RecordBatch {
 }
 
 #[test]
-fn a_log_is_loaded_piece_by_piece() {
-    let mut bare = Bare::new(5);
-    bare.driver.broker.batches_per_read = 1;
-    assert_eq!(bare.partitions.serving(0).err(), Some(ErrorCode::NotCoordinator));
-    assert_eq!(bare.load(), None, "this broker is not the leader");
-    assert!(bare.elect(1));
+fn log_is_loaded_in_chunks() {
+    let mut stub = StubCoordinator::new(5);
+    stub.driver.broker.batches_per_read = 1;
+    assert_eq!(stub.partitions.serving(0).err(), Some(ErrorCode::NotCoordinator));
+    assert_eq!(stub.load(), None, "this broker is not the leader");
+    assert!(stub.elect(1));
     for loaded in [2, 4] {
-        assert_eq!(bare.load(), Some(Loaded::InPart));
-        assert_eq!(bare.partitions.serving(0).err(), Some(ErrorCode::CoordinatorLoadInProgress));
-        assert_eq!(bare.partitions.iter().next().unwrap().state.len(), loaded);
-        let now = bare.driver.now();
-        assert_eq!(bare.driver.next_due(now, 0), Some(LOAD), "a timer continues the load");
+        assert_eq!(stub.load(), Some(LoadProgress::Partial));
+        assert_eq!(stub.partitions.serving(0).err(), Some(ErrorCode::CoordinatorLoadInProgress));
+        assert_eq!(stub.partitions.iter().next().unwrap().state.len(), loaded);
+        let now = stub.driver.now();
+        assert_eq!(stub.driver.next_due(now, 0), Some(LOAD), "a timer continues the load");
     }
-    assert_eq!(bare.load(), Some(Loaded::Whole));
-    assert_eq!(bare.led().state, [0, 1, 2, 3, 4]);
-    assert!(bare.driver.broker.timers.is_empty());
-    assert_eq!(bare.load(), None, "the log is already loaded");
+    assert_eq!(stub.load(), Some(LoadProgress::Complete));
+    assert_eq!(stub.owned().state, [0, 1, 2, 3, 4]);
+    assert!(stub.driver.broker.timers.is_empty());
+    assert_eq!(stub.load(), None, "the log is already loaded");
 }
 
 #[test]
-fn what_was_not_committed_when_it_was_loaded_is_not_taken_for_committed() {
-    let mut bare = Bare::new(3);
-    bare.driver.broker.high_watermark = 2;
-    bare.elect(1);
-    assert_eq!(bare.load(), Some(Loaded::Whole));
-    assert!(!bare.led().log.is_committed());
-    assert!(!bare.led().log.commit(2), "the high watermark did not move");
-    assert!(bare.led().log.commit(3));
-    assert!(bare.led().log.is_committed());
+fn records_above_high_watermark_are_uncommitted_after_load() {
+    let mut stub = StubCoordinator::new(3);
+    stub.driver.broker.high_watermark = 2;
+    stub.elect(1);
+    assert_eq!(stub.load(), Some(LoadProgress::Complete));
+    assert!(!stub.owned().log.is_committed());
+    assert!(!stub.owned().log.commit(2), "the high watermark did not move");
+    assert!(stub.owned().log.commit(3));
+    assert!(stub.owned().log.is_committed());
 }
 
 #[test]
-fn a_log_that_cannot_be_read_makes_no_coordinator() {
-    let mut bare = Bare::new(3);
-    bare.driver.broker.read_error = Some(ErrorCode::KafkaStorageError);
-    bare.elect(1);
-    assert_eq!(bare.load(), Some(Loaded::Unreadable));
-    assert!(bare.partitions.serving(0).is_err());
+fn unreadable_log_is_not_served() {
+    let mut stub = StubCoordinator::new(3);
+    stub.driver.broker.read_error = Some(ErrorCode::KafkaStorageError);
+    stub.elect(1);
+    assert_eq!(stub.load(), Some(LoadProgress::Unreadable));
+    assert!(stub.partitions.serving(0).is_err());
 }
 
 #[test]
-fn a_breakpoint_holds_a_coordinator_before_it_reads() {
-    let mut bare = Bare::new(1);
-    bare.driver.broker.holds_loading = true;
-    assert!(!bare.elect(1));
-    assert_eq!(bare.partitions.serving(0).err(), Some(ErrorCode::CoordinatorLoadInProgress));
-    assert_eq!(bare.load(), Some(Loaded::Whole));
+fn breakpoint_pauses_coordinator_before_loading() {
+    let mut stub = StubCoordinator::new(1);
+    stub.driver.broker.pauses_loading = true;
+    assert!(!stub.elect(1));
+    assert_eq!(stub.partitions.serving(0).err(), Some(ErrorCode::CoordinatorLoadInProgress));
+    assert_eq!(stub.load(), Some(LoadProgress::Complete));
 }
 
 #[test]
-fn who_leads_on_keeps_its_state() {
-    let mut bare = Bare::new(1);
-    bare.elect(3);
-    bare.load();
-    assert!(!bare.elect(5), "there is nothing to load");
-    assert!(!bare.elect(4), "a stale election is ignored");
-    assert_eq!((bare.led().log.epoch(), bare.led().state.len()), (5, 1));
+fn leader_epoch_bump_keeps_state() {
+    let mut stub = StubCoordinator::new(1);
+    stub.elect(3);
+    stub.load();
+    assert!(!stub.elect(5), "there is nothing to load");
+    assert!(!stub.elect(4), "a stale election is ignored");
+    assert_eq!((stub.owned().log.epoch(), stub.owned().state.len()), (5, 1));
 }
 
 #[test]
-fn what_is_committed_is_handed_out_in_the_order_of_its_offsets() {
-    let mut bare = Bare::serving();
-    bare.write("first", 5);
-    bare.write("second", 5);
-    bare.write("third", 5);
-    assert_eq!(bare.committed(), [""; 0]);
-    bare.led().log.commit(2);
-    assert_eq!(bare.committed(), ["first", "second"]);
-    assert!(!bare.led().log.is_committed());
-    bare.led().log.commit(1);
-    assert_eq!(bare.committed(), [""; 0], "a lower high watermark has no effect");
-    bare.led().log.commit(3);
-    assert_eq!(bare.committed(), ["third"]);
-    assert!(bare.led().log.is_committed());
+fn deferred_events_complete_in_offset_order() {
+    let mut stub = StubCoordinator::serving();
+    stub.write("first", 5);
+    stub.write("second", 5);
+    stub.write("third", 5);
+    assert_eq!(stub.committed(), [""; 0]);
+    stub.owned().log.commit(2);
+    assert_eq!(stub.committed(), ["first", "second"]);
+    assert!(!stub.owned().log.is_committed());
+    stub.owned().log.commit(1);
+    assert_eq!(stub.committed(), [""; 0], "a lower high watermark has no effect");
+    stub.owned().log.commit(3);
+    assert_eq!(stub.committed(), ["third"]);
+    assert!(stub.owned().log.is_committed());
 }
 
 #[test]
-fn who_waits_too_long_is_given_up() {
-    let mut bare = Bare::serving();
-    bare.write("patient", 60);
-    bare.write("hasty", 5);
-    bare.write("calm", 30);
-    assert_eq!(bare.given_up_at(), Some(6));
-    let now = bare.driver.now();
-    assert_eq!(bare.driver.next_due(now, 10_000), Some(WRITE_TIMEOUT));
-    let now = bare.driver.now();
-    assert_eq!(bare.led().log.next_late(now), Some("hasty"));
-    assert_eq!(bare.led().log.next_late(now), None);
-    let log = &bare.partitions.serving(0).unwrap().log;
-    bare.driver.step(|broker, _| log.watch(broker));
-    assert_eq!(bare.given_up_at(), Some(31));
-    bare.led().log.commit(3);
-    assert_eq!(bare.committed(), ["patient", "calm"]);
+fn deferred_events_expire_at_their_deadlines() {
+    let mut stub = StubCoordinator::serving();
+    stub.write("patient", 60);
+    stub.write("hasty", 5);
+    stub.write("calm", 30);
+    assert_eq!(stub.write_deadline_secs(), Some(6));
+    let now = stub.driver.now();
+    assert_eq!(stub.driver.next_due(now, 10_000), Some(WRITE_TIMEOUT));
+    let now = stub.driver.now();
+    assert_eq!(stub.owned().log.pop_expired(now), Some("hasty"));
+    assert_eq!(stub.owned().log.pop_expired(now), None);
+    let log = &stub.partitions.serving(0).unwrap().log;
+    stub.driver.step(|broker, _| log.update_write_timer(broker));
+    assert_eq!(stub.write_deadline_secs(), Some(31));
+    stub.owned().log.commit(3);
+    assert_eq!(stub.committed(), ["patient", "calm"]);
 }
 
 #[test]
-fn who_waits_is_handed_back_with_the_partition() {
-    let mut bare = Bare::serving();
-    bare.write("first", 5);
-    bare.write("second", 5);
-    let partitions = &mut bare.partitions;
-    let mut led = bare.driver.step(|broker, _| partitions.resigned(broker, 0)).unwrap();
-    let waited: Vec<_> = std::iter::from_fn(|| led.log.next_abandoned()).collect();
-    assert_eq!(waited, ["first", "second"]);
-    assert!(bare.driver.broker.timers.is_empty());
-    assert_eq!(bare.partitions.serving(0).err(), Some(ErrorCode::NotCoordinator));
+fn resignation_returns_deferred_events() {
+    let mut stub = StubCoordinator::serving();
+    stub.write("first", 5);
+    stub.write("second", 5);
+    let partitions = &mut stub.partitions;
+    let mut owned = stub.driver.step(|broker, _| partitions.on_resignation(broker, 0)).unwrap();
+    let abandoned: Vec<_> = std::iter::from_fn(|| owned.log.pop_abandoned()).collect();
+    assert_eq!(abandoned, ["first", "second"]);
+    assert!(stub.driver.broker.timers.is_empty());
+    assert_eq!(stub.partitions.serving(0).err(), Some(ErrorCode::NotCoordinator));
 }

@@ -48,13 +48,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_coordinators_key_is_read_back() {
+    fn coordinator_key_round_trips() {
         let key =
             SharePartitionKey::new("a:b", Uuid::from_u128(0x0123_4567_89ab_cdef_fedc_ba98_7654_3210), 7);
         assert_eq!(key.coordinator_key(), "a:b:ASNFZ4mrze_-3LqYdlQyEA:7");
         assert_eq!(SharePartitionKey::parse(&key.coordinator_key()), Some(key));
-        for wrong in ["", "g", "g:7", ":ASNFZ4mrze_-3LqYdlQyEA:7", "g:x:7", "g:ASNFZ4mrze_-3LqYdlQyEA:x"] {
-            assert_eq!(SharePartitionKey::parse(wrong), None, "{wrong}");
+        for invalid in ["", "g", "g:7", ":ASNFZ4mrze_-3LqYdlQyEA:7", "g:x:7", "g:ASNFZ4mrze_-3LqYdlQyEA:x"] {
+            assert_eq!(SharePartitionKey::parse(invalid), None, "{invalid}");
         }
     }
 }

@@ -5,9 +5,9 @@
 //! is applied once it is in the local log, and acknowledged once it is committed. The leader epoch
 //! and the state epoch fence stale requests.
 
-pub mod ask;
+pub mod request;
 mod config;
-mod decide;
+mod operations;
 pub mod key;
 mod records;
 mod serve;
@@ -24,14 +24,14 @@ use klamm_node::{Ctx, ReplyTo, ShareEvent};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use crate::host::{CoordinatorEvent, Host, SHARE_GROUP_STATE_TOPIC};
-use crate::runtime::{Led, Loaded, Partitions, Piece, StateTopic};
+use crate::runtime::{OwnedPartition, LoadProgress, CoordinatorRuntime, LoadedChunk, StateTopic};
 
 pub use timer::ShareCoordinatorTimer;
 
-use ask::{Answer, Ask, Gathers, Respond};
+use request::{ShareStateResult, ShareStateRequest, ResponseAggregator, ResponseBuilder};
 use config::ShareCoordinatorConfig;
 use key::SharePartitionKey;
-use serve::{Env, Pending};
+use serve::{Env, PendingResult};
 use shard::Shard;
 
 static TOPIC: StateTopic = StateTopic {
@@ -41,47 +41,47 @@ static TOPIC: StateTopic = StateTopic {
 };
 
 /// The per-partition requests in one API request, by topic id and partition.
-pub type Asks = Vec<(Uuid, Vec<(i32, Ask)>)>;
+pub type TopicRequests = Vec<(Uuid, Vec<(i32, ShareStateRequest)>)>;
 
 /// The coordinator of share-partition state.
 #[derive(Debug, Clone)]
 pub struct ShareCoordinator {
     config: ShareCoordinatorConfig,
-    shards: Partitions<Shard, Pending>,
-    gathers: Gathers,
+    shards: CoordinatorRuntime<Shard, PendingResult>,
+    aggregator: ResponseAggregator,
 }
 
 impl ShareCoordinator {
     /// Creates a coordinator with no partitions loaded.
     pub fn new(config: &BrokerConfig) -> Self {
         let config = ShareCoordinatorConfig::new(config);
-        let shards = Partitions::new(&TOPIC, config.partitions);
-        Self { config, shards, gathers: Gathers::default() }
+        let shards = CoordinatorRuntime::new(&TOPIC, config.partitions);
+        Self { config, shards, aggregator: ResponseAggregator::default() }
     }
 
     /// Handles an election, a resignation, a high watermark update or a topic deletion.
     pub fn on_event(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, event: &CoordinatorEvent) {
-        self.shards.learn_count(host);
+        self.shards.refresh_partition_count(host);
         match event {
-            CoordinatorEvent::Elected { topic, partition, leader_epoch } if is_ours(topic) => {
-                self.elected(host, ctx, *partition, *leader_epoch);
+            CoordinatorEvent::Elected { topic, partition, leader_epoch } if is_share_state_topic(topic) => {
+                self.on_election(host, ctx, *partition, *leader_epoch);
             }
-            CoordinatorEvent::Resigned { topic, partition } if is_ours(topic) => {
-                self.resigned(host, ctx, *partition);
+            CoordinatorEvent::Resigned { topic, partition } if is_share_state_topic(topic) => {
+                self.on_resignation(host, ctx, *partition);
             }
-            CoordinatorEvent::HighWatermark { topic, partition, offset } if is_ours(topic) => {
+            CoordinatorEvent::HighWatermark { topic, partition, offset } if is_share_state_topic(topic) => {
                 if let Ok((_, mut env)) = self.serving(host, ctx, *partition) {
                     serve::on_high_watermark(&mut env, *offset);
                 }
             }
             CoordinatorEvent::TopicsDeleted { topics } => {
                 let deleted: Vec<Uuid> = topics.iter().map(|(_, id)| *id).collect();
-                self.each_serving(host, ctx, |shard, env| shard.topics_deleted(env, &deleted));
+                self.each_serving(host, ctx, |shard, env| shard.on_topics_deleted(env, &deleted));
             }
             CoordinatorEvent::Elected { .. }
             | CoordinatorEvent::Resigned { .. }
             | CoordinatorEvent::HighWatermark { .. }
-            | CoordinatorEvent::Configured
+            | CoordinatorEvent::ConfigChanged
             | CoordinatorEvent::ProducerIds { .. } => {}
         }
     }
@@ -108,64 +108,64 @@ impl ShareCoordinator {
 
     /// Handles a share group state request. The response is empty if the request has no group id,
     /// no topics, or a topic without partitions.
-    pub fn ask(
+    pub fn handle(
         &mut self,
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
         to: ReplyTo,
         group: &str,
-        asks: Asks,
-        respond: Respond,
+        requests: TopicRequests,
+        build_response: ResponseBuilder,
     ) {
-        if group.is_empty() || asks.is_empty() || asks.iter().any(|(_, partitions)| partitions.is_empty()) {
-            return ctx.reply(to, respond(Vec::new()));
+        if group.is_empty() || requests.is_empty() || requests.iter().any(|(_, partitions)| partitions.is_empty()) {
+            return ctx.reply(to, build_response(Vec::new()));
         }
-        let shape = asks.iter().map(|(topic, partitions)| (*topic, partitions.len())).collect();
-        let gather = self.gathers.begin(to, respond, shape);
-        let each = asks.into_iter().flat_map(|(topic, partitions)| {
-            partitions.into_iter().map(move |(partition, ask)| (topic, partition, ask))
+        let partition_counts = requests.iter().map(|(topic, partitions)| (*topic, partitions.len())).collect();
+        let response_id = self.aggregator.start(to, build_response, partition_counts);
+        let flattened = requests.into_iter().flat_map(|(topic, partitions)| {
+            partitions.into_iter().map(move |(partition, request)| (topic, partition, request))
         });
-        for (at, (topic, partition, ask)) in each.enumerate() {
+        for (slot, (topic, partition, request)) in flattened.enumerate() {
             let key = SharePartitionKey::new(group, topic, partition);
             match self.serving(host, ctx, key.coordinator_partition(self.shards.count())) {
-                Ok((shard, mut env)) => shard.ask(&mut env, key, ask, (gather, at)),
+                Ok((shard, mut env)) => shard.handle(&mut env, key, request, (response_id, slot)),
                 Err(error) => {
                     let message = match error {
                         ErrorCode::CoordinatorLoadInProgress => "The share coordinator is loading.",
                         _ => "This is not the correct coordinator.",
                     };
-                    self.gathers.answer(ctx, gather, at, Answer::error(partition, error, message));
+                    self.aggregator.set_result(ctx, response_id, slot, ShareStateResult::error(partition, error, message));
                 }
             }
         }
     }
 
-    fn elected(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32, leader_epoch: i32) {
+    fn on_election(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32, leader_epoch: i32) {
         if self.shards.is_empty() {
             self.schedule(host, ctx, ShareCoordinatorTimer::Prune);
             self.schedule(host, ctx, ShareCoordinatorTimer::ColdSnapshots);
         }
-        if self.shards.elected(host, ctx, partition, leader_epoch, Shard::default()) {
+        if self.shards.on_election(host, ctx, partition, leader_epoch, Shard::default()) {
             self.load(host, ctx, partition);
         }
     }
 
     fn load(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
         let config = &self.config;
-        let replay = |shard: &mut Shard, piece: Piece| {
-            for (offset, record) in piece.batches.iter().flat_map(records::decode) {
+        let replay = |shard: &mut Shard, chunk: LoadedChunk| {
+            for (offset, record) in chunk.batches.iter().flat_map(records::decode) {
                 shard.replay(config, offset, record);
             }
         };
         match self.shards.load(host, ctx, partition, config.load_buffer_size, replay) {
-            Some(Loaded::Whole) => self.trace_loaded(ctx, partition),
-            Some(Loaded::Unreadable) => self.resigned(host, ctx, partition),
-            Some(Loaded::InPart) | None => {}
+            Some(LoadProgress::Complete) => self.trace_loaded(ctx, partition),
+            Some(LoadProgress::Unreadable) => self.on_resignation(host, ctx, partition),
+            Some(LoadProgress::Partial) | None => {}
         }
     }
 
     fn trace_loaded(&self, ctx: &mut Ctx<'_>, partition: i32) {
-        if let Ok(Led { log, state }) = self.shards.serving(partition)
+        if let Ok(OwnedPartition { log, state }) = self.shards.serving(partition)
             && ctx.tracing()
             && !state.entries.is_empty()
         {
@@ -179,10 +179,10 @@ impl ShareCoordinator {
 
     /// Unloads a partition after a leadership change, failing all pending requests with
     /// `NOT_COORDINATOR`.
-    fn resigned(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
-        let Some(Led { mut log, .. }) = self.shards.resigned(host, partition) else { return };
-        while let Some(pending) = log.next_abandoned() {
-            pending.fail(ctx, &mut self.gathers, ErrorCode::NotCoordinator);
+    fn on_resignation(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
+        let Some(OwnedPartition { mut log, .. }) = self.shards.on_resignation(host, partition) else { return };
+        while let Some(pending) = log.pop_abandoned() {
+            pending.fail(ctx, &mut self.aggregator, ErrorCode::NotCoordinator);
         }
     }
 
@@ -194,12 +194,12 @@ impl ShareCoordinator {
     /// Returns the interval of a periodic task that has no work until a share group is used.
     /// Returns `None` if the task may have work, or for any other timer.
     pub fn idle_interval(&self, timer: &ShareCoordinatorTimer) -> Option<Duration> {
-        let has_nothing = |led: &Led<Shard, Pending>| {
-            led.log.is_serving() && led.log.waiting() == 0 && led.state.is_empty()
+        let is_idle = |owned: &OwnedPartition<Shard, PendingResult>| {
+            owned.log.is_serving() && owned.log.pending_events() == 0 && owned.state.is_empty()
         };
-        let nothing = self.shards.iter().all(has_nothing);
+        let all_idle = self.shards.iter().all(is_idle);
         match timer {
-            ShareCoordinatorTimer::Prune | ShareCoordinatorTimer::ColdSnapshots if nothing => {
+            ShareCoordinatorTimer::Prune | ShareCoordinatorTimer::ColdSnapshots if all_idle => {
                 Some(self.interval(*timer))
             }
             _ => None,
@@ -215,7 +215,7 @@ impl ShareCoordinator {
 
     /// Deletes the records that newer snapshots have made redundant.
     fn prune(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>) {
-        for Led { log, state } in self.shards.all_serving_mut() {
+        for OwnedPartition { log, state } in self.shards.all_serving_mut() {
             if let Some(offset) = state.redundant_below() {
                 host.delete_below(ctx, &log.name(), offset);
             }
@@ -229,23 +229,23 @@ impl ShareCoordinator {
         ctx: &'e mut Ctx<'c>,
         partition: i32,
     ) -> Result<(&'e mut Shard, Env<'e, 'c>), ErrorCode> {
-        let Led { log, state } = self.shards.serving_mut(partition)?;
-        Ok((state, Env { host, ctx, config: &self.config, gathers: &mut self.gathers, log }))
+        let OwnedPartition { log, state } = self.shards.serving_mut(partition)?;
+        Ok((state, Env { host, ctx, config: &self.config, aggregator: &mut self.aggregator, log }))
     }
 
     fn each_serving(
         &mut self,
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
-        mut act: impl FnMut(&mut Shard, &mut Env<'_, '_>),
+        mut action: impl FnMut(&mut Shard, &mut Env<'_, '_>),
     ) {
-        let (config, gathers) = (&self.config, &mut self.gathers);
-        for Led { log, state } in self.shards.all_serving_mut() {
-            act(state, &mut Env { host, ctx, config, gathers, log });
+        let (config, aggregator) = (&self.config, &mut self.aggregator);
+        for OwnedPartition { log, state } in self.shards.all_serving_mut() {
+            action(state, &mut Env { host, ctx, config, aggregator, log });
         }
     }
 }
 
-fn is_ours(topic: &StrBytes) -> bool {
+fn is_share_state_topic(topic: &StrBytes) -> bool {
     topic.as_str() == SHARE_GROUP_STATE_TOPIC
 }

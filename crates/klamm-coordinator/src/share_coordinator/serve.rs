@@ -6,7 +6,7 @@ use std::time::Duration;
 use klamm_node::Ctx;
 use klamm_wire::{ErrorCode, Uuid};
 
-use super::ask::{Answer, Ask, GatherId, Gathers};
+use super::request::{ShareStateResult, ShareStateRequest, ResponseId, ResponseAggregator};
 use super::config::ShareCoordinatorConfig;
 use super::key::SharePartitionKey;
 use super::records::{Change, Record, encode};
@@ -22,48 +22,48 @@ pub(crate) struct Env<'e, 'c> {
     pub(crate) ctx: &'e mut Ctx<'c>,
     pub(crate) config: &'e ShareCoordinatorConfig,
     /// Responses that span several share-partitions.
-    pub(crate) gathers: &'e mut Gathers,
+    pub(crate) aggregator: &'e mut ResponseAggregator,
     /// The shard's log.
-    pub(crate) log: &'e mut StateLog<Pending>,
+    pub(crate) log: &'e mut StateLog<PendingResult>,
 }
 
 /// A result that is waiting for the high watermark.
 #[derive(Debug, Clone)]
-pub(crate) struct Pending {
+pub(crate) struct PendingResult {
     slot: Slot,
-    answer: Answer,
+    result: ShareStateResult,
 }
 
 /// The destination of a result: a response and an index in it.
-pub(crate) type Slot = (GatherId, usize);
+pub(crate) type Slot = (ResponseId, usize);
 
-impl Pending {
+impl PendingResult {
     /// Adds the result to its response.
-    fn answer(self, ctx: &mut Ctx<'_>, gathers: &mut Gathers) {
-        gathers.answer(ctx, self.slot.0, self.slot.1, self.answer);
+    fn result(self, ctx: &mut Ctx<'_>, aggregator: &mut ResponseAggregator) {
+        aggregator.set_result(ctx, self.slot.0, self.slot.1, self.result);
     }
 
     /// Replaces the result with an error, because the writes that it depends on were not committed.
-    pub(super) fn fail(self, ctx: &mut Ctx<'_>, gathers: &mut Gathers, error: ErrorCode) {
-        let answer = Answer::error(self.answer.partition, error, "The share-group state was not committed.");
-        Self { answer, ..self }.answer(ctx, gathers);
+    pub(super) fn fail(self, ctx: &mut Ctx<'_>, aggregator: &mut ResponseAggregator, error: ErrorCode) {
+        let result = ShareStateResult::error(self.result.partition, error, "The share-group state was not committed.");
+        Self { result, ..self }.result(ctx, aggregator);
     }
 }
 
 impl Shard {
     /// Handles a request for one share-partition. The result is sent once its writes are committed.
-    pub(crate) fn ask(&mut self, env: &mut Env<'_, '_>, key: SharePartitionKey, ask: Ask, slot: Slot) {
+    pub(crate) fn handle(&mut self, env: &mut Env<'_, '_>, key: SharePartitionKey, request: ShareStateRequest, slot: Slot) {
         let partition = key.partition;
-        let outcome = self.check(env.host, &key, &ask).map(|()| self.decide(env.ctx, env.config, &key, ask));
+        let outcome = self.validate(env.host, &key, &request).map(|()| self.plan(env.ctx, env.config, &key, request));
         match outcome {
-            Err((error, message)) => after_writes(env, slot, Answer::error(partition, error, message)),
-            Ok((None, answer)) => after_writes(env, slot, answer),
-            Ok((Some(change), answer)) => match self.append(env, vec![Record { key, change }]) {
-                Ok(()) => wait(env, Pending { slot, answer }),
+            Err((error, message)) => after_writes(env, slot, ShareStateResult::error(partition, error, message)),
+            Ok((None, result)) => after_writes(env, slot, result),
+            Ok((Some(change), result)) => match self.append(env, vec![Record { key, change }]) {
+                Ok(()) => defer(env, PendingResult { slot, result }),
                 Err(error) => {
                     let message = "The share-group state could not be written.";
-                    let answer = Answer::error(partition, error, message);
-                    Pending { slot, answer }.answer(env.ctx, env.gathers);
+                    let result = ShareStateResult::error(partition, error, message);
+                    PendingResult { slot, result }.result(env.ctx, env.aggregator);
                 }
             },
         }
@@ -81,10 +81,10 @@ impl Shard {
     }
 
     /// Deletes the state of deleted topics (`maybeCleanupShareState`).
-    pub(crate) fn topics_deleted(&mut self, env: &mut Env<'_, '_>, deleted: &[Uuid]) {
-        let gone = self.entries.keys().filter(|key| deleted.contains(&key.topic_id));
+    pub(crate) fn on_topics_deleted(&mut self, env: &mut Env<'_, '_>, deleted: &[Uuid]) {
+        let deleted_keys = self.entries.keys().filter(|key| deleted.contains(&key.topic_id));
         let records: Vec<_> =
-            gone.map(|key| Record { key: key.clone(), change: Change::Tombstone }).collect();
+            deleted_keys.map(|key| Record { key: key.clone(), change: Change::Tombstone }).collect();
         self.append_all(env, records);
     }
 
@@ -120,18 +120,18 @@ impl Shard {
 }
 
 /// Sends a result once all previous writes are committed.
-fn after_writes(env: &mut Env<'_, '_>, slot: Slot, answer: Answer) {
-    let pending = Pending { slot, answer };
+fn after_writes(env: &mut Env<'_, '_>, slot: Slot, result: ShareStateResult) {
+    let pending = PendingResult { slot, result };
     if env.log.is_committed() {
-        pending.answer(env.ctx, env.gathers);
+        pending.result(env.ctx, env.aggregator);
     } else {
-        wait(env, pending);
+        defer(env, pending);
     }
 }
 
-fn wait(env: &mut Env<'_, '_>, pending: Pending) {
-    env.log.wait(env.ctx.now + Duration::from_millis(env.config.write_timeout_ms), pending);
-    env.log.watch(env.host);
+fn defer(env: &mut Env<'_, '_>, pending: PendingResult) {
+    env.log.defer(env.ctx.now + Duration::from_millis(env.config.write_timeout_ms), pending);
+    env.log.update_write_timer(env.host);
     if let Some(high_watermark) = env.host.high_watermark(&env.log.name()) {
         on_high_watermark(env, high_watermark);
     }
@@ -140,20 +140,20 @@ fn wait(env: &mut Env<'_, '_>, pending: Pending) {
 /// Sends the results that were waiting for the high watermark to reach `offset`.
 pub(super) fn on_high_watermark(env: &mut Env<'_, '_>, offset: i64) {
     env.log.commit(offset);
-    if env.log.waiting() == 0 {
+    if env.log.pending_events() == 0 {
         return;
     }
-    while let Some(pending) = env.log.next_committed() {
-        pending.answer(env.ctx, env.gathers);
+    while let Some(pending) = env.log.pop_committed() {
+        pending.result(env.ctx, env.aggregator);
     }
-    env.log.watch(env.host);
+    env.log.update_write_timer(env.host);
 }
 
 /// Fails the results whose write timeout has expired. The state is not reverted, because their
 /// records may still be committed.
 pub(super) fn on_write_timeout(env: &mut Env<'_, '_>) {
-    while let Some(pending) = env.log.next_late(env.ctx.now) {
-        pending.fail(env.ctx, env.gathers, coordinator_error(ErrorCode::RequestTimedOut));
+    while let Some(pending) = env.log.pop_expired(env.ctx.now) {
+        pending.fail(env.ctx, env.aggregator, coordinator_error(ErrorCode::RequestTimedOut));
     }
-    env.log.watch(env.host);
+    env.log.update_write_timer(env.host);
 }

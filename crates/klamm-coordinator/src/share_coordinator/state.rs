@@ -49,8 +49,8 @@ type Rank = (i16, i8);
 /// Merges new batches into existing ones and drops offsets below `start_offset`. Where batches
 /// overlap, the higher delivery count wins, then the higher state. Adjacent batches with the same
 /// state and count are coalesced.
-pub fn combine(so_far: &[StateBatch], new: &[StateBatch], start_offset: i64) -> Vec<StateBatch> {
-    let kept = so_far.iter().chain(new).filter(|batch| start_offset == -1 || batch.last >= start_offset);
+pub fn combine(existing: &[StateBatch], new: &[StateBatch], start_offset: i64) -> Vec<StateBatch> {
+    let kept = existing.iter().chain(new).filter(|batch| start_offset == -1 || batch.last >= start_offset);
     let kept: Vec<StateBatch> =
         kept.map(|batch| StateBatch { first: batch.first.max(start_offset), ..*batch }).collect();
     if kept.len() < 2 {
@@ -65,19 +65,19 @@ pub fn combine(so_far: &[StateBatch], new: &[StateBatch], start_offset: i64) -> 
     }
     let mut open: SortedMap<Rank, i32> = SortedMap::new();
     let mut combined: Vec<StateBatch> = Vec::new();
-    let mut since = 0;
+    let mut range_start = 0;
     for (offset, changes) in edges {
         if let Some(((count, state), _)) = open.last_key_value() {
-            push(&mut combined, StateBatch { first: since, last: offset - 1, state: *state, count: *count });
+            push(&mut combined, StateBatch { first: range_start, last: offset - 1, state: *state, count: *count });
         }
-        for (rank, by) in changes {
+        for (rank, delta) in changes {
             let covering = open.entry(rank).or_default();
-            *covering += by;
+            *covering += delta;
             if *covering == 0 {
                 open.remove(&rank);
             }
         }
-        since = offset;
+        range_start = offset;
     }
     combined
 }
@@ -104,15 +104,15 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_later_and_was_delivered_more_often_counts() {
-        let so_far = [batch(0, 9, 0, 1)];
+    fn higher_delivery_count_wins_on_overlap() {
+        let existing = [batch(0, 9, 0, 1)];
         assert_eq!(
-            combine(&so_far, &[batch(3, 5, 2, 2)], 0),
+            combine(&existing, &[batch(3, 5, 2, 2)], 0),
             [batch(0, 2, 0, 1), batch(3, 5, 2, 2), batch(6, 9, 0, 1)]
         );
-        assert_eq!(combine(&so_far, &[batch(10, 12, 0, 1)], 4), [batch(4, 12, 0, 1)]);
-        assert_eq!(combine(&so_far, &[], 10), []);
-        assert_eq!(combine(&so_far, &[batch(0, 9, 4, 1)], -1), [batch(0, 9, 4, 1)]);
+        assert_eq!(combine(&existing, &[batch(10, 12, 0, 1)], 4), [batch(4, 12, 0, 1)]);
+        assert_eq!(combine(&existing, &[], 10), []);
+        assert_eq!(combine(&existing, &[batch(0, 9, 4, 1)], -1), [batch(0, 9, 4, 1)]);
     }
 
     prop_compose! {
@@ -125,16 +125,16 @@ mod tests {
     proptest! {
         /// Compares against a per-offset reference model.
         #[test]
-        fn each_offset_has_the_strongest_state_that_was_written(
-            so_far in prop::collection::vec(some_batch(), 0..6),
+        fn each_offset_has_highest_ranked_state(
+            existing in prop::collection::vec(some_batch(), 0..6),
             new in prop::collection::vec(some_batch(), 0..6),
             start in -1_i64..20,
         ) {
-            let combined = combine(&so_far, &new, start);
+            let combined = combine(&existing, &new, start);
             let at = |batches: &[StateBatch], offset: i64| {
                 batches.iter().filter(|b| b.first <= offset && offset <= b.last).map(|b| (b.count, b.state)).max()
             };
-            let all: Vec<_> = so_far.iter().chain(&new).copied().collect();
+            let all: Vec<_> = existing.iter().chain(&new).copied().collect();
             for offset in 0..45 {
                 let expected = if offset < start { None } else { at(&all, offset) };
                 prop_assert_eq!(at(&combined, offset), expected, "at {}", offset);

@@ -8,8 +8,8 @@ use klamm_wire::messages::WriteTxnMarkersRequest;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes, Uuid};
 
-use crate::group::{Answers, Asks, OffsetsAsked, ShareAsked};
-use crate::host::{CoordinatorEvent, CoordinatorTimer, Host, InternalAppend, Leader, LogPiece, Topic};
+use crate::group::{PersisterResults, PersisterRequests, PendingDescribeOffsets, PersisterCallback};
+use crate::host::{CoordinatorEvent, CoordinatorTimer, Host, InternalAppend, Leader, LogChunk, Topic};
 use crate::marker::{MarkerOutcome, MarkersId};
 
 /// A `Host` with a single log, which stands for partition 0 of the internal topic under test.
@@ -19,13 +19,13 @@ pub(crate) struct FakeBroker {
     pub(crate) log_end: i64,
     pub(crate) high_watermark: i64,
     /// Whether appends are committed immediately.
-    pub(crate) commits: bool,
+    pub(crate) auto_commit: bool,
     /// Whether the ISR meets `min.insync.replicas`.
     pub(crate) has_enough_replicas: bool,
     /// The error that reads return, if any.
     pub(crate) read_error: Option<ErrorCode>,
     /// Whether a breakpoint pauses a newly elected coordinator.
-    pub(crate) holds_loading: bool,
+    pub(crate) pauses_loading: bool,
     /// The error that appends return, if any.
     pub(crate) append_error: Option<ErrorCode>,
     /// The maximum number of batches per read.
@@ -42,7 +42,7 @@ pub(crate) struct FakeBroker {
     pub(crate) markers: Vec<MarkerOutcome>,
     pub(crate) config: BrokerConfig,
     /// The WriteTxnMarkers requests sent, with their destinations.
-    pub(crate) sent: Vec<(NodeId, WriteTxnMarkersRequest)>,
+    pub(crate) sent_markers: Vec<(NodeId, WriteTxnMarkersRequest)>,
     /// The last allocated producer id.
     pub(crate) last_producer_id: i64,
     /// Whether producer ids are available.
@@ -50,11 +50,11 @@ pub(crate) struct FakeBroker {
     /// The leaders of partitions that this broker does not lead.
     pub(crate) leaders: SortedMap<TopicPartition, Leader>,
     /// The events that the coordinator has queued.
-    pub(crate) told: Vec<CoordinatorEvent>,
+    pub(crate) queued_events: Vec<CoordinatorEvent>,
     /// The internal topics requested for streams groups.
-    pub(crate) wanted_topics: Vec<CreatableTopic>,
+    pub(crate) requested_topics: Vec<CreatableTopic>,
     /// The topics whose creation fails, with the error message.
-    pub(crate) refused_topics: SortedMap<StrBytes, String>,
+    pub(crate) topic_creation_errors: SortedMap<StrBytes, String>,
 }
 
 impl FakeBroker {
@@ -64,10 +64,10 @@ impl FakeBroker {
             log: Vec::new(),
             log_end: 0,
             high_watermark: 0,
-            commits: true,
+            auto_commit: true,
             has_enough_replicas: true,
             read_error: None,
-            holds_loading: false,
+            pauses_loading: false,
             append_error: None,
             batches_per_read: usize::MAX,
             timers: TimerTable::default(),
@@ -77,13 +77,13 @@ impl FakeBroker {
             group_configs: SortedMap::new(),
             markers: Vec::new(),
             config,
-            sent: Vec::new(),
+            sent_markers: Vec::new(),
             last_producer_id: 1000,
             has_producer_ids: true,
             leaders: SortedMap::new(),
-            told: Vec::new(),
-            wanted_topics: Vec::new(),
-            refused_topics: SortedMap::new(),
+            queued_events: Vec::new(),
+            requested_topics: Vec::new(),
+            topic_creation_errors: SortedMap::new(),
         }
     }
 
@@ -135,8 +135,8 @@ impl Host for FakeBroker {
             return *leader;
         }
         match self.topics.get(partition.topic.as_str()) {
-            Some(topic) if partition.partition < topic.partitions => Leader::At(NodeId(1)),
-            _ => Leader::Gone,
+            Some(topic) if partition.partition < topic.partitions => Leader::Broker(NodeId(1)),
+            _ => Leader::UnknownPartition,
         }
     }
 
@@ -160,12 +160,12 @@ impl Host for FakeBroker {
         true
     }
 
-    fn tell(&mut self, event: CoordinatorEvent) {
-        self.told.push(event);
+    fn enqueue_event(&mut self, event: CoordinatorEvent) {
+        self.queued_events.push(event);
     }
 
     fn send_markers(&mut self, _: &mut Ctx<'_>, leader: NodeId, request: WriteTxnMarkersRequest) {
-        self.sent.push((leader, request));
+        self.sent_markers.push((leader, request));
     }
 
     fn create_streams_topics(
@@ -174,11 +174,11 @@ impl Host for FakeBroker {
         topics: Vec<CreatableTopic>,
         _: i32,
     ) -> SortedMap<StrBytes, String> {
-        self.wanted_topics.extend(topics);
-        self.refused_topics.clone()
+        self.requested_topics.extend(topics);
+        self.topic_creation_errors.clone()
     }
 
-    fn ask_for_ends(&mut self, _: &mut Ctx<'_>, _: SortedSet<TopicPartition>, _: OffsetsAsked, _: Answers) {
+    fn fetch_end_offsets(&mut self, _: &mut Ctx<'_>, _: SortedSet<TopicPartition>, _: PendingDescribeOffsets, _: PersisterResults) {
         panic!("FakeBroker cannot fetch end offsets");
     }
 
@@ -196,7 +196,7 @@ impl Host for FakeBroker {
         let batch = batch.stamped(base_offset, 0);
         self.log_end = batch.header.next_offset();
         self.log.push(batch);
-        if self.commits {
+        if self.auto_commit {
             self.high_watermark = self.log_end;
         }
         Ok(InternalAppend { base_offset, next_offset: self.log_end })
@@ -216,8 +216,8 @@ impl Host for FakeBroker {
         self.markers.push(outcome);
     }
 
-    fn is_held_before_loading(&mut self, _: &mut Ctx<'_>, _: &TopicPartition) -> bool {
-        self.holds_loading
+    fn is_paused_before_loading(&mut self, _: &mut Ctx<'_>, _: &TopicPartition) -> bool {
+        self.pauses_loading
     }
 
     fn read(
@@ -226,7 +226,7 @@ impl Host for FakeBroker {
         _: &TopicPartition,
         offset: i64,
         _: usize,
-    ) -> Result<LogPiece, ErrorCode> {
+    ) -> Result<LogChunk, ErrorCode> {
         if let Some(error) = self.read_error {
             return Err(error);
         }
@@ -238,10 +238,10 @@ impl Host for FakeBroker {
             .cloned()
             .collect();
         let next_offset = batches.last().map_or(offset, |b| b.header.next_offset());
-        Ok(LogPiece { batches, next_offset })
+        Ok(LogChunk { batches, next_offset })
     }
 
-    fn ask_share_coordinator(&mut self, _: &mut Ctx<'_>, _: Asks, _: ShareAsked) {
+    fn call_share_coordinator(&mut self, _: &mut Ctx<'_>, _: PersisterRequests, _: PersisterCallback) {
         panic!("FakeBroker has no share coordinator");
     }
 
@@ -268,7 +268,7 @@ impl Host for FakeBroker {
         self.topics.keys().map(|name| StrBytes::from_string(name.clone())).collect()
     }
 
-    fn may_create(&self, _: &str) -> bool {
+    fn can_create_topic(&self, _: &str) -> bool {
         true
     }
 

@@ -24,9 +24,9 @@ pub(crate) struct Driver {
     rng: Rng,
     now: Timestamp,
     sent: Token,
-    answers: SortedMap<Token, ResponseKind>,
-    answered: u64,
-    forgotten: u64,
+    responses: SortedMap<Token, ResponseKind>,
+    response_count: u64,
+    dropped_count: u64,
 }
 
 impl Driver {
@@ -38,9 +38,9 @@ impl Driver {
             rng: Rng::from_seed(7),
             now: Timestamp::from_millis(1_000),
             sent: 0,
-            answers: SortedMap::new(),
-            answered: 0,
-            forgotten: 0,
+            responses: SortedMap::new(),
+            response_count: 0,
+            dropped_count: 0,
         }
     }
 
@@ -67,15 +67,15 @@ impl Driver {
         let new = usize::try_from(self.trace.recorded() - recorded)
             .expect("the event count of a step fits in usize");
         let new = self.trace.events().rev().take(new);
-        self.forgotten += new.filter(|event| event.kind.kind() == EventKind::RequestForgotten).count() as u64;
+        self.dropped_count += new.filter(|event| event.kind.kind() == EventKind::RequestForgotten).count() as u64;
         for effect in effects {
             let Effect::Reply { to: ReplyTo::Client { ordinal, .. }, response: Response::Other(response) } =
                 effect
             else {
                 panic!("expected a response, got another effect: {effect:?}");
             };
-            self.answered += 1;
-            assert!(self.answers.insert(ordinal, *response).is_none(), "request {ordinal} got two responses");
+            self.response_count += 1;
+            assert!(self.responses.insert(ordinal, *response).is_none(), "request {ordinal} got two responses");
         }
         result
     }
@@ -121,26 +121,26 @@ impl Driver {
         self.sent
     }
 
-    pub(crate) const fn requests_answered(&self) -> u64 {
-        self.answered
+    pub(crate) const fn responses_received(&self) -> u64 {
+        self.response_count
     }
 
     /// Returns the number of requests that were dropped without a response.
-    pub(crate) const fn requests_forgotten(&self) -> u64 {
-        self.forgotten
+    pub(crate) const fn requests_dropped(&self) -> u64 {
+        self.dropped_count
     }
 
     /// Returns a request's response, if it has one.
-    pub(crate) fn answer(&self, token: Token) -> Option<&ResponseKind> {
-        self.answers.get(&token)
+    pub(crate) fn response(&self, token: Token) -> Option<&ResponseKind> {
+        self.responses.get(&token)
     }
 
-    pub(crate) fn is_answered(&self, token: Token) -> bool {
-        self.answers.contains_key(&token)
+    pub(crate) fn has_response(&self, token: Token) -> bool {
+        self.responses.contains_key(&token)
     }
 
     /// Returns the trace events as strings, in order.
-    pub(crate) fn told(&self) -> Vec<String> {
+    pub(crate) fn trace_lines(&self) -> Vec<String> {
         self.trace.events().map(|event| event.kind.to_string()).collect()
     }
 }

@@ -8,9 +8,9 @@ use klamm_wire::messages::add_partitions_to_txn_response::AddPartitionsToTxnResu
 use klamm_wire::messages::{AddOffsetsToTxnResponse, ResponseKind};
 
 use super::TransactionCoordinator;
-use super::batches::BatchId;
-use super::change::After;
-use super::metadata::Transit;
+use super::add_partitions_response::AddPartitionsResponseId;
+use super::change::CompletionAction;
+use super::metadata::TxnTransitMetadata;
 use super::requests::{AddPartitions, AddReply};
 use super::state::TransactionState;
 use crate::host::Host;
@@ -18,19 +18,19 @@ use crate::host::Host;
 impl TransactionCoordinator {
     /// Starts an AddPartitionsToTxn response for the given number of transactions. If there are
     /// none, it is sent immediately.
-    pub fn begin_batch(
+    pub fn start_add_partitions_response(
         &mut self,
         ctx: &mut Ctx<'_>,
         to: ReplyTo,
         version: i16,
         transactions: usize,
-    ) -> BatchId {
-        self.batches.begin(ctx, to, version, transactions)
+    ) -> AddPartitionsResponseId {
+        self.add_partitions_responses.start(ctx, to, version, transactions)
     }
 
     /// Adds one transaction's result to a response.
-    pub fn add_result(&mut self, ctx: &mut Ctx<'_>, id: BatchId, result: AddPartitionsToTxnResult) {
-        self.batches.add(ctx, id, result);
+    pub fn add_result(&mut self, ctx: &mut Ctx<'_>, id: AddPartitionsResponseId, result: AddPartitionsToTxnResult) {
+        self.add_partitions_responses.add(ctx, id, result);
     }
 
     /// Adds partitions to a transaction. The first partition starts the transaction.
@@ -38,16 +38,16 @@ impl TransactionCoordinator {
         match self.prepare_add(ctx, &add) {
             Ok(Some((epoch, transit))) => {
                 let id = add.transactional_id.clone();
-                self.append(host, ctx, &id, epoch, transit, After::Add(add));
+                self.append(host, ctx, &id, epoch, transit, CompletionAction::Add(add));
             }
-            Ok(None) => self.answer_add(ctx, add, Ok(())),
+            Ok(None) => self.respond_add_partitions(ctx, add, Ok(())),
             Err(error) => {
                 let request = match add.reply {
                     AddReply::Partitions(_) => "AddPartitionsToTxn",
                     AddReply::Offsets { .. } => "AddOffsetsToTxn",
                 };
-                self.trace_refused(ctx, &add.transactional_id, request, error);
-                self.answer_add(ctx, add, Err(error));
+                self.trace_rejected(ctx, &add.transactional_id, request, error);
+                self.respond_add_partitions(ctx, add, Err(error));
             }
         }
     }
@@ -57,7 +57,7 @@ impl TransactionCoordinator {
         &mut self,
         ctx: &Ctx<'_>,
         add: &AddPartitions,
-    ) -> Result<Option<(i32, Transit)>, ErrorCode> {
+    ) -> Result<Option<(i32, TxnTransitMetadata)>, ErrorCode> {
         if add.transactional_id.is_empty() {
             return Err(ErrorCode::InvalidRequest);
         }
@@ -68,18 +68,18 @@ impl TransactionCoordinator {
         if metadata.pending.is_some() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
-        let now = &metadata.current;
-        if now.producer_id != add.producer_id {
+        let current = &metadata.current;
+        if current.producer_id != add.producer_id {
             return Err(ErrorCode::InvalidProducerIdMapping);
         }
-        if now.producer_epoch != add.producer_epoch {
+        if current.producer_epoch != add.producer_epoch {
             return Err(ErrorCode::ProducerFenced);
         }
-        if now.state.is_prepared() {
+        if current.state.is_prepared() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
-        let is_open = now.state == TransactionState::Ongoing;
-        if is_open && add.partitions().all(|partition| now.partitions.contains(&partition)) {
+        let is_ongoing = current.state == TransactionState::Ongoing;
+        if is_ongoing && add.partitions().all(|partition| current.partitions.contains(&partition)) {
             return Ok(None);
         }
         // Copy the topic names, so that they do not keep the request's buffer alive.
@@ -87,7 +87,7 @@ impl TransactionCoordinator {
             .topics
             .iter()
             .flat_map(|(topic, ids)| {
-                let topic = crate::copies::own(topic);
+                let topic = crate::owned::to_owned_str(topic);
                 ids.iter().map(move |id| TopicPartition::new(topic.clone(), *id))
             })
             .collect();
@@ -97,17 +97,17 @@ impl TransactionCoordinator {
 
     /// Verifies that partitions are in a transaction, without changing it.
     pub fn verify_partitions(&mut self, ctx: &mut Ctx<'_>, add: &AddPartitions) {
-        let AddReply::Partitions(batch) = add.reply else { return };
+        let AddReply::Partitions(response_id) = add.reply else { return };
         let result = match self.verify(add) {
-            Ok(open) => add.result(|partition| {
-                if open.contains(partition) { ErrorCode::None } else { ErrorCode::TransactionAbortable }
+            Ok(added) => add.result(|partition| {
+                if added.contains(partition) { ErrorCode::None } else { ErrorCode::TransactionAbortable }
             }),
             Err(error) => {
-                self.trace_refused(ctx, &add.transactional_id, "AddPartitionsToTxn verification", error);
+                self.trace_rejected(ctx, &add.transactional_id, "AddPartitionsToTxn verification", error);
                 add.result(|_| error)
             }
         };
-        self.add_result(ctx, batch, result);
+        self.add_result(ctx, response_id, result);
     }
 
     fn verify(&mut self, add: &AddPartitions) -> Result<&SortedSet<TopicPartition>, ErrorCode> {
@@ -115,22 +115,22 @@ impl TransactionCoordinator {
             return Err(ErrorCode::InvalidRequest);
         }
         let (_, metadata) = self.transaction(&add.transactional_id)?;
-        let now = &metadata.ok_or(ErrorCode::InvalidProducerIdMapping)?.current;
-        if now.producer_id != add.producer_id {
+        let current = &metadata.ok_or(ErrorCode::InvalidProducerIdMapping)?.current;
+        if current.producer_id != add.producer_id {
             return Err(ErrorCode::InvalidProducerIdMapping);
         }
-        if now.producer_epoch != add.producer_epoch {
+        if current.producer_epoch != add.producer_epoch {
             return Err(ErrorCode::ProducerFenced);
         }
-        if now.state.is_prepared() {
+        if current.state.is_prepared() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
-        Ok(&now.partitions)
+        Ok(&current.partitions)
     }
 
     /// Sends the result of adding partitions. Clients before version 2 do not support
     /// `PRODUCER_FENCED`.
-    pub(super) fn answer_add(
+    pub(super) fn respond_add_partitions(
         &mut self,
         ctx: &mut Ctx<'_>,
         add: AddPartitions,
@@ -148,7 +148,7 @@ impl TransactionCoordinator {
                 ctx.reply(to, ResponseKind::AddOffsetsToTxn(response));
             }
             AddReply::Partitions(id) => {
-                let error = for_version(self.batches.version(id));
+                let error = for_version(self.add_partitions_responses.version(id));
                 self.add_result(ctx, id, add.result(|_| error));
             }
         }

@@ -6,9 +6,9 @@ use std::time::Duration;
 use klamm_node::{Ctx, TransactionEvent};
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes};
 
-use super::change::{After, Change};
+use super::change::{CompletionAction, PendingChange};
 use super::init_producer_id;
-use super::metadata::Transit;
+use super::metadata::TxnTransitMetadata;
 use super::{TOPIC, TransactionCoordinator, records, server_version, state::TransactionState};
 use crate::host::Host;
 use crate::runtime::StateLog;
@@ -36,21 +36,21 @@ impl TransactionCoordinator {
         ctx: &mut Ctx<'_>,
         transactional_id: &StrBytes,
         epoch: i32,
-        transit: Transit,
-        after: After,
+        transit: TxnTransitMetadata,
+        action: CompletionAction,
     ) {
         let partition = self.partition_for(transactional_id);
-        let refused = match self.shards.serving(partition) {
-            Ok(led) if led.log.epoch() == epoch && led.state.contains_key(transactional_id) => None,
+        let rejection = match self.shards.serving(partition) {
+            Ok(owned) if owned.log.epoch() == epoch && owned.state.contains_key(transactional_id) => None,
             Ok(_) => Some(ErrorCode::NotCoordinator),
             Err(error) => Some(error),
         };
-        if let Some(error) = refused {
-            return self.finish(host, ctx, after, Err(error));
+        if let Some(error) = rejection {
+            return self.run_completion_action(host, ctx, action, Err(error));
         }
         let batch = records::encode(transactional_id, &transit, server_version(host), ctx.wall.millis());
         let timeout = Duration::from_millis(u64::try_from(transit.timeout_ms).unwrap_or(0));
-        let change = Change { transits: vec![(transactional_id.clone(), transit)], after };
+        let change = PendingChange { transits: vec![(transactional_id.clone(), transit)], action };
         self.write(host, ctx, partition, batch, timeout, change);
     }
 
@@ -63,29 +63,29 @@ impl TransactionCoordinator {
         partition: i32,
         batch: Result<RecordBatch, ErrorCode>,
         timeout: Duration,
-        change: Change,
+        change: PendingChange,
     ) -> bool {
-        let written = self.shards.serving_mut(partition).and_then(|led| {
-            led.log.append(host, ctx, batch?)?;
-            Ok(&mut led.log)
+        let written = self.shards.serving_mut(partition).and_then(|owned| {
+            owned.log.append(host, ctx, batch?)?;
+            Ok(&mut owned.log)
         });
         match written {
             Ok(log) => {
-                log.wait(ctx.now + timeout, change);
-                log.watch(host);
+                log.defer(ctx.now + timeout, change);
+                log.update_write_timer(host);
                 if let Some(high_watermark) = host.high_watermark(&TOPIC.partition(partition)) {
                     self.on_high_watermark(host, ctx, partition, high_watermark);
                 }
                 true
             }
             Err(error) => {
-                self.failed(host, ctx, partition, change, coordinator_error(error));
+                self.on_write_failed(host, ctx, partition, change, coordinator_error(error));
                 false
             }
         }
     }
 
-    fn log(&mut self, partition: i32) -> Option<&mut StateLog<Change>> {
+    fn log(&mut self, partition: i32) -> Option<&mut StateLog<PendingChange>> {
         Some(&mut self.shards.serving_mut(partition).ok()?.log)
     }
 
@@ -100,48 +100,48 @@ impl TransactionCoordinator {
     ) {
         let Some(log) = self.log(partition) else { return };
         log.commit(offset);
-        let enough = host.has_enough_replicas(&TOPIC.partition(partition));
-        let mut any = false;
-        while let Some(change) = self.log(partition).and_then(StateLog::next_committed) {
-            any = true;
-            if enough {
-                self.committed(host, ctx, partition, change);
+        let has_enough_replicas = host.has_enough_replicas(&TOPIC.partition(partition));
+        let mut completed_any = false;
+        while let Some(change) = self.log(partition).and_then(StateLog::pop_committed) {
+            completed_any = true;
+            if has_enough_replicas {
+                self.on_committed(host, ctx, partition, change);
             } else {
                 let error = coordinator_error(ErrorCode::NotEnoughReplicasAfterAppend);
-                self.failed(host, ctx, partition, change, error);
+                self.on_write_failed(host, ctx, partition, change, error);
             }
         }
-        if any && let Some(log) = self.log(partition) {
-            log.watch(host);
+        if completed_any && let Some(log) = self.log(partition) {
+            log.update_write_timer(host);
         }
     }
 
     /// Fails the changes whose write timeout has expired. They may still be committed later, but
     /// only the next coordinator will see them.
     pub(super) fn on_write_timeout(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
-        while let Some(change) = self.log(partition).and_then(|log| log.next_late(ctx.now)) {
+        while let Some(change) = self.log(partition).and_then(|log| log.pop_expired(ctx.now)) {
             let error = coordinator_error(ErrorCode::RequestTimedOut);
-            self.failed(host, ctx, partition, change, error);
+            self.on_write_failed(host, ctx, partition, change, error);
         }
         if let Some(log) = self.log(partition) {
-            log.watch(host);
+            log.update_write_timer(host);
         }
     }
 
-    fn committed(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32, change: Change) {
-        let Change { transits, after } = change;
+    fn on_committed(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32, change: PendingChange) {
+        let PendingChange { transits, action } = change;
         let mut result = Ok(());
         for (id, transit) in transits {
-            let Ok(led) = self.shards.serving_mut(partition) else { return };
-            let Some(metadata) = led.state.get_mut(&id) else {
+            let Ok(owned) = self.shards.serving_mut(partition) else { return };
+            let Some(metadata) = owned.state.get_mut(&id) else {
                 result = Err(ErrorCode::NotCoordinator);
                 continue;
             };
             let (from, to) = (metadata.current.state, transit.state);
             let (producer_id, producer_epoch) = (transit.producer_id, transit.producer_epoch);
             if to == TransactionState::Dead {
-                led.state.remove(&id);
-            } else if let Err(error) = metadata.complete(transit) {
+                owned.state.remove(&id);
+            } else if let Err(error) = metadata.complete_transition(transit) {
                 result = Err(error);
                 continue;
             }
@@ -152,55 +152,55 @@ impl TransactionCoordinator {
                     to: to.name(),
                     producer_id,
                     producer_epoch,
-                    cause: after.cause(),
+                    cause: action.cause(),
                 });
             }
         }
-        self.finish(host, ctx, after, result);
+        self.run_completion_action(host, ctx, action, result);
     }
 
     /// Handles a change that was not appended or is not known to be committed. Clears the pending
     /// state, unless the write will be retried.
-    fn failed(
+    fn on_write_failed(
         &mut self,
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
         partition: i32,
-        change: Change,
+        change: PendingChange,
         error: ErrorCode,
     ) {
-        let Change { transits, after } = change;
-        let tried_again = matches!(after, After::Complete(_)) && error == ErrorCode::CoordinatorNotAvailable;
-        if let Ok(led) = self.shards.serving_mut(partition)
-            && !tried_again
+        let PendingChange { transits, action } = change;
+        let will_retry = matches!(action, CompletionAction::Complete(_)) && error == ErrorCode::CoordinatorNotAvailable;
+        if let Ok(owned) = self.shards.serving_mut(partition)
+            && !will_retry
         {
             for (id, _) in &transits {
-                if let Some(metadata) = led.state.get_mut(id) {
+                if let Some(metadata) = owned.state.get_mut(id) {
                     metadata.pending = None;
                 }
             }
         }
-        self.finish(host, ctx, after, Err(error));
+        self.run_completion_action(host, ctx, action, Err(error));
     }
 
     /// Runs the completion action of a change.
-    pub(super) fn finish(
+    pub(super) fn run_completion_action(
         &mut self,
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
-        after: After,
+        action: CompletionAction,
         result: Result<(), ErrorCode>,
     ) {
-        match after {
-            After::Init { to, version, producer } => {
-                init_producer_id::answer(ctx, to, version, result.map(|()| producer));
+        match action {
+            CompletionAction::Init { to, version, producer } => {
+                init_producer_id::respond(ctx, to, version, result.map(|()| producer));
             }
-            After::Add(add) => self.answer_add(ctx, add, result),
-            After::End { end, bumps_epoch, is_epoch_fence } => {
-                self.ended(host, ctx, &end, bumps_epoch, is_epoch_fence, result);
+            CompletionAction::Add(add) => self.respond_add_partitions(ctx, add, result),
+            CompletionAction::End { end, bumps_epoch, is_epoch_fence } => {
+                self.complete_end_transaction(host, ctx, &end, bumps_epoch, is_epoch_fence, result);
             }
-            After::Complete(completion) => self.completed(host, ctx, completion, result),
-            After::Expire => {}
+            CompletionAction::Complete(completion) => self.on_completion_written(host, ctx, completion, result),
+            CompletionAction::Expire => {}
         }
     }
 }

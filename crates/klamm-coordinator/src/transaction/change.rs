@@ -3,20 +3,20 @@
 use klamm_node::ReplyTo;
 use klamm_wire::StrBytes;
 
-use super::metadata::Transit;
+use super::metadata::TxnTransitMetadata;
 use super::requests::{AddPartitions, EndReply, EndTransaction};
 
 /// A change that is in the log but not yet committed.
 #[derive(Debug, Clone)]
-pub(crate) struct Change {
+pub(crate) struct PendingChange {
     /// The transition of each transactional id. There are several only when ids expire together.
-    pub(super) transits: Vec<(StrBytes, Transit)>,
-    pub(super) after: After,
+    pub(super) transits: Vec<(StrBytes, TxnTransitMetadata)>,
+    pub(super) action: CompletionAction,
 }
 
 /// The action to run once a change is committed or has failed.
 #[derive(Debug, Clone)]
-pub(crate) enum After {
+pub(crate) enum CompletionAction {
     /// Sends an InitProducerId response.
     Init {
         to: ReplyTo,
@@ -41,7 +41,7 @@ pub(crate) enum After {
     Expire,
 }
 
-impl After {
+impl CompletionAction {
     /// Returns the cause of the transition, for the trace.
     pub(super) const fn cause(&self) -> &'static str {
         match self {
@@ -66,5 +66,5 @@ pub(crate) struct Completion {
     /// The coordinator epoch.
     pub(super) epoch: i32,
     /// The transition to `CompleteCommit` or `CompleteAbort`.
-    pub(super) transit: Transit,
+    pub(super) transit: TxnTransitMetadata,
 }

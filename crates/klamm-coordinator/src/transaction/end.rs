@@ -5,22 +5,22 @@ use klamm_node::{Ctx, TransactionEvent};
 use klamm_wire::messages::{EndTxnResponse, ProducerId, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::change::After;
-use super::metadata::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID, TransactionMetadata, Transit};
+use super::change::CompletionAction;
+use super::metadata::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata};
 use super::requests::{EndReply, EndTransaction};
 use super::state::{TransactionState, TransactionVersion};
 use super::{TransactionCoordinator, init_producer_id};
 use crate::host::Host;
 
 /// The result of validating a request to end a transaction.
-enum Verdict {
+enum EndTxnDecision {
     /// Reject the request.
-    Refuse(ErrorCode),
+    Reject(ErrorCode),
     /// The request is a retry of one that succeeded: repeat the response.
-    Again,
+    Retry,
     /// Transition to this state. The flag is `true` if the transaction may have had no partitions
     /// added.
-    Decide(TransactionState, bool),
+    Transition(TransactionState, bool),
 }
 
 impl EndTransaction {
@@ -28,97 +28,97 @@ impl EndTransaction {
         matches!(self.reply, EndReply::Client { .. })
     }
 
-    const fn prepared(&self) -> TransactionState {
+    const fn prepare_state(&self) -> TransactionState {
         if self.commit { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort }
     }
 
-    const fn completed(&self) -> TransactionState {
+    const fn complete_state(&self) -> TransactionState {
         if self.commit { TransactionState::CompleteCommit } else { TransactionState::CompleteAbort }
     }
 
     /// Validates the request under `transaction.version` 0 and 1.
-    fn judge(&self, metadata: &TransactionMetadata) -> Verdict {
-        let now = &metadata.current;
-        let other_epoch = self.is_from_client() && self.producer_epoch != now.producer_epoch;
-        if now.producer_id != self.producer_id {
-            return Verdict::Refuse(ErrorCode::InvalidProducerIdMapping);
+    fn validate(&self, metadata: &TransactionMetadata) -> EndTxnDecision {
+        let current = &metadata.current;
+        let epoch_mismatch = self.is_from_client() && self.producer_epoch != current.producer_epoch;
+        if current.producer_id != self.producer_id {
+            return EndTxnDecision::Reject(ErrorCode::InvalidProducerIdMapping);
         }
-        if other_epoch || self.producer_epoch < now.producer_epoch {
-            return Verdict::Refuse(ErrorCode::ProducerFenced);
+        if epoch_mismatch || self.producer_epoch < current.producer_epoch {
+            return EndTxnDecision::Reject(ErrorCode::ProducerFenced);
         }
-        if is_pending(metadata) {
-            return Verdict::Refuse(ErrorCode::ConcurrentTransactions);
+        if has_blocking_transition(metadata) {
+            return EndTxnDecision::Reject(ErrorCode::ConcurrentTransactions);
         }
-        match now.state {
-            TransactionState::Ongoing => Verdict::Decide(self.prepared(), false),
-            state if state == self.completed() => Verdict::Again,
-            state if state == self.prepared() => Verdict::Refuse(ErrorCode::ConcurrentTransactions),
+        match current.state {
+            TransactionState::Ongoing => EndTxnDecision::Transition(self.prepare_state(), false),
+            state if state == self.complete_state() => EndTxnDecision::Retry,
+            state if state == self.prepare_state() => EndTxnDecision::Reject(ErrorCode::ConcurrentTransactions),
             TransactionState::Dead | TransactionState::PrepareEpochFence => {
-                Verdict::Refuse(ErrorCode::UnknownServerError)
+                EndTxnDecision::Reject(ErrorCode::UnknownServerError)
             }
-            _ => Verdict::Refuse(ErrorCode::InvalidTxnState),
+            _ => EndTxnDecision::Reject(ErrorCode::InvalidTxnState),
         }
     }
 
     /// Validates the request under `transaction.version` 2. Each transaction has its own epoch, so
     /// a retry for the previous transaction can be recognized.
-    fn judge_v2(&self, metadata: &TransactionMetadata) -> Verdict {
+    fn validate_v2(&self, metadata: &TransactionMetadata) -> EndTxnDecision {
         use TransactionState as S;
-        let now = &metadata.current;
+        let current = &metadata.current;
         let is_fence = is_epoch_fence(metadata);
-        let is_current = self.producer_epoch == now.producer_epoch;
+        let is_current = self.producer_epoch == current.producer_epoch;
         // A client with the previous epoch is retrying, because the response with the new epoch was
         // lost.
         let retries_overflow = !is_fence
-            && now.prev_producer_id == self.producer_id
+            && current.prev_producer_id == self.producer_id
             && self.producer_epoch == i16::MAX - 1
-            && now.producer_epoch == 0;
-        let retries_bump = !is_fence && self.producer_epoch.checked_add(1) == Some(now.producer_epoch);
+            && current.producer_epoch == 0;
+        let retries_bump = !is_fence && self.producer_epoch.checked_add(1) == Some(current.producer_epoch);
         let is_retry = retries_bump || retries_overflow;
         let is_valid_epoch = if is_fence {
-            (!self.is_from_client() || is_current) && self.producer_epoch >= now.producer_epoch
+            (!self.is_from_client() || is_current) && self.producer_epoch >= current.producer_epoch
         } else {
-            match now.state {
+            match current.state {
                 S::Ongoing | S::Empty | S::Dead | S::PrepareEpochFence => is_current,
                 S::PrepareCommit | S::PrepareAbort => retries_bump,
                 S::CompleteCommit | S::CompleteAbort => is_retry || is_current,
             }
         };
-        if is_pending(metadata) {
-            return Verdict::Refuse(ErrorCode::ConcurrentTransactions);
+        if has_blocking_transition(metadata) {
+            return EndTxnDecision::Reject(ErrorCode::ConcurrentTransactions);
         }
-        if now.producer_id != self.producer_id && !retries_overflow {
-            return Verdict::Refuse(ErrorCode::InvalidProducerIdMapping);
+        if current.producer_id != self.producer_id && !retries_overflow {
+            return EndTxnDecision::Reject(ErrorCode::InvalidProducerIdMapping);
         }
         if !is_valid_epoch {
-            return Verdict::Refuse(ErrorCode::ProducerFenced);
+            return EndTxnDecision::Reject(ErrorCode::ProducerFenced);
         }
-        match now.state {
-            S::Ongoing => Verdict::Decide(self.prepared(), false),
+        match current.state {
+            S::Ongoing => EndTxnDecision::Transition(self.prepare_state(), false),
             S::CompleteCommit | S::CompleteAbort if is_retry => {
-                if now.state == self.completed() {
-                    Verdict::Again
+                if current.state == self.complete_state() {
+                    EndTxnDecision::Retry
                 } else {
-                    Verdict::Refuse(ErrorCode::InvalidTxnState)
+                    EndTxnDecision::Reject(ErrorCode::InvalidTxnState)
                 }
             }
             // The client cannot know whether a transaction has started, so it may abort when there
             // is none.
             S::CompleteCommit | S::CompleteAbort | S::Empty if !self.commit => {
-                Verdict::Decide(S::PrepareAbort, true)
+                EndTxnDecision::Transition(S::PrepareAbort, true)
             }
-            S::PrepareCommit | S::PrepareAbort if now.state == self.prepared() => {
-                Verdict::Refuse(ErrorCode::ConcurrentTransactions)
+            S::PrepareCommit | S::PrepareAbort if current.state == self.prepare_state() => {
+                EndTxnDecision::Reject(ErrorCode::ConcurrentTransactions)
             }
-            S::Dead | S::PrepareEpochFence => Verdict::Refuse(ErrorCode::UnknownServerError),
-            _ => Verdict::Refuse(ErrorCode::InvalidTxnState),
+            S::Dead | S::PrepareEpochFence => EndTxnDecision::Reject(ErrorCode::UnknownServerError),
+            _ => EndTxnDecision::Reject(ErrorCode::InvalidTxnState),
         }
     }
 }
 
 /// Whether another transition is pending and must complete first. A pending epoch fence does not
 /// block its own abort.
-fn is_pending(metadata: &TransactionMetadata) -> bool {
+fn has_blocking_transition(metadata: &TransactionMetadata) -> bool {
     metadata.pending.is_some() && !is_epoch_fence(metadata)
 }
 
@@ -138,15 +138,15 @@ impl TransactionCoordinator {
     ) {
         match self.prepare_end(host, ctx, &end, version) {
             Err(error) => {
-                self.trace_refused(ctx, &end.transactional_id, "EndTxn", error);
-                answer(ctx, &end.reply, Err(error));
+                self.trace_rejected(ctx, &end.transactional_id, "EndTxn", error);
+                respond(ctx, &end.reply, Err(error));
             }
-            Ok(Prepared::Again(producer)) => answer(ctx, &end.reply, Ok(producer)),
-            Ok(Prepared::Decided { epoch, transit, is_epoch_fence }) => {
+            Ok(PreparedEnd::Retry(producer)) => respond(ctx, &end.reply, Ok(producer)),
+            Ok(PreparedEnd::Transition { epoch, transit, is_epoch_fence }) => {
                 let bumps_epoch = version.bumps_epoch();
                 let id = end.transactional_id.clone();
-                let after = After::End { end, bumps_epoch, is_epoch_fence };
-                self.append(host, ctx, &id, epoch, transit, after);
+                let action = CompletionAction::End { end, bumps_epoch, is_epoch_fence };
+                self.append(host, ctx, &id, epoch, transit, action);
             }
         }
     }
@@ -157,7 +157,7 @@ impl TransactionCoordinator {
         ctx: &mut Ctx<'_>,
         end: &EndTransaction,
         version: TransactionVersion,
-    ) -> Result<Prepared, ErrorCode> {
+    ) -> Result<PreparedEnd, ErrorCode> {
         if end.transactional_id.is_empty() {
             return Err(ErrorCode::InvalidRequest);
         }
@@ -165,14 +165,14 @@ impl TransactionCoordinator {
         let (epoch, metadata) = self.transaction(&end.transactional_id)?;
         let metadata = metadata.ok_or(ErrorCode::InvalidProducerIdMapping)?;
         let is_fence = is_epoch_fence(metadata);
-        let verdict = if version.bumps_epoch() { end.judge_v2(metadata) } else { end.judge(metadata) };
-        let (state, no_partition_added) = match verdict {
-            Verdict::Refuse(error) => return Err(error),
-            Verdict::Again if version.bumps_epoch() => {
-                return Ok(Prepared::Again((metadata.current.producer_id, metadata.current.producer_epoch)));
+        let decision = if version.bumps_epoch() { end.validate_v2(metadata) } else { end.validate(metadata) };
+        let (state, no_partition_added) = match decision {
+            EndTxnDecision::Reject(error) => return Err(error),
+            EndTxnDecision::Retry if version.bumps_epoch() => {
+                return Ok(PreparedEnd::Retry((metadata.current.producer_id, metadata.current.producer_epoch)));
             }
-            Verdict::Again => return Ok(Prepared::Again((NO_PRODUCER_ID, NO_PRODUCER_EPOCH))),
-            Verdict::Decide(state, no_partition_added) => (state, no_partition_added),
+            EndTxnDecision::Retry => return Ok(PreparedEnd::Retry((NO_PRODUCER_ID, NO_PRODUCER_EPOCH))),
+            EndTxnDecision::Transition(state, no_partition_added) => (state, no_partition_added),
         };
         let aborts_for_fence = is_fence && state == TransactionState::PrepareAbort;
         let mut next_producer_id = NO_PRODUCER_ID;
@@ -202,11 +202,11 @@ impl TransactionCoordinator {
             now_ms,
             no_partition_added,
         )?;
-        Ok(Prepared::Decided { epoch, transit, is_epoch_fence: is_fence })
+        Ok(PreparedEnd::Transition { epoch, transit, is_epoch_fence: is_fence })
     }
 
     /// Sends the response and, if the decision was committed, the markers.
-    pub(super) fn ended(
+    pub(super) fn complete_end_transaction(
         &mut self,
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
@@ -223,24 +223,24 @@ impl TransactionCoordinator {
             {
                 metadata.has_failed_epoch_fence = true;
             }
-            return answer(ctx, &end.reply, Err(error));
+            return respond(ctx, &end.reply, Err(error));
         }
         match self.prepare_completion(ctx, &end.transactional_id) {
-            Err(error) => answer(ctx, &end.reply, Err(error)),
+            Err(error) => respond(ctx, &end.reply, Err(error)),
             Ok(completion) => {
                 let producer = if bumps_epoch {
                     (completion.transit.producer_id, completion.transit.producer_epoch)
                 } else {
                     (NO_PRODUCER_ID, NO_PRODUCER_EPOCH)
                 };
-                answer(ctx, &end.reply, Ok(producer));
+                respond(ctx, &end.reply, Ok(producer));
                 self.send_markers(host, ctx, completion);
             }
         }
     }
 
     /// Traces a rejected request.
-    pub(super) fn trace_refused(
+    pub(super) fn trace_rejected(
         &mut self,
         ctx: &mut Ctx<'_>,
         transactional_id: &StrBytes,
@@ -268,14 +268,14 @@ impl TransactionCoordinator {
 }
 
 /// The prepared outcome of a request to end a transaction.
-enum Prepared {
+enum PreparedEnd {
     /// A retry: respond again with this producer id and epoch.
-    Again((i64, i16)),
+    Retry((i64, i16)),
     /// A transition to append.
-    Decided {
+    Transition {
         /// The coordinator epoch.
         epoch: i32,
-        transit: Transit,
+        transit: TxnTransitMetadata,
         /// Whether the producer is being fenced.
         is_epoch_fence: bool,
     },
@@ -284,12 +284,12 @@ enum Prepared {
 /// Responds to the request that ended a transaction. EndTxn clients before version 2 do not support
 /// `PRODUCER_FENCED`. A new producer that caused an abort gets `CONCURRENT_TRANSACTIONS` and
 /// retries.
-fn answer(ctx: &mut Ctx<'_>, reply: &EndReply, result: Result<(i64, i16), ErrorCode>) {
+fn respond(ctx: &mut Ctx<'_>, reply: &EndReply, result: Result<(i64, i16), ErrorCode>) {
     match *reply {
         EndReply::TimedOut => {}
         EndReply::Init { to, version } => {
             let error = result.err().unwrap_or(ErrorCode::ConcurrentTransactions);
-            init_producer_id::answer(ctx, to, version, Err(error));
+            init_producer_id::respond(ctx, to, version, Err(error));
         }
         EndReply::Client { to, version } => {
             let (error, (producer_id, epoch)) = match result {

@@ -5,8 +5,8 @@ use std::time::Duration;
 use klamm_node::{Ctx, Timestamp};
 use klamm_wire::StrBytes;
 
-use super::change::{After, Change};
-use super::metadata::{TransactionMetadata, Transit};
+use super::change::{CompletionAction, PendingChange};
+use super::metadata::{TransactionMetadata, TxnTransitMetadata};
 use super::requests::{EndReply, EndTransaction};
 use super::state::TransactionState;
 use super::{TransactionCoordinator, TransactionTimer, records, server_version};
@@ -17,15 +17,15 @@ const MAX_TOMBSTONE_BYTES: usize = 512 * 1024;
 
 impl TransactionCoordinator {
     /// Schedules both periodic tasks, as long as this broker leads a partition.
-    pub(super) fn schedule_sweeps(&self, host: &mut dyn Host, ctx: &Ctx<'_>) {
-        let sweeps = [
+    pub(super) fn schedule_periodic_tasks(&self, host: &mut dyn Host, ctx: &Ctx<'_>) {
+        let tasks = [
             (TransactionTimer::AbortTimedOut, self.config.abort_timed_out_interval),
             (TransactionTimer::RemoveExpired, self.config.remove_expired_interval),
         ];
-        for (timer, interval) in sweeps {
+        for (timer, interval) in tasks {
             let timer = CoordinatorTimer::from(timer);
             if !host.has_timer(&timer) && !self.shards.is_empty() {
-                host.set_timer(timer, next_after(self.booted, interval, ctx.now));
+                host.set_timer(timer, next_after(self.started_at, interval, ctx.now));
             }
         }
     }
@@ -33,8 +33,8 @@ impl TransactionCoordinator {
     /// Returns a periodic task's interval, and the earliest wall-clock time in milliseconds at
     /// which it could have work if no transaction starts or ends (`None` for never). Returns `None`
     /// for any other timer.
-    pub fn sweep(&self, timer: &TransactionTimer) -> Option<(Duration, Option<i64>)> {
-        let ids = || self.shards.iter().flat_map(|led| led.state.values());
+    pub fn periodic_task_schedule(&self, timer: &TransactionTimer) -> Option<(Duration, Option<i64>)> {
+        let ids = || self.shards.iter().flat_map(|owned| owned.state.values());
         let id_expiration_ms = self.config.id_expiration_ms;
         match timer {
             TransactionTimer::AbortTimedOut => {
@@ -45,7 +45,7 @@ impl TransactionCoordinator {
                 Some((self.config.abort_timed_out_interval, next.min()))
             }
             TransactionTimer::RemoveExpired => {
-                let idle = ids().filter(|metadata| metadata.current.state.may_expire());
+                let idle = ids().filter(|metadata| metadata.current.state.is_expiration_allowed());
                 let next =
                     idle.map(|metadata| metadata.current.last_update_ms.saturating_add(id_expiration_ms));
                 Some((self.config.remove_expired_interval, next.min()))
@@ -57,9 +57,9 @@ impl TransactionCoordinator {
     /// Aborts every transaction that has exceeded its transaction timeout.
     pub(super) fn abort_timed_out(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>) {
         let now_ms = ctx.wall.millis();
-        let mut timed_out: Vec<(StrBytes, Transit)> = Vec::new();
-        for led in self.shards.all_serving_mut() {
-            for (id, metadata) in &mut led.state {
+        let mut timed_out: Vec<(StrBytes, TxnTransitMetadata)> = Vec::new();
+        for owned in self.shards.all_serving_mut() {
+            for (id, metadata) in &mut owned.state {
                 if has_timed_out(metadata, now_ms)
                     && let Ok(transit) = metadata.prepare_fence()
                 {
@@ -78,31 +78,31 @@ impl TransactionCoordinator {
             let version = server_version(host);
             self.end_transaction(host, ctx, end, version);
         }
-        self.schedule_sweeps(host, ctx);
+        self.schedule_periodic_tasks(host, ctx);
     }
 
     /// Removes every id that has no open transaction and has not changed for
     /// `transactional.id.expiration.ms`.
     pub(super) fn remove_expired(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>) {
-        let newest_ms = ctx.wall.millis().saturating_sub(self.config.id_expiration_ms);
-        let partitions: Vec<i32> = self.shards.numbers().collect();
+        let cutoff_ms = ctx.wall.millis().saturating_sub(self.config.id_expiration_ms);
+        let partitions: Vec<i32> = self.shards.indexes().collect();
         for partition in partitions {
-            while let Some(expired) = self.next_expired(partition, newest_ms)
+            while let Some(expired) = self.next_expired(partition, cutoff_ms)
                 && self.write_tombstones(host, ctx, partition, expired)
             {}
         }
-        self.schedule_sweeps(host, ctx);
+        self.schedule_periodic_tasks(host, ctx);
     }
 
     /// Prepares the removal of as many of a partition's expired ids as fit in a batch. Returns
     /// `None` if there are none left.
-    fn next_expired(&mut self, partition: i32, newest_ms: i64) -> Option<Vec<(StrBytes, Transit)>> {
-        let led = self.shards.serving_mut(partition).ok()?;
+    fn next_expired(&mut self, partition: i32, cutoff_ms: i64) -> Option<Vec<(StrBytes, TxnTransitMetadata)>> {
+        let owned = self.shards.serving_mut(partition).ok()?;
         let mut expired = Vec::new();
         let mut bytes = 0;
-        for (id, metadata) in &mut led.state {
-            let may_go = metadata.current.state.may_expire() && metadata.current.last_update_ms <= newest_ms;
-            if may_go
+        for (id, metadata) in &mut owned.state {
+            let is_expired = metadata.current.state.is_expiration_allowed() && metadata.current.last_update_ms <= cutoff_ms;
+            if is_expired
                 && metadata.pending.is_none()
                 && let Ok(transit) = metadata.prepare_dead()
             {
@@ -122,11 +122,11 @@ impl TransactionCoordinator {
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
         partition: i32,
-        transits: Vec<(StrBytes, Transit)>,
+        transits: Vec<(StrBytes, TxnTransitMetadata)>,
     ) -> bool {
         let ids: Vec<StrBytes> = transits.iter().map(|(id, _)| id.clone()).collect();
         let batch = records::encode_tombstones(&ids, ctx.wall.millis());
-        let change = Change { transits, after: After::Expire };
+        let change = PendingChange { transits, action: CompletionAction::Expire };
         self.write(host, ctx, partition, batch, self.config.request_timeout, change)
     }
 }
@@ -144,6 +144,6 @@ fn has_timed_out(metadata: &TransactionMetadata, now_ms: i64) -> bool {
 /// Returns the first time after `now` that is a whole number of intervals after `start`.
 fn next_after(start: Timestamp, interval: Duration, now: Timestamp) -> Timestamp {
     let interval_ns = interval.as_nanos().max(1);
-    let passed = now.since(start).as_nanos() / interval_ns + 1;
-    start + Duration::from_nanos(u64::try_from(passed.saturating_mul(interval_ns)).unwrap_or(u64::MAX))
+    let intervals = now.since(start).as_nanos() / interval_ns + 1;
+    start + Duration::from_nanos(u64::try_from(intervals.saturating_mul(interval_ns)).unwrap_or(u64::MAX))
 }

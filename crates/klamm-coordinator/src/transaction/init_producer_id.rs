@@ -4,29 +4,29 @@ use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{InitProducerIdResponse, ProducerId, ResponseKind};
 
-use super::change::After;
-use super::metadata::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID, TransactionMetadata, Transit, is_epoch_exhausted};
+use super::change::CompletionAction;
+use super::metadata::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata, is_epoch_exhausted};
 use super::requests::{EndReply, EndTransaction, InitProducerId};
 use super::state::TransactionState;
 use super::{TransactionCoordinator, server_version};
-use crate::copies::own;
+use crate::owned::to_owned_str;
 use crate::host::{CoordinatorEvent, Host};
-use crate::runtime::Led;
+use crate::runtime::OwnedPartition;
 
 /// The maximum number of requests that wait for producer ids. Further ones get a retriable error.
 const MAX_WAITING: usize = 1000;
 
 /// The reason that no transition was prepared.
-enum NotPrepared {
+enum PrepareError {
     /// The request is rejected.
-    Refused(ErrorCode),
+    Rejected(ErrorCode),
     /// A new producer id is needed, but none is available.
     NoProducerId,
 }
 
-impl From<ErrorCode> for NotPrepared {
+impl From<ErrorCode> for PrepareError {
     fn from(error: ErrorCode) -> Self {
-        Self::Refused(error)
+        Self::Rejected(error)
     }
 }
 
@@ -35,14 +35,14 @@ impl TransactionCoordinator {
     /// transaction, it is aborted first, and the client gets `CONCURRENT_TRANSACTIONS` and retries.
     pub fn init_producer_id(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, init: InitProducerId) {
         if init.timeout_ms <= 0 || init.timeout_ms > self.config.max_timeout_ms {
-            return answer(ctx, init.to, init.version, Err(ErrorCode::InvalidTransactionTimeout));
+            return respond(ctx, init.to, init.version, Err(ErrorCode::InvalidTransactionTimeout));
         }
         match self.prepare_init(host, ctx, &init) {
-            Err(NotPrepared::Refused(error)) => {
-                self.trace_refused(ctx, &init.transactional_id, "InitProducerId", error);
-                answer(ctx, init.to, init.version, Err(error));
+            Err(PrepareError::Rejected(error)) => {
+                self.trace_rejected(ctx, &init.transactional_id, "InitProducerId", error);
+                respond(ctx, init.to, init.version, Err(error));
             }
-            Err(NotPrepared::NoProducerId) => self.wait_for_producer_id(host, ctx, init),
+            Err(PrepareError::NoProducerId) => self.wait_for_producer_id(host, ctx, init),
             Ok((_, transit)) if transit.state == TransactionState::PrepareEpochFence => {
                 let end = EndTransaction {
                     transactional_id: init.transactional_id,
@@ -56,8 +56,8 @@ impl TransactionCoordinator {
             }
             Ok((epoch, transit)) => {
                 let producer = (transit.producer_id, transit.producer_epoch);
-                let after = After::Init { to: init.to, version: init.version, producer };
-                self.append(host, ctx, &init.transactional_id, epoch, transit, after);
+                let action = CompletionAction::Init { to: init.to, version: init.version, producer };
+                self.append(host, ctx, &init.transactional_id, epoch, transit, action);
             }
         }
     }
@@ -67,13 +67,13 @@ impl TransactionCoordinator {
         host: &mut dyn Host,
         ctx: &Ctx<'_>,
         init: &InitProducerId,
-    ) -> Result<(i32, Transit), NotPrepared> {
+    ) -> Result<(i32, TxnTransitMetadata), PrepareError> {
         let now_ms = ctx.wall.millis();
-        let Led { log, state } = self.serving(&init.transactional_id)?;
+        let OwnedPartition { log, state } = self.serving(&init.transactional_id)?;
         if !state.contains_key(&init.transactional_id) {
-            let producer_id = host.take_producer_id().ok_or(NotPrepared::NoProducerId)?;
+            let producer_id = host.take_producer_id().ok_or(PrepareError::NoProducerId)?;
             let created = TransactionMetadata::new(producer_id, init.timeout_ms, now_ms);
-            state.insert(own(&init.transactional_id), created);
+            state.insert(to_owned_str(&init.transactional_id), created);
         }
         let epoch = log.epoch();
         let Some(metadata) = state.get_mut(&init.transactional_id) else {
@@ -82,7 +82,7 @@ impl TransactionCoordinator {
         if metadata.pending.is_some() {
             return Err(ErrorCode::ConcurrentTransactions.into());
         }
-        if init.expected.is_some_and(|expected| !is_its_producer(metadata, expected)) {
+        if init.expected.is_some_and(|expected| !is_valid_producer_id(metadata, expected)) {
             return Err(ErrorCode::ProducerFenced.into());
         }
         let expected_epoch = init.expected.map(|(_, epoch)| epoch);
@@ -91,9 +91,9 @@ impl TransactionCoordinator {
                 return Err(ErrorCode::ConcurrentTransactions.into());
             }
             TransactionState::CompleteAbort | TransactionState::CompleteCommit | TransactionState::Empty => {
-                let is_now = |epoch: i16| epoch == metadata.current.producer_epoch;
-                if metadata.is_epoch_exhausted() && expected_epoch.is_none_or(is_now) {
-                    let producer_id = host.take_producer_id().ok_or(NotPrepared::NoProducerId)?;
+                let is_current = |epoch: i16| epoch == metadata.current.producer_epoch;
+                if metadata.is_epoch_exhausted() && expected_epoch.is_none_or(is_current) {
+                    let producer_id = host.take_producer_id().ok_or(PrepareError::NoProducerId)?;
                     let record_last_epoch = init.expected.is_some();
                     metadata.prepare_producer_id_rotation(
                         producer_id,
@@ -116,11 +116,11 @@ impl TransactionCoordinator {
     /// Requests a block of producer ids, and queues the request until the block arrives.
     fn wait_for_producer_id(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, init: InitProducerId) {
         if self.waiting_for_ids.len() >= MAX_WAITING {
-            return answer(ctx, init.to, init.version, Err(ErrorCode::CoordinatorLoadInProgress));
+            return respond(ctx, init.to, init.version, Err(ErrorCode::CoordinatorLoadInProgress));
         }
         self.waiting_for_ids.push_back(init);
         if !host.request_producer_ids(ctx) {
-            host.tell(CoordinatorEvent::ProducerIds { arrived: false });
+            host.enqueue_event(CoordinatorEvent::ProducerIds { arrived: false });
         }
     }
 
@@ -130,7 +130,7 @@ impl TransactionCoordinator {
             if arrived {
                 self.init_producer_id(host, ctx, init);
             } else {
-                answer(ctx, init.to, init.version, Err(ErrorCode::CoordinatorLoadInProgress));
+                respond(ctx, init.to, init.version, Err(ErrorCode::CoordinatorLoadInProgress));
             }
         }
     }
@@ -139,7 +139,7 @@ impl TransactionCoordinator {
 /// Whether a recovering producer is the current one. It is if it has the current producer id, or if
 /// no epoch has been assigned yet. It also is if it has the previous producer id with an exhausted
 /// epoch, which means that the response with the new id was lost.
-fn is_its_producer(metadata: &TransactionMetadata, (producer_id, epoch): (i64, i16)) -> bool {
+fn is_valid_producer_id(metadata: &TransactionMetadata, (producer_id, epoch): (i64, i16)) -> bool {
     let current = &metadata.current;
     current.producer_epoch == NO_PRODUCER_EPOCH
         || producer_id == current.producer_id
@@ -147,7 +147,7 @@ fn is_its_producer(metadata: &TransactionMetadata, (producer_id, epoch): (i64, i
 }
 
 /// Sends an InitProducerId response. Clients before version 4 do not support `PRODUCER_FENCED`.
-pub(super) fn answer(ctx: &mut Ctx<'_>, to: ReplyTo, version: i16, result: Result<(i64, i16), ErrorCode>) {
+pub(super) fn respond(ctx: &mut Ctx<'_>, to: ReplyTo, version: i16, result: Result<(i64, i16), ErrorCode>) {
     let (error, (producer_id, epoch)) = match result {
         Ok(producer) => (ErrorCode::None, producer),
         Err(ErrorCode::ProducerFenced) if version < 4 => {

@@ -20,7 +20,7 @@ impl TransactionCoordinator {
     pub fn list(&self, ctx: &Ctx<'_>, request: &ListTransactionsRequest) -> ListTransactionsResponse {
         let response = ListTransactionsResponse::default();
         let pattern = request.transactional_id_pattern.as_deref().filter(|pattern| !pattern.is_empty());
-        if self.shards.iter().any(|led| !led.log.is_serving()) {
+        if self.shards.iter().any(|owned| !owned.log.is_serving()) {
             return response.with_error_code(ErrorCode::CoordinatorLoadInProgress.code());
         }
         let Ok(pattern) = pattern.map(compile).transpose() else {
@@ -37,7 +37,7 @@ impl TransactionCoordinator {
         }
         let now_ms = ctx.wall.millis();
         let mut listed = Vec::new();
-        for (id, metadata) in self.shards.iter().flat_map(|led| &led.state) {
+        for (id, metadata) in self.shards.iter().flat_map(|owned| &owned.state) {
             let current = &metadata.current;
             let producers = &request.producer_id_filters;
             let is_wanted = (producers.is_empty() || producers.contains(&ProducerId(current.producer_id)))

@@ -12,7 +12,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::messages::{ResponseKind, WriteTxnMarkersRequest};
 use klamm_wire::{ErrorCode, Response, StrBytes};
 
-use super::change::{After, Completion};
+use super::change::{CompletionAction, Completion};
 use super::outbox::Marker;
 use super::state::TransactionState;
 use super::{TransactionCoordinator, TransactionTimer};
@@ -35,7 +35,7 @@ impl TransactionCoordinator {
     }
 
     /// Like [`Self::send_markers`], for a prepared transaction found while loading the log.
-    pub(super) fn send_markers_of(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, id: &StrBytes) {
+    pub(super) fn resume_markers(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, id: &StrBytes) {
         if let Ok(completion) = self.prepare_completion(ctx, id) {
             self.send_markers(host, ctx, completion);
         }
@@ -46,31 +46,31 @@ impl TransactionCoordinator {
         let partition = self.partition_for(&completion.transactional_id);
         let Ok((epoch, Some(metadata))) = self.transaction(&completion.transactional_id) else { return };
         let id = completion.transactional_id.clone();
-        let now = &metadata.current;
+        let current = &metadata.current;
         let marker = Marker {
             partition,
             transactional_id: id.clone(),
             coordinator_epoch: epoch,
-            producer_id: now.producer_id,
-            producer_epoch: now.producer_epoch,
-            commit: now.state == TransactionState::PrepareCommit,
-            version: now.client_version,
-            partitions: now.partitions.iter().cloned().collect(),
+            producer_id: current.producer_id,
+            producer_epoch: current.producer_epoch,
+            commit: current.state == TransactionState::PrepareCommit,
+            version: current.client_version,
+            partitions: current.partitions.iter().cloned().collect(),
         };
         self.markers.completions.insert(id.clone(), completion);
-        self.queue(host, marker);
+        self.enqueue_marker(host, marker);
         self.complete_if_marked(host, ctx, &id);
     }
 
     /// Queues markers by partition leader. A deleted partition needs no marker.
-    fn queue(&mut self, host: &dyn Host, marker: Marker) {
+    fn enqueue_marker(&mut self, host: &dyn Host, marker: Marker) {
         let mut by_leader: SortedMap<Option<NodeId>, Vec<TopicPartition>> = SortedMap::new();
         for partition in &marker.partitions {
             let leader = match host.leader(partition) {
-                Leader::At(leader) => Some(leader),
-                Leader::Nobody => None,
-                Leader::Gone => {
-                    self.mark(&marker, partition);
+                Leader::Broker(leader) => Some(leader),
+                Leader::Unavailable => None,
+                Leader::UnknownPartition => {
+                    self.remove_marked_partition(&marker, partition);
                     continue;
                 }
             };
@@ -86,7 +86,7 @@ impl TransactionCoordinator {
     }
 
     /// Removes a partition from its transaction, because it has its marker or needs none.
-    fn mark(&mut self, marker: &Marker, partition: &TopicPartition) {
+    fn remove_marked_partition(&mut self, marker: &Marker, partition: &TopicPartition) {
         if let Ok((epoch, Some(metadata))) = self.transaction(&marker.transactional_id)
             && epoch == marker.coordinator_epoch
             && metadata.current.state.is_prepared()
@@ -99,7 +99,7 @@ impl TransactionCoordinator {
     /// and the coordinator epoch is unchanged. This is true even if another partition's marker
     /// failed with a fatal error. The transaction then never completes, but its other partitions
     /// still get their markers.
-    fn is_mine(&mut self, marker: &Marker) -> bool {
+    fn is_responsible_for(&mut self, marker: &Marker) -> bool {
         matches!(
             self.transaction(&marker.transactional_id),
             Ok((epoch, Some(metadata)))
@@ -109,15 +109,15 @@ impl TransactionCoordinator {
 
     /// Sends the queued markers to every broker that has no request in flight.
     pub fn flush_markers(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>) {
-        let metadata_at = host.applied_metadata_offset();
-        if !self.markers.leaderless.is_empty() && metadata_at != self.markers.looked_at {
+        let metadata_offset = host.applied_metadata_offset();
+        if !self.markers.leaderless.is_empty() && metadata_offset != self.markers.checked_metadata_offset {
             for marker in std::mem::take(&mut self.markers.leaderless) {
                 let id = marker.transactional_id.clone();
-                self.queue(host, marker);
+                self.enqueue_marker(host, marker);
                 self.complete_if_marked(host, ctx, &id);
             }
         }
-        self.markers.looked_at = metadata_at;
+        self.markers.checked_metadata_offset = metadata_offset;
         if self.markers.queues.is_empty() {
             return;
         }
@@ -148,7 +148,7 @@ impl TransactionCoordinator {
     }
 
     /// Handles a WriteTxnMarkers response or a send failure.
-    pub fn on_markers_answered(
+    pub fn on_markers_response(
         &mut self,
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
@@ -156,41 +156,41 @@ impl TransactionCoordinator {
         result: &Result<Response, SendError>,
     ) {
         let Some(markers) = self.markers.in_flight.remove(&leader) else { return };
-        let answered = errors_by_producer(result);
+        let errors_by_id = errors_by_producer(result);
         for marker in markers {
-            if !self.is_mine(&marker) {
-                self.forget_completion(&marker);
+            if !self.is_responsible_for(&marker) {
+                self.drop_completion(&marker);
                 continue;
             }
-            let mut again = Vec::new();
-            let mut given_up = false;
+            let mut to_retry = Vec::new();
+            let mut abandoned = false;
             for partition in &marker.partitions {
-                let error = answered
+                let error = errors_by_id
                     .get(&marker.producer_id)
                     .and_then(|errors| errors.get(partition))
                     .copied()
                     .unwrap_or(ErrorCode::NetworkException);
-                match fate(error) {
-                    Fate::Marked => self.mark(&marker, partition),
-                    Fate::Again => again.push(partition.clone()),
-                    Fate::GivenUp => {
-                        given_up = true;
-                        self.trace_given_up(ctx, &marker, partition, error);
+                match marker_status(error) {
+                    MarkerStatus::Written => self.remove_marked_partition(&marker, partition),
+                    MarkerStatus::Retry => to_retry.push(partition.clone()),
+                    MarkerStatus::Abandoned => {
+                        abandoned = true;
+                        self.trace_abandoned(ctx, &marker, partition, error);
                     }
                 }
             }
-            if given_up {
-                self.forget_completion(&marker);
-            } else if again.is_empty() {
+            if abandoned {
+                self.drop_completion(&marker);
+            } else if to_retry.is_empty() {
                 self.complete_if_marked(host, ctx, &marker.transactional_id);
             } else {
-                self.markers.retries.push(Marker { partitions: again, ..marker });
+                self.markers.retries.push(Marker { partitions: to_retry, ..marker });
                 self.schedule_retry(host, ctx);
             }
         }
     }
 
-    fn trace_given_up(
+    fn trace_abandoned(
         &self,
         ctx: &mut Ctx<'_>,
         marker: &Marker,
@@ -206,7 +206,7 @@ impl TransactionCoordinator {
         }
     }
 
-    fn forget_completion(&mut self, marker: &Marker) {
+    fn drop_completion(&mut self, marker: &Marker) {
         let completions = &mut self.markers.completions;
         if completions
             .get(&marker.transactional_id)
@@ -229,12 +229,12 @@ impl TransactionCoordinator {
     fn write_completion(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, completion: Completion) {
         let (id, epoch) = (completion.transactional_id.clone(), completion.epoch);
         let transit = completion.transit.clone();
-        self.append(host, ctx, &id, epoch, transit, After::Complete(completion));
+        self.append(host, ctx, &id, epoch, transit, CompletionAction::Complete(completion));
     }
 
     /// Handles the result of writing a transaction's final record. A failed write is retried,
     /// unless another coordinator has taken over.
-    pub(super) fn completed(
+    pub(super) fn on_completion_written(
         &mut self,
         host: &mut dyn Host,
         ctx: &Ctx<'_>,
@@ -260,9 +260,9 @@ impl TransactionCoordinator {
             self.write_completion(host, ctx, completion);
         }
         for marker in std::mem::take(&mut self.markers.retries) {
-            if self.is_mine(&marker) {
+            if self.is_responsible_for(&marker) {
                 let id = marker.transactional_id.clone();
-                self.queue(host, marker);
+                self.enqueue_marker(host, marker);
                 self.complete_if_marked(host, ctx, &id);
             }
         }
@@ -270,21 +270,21 @@ impl TransactionCoordinator {
 }
 
 /// The outcome of a marker for one partition.
-enum Fate {
+enum MarkerStatus {
     /// The marker is written, or is not needed.
-    Marked,
+    Written,
     /// The marker must be retried, possibly on another broker.
-    Again,
+    Retry,
     /// A newer coordinator or producer has fenced the marker.
-    GivenUp,
+    Abandoned,
 }
 
-const fn fate(error: ErrorCode) -> Fate {
+const fn marker_status(error: ErrorCode) -> MarkerStatus {
     match error {
         ErrorCode::None
         | ErrorCode::UnsupportedForMessageFormat
         // A broker that is too old for markers has no transactional records either.
-        | ErrorCode::UnsupportedVersion => Fate::Marked,
+        | ErrorCode::UnsupportedVersion => MarkerStatus::Written,
         ErrorCode::UnknownTopicOrPartition
         | ErrorCode::NotLeaderOrFollower
         | ErrorCode::NotEnoughReplicas
@@ -292,8 +292,8 @@ const fn fate(error: ErrorCode) -> Fate {
         | ErrorCode::RequestTimedOut
         | ErrorCode::KafkaStorageError
         // No response.
-        | ErrorCode::NetworkException => Fate::Again,
-        _ => Fate::GivenUp,
+        | ErrorCode::NetworkException => MarkerStatus::Retry,
+        _ => MarkerStatus::Abandoned,
     }
 }
 
@@ -306,13 +306,13 @@ fn errors_by_producer(
     let Ok(Response::Other(kind)) = result else { return errors };
     let ResponseKind::WriteTxnMarkers(response) = &**kind else { return errors };
     for marker in &response.markers {
-        let of_producer = errors.entry(marker.producer_id.0).or_default();
+        let producer_errors = errors.entry(marker.producer_id.0).or_default();
         for topic in &marker.topics {
             for partition in &topic.partitions {
                 let error =
                     ErrorCode::from_code(partition.error_code).unwrap_or(ErrorCode::UnknownServerError);
                 let name = TopicPartition::new(topic.name.0.clone(), partition.partition_index);
-                of_producer.insert(name, error);
+                producer_errors.insert(name, error);
             }
         }
     }

@@ -23,7 +23,7 @@ pub(crate) const fn is_epoch_exhausted(epoch: i16) -> bool {
 
 /// A snapshot of a transactional id's metadata, either current or the target of a transition.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Transit {
+pub(crate) struct TxnTransitMetadata {
     pub(crate) state: TransactionState,
     pub(crate) producer_id: i64,
     /// The producer id before this transition.
@@ -50,7 +50,7 @@ pub(crate) struct Transit {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TransactionMetadata {
     /// The committed metadata.
-    pub(crate) current: Transit,
+    pub(crate) current: TxnTransitMetadata,
     /// The target state of the transition in progress, if any.
     pub(crate) pending: Option<TransactionState>,
     /// Whether an attempt to fence the producer failed. That attempt bumped the epoch in memory but
@@ -61,7 +61,7 @@ pub(crate) struct TransactionMetadata {
 impl TransactionMetadata {
     /// Creates the metadata for a new transactional id.
     pub(crate) const fn new(producer_id: i64, timeout_ms: i32, now_ms: i64) -> Self {
-        Self::loaded(Transit {
+        Self::from_log(TxnTransitMetadata {
             state: TransactionState::Empty,
             producer_id,
             prev_producer_id: NO_PRODUCER_ID,
@@ -77,7 +77,7 @@ impl TransactionMetadata {
     }
 
     /// Creates the metadata from a record in the log.
-    pub(crate) const fn loaded(current: Transit) -> Self {
+    pub(crate) const fn from_log(current: TxnTransitMetadata) -> Self {
         Self { current, pending: None, has_failed_epoch_fence: false }
     }
 
@@ -88,8 +88,8 @@ impl TransactionMetadata {
 
     /// Prepares to fence the producer of an open transaction, by bumping its epoch and aborting the
     /// transaction.
-    pub(crate) fn prepare_fence(&mut self) -> Result<Transit, ErrorCode> {
-        let mut next = self.next(TransactionState::PrepareEpochFence);
+    pub(crate) fn prepare_fence(&mut self) -> Result<TxnTransitMetadata, ErrorCode> {
+        let mut next = self.transit_to(TransactionState::PrepareEpochFence);
         if !self.has_failed_epoch_fence {
             next.producer_epoch = next.producer_epoch.saturating_add(1);
         }
@@ -107,7 +107,7 @@ impl TransactionMetadata {
         timeout_ms: i32,
         expected_epoch: Option<i16>,
         now_ms: i64,
-    ) -> Result<Transit, ErrorCode> {
+    ) -> Result<TxnTransitMetadata, ErrorCode> {
         if self.is_epoch_exhausted() {
             return Err(ErrorCode::UnknownServerError);
         }
@@ -127,7 +127,7 @@ impl TransactionMetadata {
             }
             Some(_) => return Err(ErrorCode::ProducerFenced),
         };
-        let next = Transit { producer_epoch, last_producer_epoch, ..self.emptied(timeout_ms, now_ms) };
+        let next = TxnTransitMetadata { producer_epoch, last_producer_epoch, ..self.transit_to_empty(timeout_ms, now_ms) };
         self.prepare(next)
     }
 
@@ -138,14 +138,14 @@ impl TransactionMetadata {
         timeout_ms: i32,
         now_ms: i64,
         record_last_epoch: bool,
-    ) -> Result<Transit, ErrorCode> {
+    ) -> Result<TxnTransitMetadata, ErrorCode> {
         let last_producer_epoch =
             if record_last_epoch { self.current.producer_epoch } else { NO_PRODUCER_EPOCH };
-        let next = Transit {
+        let next = TxnTransitMetadata {
             producer_id,
             producer_epoch: 0,
             last_producer_epoch,
-            ..self.emptied(timeout_ms, now_ms)
+            ..self.transit_to_empty(timeout_ms, now_ms)
         };
         self.prepare(next)
     }
@@ -156,8 +156,8 @@ impl TransactionMetadata {
         added: SortedSet<TopicPartition>,
         now_ms: i64,
         client_version: TransactionVersion,
-    ) -> Result<Transit, ErrorCode> {
-        let mut next = self.next(TransactionState::Ongoing);
+    ) -> Result<TxnTransitMetadata, ErrorCode> {
+        let mut next = self.transit_to(TransactionState::Ongoing);
         if self.current.state != TransactionState::Ongoing {
             next.start_ms = now_ms;
         }
@@ -177,8 +177,8 @@ impl TransactionMetadata {
         next_producer_id: i64,
         now_ms: i64,
         no_partition_added: bool,
-    ) -> Result<Transit, ErrorCode> {
-        let mut next = self.next(state);
+    ) -> Result<TxnTransitMetadata, ErrorCode> {
+        let mut next = self.transit_to(state);
         if client_version.bumps_epoch() {
             // At the maximum epoch only an abort is allowed, which lets the transactional id
             // recover.
@@ -199,13 +199,13 @@ impl TransactionMetadata {
     }
 
     /// Prepares the final transition, which applies once every partition has its marker.
-    pub(crate) fn prepare_complete(&mut self, now_ms: i64) -> Result<Transit, ErrorCode> {
+    pub(crate) fn prepare_complete(&mut self, now_ms: i64) -> Result<TxnTransitMetadata, ErrorCode> {
         self.has_failed_epoch_fence = false;
         let state = match self.current.state {
             TransactionState::PrepareCommit => TransactionState::CompleteCommit,
             _ => TransactionState::CompleteAbort,
         };
-        let mut next = self.next(state);
+        let mut next = self.transit_to(state);
         if next.client_version.bumps_epoch() && next.next_producer_id != NO_PRODUCER_ID {
             next.producer_id = next.next_producer_id;
             next.producer_epoch = 0;
@@ -217,8 +217,8 @@ impl TransactionMetadata {
     }
 
     /// Prepares the removal of an expired transactional id.
-    pub(crate) fn prepare_dead(&mut self) -> Result<Transit, ErrorCode> {
-        let mut next = self.next(TransactionState::Dead);
+    pub(crate) fn prepare_dead(&mut self) -> Result<TxnTransitMetadata, ErrorCode> {
+        let mut next = self.transit_to(TransactionState::Dead);
         next.partitions = SortedSet::new();
         self.prepare(next)
     }
@@ -229,35 +229,35 @@ impl TransactionMetadata {
     ///
     /// Returns `UNKNOWN_SERVER_ERROR` and changes nothing if the transition is not valid from the
     /// current state. Kafka throws `IllegalStateException` here.
-    pub(crate) fn complete(&mut self, transit: Transit) -> Result<(), ErrorCode> {
+    pub(crate) fn complete_transition(&mut self, transit: TxnTransitMetadata) -> Result<(), ErrorCode> {
         use TransactionState as S;
-        let now = &self.current;
+        let current = &self.current;
         if self.pending != Some(transit.state) {
             return Err(ErrorCode::UnknownServerError);
         }
         let valid = match transit.state {
             S::Empty => {
-                (now.producer_epoch == transit.producer_epoch || is_epoch_bump(now, &transit))
+                (current.producer_epoch == transit.producer_epoch || is_epoch_bump(current, &transit))
                     && transit.partitions.is_empty()
                     && transit.start_ms == -1
             }
             S::Ongoing => {
-                is_valid_epoch(now, &transit)
-                    && transit.partitions.is_superset(&now.partitions)
-                    && transit.timeout_ms == now.timeout_ms
+                is_valid_epoch(current, &transit)
+                    && transit.partitions.is_superset(&current.partitions)
+                    && transit.timeout_ms == current.timeout_ms
             }
             S::PrepareCommit | S::PrepareAbort => {
-                let aborts_nothing = transit.state == S::PrepareAbort
+                let aborts_empty_transaction = transit.state == S::PrepareAbort
                     && transit.client_version.bumps_epoch()
-                    && now.state.may_expire();
-                is_valid_epoch(now, &transit)
-                    && transit.partitions == now.partitions
-                    && transit.timeout_ms == now.timeout_ms
-                    && (transit.start_ms == now.start_ms || aborts_nothing)
+                    && current.state.is_expiration_allowed();
+                is_valid_epoch(current, &transit)
+                    && transit.partitions == current.partitions
+                    && transit.timeout_ms == current.timeout_ms
+                    && (transit.start_ms == current.start_ms || aborts_empty_transaction)
             }
             S::CompleteCommit | S::CompleteAbort => {
-                is_valid_epoch(now, &transit)
-                    && transit.timeout_ms == now.timeout_ms
+                is_valid_epoch(current, &transit)
+                    && transit.timeout_ms == current.timeout_ms
                     && transit.start_ms != -1
             }
             S::Dead | S::PrepareEpochFence => false,
@@ -270,26 +270,26 @@ impl TransactionMetadata {
         Ok(())
     }
 
-    fn next(&self, state: TransactionState) -> Transit {
-        Transit { state, ..self.current.clone() }
+    fn transit_to(&self, state: TransactionState) -> TxnTransitMetadata {
+        TxnTransitMetadata { state, ..self.current.clone() }
     }
 
-    fn emptied(&self, timeout_ms: i32, now_ms: i64) -> Transit {
-        Transit {
+    fn transit_to_empty(&self, timeout_ms: i32, now_ms: i64) -> TxnTransitMetadata {
+        TxnTransitMetadata {
             timeout_ms,
             partitions: SortedSet::new(),
             start_ms: -1,
             last_update_ms: now_ms,
-            ..self.next(TransactionState::Empty)
+            ..self.transit_to(TransactionState::Empty)
         }
     }
 
-    fn prepare(&mut self, mut next: Transit) -> Result<Transit, ErrorCode> {
+    fn prepare(&mut self, mut next: TxnTransitMetadata) -> Result<TxnTransitMetadata, ErrorCode> {
         let epoch_is_set = next.producer_epoch >= 0 || next.state == TransactionState::Dead;
         let valid = self.pending.is_none()
             && next.producer_id >= 0
             && epoch_is_set
-            && next.state.may_follow(self.current.state);
+            && next.state.can_follow(self.current.state);
         if !valid {
             return Err(ErrorCode::UnknownServerError);
         }
@@ -301,27 +301,27 @@ impl TransactionMetadata {
 
 /// Whether a transition keeps the producer id and epoch, or changes them as ending a transaction
 /// does since KIP-890.
-fn is_valid_epoch(now: &Transit, next: &Transit) -> bool {
+fn is_valid_epoch(current: &TxnTransitMetadata, next: &TxnTransitMetadata) -> bool {
     use TransactionState as S;
     if next.client_version.bumps_epoch() {
         match next.state {
             S::CompleteCommit | S::CompleteAbort if next.producer_epoch == 0 => {
-                return next.last_producer_epoch == now.last_producer_epoch
-                    && next.prev_producer_id == now.producer_id;
+                return next.last_producer_epoch == current.last_producer_epoch
+                    && next.prev_producer_id == current.producer_id;
             }
             S::PrepareCommit | S::PrepareAbort => {
-                return next.last_producer_epoch == now.producer_epoch && next.producer_id == now.producer_id;
+                return next.last_producer_epoch == current.producer_epoch && next.producer_id == current.producer_id;
             }
             _ => {}
         }
     }
-    next.producer_epoch == now.producer_epoch && next.producer_id == now.producer_id
+    next.producer_epoch == current.producer_epoch && next.producer_id == current.producer_id
 }
 
 /// Whether a transition bumps the epoch, or starts a new producer id at epoch 0.
-const fn is_epoch_bump(now: &Transit, next: &Transit) -> bool {
-    next.producer_epoch == now.producer_epoch.wrapping_add(1)
-        || (next.producer_epoch == 0 && next.producer_id != now.producer_id)
+const fn is_epoch_bump(current: &TxnTransitMetadata, next: &TxnTransitMetadata) -> bool {
+    next.producer_epoch == current.producer_epoch.wrapping_add(1)
+        || (next.producer_epoch == 0 && next.producer_id != current.producer_id)
 }
 
 /// A read-only view of a transactional id.

@@ -10,10 +10,10 @@
 
 mod add_partitions;
 mod append;
-mod batches;
+mod add_partitions_response;
 mod change;
 mod config;
-mod counts;
+mod metrics;
 mod end;
 mod expiry;
 mod init_producer_id;
@@ -36,20 +36,20 @@ use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::host::{CoordinatorEvent, Host, TRANSACTION_STATE_TOPIC};
-use crate::runtime::{Led, Loaded, Partitions, Piece, StateTopic};
+use crate::runtime::{OwnedPartition, LoadProgress, CoordinatorRuntime, LoadedChunk, StateTopic};
 
-pub use batches::BatchId;
-pub use counts::TransactionCounts;
+pub use add_partitions_response::AddPartitionsResponseId;
+pub use metrics::TransactionMetrics;
 pub use metadata::{TransactionView, TransactionViews};
 pub use requests::{AddPartitions, AddReply, EndReply, EndTransaction, InitProducerId};
 pub use timer::TransactionTimer;
 
-use batches::Batches;
-use change::Change;
+use add_partitions_response::AddPartitionsResponses;
+use change::PendingChange;
 use config::TransactionConfig;
-use counts::LoadTimes;
+use metrics::LoadTimes;
 use metadata::TransactionMetadata;
-use outbox::Markers;
+use outbox::MarkerQueues;
 use state::TransactionVersion;
 
 static TOPIC: StateTopic = StateTopic {
@@ -65,14 +65,14 @@ type Transactions = SortedMap<StrBytes, TransactionMetadata>;
 #[derive(Debug, Clone)]
 pub struct TransactionCoordinator {
     config: TransactionConfig,
-    shards: Partitions<Transactions, Change>,
-    markers: Markers,
-    batches: Batches,
+    shards: CoordinatorRuntime<Transactions, PendingChange>,
+    markers: MarkerQueues,
+    add_partitions_responses: AddPartitionsResponses,
     /// Requests that are waiting for the controller to allocate producer ids.
     waiting_for_ids: VecDeque<InitProducerId>,
     load_times: LoadTimes,
     /// The broker's start time. Periodic tasks run at whole intervals after it.
-    booted: Timestamp,
+    started_at: Timestamp,
 }
 
 impl TransactionCoordinator {
@@ -80,35 +80,35 @@ impl TransactionCoordinator {
     pub fn new(config: &BrokerConfig, now: Timestamp) -> Self {
         let config = TransactionConfig::new(config);
         Self {
-            shards: Partitions::new(&TOPIC, config.partitions),
+            shards: CoordinatorRuntime::new(&TOPIC, config.partitions),
             config,
-            markers: Markers::default(),
-            batches: Batches::default(),
+            markers: MarkerQueues::default(),
+            add_partitions_responses: AddPartitionsResponses::default(),
             waiting_for_ids: VecDeque::new(),
             load_times: LoadTimes::default(),
-            booted: now,
+            started_at: now,
         }
     }
 
     /// Handles an election, a resignation, a high watermark update or the arrival of producer ids.
     pub fn on_event(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, event: &CoordinatorEvent) {
-        self.shards.learn_count(host);
-        let is_ours = |topic: &StrBytes| topic.as_str() == TRANSACTION_STATE_TOPIC;
+        self.shards.refresh_partition_count(host);
+        let is_transaction_topic = |topic: &StrBytes| topic.as_str() == TRANSACTION_STATE_TOPIC;
         match event {
-            CoordinatorEvent::Elected { topic, partition, leader_epoch } if is_ours(topic) => {
-                self.elected(host, ctx, *partition, *leader_epoch);
+            CoordinatorEvent::Elected { topic, partition, leader_epoch } if is_transaction_topic(topic) => {
+                self.on_election(host, ctx, *partition, *leader_epoch);
             }
-            CoordinatorEvent::Resigned { topic, partition } if is_ours(topic) => {
-                self.resigned(host, ctx, *partition);
+            CoordinatorEvent::Resigned { topic, partition } if is_transaction_topic(topic) => {
+                self.on_resignation(host, ctx, *partition);
             }
-            CoordinatorEvent::HighWatermark { topic, partition, offset } if is_ours(topic) => {
+            CoordinatorEvent::HighWatermark { topic, partition, offset } if is_transaction_topic(topic) => {
                 self.on_high_watermark(host, ctx, *partition, *offset);
             }
             CoordinatorEvent::ProducerIds { arrived } => self.on_producer_ids(host, ctx, *arrived),
             CoordinatorEvent::Elected { .. }
             | CoordinatorEvent::Resigned { .. }
             | CoordinatorEvent::HighWatermark { .. }
-            | CoordinatorEvent::Configured
+            | CoordinatorEvent::ConfigChanged
             | CoordinatorEvent::TopicsDeleted { .. } => {}
         }
     }
@@ -125,15 +125,15 @@ impl TransactionCoordinator {
     }
 
     /// Drops the requests of a closed connection that are waiting for producer ids.
-    pub fn drop_connection(&mut self, gone: ConnectionId) {
+    pub fn drop_connection(&mut self, closed: ConnectionId) {
         self.waiting_for_ids
-            .retain(|init| !matches!(init.to, ReplyTo::Client { connection, .. } if connection == gone));
+            .retain(|init| !matches!(init.to, ReplyTo::Client { connection, .. } if connection == closed));
     }
 
     /// Returns a view of every transactional id that this broker coordinates.
     pub fn views(&self) -> TransactionViews {
-        let ids = self.shards.all_serving().flat_map(|led| led.state.iter().map(move |id| (led, id)));
-        ids.map(|(led, (id, metadata))| (id.clone(), view(led.log.epoch(), metadata))).collect()
+        let ids = self.shards.all_serving().flat_map(|owned| owned.state.iter().map(move |id| (owned, id)));
+        ids.map(|(owned, (id, metadata))| (id.clone(), view(owned.log.epoch(), metadata))).collect()
     }
 
     /// Returns the partition of `__transaction_state` that stores a transactional id.
@@ -151,22 +151,22 @@ impl TransactionCoordinator {
         &mut self,
         transactional_id: &StrBytes,
     ) -> Result<(i32, Option<&mut TransactionMetadata>), ErrorCode> {
-        let Led { log, state } = self.serving(transactional_id)?;
+        let OwnedPartition { log, state } = self.serving(transactional_id)?;
         Ok((log.epoch(), state.get_mut(transactional_id)))
     }
 
     /// Returns the partition that owns a transactional id, if it is fully loaded.
-    fn serving(&mut self, transactional_id: &str) -> Result<&mut Led<Transactions, Change>, ErrorCode> {
+    fn serving(&mut self, transactional_id: &str) -> Result<&mut OwnedPartition<Transactions, PendingChange>, ErrorCode> {
         self.shards.serving_mut(self.partition_for(transactional_id))
     }
 
     /// Handles an election or leader epoch bump for a partition of `__transaction_state`. The log
     /// is reloaded in every epoch (`loadTransactionsForTxnTopicPartition`).
-    fn elected(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32, epoch: i32) {
-        self.resigned(host, ctx, partition);
-        self.load_times.begin(partition, ctx.wall.millis());
-        let may_load = self.shards.elected(host, ctx, partition, epoch, Transactions::new());
-        self.schedule_sweeps(host, ctx);
+    fn on_election(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32, epoch: i32) {
+        self.on_resignation(host, ctx, partition);
+        self.load_times.start(partition, ctx.wall.millis());
+        let may_load = self.shards.on_election(host, ctx, partition, epoch, Transactions::new());
+        self.schedule_periodic_tasks(host, ctx);
         if may_load {
             self.load(host, ctx, partition);
         }
@@ -174,35 +174,35 @@ impl TransactionCoordinator {
 
     /// Unloads a partition after a leadership change, failing all pending requests with
     /// `NOT_COORDINATOR`.
-    fn resigned(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
-        let Some(Led { mut log, .. }) = self.shards.resigned(host, partition) else { return };
-        self.markers.forget_partition(partition);
-        self.load_times.forget(partition);
-        while let Some(Change { after, .. }) = log.next_abandoned() {
-            self.finish(host, ctx, after, Err(ErrorCode::NotCoordinator));
+    fn on_resignation(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
+        let Some(OwnedPartition { mut log, .. }) = self.shards.on_resignation(host, partition) else { return };
+        self.markers.remove_partition(partition);
+        self.load_times.cancel(partition);
+        while let Some(PendingChange { action, .. }) = log.pop_abandoned() {
+            self.run_completion_action(host, ctx, action, Err(ErrorCode::NotCoordinator));
         }
     }
 
     fn load(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
-        let replay = |transactions: &mut Transactions, piece: Piece| {
-            for (id, transit) in piece.batches.iter().flat_map(records::decode) {
+        let replay = |transactions: &mut Transactions, chunk: LoadedChunk| {
+            for (id, transit) in chunk.batches.iter().flat_map(records::decode) {
                 match transit {
-                    Some(transit) => transactions.insert(id, TransactionMetadata::loaded(transit)),
+                    Some(transit) => transactions.insert(id, TransactionMetadata::from_log(transit)),
                     None => transactions.remove(&id),
                 };
             }
         };
         match self.shards.load(host, ctx, partition, self.config.load_buffer_size, replay) {
-            Some(Loaded::Whole) => self.loaded(host, ctx, partition),
-            Some(Loaded::Unreadable) => self.resigned(host, ctx, partition),
-            Some(Loaded::InPart) | None => {}
+            Some(LoadProgress::Complete) => self.on_loaded(host, ctx, partition),
+            Some(LoadProgress::Unreadable) => self.on_resignation(host, ctx, partition),
+            Some(LoadProgress::Partial) | None => {}
         }
     }
 
     /// Resumes the transactions that the previous coordinator prepared but did not complete, by
     /// sending their markers again.
-    fn loaded(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
-        let Ok(Led { log, state }) = self.shards.serving(partition) else { return };
+    fn on_loaded(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
+        let Ok(OwnedPartition { log, state }) = self.shards.serving(partition) else { return };
         self.load_times.end(partition, ctx.wall.millis());
         if ctx.tracing() && !state.is_empty() {
             ctx.trace(TransactionEvent::TransactionsLoaded {
@@ -214,7 +214,7 @@ impl TransactionCoordinator {
         let prepared = state.iter().filter(|(_, metadata)| metadata.current.state.is_prepared());
         let prepared: Vec<StrBytes> = prepared.map(|(id, _)| id.clone()).collect();
         for id in prepared {
-            self.send_markers_of(host, ctx, &id);
+            self.resume_markers(host, ctx, &id);
         }
     }
 }

@@ -27,7 +27,7 @@ pub(crate) struct Marker {
 
 /// All markers that have not been acknowledged yet.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Markers {
+pub(crate) struct MarkerQueues {
     /// Prepared transactions that are waiting for their markers to be written.
     pub(super) completions: SortedMap<StrBytes, Completion>,
     /// Markers to send, by partition leader.
@@ -35,7 +35,7 @@ pub(crate) struct Markers {
     /// Markers for partitions without a leader, as of the metadata offset in
     /// `checked_metadata_offset`.
     pub(super) leaderless: Vec<Marker>,
-    pub(super) looked_at: i64,
+    pub(super) checked_metadata_offset: i64,
     /// Markers that are waiting for a response, by destination broker.
     pub(super) in_flight: SortedMap<NodeId, Vec<Marker>>,
     /// Markers to resend after the backoff.
@@ -44,17 +44,17 @@ pub(crate) struct Markers {
     pub(super) write_retries: Vec<Completion>,
 }
 
-impl Markers {
+impl MarkerQueues {
     /// Drops the markers of a `__transaction_state` partition that this broker no longer leads,
     /// including those in flight.
-    pub(super) fn forget_partition(&mut self, partition: i32) {
+    pub(super) fn remove_partition(&mut self, partition: i32) {
         let queues = self.queues.values_mut().chain([&mut self.leaderless, &mut self.retries]);
-        let mut forgotten: Vec<StrBytes> = Vec::new();
+        let mut dropped_ids: Vec<StrBytes> = Vec::new();
         for queue in queues.chain(self.in_flight.values_mut()) {
-            let gone = queue.extract_if(.., |marker| marker.partition == partition);
-            forgotten.extend(gone.map(|marker| marker.transactional_id));
+            let removed = queue.extract_if(.., |marker| marker.partition == partition);
+            dropped_ids.extend(removed.map(|marker| marker.transactional_id));
         }
-        for id in forgotten {
+        for id in dropped_ids {
             self.completions.remove(&id);
         }
     }

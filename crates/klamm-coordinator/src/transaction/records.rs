@@ -11,16 +11,16 @@ use klamm_wire::internal::{Schema, SchemaError};
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes};
 
-use super::metadata::{NO_PRODUCER_EPOCH, Transit};
+use super::metadata::{NO_PRODUCER_EPOCH, TxnTransitMetadata};
 use super::state::{TransactionState, TransactionVersion};
-use crate::copies::own;
+use crate::owned::to_owned_str;
 use crate::record::decode_batch;
 
 /// Encodes the new state of a transactional id as one batch, in the record version for the
 /// cluster's `transaction.version`.
 pub(crate) fn encode(
     transactional_id: &StrBytes,
-    transit: &Transit,
+    transit: &TxnTransitMetadata,
     version: TransactionVersion,
     wall_ms: i64,
 ) -> Result<RecordBatch, ErrorCode> {
@@ -50,7 +50,7 @@ fn encode_key(transactional_id: &StrBytes) -> Result<Bytes, SchemaError> {
     TransactionRecordKey::from(key).encode()
 }
 
-fn value(transit: &Transit) -> TransactionLogValue {
+fn value(transit: &TxnTransitMetadata) -> TransactionLogValue {
     let mut topics: SortedMap<&StrBytes, Vec<i32>> = SortedMap::new();
     for partition in &transit.partitions {
         topics.entry(&partition.topic).or_default().push(partition.partition);
@@ -77,7 +77,7 @@ fn value(transit: &Transit) -> TransactionLogValue {
 /// Decodes a batch into owned transactional ids and their metadata, which is `None` for a
 /// tombstone. Unknown record types, newer versions and markers are skipped, as when Kafka loads a
 /// log.
-pub(crate) fn decode(batch: &RecordBatch) -> Vec<(StrBytes, Option<Transit>)> {
+pub(crate) fn decode(batch: &RecordBatch) -> Vec<(StrBytes, Option<TxnTransitMetadata>)> {
     let records = decode_batch(batch, |key, value| {
         let Ok(TransactionRecordKey::TransactionLog(key)) = TransactionRecordKey::decode(key) else {
             return None;
@@ -86,23 +86,23 @@ pub(crate) fn decode(batch: &RecordBatch) -> Vec<(StrBytes, Option<Transit>)> {
             None => None,
             Some(value) => Some(transit(value)?),
         };
-        Some((own(&key.transactional_id), transit))
+        Some((to_owned_str(&key.transactional_id), transit))
     });
     records.into_iter().map(|(_, record)| record).collect()
 }
 
-fn transit(bytes: &Bytes) -> Option<Transit> {
+fn transit(bytes: &Bytes) -> Option<TxnTransitMetadata> {
     let (value, _) = TransactionLogValue::from_versioned_bytes(bytes).ok()?;
     let state = TransactionState::from_id(value.transaction_status)?;
     let mut partitions = SortedSet::new();
     if state != TransactionState::Empty {
         for topic in value.transaction_partitions.into_iter().flatten() {
-            let name = own(&topic.topic);
+            let name = to_owned_str(&topic.topic);
             let ids = topic.partition_ids.into_iter();
             partitions.extend(ids.map(|id| TopicPartition::new(name.clone(), id)));
         }
     }
-    Some(Transit {
+    Some(TxnTransitMetadata {
         state,
         producer_id: value.producer_id,
         prev_producer_id: value.previous_producer_id,

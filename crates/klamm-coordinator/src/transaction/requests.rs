@@ -7,7 +7,7 @@ use klamm_wire::messages::add_partitions_to_txn_response::{
 use klamm_wire::messages::{TopicName, TransactionalId};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::batches::BatchId;
+use super::add_partitions_response::AddPartitionsResponseId;
 use super::state::TransactionVersion;
 
 /// An InitProducerId request with a transactional id.
@@ -39,7 +39,7 @@ pub struct AddPartitions {
 #[derive(Debug, Clone, Copy)]
 pub enum AddReply {
     /// An entry in an AddPartitionsToTxn response.
-    Partitions(BatchId),
+    Partitions(AddPartitionsResponseId),
     /// An AddOffsetsToTxn response.
     Offsets { to: ReplyTo, version: i16 },
 }

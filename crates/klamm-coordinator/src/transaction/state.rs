@@ -65,7 +65,7 @@ impl TransactionState {
     }
 
     /// Whether the transition from `previous` to this state is valid (`VALID_PREVIOUS_STATES`).
-    pub(crate) const fn may_follow(self, previous: Self) -> bool {
+    pub(crate) const fn can_follow(self, previous: Self) -> bool {
         match self {
             Self::Empty | Self::Dead => {
                 matches!(previous, Self::Empty | Self::CompleteCommit | Self::CompleteAbort)
@@ -88,7 +88,7 @@ impl TransactionState {
     }
 
     /// Whether an id in this state expires after `transactional.id.expiration.ms`.
-    pub(crate) const fn may_expire(self) -> bool {
+    pub(crate) const fn is_expiration_allowed(self) -> bool {
         matches!(self, Self::Empty | Self::CompleteCommit | Self::CompleteAbort)
     }
 

@@ -153,5 +153,5 @@ impl<'a> Inquiry<'a> {
 
 /// Returns the members that have no `api` request pending.
 fn silent<'b>(members: &'b [GroupMemberInspection], api: &str) -> Vec<&'b StrBytes> {
-    members.iter().filter(|member| member.asked != Some(api)).map(|member| &member.id).collect()
+    members.iter().filter(|member| member.parked_api != Some(api)).map(|member| &member.id).collect()
 }

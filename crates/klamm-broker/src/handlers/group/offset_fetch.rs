@@ -114,7 +114,7 @@ fn group_fetch(
         rejected.extend(unauthorized.iter().map(|topic| topic_error(topic, ErrorCode::TopicAuthorizationFailed)));
         topics
     });
-    GroupFetch { group, member: None, member_epoch: -1, topics, refused: rejected }
+    GroupFetch { group, member: None, member_epoch: -1, topics, rejected }
 }
 
 fn topic_error(topic: &OffsetFetchRequestTopics, error: ErrorCode) -> OffsetFetchResponseTopics {

@@ -6,13 +6,13 @@
 use klamm_wire::messages::delete_share_group_state_response::{DeleteStateResult, PartitionResult};
 use klamm_wire::messages::{DeleteShareGroupStateRequest, DeleteShareGroupStateResponse};
 
-use klamm_coordinator::share_coordinator::ask::Ask;
+use klamm_coordinator::share_coordinator::request::ShareStateRequest;
 
 state_handler!(
     DeleteShareGroupStateRequest,
     DeleteShareGroupState(DeleteShareGroupStateResponse),
     DeleteStateResult,
     PartitionResult,
-    p => Ask::Delete,
+    p => ShareStateRequest::Delete,
     (result, response) => result,
 );

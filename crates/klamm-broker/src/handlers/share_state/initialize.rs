@@ -6,13 +6,13 @@
 use klamm_wire::messages::initialize_share_group_state_response::{InitializeStateResult, PartitionResult};
 use klamm_wire::messages::{InitializeShareGroupStateRequest, InitializeShareGroupStateResponse};
 
-use klamm_coordinator::share_coordinator::ask::Ask;
+use klamm_coordinator::share_coordinator::request::ShareStateRequest;
 
 state_handler!(
     InitializeShareGroupStateRequest,
     InitializeShareGroupState(InitializeShareGroupStateResponse),
     InitializeStateResult,
     PartitionResult,
-    p => Ask::Initialize { state_epoch: p.state_epoch, start_offset: p.start_offset },
+    p => ShareStateRequest::Initialize { state_epoch: p.state_epoch, start_offset: p.start_offset },
     (result, response) => result,
 );

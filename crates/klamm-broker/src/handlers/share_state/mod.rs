@@ -33,7 +33,7 @@ macro_rules! state_handler {
         }
 
         fn respond(
-            topics: Vec<klamm_coordinator::share_coordinator::ask::TopicAnswers>,
+            topics: Vec<klamm_coordinator::share_coordinator::request::TopicResults>,
         ) -> klamm_wire::messages::ResponseKind {
             let results = topics.into_iter().map(|(topic_id, answers)| {
                 let partitions = answers.iter().map(|$answer| {
@@ -57,7 +57,7 @@ mod read;
 mod summary;
 mod write;
 
-use klamm_coordinator::share_coordinator::ask::Answer;
+use klamm_coordinator::share_coordinator::request::ShareStateResult;
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::{ErrorCode, Request};
 
@@ -76,7 +76,7 @@ pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: &Requ
 }
 
 /// Builds the result for a principal without `ClusterAction` permission.
-fn unauthorized_partition(partition: i32) -> Answer {
+fn unauthorized_partition(partition: i32) -> ShareStateResult {
     let error = ErrorCode::ClusterAuthorizationFailed;
-    Answer::error(partition, error, error.message().unwrap_or_default())
+    ShareStateResult::error(partition, error, error.message().unwrap_or_default())
 }

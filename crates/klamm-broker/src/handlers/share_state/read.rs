@@ -6,7 +6,7 @@
 use klamm_wire::messages::read_share_group_state_response::{PartitionResult, ReadStateResult, StateBatch};
 use klamm_wire::messages::{ReadShareGroupStateRequest, ReadShareGroupStateResponse};
 
-use klamm_coordinator::share_coordinator::ask::Ask;
+use klamm_coordinator::share_coordinator::request::ShareStateRequest;
 use klamm_coordinator::share_coordinator::state;
 
 state_handler!(
@@ -14,7 +14,7 @@ state_handler!(
     ReadShareGroupState(ReadShareGroupStateResponse),
     ReadStateResult,
     PartitionResult,
-    p => Ask::Read { leader_epoch: p.leader_epoch },
+    p => ShareStateRequest::Read { leader_epoch: p.leader_epoch },
     (result, response) => result
         .with_state_epoch(response.state_epoch)
         .with_start_offset(response.start_offset)

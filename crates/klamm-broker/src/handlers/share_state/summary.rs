@@ -10,14 +10,14 @@ use klamm_wire::messages::read_share_group_state_summary_response::{
 };
 use klamm_wire::messages::{ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse};
 
-use klamm_coordinator::share_coordinator::ask::Ask;
+use klamm_coordinator::share_coordinator::request::ShareStateRequest;
 
 state_handler!(
     ReadShareGroupStateSummaryRequest,
     ReadShareGroupStateSummary(ReadShareGroupStateSummaryResponse),
     ReadStateSummaryResult,
     PartitionResult,
-    p => Ask::Summary,
+    p => ShareStateRequest::Summary,
     (result, response) => result
         .with_state_epoch(response.state_epoch)
         .with_leader_epoch(response.leader_epoch)

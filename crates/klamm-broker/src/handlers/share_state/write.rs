@@ -9,7 +9,7 @@ use klamm_wire::messages::write_share_group_state_request::StateBatch;
 use klamm_wire::messages::write_share_group_state_response::{PartitionResult, WriteStateResult};
 use klamm_wire::messages::{WriteShareGroupStateRequest, WriteShareGroupStateResponse};
 
-use klamm_coordinator::share_coordinator::ask::Ask;
+use klamm_coordinator::share_coordinator::request::ShareStateRequest;
 use klamm_coordinator::share_coordinator::state;
 
 state_handler!(
@@ -17,7 +17,7 @@ state_handler!(
     WriteShareGroupState(WriteShareGroupStateResponse),
     WriteStateResult,
     PartitionResult,
-    p => Ask::Write {
+    p => ShareStateRequest::Write {
         state_epoch: p.state_epoch,
         leader_epoch: p.leader_epoch,
         start_offset: p.start_offset,

@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_assignment_names_partitions() {
+    fn parses_partitions_from_assignment() {
         let bytes =
             Bytes::from_static(b"\0\x03\0\0\0\x01\0\x01t\0\0\0\x02\0\0\0\0\0\0\0\x02\xff\xff\xff\xff");
         let t = |partition| TopicPartition::new(StrBytes::from_static_str("t"), partition);

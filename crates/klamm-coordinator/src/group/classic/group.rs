@@ -9,7 +9,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 use rustc_hash::FxHasher;
 
-use super::member::{Member, Parked, Protocol};
+use super::member::{Member, ParkedRequest, Protocol};
 use super::state::ClassicState;
 
 /// The protocol type of consumers. The coordinator can parse their subscriptions.
@@ -46,7 +46,7 @@ pub(crate) struct ClassicGroup {
     pending_join: SortedSet<StrBytes>,
     awaiting_join: usize,
     /// The number of members that support each protocol.
-    supported: SortedMap<StrBytes, usize>,
+    supported_protocols: SortedMap<StrBytes, usize>,
     pending_sync: SortedSet<StrBytes>,
     /// The subscribed topics; `None` if the coordinator cannot determine them.
     subscribed_topics: Option<SortedSet<StrBytes>>,
@@ -72,7 +72,7 @@ impl ClassicGroup {
             static_members: SortedMap::new(),
             pending_join: SortedSet::new(),
             awaiting_join: 0,
-            supported: SortedMap::new(),
+            supported_protocols: SortedMap::new(),
             pending_sync: SortedSet::new(),
             subscribed_topics: None,
             new_member_added: false,
@@ -82,7 +82,7 @@ impl ClassicGroup {
 
     /// Restores a group from its record. The state is `Stable` if it has members, otherwise
     /// `Empty`.
-    pub(crate) fn restored(
+    pub(crate) fn restore(
         id: StrBytes,
         protocol_type: Option<StrBytes>,
         protocol_name: Option<StrBytes>,
@@ -178,7 +178,7 @@ impl ClassicGroup {
     }
 
     /// Returns the group's own copy of the id of a member or pending member.
-    pub(crate) fn known_id(&self, id: &StrBytes) -> Option<&StrBytes> {
+    pub(crate) fn stored_member_id(&self, id: &StrBytes) -> Option<&StrBytes> {
         self.members.get_key_value(id).map(|(id, _)| id).or_else(|| self.pending_join.get(id))
     }
 
@@ -237,7 +237,7 @@ impl ClassicGroup {
     pub(crate) fn remove(&mut self, id: &StrBytes) -> Option<Member> {
         let removed = self.members.shift_remove(id);
         if let Some(member) = &removed {
-            self.forget(member);
+            self.unregister_member(member);
         }
         if self.is_leader(id) {
             self.leader = self.members.keys().next().cloned();
@@ -248,17 +248,17 @@ impl ClassicGroup {
     }
 
     /// Removes and returns all members that match `should_remove`, in a single pass.
-    pub(crate) fn remove_where(&mut self, mut gone: impl FnMut(&Member) -> bool) -> Vec<Member> {
+    pub(crate) fn remove_where(&mut self, mut should_remove: impl FnMut(&Member) -> bool) -> Vec<Member> {
         let mut removed = Vec::new();
         self.members.retain(|_, member| {
-            let keep = !gone(member);
+            let keep = !should_remove(member);
             if !keep {
                 removed.push(member.clone());
             }
             keep
         });
         for member in &removed {
-            self.forget(member);
+            self.unregister_member(member);
             self.pending_sync.remove(&member.id);
         }
         if self.leader.as_ref().is_some_and(|leader| removed.iter().any(|m| m.id == *leader)) {
@@ -267,7 +267,7 @@ impl ClassicGroup {
         removed
     }
 
-    fn forget(&mut self, member: &Member) {
+    fn unregister_member(&mut self, member: &Member) {
         self.count_protocols(&member.protocols, false);
         self.awaiting_join -= usize::from(member.joining.is_some());
         if let Some(instance) = &member.instance_id {
@@ -275,12 +275,12 @@ impl ClassicGroup {
         }
     }
 
-    fn count_protocols(&mut self, protocols: &[Protocol], more: bool) {
+    fn count_protocols(&mut self, protocols: &[Protocol], increment: bool) {
         for protocol in protocols {
-            let count = self.supported.entry(protocol.name.clone()).or_default();
-            *count = if more { *count + 1 } else { count.saturating_sub(1) };
+            let count = self.supported_protocols.entry(protocol.name.clone()).or_default();
+            *count = if increment { *count + 1 } else { count.saturating_sub(1) };
             if *count == 0 {
-                self.supported.remove(&protocol.name);
+                self.supported_protocols.remove(&protocol.name);
             }
         }
     }
@@ -292,7 +292,7 @@ impl ClassicGroup {
         instance_id: &StrBytes,
         old_id: &StrBytes,
         new_id: &StrBytes,
-    ) -> (Option<Parked>, Option<Parked>) {
+    ) -> (Option<ParkedRequest>, Option<ParkedRequest>) {
         let Some((index, _, mut member)) = self.members.shift_remove_full(old_id) else {
             return (None, None);
         };
@@ -317,8 +317,8 @@ impl ClassicGroup {
         protocols: Vec<Protocol>,
         rebalance_timeout_ms: i32,
         session_timeout_ms: i32,
-        joining: Option<Parked>,
-    ) -> Option<Parked> {
+        joining: Option<ParkedRequest>,
+    ) -> Option<ParkedRequest> {
         let member = self.members.get_mut(id)?;
         let old_protocols = std::mem::replace(&mut member.protocols, protocols.clone());
         let old_joining = std::mem::replace(&mut member.joining, joining);
@@ -332,14 +332,14 @@ impl ClassicGroup {
     }
 
     /// Takes a member's parked JoinGroup request.
-    pub(crate) fn take_joining(&mut self, id: &StrBytes) -> Option<Parked> {
+    pub(crate) fn take_joining(&mut self, id: &StrBytes) -> Option<ParkedRequest> {
         let parked = self.members.get_mut(id)?.joining.take();
         self.awaiting_join -= usize::from(parked.is_some());
         parked
     }
 
     /// Whether every member has rejoined and there are no pending members.
-    pub(crate) fn all_joined(&self) -> bool {
+    pub(crate) fn has_all_members_joined(&self) -> bool {
         self.members.len() == self.awaiting_join && self.pending_join.is_empty()
     }
 
@@ -376,7 +376,7 @@ impl ClassicGroup {
     }
 
     /// Records a member's SyncGroup. Returns `true` if all members have now sent one.
-    pub(crate) fn synced(&mut self, id: &StrBytes) -> bool {
+    pub(crate) fn mark_synced(&mut self, id: &StrBytes) -> bool {
         self.pending_sync.remove(id);
         self.pending_sync.is_empty()
     }
@@ -391,8 +391,8 @@ impl ClassicGroup {
         self.pending_sync.is_empty()
     }
 
-    pub(crate) fn become_state(&mut self, next: ClassicState, wall_ms: i64) {
-        debug_assert!(self.state.may_become(next), "{} -> {}", self.state.name(), next.name());
+    pub(crate) fn transition_to(&mut self, next: ClassicState, wall_ms: i64) {
+        debug_assert!(self.state.can_transition_to(next), "{} -> {}", self.state.name(), next.name());
         self.previous_state = self.state;
         self.state = next;
         self.state_timestamp = Some(wall_ms);
@@ -400,29 +400,29 @@ impl ClassicGroup {
 
     /// Starts the next generation, in state `CompletingRebalance` if there are members and `Empty`
     /// otherwise.
-    pub(crate) fn next_generation(&mut self, wall_ms: i64) {
+    pub(crate) fn init_next_generation(&mut self, wall_ms: i64) {
         self.generation = self.generation.wrapping_add(1).max(0);
         self.protocol_name = self.select_protocol();
         self.subscribed_topics = self.compute_subscribed_topics();
         let next =
             if self.members.is_empty() { ClassicState::Empty } else { ClassicState::CompletingRebalance };
-        self.become_state(next, wall_ms);
+        self.transition_to(next, wall_ms);
         self.clear_pending_sync();
     }
 
     /// Selects the protocol that most members prefer among those that all members support. Ties go
     /// to the first by name.
     pub(crate) fn select_protocol(&self) -> Option<StrBytes> {
-        let everyone = self.members.len();
+        let member_count = self.members.len();
         let mut votes: SortedMap<&StrBytes, usize> = SortedMap::new();
         for member in self.members.values() {
-            let vote = member.protocols.iter().find(|p| self.supported.get(&p.name) == Some(&everyone));
+            let vote = member.protocols.iter().find(|p| self.supported_protocols.get(&p.name) == Some(&member_count));
             if let Some(protocol) = vote {
                 *votes.entry(&protocol.name).or_default() += 1;
             }
         }
-        let most = votes.values().copied().max()?;
-        votes.into_iter().find(|(_, count)| *count == most).map(|(name, _)| name.clone())
+        let max_votes = votes.values().copied().max()?;
+        votes.into_iter().find(|(_, count)| *count == max_votes).map(|(name, _)| name.clone())
     }
 
     /// Whether a member with these protocols is compatible with the current members.
@@ -433,7 +433,7 @@ impl ClassicGroup {
         self.protocol_type.as_ref() == Some(protocol_type)
             && protocols
                 .iter()
-                .any(|p| self.supported.get(&p.name).copied().unwrap_or(0) == self.members.len())
+                .any(|p| self.supported_protocols.get(&p.name).copied().unwrap_or(0) == self.members.len())
     }
 
     /// Whether the group's protocol type is `consumer`.

@@ -6,23 +6,23 @@ use klamm_wire::messages::JoinGroupRequest;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::group::ClassicGroup;
-use super::member::{Member, Parked, Protocol};
+use super::member::{Member, ParkedRequest, Protocol};
 use super::state::ClassicState;
 use super::trace::trace_state;
-use crate::copies::{own, own_bytes};
+use crate::owned::{to_owned_str, to_owned_bytes};
 use crate::group::config::NEW_MEMBER_JOIN_TIMEOUT_MS;
-use crate::group::done::{Done, StaticJoin};
+use crate::group::deferred::{DeferredEvent, StaticJoin};
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::{GroupValue, Record};
 use crate::group::reply;
 use crate::group::shard::Shard;
-use crate::group::write::{Failure, Wrote};
+use crate::group::write::{WriteFailure, WriteOutcome};
 
 /// A JoinGroup request in the coordinator's internal form.
 #[derive(Debug, Clone)]
-pub(crate) struct Join {
-    pub(crate) asker: Parked,
+pub(crate) struct JoinParams {
+    pub(crate) requester: ParkedRequest,
     pub(crate) group: StrBytes,
     pub(crate) member: StrBytes,
     pub(crate) instance_id: Option<StrBytes>,
@@ -34,7 +34,7 @@ pub(crate) struct Join {
     pub(crate) session_timeout_ms: i32,
 }
 
-impl Join {
+impl JoinParams {
     /// Converts a request, copying the fields that may be stored. In version 0 the session timeout
     /// is also the rebalance timeout.
     pub(crate) fn new(rc: &RequestContext, request: JoinGroupRequest) -> Self {
@@ -44,19 +44,19 @@ impl Join {
             // Skip duplicate names, which would be counted twice in protocol selection.
             if names.insert(protocol.name.clone()) {
                 protocols
-                    .push(Protocol { name: own(&protocol.name), metadata: own_bytes(&protocol.metadata) });
+                    .push(Protocol { name: to_owned_str(&protocol.name), metadata: to_owned_bytes(&protocol.metadata) });
             }
         }
         let rebalance_timeout_ms =
             if rc.api_version == 0 { request.session_timeout_ms } else { request.rebalance_timeout_ms };
         Self {
-            asker: Parked { to: rc.reply_to, version: rc.api_version },
-            group: own(&request.group_id),
-            member: own(&request.member_id),
-            instance_id: request.group_instance_id.as_ref().map(own),
-            client_id: own(&rc.client_id()),
+            requester: ParkedRequest { to: rc.reply_to, version: rc.api_version },
+            group: to_owned_str(&request.group_id),
+            member: to_owned_str(&request.member_id),
+            instance_id: request.group_instance_id.as_ref().map(to_owned_str),
+            client_id: to_owned_str(&rc.client_id()),
             client_host: rc.client_host(),
-            protocol_type: own(&request.protocol_type),
+            protocol_type: to_owned_str(&request.protocol_type),
             protocols,
             rebalance_timeout_ms,
             session_timeout_ms: request.session_timeout_ms,
@@ -66,24 +66,24 @@ impl Join {
 
 impl Shard {
     /// Handles a JoinGroup from a new or existing member.
-    pub(crate) fn join(&mut self, env: &mut Env<'_, '_>, join: Join) {
+    pub(crate) fn join(&mut self, env: &mut Env<'_, '_>, join: JoinParams) {
         if self.groups.consumer(&join.group).is_some_and(|group| !group.is_empty()) {
             return self.join_consumer_group(env, join);
         }
-        if self.groups.group(&join.group).is_some_and(|group| !group.takes_classic_members()) {
+        if self.groups.group(&join.group).is_some_and(|group| !group.accepts_classic_members()) {
             return reply::join_error(
                 env.ctx,
-                join.asker,
+                join.requester,
                 StrBytes::default(),
                 ErrorCode::InconsistentGroupProtocol,
             );
         }
-        if !self.make_room_for_classic(env, &join) {
+        if !self.delete_empty_group_for_classic_join(env, &join) {
             return;
         }
         let is_new_group = !self.groups.contains(&join.group);
         if is_new_group && !join.member.is_empty() {
-            return reply::join_error(env.ctx, join.asker, join.member, ErrorCode::UnknownMemberId);
+            return reply::join_error(env.ctx, join.requester, join.member, ErrorCode::UnknownMemberId);
         }
         let wall_ms = env.wall_ms();
         let id = join.group.clone();
@@ -91,25 +91,25 @@ impl Shard {
             self.groups.insert(Group::Classic(Box::new(ClassicGroup::new(id.clone(), wall_ms))));
         }
         let Some(group) = self.groups.classic_mut(&id) else { return };
-        let wrote = if !accepts(group, &join.member, env.config.max_size) {
+        let write_outcome = if !accepts_joining_member(group, &join.member, env.config.max_size) {
             let removed = group.remove(&join.member);
             if let Some(parked) = removed.and_then(|m| m.joining) {
                 reply::join_error(env.ctx, parked, StrBytes::default(), ErrorCode::GroupMaxSizeReached);
             }
-            reply::join_error(env.ctx, join.asker, StrBytes::default(), ErrorCode::GroupMaxSizeReached);
-            Wrote::Nothing
+            reply::join_error(env.ctx, join.requester, StrBytes::default(), ErrorCode::GroupMaxSizeReached);
+            WriteOutcome::Nothing
         } else if join.member.is_empty() {
-            self.join_new(env, join)
+            self.join_new_member(env, join)
         } else {
-            self.join_again(env, join)
+            self.join_existing_member(env, join)
         };
-        if is_new_group && wrote == Wrote::Nothing {
+        if is_new_group && write_outcome == WriteOutcome::Nothing {
             // Persist the new group, so that it survives a coordinator failover.
             if let Some(group) = self.groups.classic(&id) {
                 let value = Some(GroupValue::empty(group));
                 let record = Record::Group { group: id.clone(), value };
-                let done = Done::NewGroup { group: id.clone() };
-                let _ = self.write(env, vec![record], false, done);
+                let deferred = DeferredEvent::NewGroup { group: id.clone() };
+                let _ = self.write(env, vec![record], false, deferred);
             }
         }
         self.complete_undelayed_join(env, &id);
@@ -118,24 +118,24 @@ impl Shard {
     /// Deletes an empty consumer or streams group so that a classic member can reuse its id
     /// (KIP-848 offline migration). Returns `false` if that fails, in which case an error response
     /// has been sent.
-    fn make_room_for_classic(&mut self, env: &mut Env<'_, '_>, join: &Join) -> bool {
+    fn delete_empty_group_for_classic_join(&mut self, env: &mut Env<'_, '_>, join: &JoinParams) -> bool {
         let Some(group @ (Group::Consumer(_) | Group::Streams(_))) = self.groups.group(&join.group) else {
             return true;
         };
         if !join.member.is_empty() {
-            reply::join_error(env.ctx, join.asker, join.member.clone(), ErrorCode::UnknownMemberId);
+            reply::join_error(env.ctx, join.requester, join.member.clone(), ErrorCode::UnknownMemberId);
             return false;
         }
         let records = group.tombstones();
-        if let Wrote::Failed(error) = self.write(env, records, true, Done::Nothing) {
-            reply::join_error(env.ctx, join.asker, StrBytes::default(), error);
+        if let WriteOutcome::Failed(error) = self.write(env, records, true, DeferredEvent::Noop) {
+            reply::join_error(env.ctx, join.requester, StrBytes::default(), error);
             return false;
         }
         true
     }
 
     /// Removes a group that a JoinGroup created, because its first record could not be written.
-    pub(crate) fn forget_new_group(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: ErrorCode) {
+    pub(crate) fn revert_new_group(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: ErrorCode) {
         let Some(Group::Classic(mut group)) = self.groups.remove(id) else { return };
         env.cancel_timer(self.join_timer(id));
         env.cancel_timer(self.sync_timer(id));
@@ -153,54 +153,54 @@ impl Shard {
             }
         }
         let from = group.state();
-        group.become_state(ClassicState::Dead, env.wall_ms());
+        group.transition_to(ClassicState::Dead, env.wall_ms());
         trace_state(env.ctx, &group, from, "its first record could not be written");
     }
 
-    fn join_new(&mut self, env: &mut Env<'_, '_>, join: Join) -> Wrote {
-        let Some(group) = self.groups.classic_mut(&join.group) else { return Wrote::Nothing };
+    fn join_new_member(&mut self, env: &mut Env<'_, '_>, join: JoinParams) -> WriteOutcome {
+        let Some(group) = self.groups.classic_mut(&join.group) else { return WriteOutcome::Nothing };
         if !group.supports_protocols(&join.protocol_type, &join.protocols) {
             let error = ErrorCode::InconsistentGroupProtocol;
-            reply::join_error(env.ctx, join.asker, StrBytes::default(), error);
-            return Wrote::Nothing;
+            reply::join_error(env.ctx, join.requester, StrBytes::default(), error);
+            return WriteOutcome::Nothing;
         }
         let prefix = join.instance_id.as_ref().unwrap_or(&join.client_id);
         let member = StrBytes::from(format!("{prefix}-{}", env.ctx.rng.uuid().hyphenated()));
         if let Some(instance_id) = join.instance_id.clone() {
             if let Some(existing) = group.static_member(&instance_id).cloned() {
-                return self.join_replacing(env, join, &instance_id, &existing, &member);
+                return self.join_replacing_static_member(env, join, &instance_id, &existing, &member);
             }
             return self.add_member(env, join, member);
         }
-        if join.asker.version < 4 {
+        if join.requester.version < 4 {
             return self.add_member(env, join, member);
         }
         // KIP-394: return the member id first, so that a lost JoinGroup response does not leave an
         // orphaned member in the group.
         group.add_pending_member(member.clone());
         self.restart_session(env, &join.group, &member, join.session_timeout_ms);
-        reply::join_error(env.ctx, join.asker, member, ErrorCode::MemberIdRequired);
-        Wrote::Nothing
+        reply::join_error(env.ctx, join.requester, member, ErrorCode::MemberIdRequired);
+        WriteOutcome::Nothing
     }
 
-    fn join_again(&mut self, env: &mut Env<'_, '_>, join: Join) -> Wrote {
-        let Some(group) = self.groups.classic(&join.group) else { return Wrote::Nothing };
+    fn join_existing_member(&mut self, env: &mut Env<'_, '_>, join: JoinParams) -> WriteOutcome {
+        let Some(group) = self.groups.classic(&join.group) else { return WriteOutcome::Nothing };
         let member_id = join.member.clone();
         if !group.supports_protocols(&join.protocol_type, &join.protocols) {
-            reply::join_error(env.ctx, join.asker, member_id, ErrorCode::InconsistentGroupProtocol);
-            return Wrote::Nothing;
+            reply::join_error(env.ctx, join.requester, member_id, ErrorCode::InconsistentGroupProtocol);
+            return WriteOutcome::Nothing;
         }
         if group.is_pending_member(&member_id) {
             if join.instance_id.is_some() {
                 // Only dynamic members are assigned an id to rejoin with.
-                reply::join_error(env.ctx, join.asker, member_id, ErrorCode::UnknownMemberId);
-                return Wrote::Nothing;
+                reply::join_error(env.ctx, join.requester, member_id, ErrorCode::UnknownMemberId);
+                return WriteOutcome::Nothing;
             }
             return self.add_member(env, join, member_id);
         }
         if let Err(error) = group.validate_member(&member_id, join.instance_id.as_ref()) {
-            reply::join_error(env.ctx, join.asker, member_id, error);
-            return Wrote::Nothing;
+            reply::join_error(env.ctx, join.requester, member_id, error);
+            return WriteOutcome::Nothing;
         }
         let unchanged = group.member(&member_id).is_some_and(|m| m.protocols == join.protocols);
         let is_leader = group.is_leader(&member_id);
@@ -208,12 +208,12 @@ impl Shard {
             ClassicState::PreparingRebalance => self.update_member(env, join, "member joined again"),
             ClassicState::CompletingRebalance if unchanged => {
                 // The response to its first JoinGroup may have been lost.
-                reply::join(env.ctx, join.asker, reply::generation(group, &member_id, is_leader));
-                Wrote::Nothing
+                reply::join(env.ctx, join.requester, reply::join_response(group, &member_id, is_leader));
+                WriteOutcome::Nothing
             }
             ClassicState::Stable if unchanged && !is_leader => {
-                reply::join(env.ctx, join.asker, reply::generation(group, &member_id, false));
-                Wrote::Nothing
+                reply::join(env.ctx, join.requester, reply::join_response(group, &member_id, false));
+                WriteOutcome::Nothing
             }
             ClassicState::Stable if is_leader => {
                 // The leader's assignment may depend on external changes, such as new partitions.
@@ -223,18 +223,18 @@ impl Shard {
                 self.update_member(env, join, "member changed its protocols")
             }
             ClassicState::Empty => {
-                reply::join_error(env.ctx, join.asker, member_id, ErrorCode::UnknownMemberId);
-                Wrote::Nothing
+                reply::join_error(env.ctx, join.requester, member_id, ErrorCode::UnknownMemberId);
+                WriteOutcome::Nothing
             }
             ClassicState::Dead => {
-                reply::join_error(env.ctx, join.asker, member_id, ErrorCode::CoordinatorNotAvailable);
-                Wrote::Nothing
+                reply::join_error(env.ctx, join.requester, member_id, ErrorCode::CoordinatorNotAvailable);
+                WriteOutcome::Nothing
             }
         }
     }
 
-    fn add_member(&mut self, env: &mut Env<'_, '_>, join: Join, id: StrBytes) -> Wrote {
-        let Some(group) = self.groups.classic_mut(&join.group) else { return Wrote::Nothing };
+    fn add_member(&mut self, env: &mut Env<'_, '_>, join: JoinParams, id: StrBytes) -> WriteOutcome {
+        let Some(group) = self.groups.classic_mut(&join.group) else { return WriteOutcome::Nothing };
         if group.is(ClassicState::PreparingRebalance) && group.previous_state() == ClassicState::Empty {
             group.new_member_added = true;
         }
@@ -247,7 +247,7 @@ impl Shard {
             session_timeout_ms: join.session_timeout_ms,
             protocols: join.protocols,
             assignment: bytes::Bytes::new(),
-            joining: Some(join.asker),
+            joining: Some(join.requester),
             syncing: None,
             is_new: true,
         };
@@ -256,36 +256,36 @@ impl Shard {
             env.ctx.trace(GroupEvent::MemberJoined { group: join.group.clone(), member: id.clone() });
         }
         self.restart_session(env, &join.group, &id, NEW_MEMBER_JOIN_TIMEOUT_MS);
-        self.rebalance_or_complete(env, &join.group, "new member")
+        self.maybe_prepare_rebalance_or_complete_join(env, &join.group, "new member")
     }
 
-    fn update_member(&mut self, env: &mut Env<'_, '_>, join: Join, cause: &'static str) -> Wrote {
-        let Some(group) = self.groups.classic_mut(&join.group) else { return Wrote::Nothing };
-        let before = group.update_member(
+    fn update_member(&mut self, env: &mut Env<'_, '_>, join: JoinParams, cause: &'static str) -> WriteOutcome {
+        let Some(group) = self.groups.classic_mut(&join.group) else { return WriteOutcome::Nothing };
+        let superseded = group.update_member(
             &join.member,
             join.protocols,
             join.rebalance_timeout_ms,
             join.session_timeout_ms,
-            Some(join.asker),
+            Some(join.requester),
         );
-        if let Some(parked) = before {
+        if let Some(parked) = superseded {
             let cause = "another one followed";
-            reply::forget(env.ctx, parked, "JoinGroup", &join.group, &join.member, cause);
+            reply::drop_request(env.ctx, parked, "JoinGroup", &join.group, &join.member, cause);
         }
-        self.rebalance_or_complete(env, &join.group, cause)
+        self.maybe_prepare_rebalance_or_complete_join(env, &join.group, cause)
     }
 
     /// Handles a static member that rejoins without a member id, replacing the member that has its
     /// instance id.
-    fn join_replacing(
+    fn join_replacing_static_member(
         &mut self,
         env: &mut Env<'_, '_>,
-        join: Join,
+        join: JoinParams,
         instance_id: &StrBytes,
         old_id: &StrBytes,
         new_id: &StrBytes,
-    ) -> Wrote {
-        let Some(group) = self.groups.classic_mut(&join.group) else { return Wrote::Nothing };
+    ) -> WriteOutcome {
+        let Some(group) = self.groups.classic_mut(&join.group) else { return WriteOutcome::Nothing };
         let old_leader = group.leader().cloned();
         let (joining, syncing) = group.replace_static_member(instance_id, old_id, new_id);
         let (old_protocols, old_rebalance_timeout_ms, old_session_timeout_ms) = group
@@ -297,12 +297,12 @@ impl Shard {
             join.protocols,
             join.rebalance_timeout_ms,
             join.session_timeout_ms,
-            Some(join.asker),
+            Some(join.requester),
         );
         let state = group.state();
         let same_protocol = group.select_protocol().as_ref() == group.protocol_name();
         let record = (state == ClassicState::Stable && same_protocol)
-            .then(|| GroupValue::of(group, |member| member.assignment.clone()));
+            .then(|| GroupValue::from_group(group, |member| member.assignment.clone()));
         if let Some(parked) = joining {
             reply::join_error(env.ctx, parked, old_id.clone(), ErrorCode::FencedInstanceId);
         }
@@ -322,14 +322,14 @@ impl Shard {
         match state {
             ClassicState::Stable => {
                 let Some(value) = record else {
-                    return self.rebalance_or_complete(
+                    return self.maybe_prepare_rebalance_or_complete_join(
                         env,
                         &join.group,
                         "static member changed its protocols",
                     );
                 };
                 // No rebalance is needed: only persist the new member id.
-                let done = StaticJoin {
+                let deferred = StaticJoin {
                     group: join.group.clone(),
                     instance_id: instance_id.clone(),
                     old_id: old_id.clone(),
@@ -340,7 +340,7 @@ impl Shard {
                     old_leader,
                 };
                 let record = Record::Group { group: join.group, value: Some(value) };
-                self.write(env, vec![record], false, Done::StaticJoin(Box::new(done)))
+                self.write(env, vec![record], false, DeferredEvent::StaticJoin(Box::new(deferred)))
             }
             // The leader may have received the old id, and would assign partitions to it.
             ClassicState::CompletingRebalance => {
@@ -354,25 +354,25 @@ impl Shard {
 
     /// Completes a static member's rejoin once its new id is committed, or reverts it if the append
     /// failed.
-    pub(crate) fn finish_static_join(
+    pub(crate) fn complete_static_join(
         &mut self,
         env: &mut Env<'_, '_>,
         join: StaticJoin,
-        failure: Option<Failure>,
+        failure: Option<WriteFailure>,
     ) {
         let StaticJoin { group: id, instance_id, old_id, new_id, .. } = join;
         let Some(group) = self.groups.classic_mut(&id) else { return };
         let Some(parked) = group.take_joining(&new_id) else { return };
         let is_leader = group.is_leader(&new_id);
-        let Some(Failure { error, in_log }) = failure else {
+        let Some(WriteFailure { error, in_log }) = failure else {
             let response = if parked.version >= 9 {
                 // KIP-814: a returning leader receives the member list but must skip the
                 // assignment.
-                reply::generation(group, &new_id, is_leader).with_skip_assignment(is_leader)
+                reply::join_response(group, &new_id, is_leader).with_skip_assignment(is_leader)
             } else {
                 // An older client would compute an assignment if it were the leader, so send it the
                 // old leader id.
-                reply::generation(group, &new_id, false).with_leader(join.old_leader.unwrap_or_default())
+                reply::join_response(group, &new_id, false).with_leader(join.old_leader.unwrap_or_default())
             };
             return reply::join(env.ctx, parked, response);
         };
@@ -389,7 +389,7 @@ impl Shard {
             None,
         );
         let (_, syncing) = group.replace_static_member(&instance_id, &new_id, &old_id);
-        let response = reply::generation(group, &StrBytes::default(), false)
+        let response = reply::join_response(group, &StrBytes::default(), false)
             .with_leader(join.old_leader.unwrap_or_default())
             .with_error_code(error.code());
         self.cancel_session(env, &id, &new_id);
@@ -403,7 +403,7 @@ impl Shard {
 
 /// Whether the group has capacity for a member. During `PreparingRebalance` only members that have
 /// rejoined count, so after `group.max.size` is lowered, the last members to rejoin are rejected.
-fn accepts(group: &ClassicGroup, member: &StrBytes, max_size: usize) -> bool {
+fn accepts_joining_member(group: &ClassicGroup, member: &StrBytes, max_size: usize) -> bool {
     match group.state() {
         ClassicState::Empty | ClassicState::Dead => true,
         ClassicState::PreparingRebalance => {

@@ -9,20 +9,20 @@ use klamm_wire::messages::leave_group_response::MemberResponse;
 use klamm_wire::messages::{LeaveGroupRequest, LeaveGroupResponse};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::member::Parked;
+use super::member::ParkedRequest;
 use super::state::ClassicState;
 use super::trace::trace_removed;
-use crate::group::done::Done;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::reply;
 use crate::group::shard::Shard;
-use crate::group::write::Wrote;
+use crate::group::write::WriteOutcome;
 
 impl Shard {
     /// Handles a LeaveGroup. Members are identified by member id or, by an admin client, by group
     /// instance id.
     pub(crate) fn leave(&mut self, env: &mut Env<'_, '_>, rc: &RequestContext, request: LeaveGroupRequest) {
-        let asker = Parked { to: rc.reply_to, version: rc.api_version };
+        let requester = ParkedRequest { to: rc.reply_to, version: rc.api_version };
         let identities = if rc.api_version >= 3 {
             request.members
         } else {
@@ -30,14 +30,14 @@ impl Shard {
         };
         let id = request.group_id.0;
         if self.groups.consumer(&id).is_some() {
-            return self.leave_consumer_group(env, &id, asker, identities);
+            return self.leave_consumer_group(env, &id, requester, identities);
         }
         let mut members = Vec::with_capacity(identities.len());
         let mut leaving: SortedMap<StrBytes, &'static str> = SortedMap::new();
-        let mut anyone = false;
+        let mut any_left = false;
         for identity in identities {
-            let result = self.leave_one(env, &id, &identity, &mut leaving);
-            anyone |= result.is_ok();
+            let result = self.resolve_leaving_member(env, &id, &identity, &mut leaving);
+            any_left |= result.is_ok();
             members.push(
                 MemberResponse::default()
                     .with_member_id(identity.member_id)
@@ -45,26 +45,26 @@ impl Shard {
                     .with_error_code(result.err().unwrap_or(ErrorCode::None).code()),
             );
         }
-        self.expel(env, &id, &leaving);
-        let wrote = match self.groups.classic(&id).map(|group| group.state()) {
-            Some(ClassicState::Stable | ClassicState::CompletingRebalance) if anyone => {
-                self.rebalance_or_complete(env, &id, "members left")
+        self.remove_members(env, &id, &leaving);
+        let write_outcome = match self.groups.classic(&id).map(|group| group.state()) {
+            Some(ClassicState::Stable | ClassicState::CompletingRebalance) if any_left => {
+                self.maybe_prepare_rebalance_or_complete_join(env, &id, "members left")
             }
-            Some(ClassicState::PreparingRebalance) if anyone => self.maybe_complete_join(env, &id),
-            _ => Wrote::Nothing,
+            Some(ClassicState::PreparingRebalance) if any_left => self.maybe_complete_join(env, &id),
+            _ => WriteOutcome::Nothing,
         };
         let response = LeaveGroupResponse::default().with_members(members);
-        match wrote {
-            Wrote::Failed(error) => {
-                reply::leave(env.ctx, asker, LeaveGroupResponse::default().with_error_code(error.code()));
+        match write_outcome {
+            WriteOutcome::Failed(error) => {
+                reply::leave(env.ctx, requester, LeaveGroupResponse::default().with_error_code(error.code()));
             }
-            Wrote::Nothing | Wrote::Appended => self.after_writes(env, Done::Leave { asker, response }),
+            WriteOutcome::Nothing | WriteOutcome::Appended => self.after_writes(env, DeferredEvent::Leave { requester, response }),
         }
     }
 
     /// Resolves one member identity and adds it to `leaving` with its cause, so that all members
     /// can be removed in one pass.
-    fn leave_one(
+    fn resolve_leaving_member(
         &mut self,
         env: &mut Env<'_, '_>,
         id: &StrBytes,

@@ -6,7 +6,7 @@ use klamm_wire::StrBytes;
 
 /// A request whose response has not been sent yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Parked {
+pub(crate) struct ParkedRequest {
     pub(crate) to: ReplyTo,
     /// The request's API version.
     pub(crate) version: i16,
@@ -41,9 +41,9 @@ pub(crate) struct Member {
     /// The latest assignment from the leader.
     pub(crate) assignment: Bytes,
     /// The parked JoinGroup request, if any.
-    pub(crate) joining: Option<Parked>,
+    pub(crate) joining: Option<ParkedRequest>,
     /// The parked SyncGroup request, if any.
-    pub(crate) syncing: Option<Parked>,
+    pub(crate) syncing: Option<ParkedRequest>,
     /// Whether the member is still waiting for its first JoinGroup response. It cannot send
     /// heartbeats yet, because it does not know its id.
     pub(crate) is_new: bool,

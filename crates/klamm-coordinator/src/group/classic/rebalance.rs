@@ -8,12 +8,12 @@ use klamm_wire::{ErrorCode, StrBytes};
 use super::group::InitialDelay;
 use super::state::ClassicState;
 use super::trace::{trace_removed, trace_state};
-use crate::group::done::Done;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::records::{GroupValue, Record};
 use crate::group::reply;
 use crate::group::shard::Shard;
-use crate::group::write::Wrote;
+use crate::group::write::WriteOutcome;
 
 /// The minimum delay before the join phase is checked again when no member has rejoined, in
 /// milliseconds.
@@ -22,14 +22,14 @@ const MIN_RETRY_MS: i32 = 100;
 impl Shard {
     /// Starts a rebalance if the state allows it. Otherwise completes the join phase if all members
     /// have joined.
-    pub(crate) fn rebalance_or_complete(
+    pub(crate) fn maybe_prepare_rebalance_or_complete_join(
         &mut self,
         env: &mut Env<'_, '_>,
         id: &StrBytes,
         cause: &'static str,
-    ) -> Wrote {
-        let Some(group) = self.groups.classic(id) else { return Wrote::Nothing };
-        if group.state().may_become(ClassicState::PreparingRebalance) {
+    ) -> WriteOutcome {
+        let Some(group) = self.groups.classic(id) else { return WriteOutcome::Nothing };
+        if group.state().can_transition_to(ClassicState::PreparingRebalance) {
             self.prepare_rebalance(env, id, cause)
         } else {
             self.maybe_complete_join(env, id)
@@ -38,12 +38,12 @@ impl Shard {
 
     /// Completes the join phase if all members have joined. The initial rebalance is excluded: it
     /// always waits for its delay.
-    pub(crate) fn maybe_complete_join(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) -> Wrote {
-        let Some(group) = self.groups.classic(id) else { return Wrote::Nothing };
+    pub(crate) fn maybe_complete_join(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) -> WriteOutcome {
+        let Some(group) = self.groups.classic(id) else { return WriteOutcome::Nothing };
         let complete = group.is(ClassicState::PreparingRebalance)
             && group.previous_state() != ClassicState::Empty
-            && group.all_joined();
-        if complete { self.complete_join(env, id) } else { Wrote::Nothing }
+            && group.has_all_members_joined();
+        if complete { self.complete_join(env, id) } else { WriteOutcome::Nothing }
     }
 
     /// Starts a rebalance, which requires all members to rejoin.
@@ -52,25 +52,25 @@ impl Shard {
         env: &mut Env<'_, '_>,
         id: &StrBytes,
         cause: &'static str,
-    ) -> Wrote {
+    ) -> WriteOutcome {
         let (join_timer, sync_timer) = (self.join_timer(id), self.sync_timer(id));
-        let Some(group) = self.groups.classic_mut(id) else { return Wrote::Nothing };
+        let Some(group) = self.groups.classic_mut(id) else { return WriteOutcome::Nothing };
         let from = group.state();
         group.clear_pending_sync();
         env.cancel_timer(sync_timer);
         if from == ClassicState::CompletingRebalance {
             self.fail_sync(env, id, ErrorCode::RebalanceInProgress);
         }
-        let Some(group) = self.groups.classic_mut(id) else { return Wrote::Nothing };
-        group.become_state(ClassicState::PreparingRebalance, env.wall_ms());
+        let Some(group) = self.groups.classic_mut(id) else { return WriteOutcome::Nothing };
+        group.transition_to(ClassicState::PreparingRebalance, env.wall_ms());
         trace_state(env.ctx, group, from, cause);
         if from != ClassicState::Empty {
-            if group.all_joined() {
+            if group.has_all_members_joined() {
                 return self.complete_join(env, id);
             }
             let timeout_ms = group.rebalance_timeout_ms();
             env.set_timer(join_timer, timeout_ms);
-            return Wrote::Nothing;
+            return WriteOutcome::Nothing;
         }
         // The group is new: wait for more members to join.
         let delay_ms = env.config.initial_rebalance_delay_ms;
@@ -80,7 +80,7 @@ impl Shard {
         if delay_ms > 0 {
             env.set_timer(join_timer, delay_ms);
         }
-        Wrote::Nothing
+        WriteOutcome::Nothing
     }
 
     /// Completes an initial rebalance with zero delay, right after the JoinGroup that started it
@@ -117,51 +117,51 @@ impl Shard {
 
     /// Completes the join phase: removes dynamic members that did not rejoin and starts the next
     /// generation with the rest.
-    fn complete_join(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) -> Wrote {
+    fn complete_join(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) -> WriteOutcome {
         let timer = self.join_timer(id);
         env.cancel_timer(timer.clone());
-        let Some(group) = self.groups.classic_mut(id) else { return Wrote::Nothing };
+        let Some(group) = self.groups.classic_mut(id) else { return WriteOutcome::Nothing };
         group.initial_delay = None;
-        let gone = group.remove_where(|member| member.joining.is_none() && !member.is_static());
-        for member in &gone {
+        let removed_members = group.remove_where(|member| member.joining.is_none() && !member.is_static());
+        for member in &removed_members {
             trace_removed(env.ctx, id, &member.id, "did not join in time");
             self.cancel_session(env, id, &member.id);
         }
-        let Some(group) = self.groups.classic_mut(id) else { return Wrote::Nothing };
+        let Some(group) = self.groups.classic_mut(id) else { return WriteOutcome::Nothing };
         if !group.elect_joined_leader() && group.members().len() > 0 {
             // Only static members are left and none has rejoined, so wait for their sessions to
             // expire. Enforce a minimum delay: a client's rebalance timeout of 0 would make the
             // broker busy-loop.
             let timeout_ms = group.rebalance_timeout_ms().max(MIN_RETRY_MS);
             env.set_timer(timer, timeout_ms);
-            return Wrote::Nothing;
+            return WriteOutcome::Nothing;
         }
         let from = group.state();
-        group.next_generation(env.wall_ms());
+        group.init_next_generation(env.wall_ms());
         trace_state(env.ctx, group, from, "join phase complete");
         if group.is(ClassicState::Empty) {
-            let value = Some(GroupValue::of(group, |_| bytes::Bytes::new()));
+            let value = Some(GroupValue::from_group(group, |_| bytes::Bytes::new()));
             let record = Record::Group { group: id.clone(), value };
             // If the write fails, a failover restores the old generation, whose members then time
             // out.
-            return self.write(env, vec![record], false, Done::Nothing);
+            return self.write(env, vec![record], false, DeferredEvent::Noop);
         }
-        self.answer_joins(env, id);
-        Wrote::Nothing
+        self.send_join_responses(env, id);
+        WriteOutcome::Nothing
     }
 
-    fn answer_joins(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) {
+    fn send_join_responses(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) {
         let sync_timer = self.sync_timer(id);
         let Some(group) = self.groups.classic_mut(id) else { return };
         group.expect_sync_from_all();
         let rebalance_timeout_ms = group.rebalance_timeout_ms();
-        let common = reply::generation(group, &StrBytes::default(), false);
+        let common = reply::join_response(group, &StrBytes::default(), false);
         // Built once, for the leader. The other members get an empty list.
         let mut members = reply::members(group);
         let leader = group.leader().cloned().unwrap_or_default();
-        let present: Vec<(StrBytes, i32)> =
+        let sessions: Vec<(StrBytes, i32)> =
             group.members().map(|m| (m.id.clone(), m.session_timeout_ms)).collect();
-        for (member, session_timeout_ms) in present {
+        for (member, session_timeout_ms) in sessions {
             let Some(group) = self.groups.classic_mut(id) else { return };
             if let Some(state) = group.member_mut(&member) {
                 state.is_new = false;
@@ -181,13 +181,13 @@ impl Shard {
     /// Handles the sync phase timeout by removing the members that sent no SyncGroup.
     pub(crate) fn on_sync_timeout(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) {
         let Some(group) = self.groups.classic_mut(id) else { return };
-        let waits = matches!(group.state(), ClassicState::CompletingRebalance | ClassicState::Stable);
-        if !waits || group.all_synced() {
+        let expects_sync = matches!(group.state(), ClassicState::CompletingRebalance | ClassicState::Stable);
+        if !expects_sync || group.all_synced() {
             return;
         }
-        let silent = group.take_pending_sync();
-        let gone = group.remove_where(|member| silent.contains(&member.id));
-        for member in gone {
+        let unsynced = group.take_pending_sync();
+        let removed_members = group.remove_where(|member| unsynced.contains(&member.id));
+        for member in removed_members {
             trace_removed(env.ctx, id, &member.id, "did not sync in time");
             if let Some(parked) = member.joining {
                 reply::join_error(env.ctx, parked, StrBytes::default(), ErrorCode::UnknownMemberId);
@@ -204,7 +204,7 @@ impl Shard {
         if group.is_pending_member(member) {
             group.remove(member);
             trace_removed(env.ctx, id, member, "never joined with the id it was given");
-            if group.is(ClassicState::PreparingRebalance) && group.all_joined() {
+            if group.is(ClassicState::PreparingRebalance) && group.has_all_members_joined() {
                 let _ = self.complete_join(env, id);
             }
             return;
@@ -223,20 +223,20 @@ impl Shard {
         member: &StrBytes,
         cause: &'static str,
     ) {
-        self.expel(env, id, &SortedMap::from([(member.clone(), cause)]));
+        self.remove_members(env, id, &SortedMap::from([(member.clone(), cause)]));
         let Some(group) = self.groups.classic(id) else { return };
         let _ = match group.state() {
             ClassicState::Stable | ClassicState::CompletingRebalance => {
-                self.rebalance_or_complete(env, id, "a member's session expired")
+                self.maybe_prepare_rebalance_or_complete_join(env, id, "a member's session expired")
             }
-            ClassicState::PreparingRebalance if group.all_joined() => self.complete_join(env, id),
-            _ => Wrote::Nothing,
+            ClassicState::PreparingRebalance if group.has_all_members_joined() => self.complete_join(env, id),
+            _ => WriteOutcome::Nothing,
         };
     }
 
     /// Removes members, each with its cause, and fails their parked JoinGroup requests. A client
     /// that is still alive then rejoins.
-    pub(crate) fn expel(
+    pub(crate) fn remove_members(
         &mut self,
         env: &mut Env<'_, '_>,
         id: &StrBytes,
@@ -253,7 +253,7 @@ impl Shard {
                 reply::join_error(env.ctx, parked, StrBytes::default(), ErrorCode::UnknownMemberId);
             }
             if let Some(parked) = removed.syncing {
-                reply::forget(env.ctx, parked, "SyncGroup", id, &removed.id, "the member was removed");
+                reply::drop_request(env.ctx, parked, "SyncGroup", id, &removed.id, "the member was removed");
             }
             self.cancel_session(env, id, &removed.id);
         }

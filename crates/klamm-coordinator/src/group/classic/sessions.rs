@@ -17,7 +17,7 @@ impl Shard {
     ) {
         // The timer must hold the group's own copies of the ids, not slices of a request.
         let Some(group) = self.groups.classic(group) else { return };
-        let Some(member) = group.known_id(member) else { return };
+        let Some(member) = group.stored_member_id(member) else { return };
         let timer = GroupTimer::Session {
             partition: self.partition,
             group: group.id().clone(),

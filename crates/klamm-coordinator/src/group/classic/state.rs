@@ -41,7 +41,7 @@ impl ClassicState {
     }
 
     /// Whether the transition from this state to `next` is valid.
-    pub(crate) const fn may_become(self, next: Self) -> bool {
+    pub(crate) const fn can_transition_to(self, next: Self) -> bool {
         match next {
             Self::Empty | Self::CompletingRebalance => matches!(self, Self::PreparingRebalance),
             Self::PreparingRebalance => {
@@ -58,12 +58,12 @@ mod tests {
     use super::ClassicState;
 
     #[test]
-    fn the_transition_table_is_kafkas() {
+    fn transition_table_matches_kafka() {
         let table: Vec<String> = ClassicState::ALL
             .iter()
             .map(|from| {
                 let next: Vec<&str> =
-                    ClassicState::ALL.iter().filter(|to| from.may_become(**to)).map(|to| to.name()).collect();
+                    ClassicState::ALL.iter().filter(|to| from.can_transition_to(**to)).map(|to| to.name()).collect();
                 format!("{} -> {}", from.name(), next.join(", "))
             })
             .collect();

@@ -8,12 +8,12 @@ use klamm_wire::messages::{HeartbeatRequest, SyncGroupRequest, SyncGroupResponse
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::group::ClassicGroup;
-use super::member::Parked;
+use super::member::ParkedRequest;
 use super::state::ClassicState;
 use super::trace::trace_state;
-use crate::copies::own_bytes;
+use crate::owned::to_owned_bytes;
 use crate::group::GroupTimer;
-use crate::group::done::Done;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::records::{GroupValue, Record};
 use crate::group::reply;
@@ -25,57 +25,57 @@ impl Shard {
         if self.groups.consumer(&request.group_id.0).is_some() {
             return self.sync_consumer_group(env, rc, &request);
         }
-        let asker = Parked { to: rc.reply_to, version: rc.api_version };
+        let requester = ParkedRequest { to: rc.reply_to, version: rc.api_version };
         let Some(group) = self.groups.classic_mut(&request.group_id.0) else {
-            return reply::sync_error(env.ctx, asker, ErrorCode::UnknownMemberId);
+            return reply::sync_error(env.ctx, requester, ErrorCode::UnknownMemberId);
         };
         let id = group.id().clone();
         if let Err(error) = validate_sync(group, &request) {
-            return reply::sync_error(env.ctx, asker, error);
+            return reply::sync_error(env.ctx, requester, error);
         }
         if matches!(group.state(), ClassicState::CompletingRebalance | ClassicState::Stable)
-            && group.synced(&request.member_id)
+            && group.mark_synced(&request.member_id)
         {
             env.cancel_timer(GroupTimer::Sync { partition: self.partition, group: id.clone() });
         }
         match group.state() {
             ClassicState::CompletingRebalance => {
                 let is_leader = group.is_leader(&request.member_id);
-                let before = group.member_mut(&request.member_id).and_then(|m| m.syncing.replace(asker));
-                if let Some(parked) = before {
+                let superseded = group.member_mut(&request.member_id).and_then(|m| m.syncing.replace(requester));
+                if let Some(parked) = superseded {
                     let cause = "another one followed";
-                    reply::forget(env.ctx, parked, "SyncGroup", &id, &request.member_id, cause);
+                    reply::drop_request(env.ctx, parked, "SyncGroup", &id, &request.member_id, cause);
                 }
                 if is_leader {
-                    self.take_assignment(env, &id, request);
+                    self.store_assignment(env, &id, request);
                 }
             }
             ClassicState::Stable => {
                 let assignment =
                     group.member(&request.member_id).map(|m| m.assignment.clone()).unwrap_or_default();
-                reply::sync(env.ctx, asker, assignment_response(group, assignment));
+                reply::sync(env.ctx, requester, assignment_response(group, assignment));
             }
             ClassicState::PreparingRebalance | ClassicState::Empty | ClassicState::Dead => {
-                reply::sync_error(env.ctx, asker, ErrorCode::RebalanceInProgress);
+                reply::sync_error(env.ctx, requester, ErrorCode::RebalanceInProgress);
             }
         }
     }
 
     /// Writes the leader's assignment to the log. The members receive it once it is committed.
-    fn take_assignment(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, request: SyncGroupRequest) {
+    fn store_assignment(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, request: SyncGroupRequest) {
         let Some(group) = self.groups.classic(id) else { return };
         let assignments: SortedMap<StrBytes, Bytes> =
-            request.assignments.into_iter().map(|a| (a.member_id, own_bytes(&a.assignment))).collect();
+            request.assignments.into_iter().map(|a| (a.member_id, to_owned_bytes(&a.assignment))).collect();
         let generation = group.generation();
-        let value = GroupValue::of(group, |m| assignments.get(&m.id).cloned().unwrap_or_default());
+        let value = GroupValue::from_group(group, |m| assignments.get(&m.id).cloned().unwrap_or_default());
         let record = Record::Group { group: id.clone(), value: Some(value) };
-        let done = Done::Sync { group: id.clone(), generation, assignments };
-        let _ = self.write(env, vec![record], false, done);
+        let deferred = DeferredEvent::Sync { group: id.clone(), generation, assignments };
+        let _ = self.write(env, vec![record], false, deferred);
     }
 
     /// Transitions the group to `Stable` once the assignment is committed. If the write failed,
     /// starts a new rebalance.
-    pub(crate) fn finish_sync(
+    pub(crate) fn complete_sync(
         &mut self,
         env: &mut Env<'_, '_>,
         id: &StrBytes,
@@ -90,16 +90,16 @@ impl Shard {
         }
         if let Some(error) = error {
             self.fail_sync(env, id, error);
-            let _ = self.rebalance_or_complete(env, id, "assignment could not be stored");
+            let _ = self.maybe_prepare_rebalance_or_complete_join(env, id, "assignment could not be stored");
             return;
         }
         for member in group.members_mut() {
             member.assignment = assignments.get(&member.id).cloned().unwrap_or_default();
         }
         let from = group.state();
-        group.become_state(ClassicState::Stable, env.wall_ms());
+        group.transition_to(ClassicState::Stable, env.wall_ms());
         trace_state(env.ctx, group, from, "assignment stored");
-        self.answer_syncs(env, id, None);
+        self.send_sync_responses(env, id, None);
     }
 
     /// Clears the assignments and fails all parked SyncGroup requests.
@@ -108,12 +108,12 @@ impl Shard {
         for member in group.members_mut() {
             member.assignment = Bytes::new();
         }
-        self.answer_syncs(env, id, Some(error));
+        self.send_sync_responses(env, id, Some(error));
     }
 
-    fn answer_syncs(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: Option<ErrorCode>) {
+    fn send_sync_responses(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: Option<ErrorCode>) {
         let Some(group) = self.groups.classic_mut(id) else { return };
-        let waiting: Vec<(StrBytes, i32, Bytes, Parked)> = group
+        let waiting: Vec<(StrBytes, i32, Bytes, ParkedRequest)> = group
             .members_mut()
             .filter_map(|m| {
                 let parked = m.syncing.take()?;
@@ -142,16 +142,16 @@ impl Shard {
         if self.groups.consumer(id).is_some() {
             return self.heartbeat_consumer_group(env, rc, request);
         }
-        match self.check_heartbeat(request) {
-            Ok((session_timeout_ms, answer)) => {
+        match self.validate_heartbeat(request) {
+            Ok((session_timeout_ms, response_error)) => {
                 self.restart_session(env, id, &request.member_id, session_timeout_ms);
-                self.after_writes(env, Done::Heartbeat { to: rc.reply_to, error: answer });
+                self.after_writes(env, DeferredEvent::Heartbeat { to: rc.reply_to, error: response_error });
             }
             Err(error) => reply::heartbeat(env.ctx, rc.reply_to, error),
         }
     }
 
-    fn check_heartbeat(&self, request: &HeartbeatRequest) -> Result<(i32, ErrorCode), ErrorCode> {
+    fn validate_heartbeat(&self, request: &HeartbeatRequest) -> Result<(i32, ErrorCode), ErrorCode> {
         let group = self.groups.classic(&request.group_id.0).ok_or(ErrorCode::UnknownMemberId)?;
         if group.is(ClassicState::Dead) {
             return Err(ErrorCode::CoordinatorNotAvailable);
@@ -161,13 +161,13 @@ impl Shard {
             return Err(ErrorCode::IllegalGeneration);
         }
         let member = group.member(&request.member_id).ok_or(ErrorCode::UnknownMemberId)?;
-        let answer = match group.state() {
+        let response_error = match group.state() {
             ClassicState::PreparingRebalance => ErrorCode::RebalanceInProgress,
             // A consumer starts sending heartbeats as soon as it receives its JoinGroup response.
             ClassicState::CompletingRebalance | ClassicState::Stable => ErrorCode::None,
             ClassicState::Empty | ClassicState::Dead => return Err(ErrorCode::UnknownMemberId),
         };
-        Ok((member.session_timeout_ms, answer))
+        Ok((member.session_timeout_ms, response_error))
     }
 }
 
@@ -182,8 +182,8 @@ fn validate_sync(group: &ClassicGroup, request: &SyncGroupRequest) -> Result<(),
         return Err(ErrorCode::IllegalGeneration);
     }
     // KIP-559: validate the protocol type and name if the request includes them.
-    let differs = |said: &Option<StrBytes>, known: Option<&StrBytes>| {
-        said.is_some() && known.is_some() && said.as_ref() != known
+    let differs = |requested: &Option<StrBytes>, expected: Option<&StrBytes>| {
+        requested.is_some() && expected.is_some() && requested.as_ref() != expected
     };
     if differs(&request.protocol_type, group.protocol_type())
         || differs(&request.protocol_name, group.protocol_name())

@@ -18,7 +18,7 @@ impl Shard {
         cause: &'static str,
     ) {
         let from = group.state();
-        group.become_state(next, env.wall_ms());
+        group.transition_to(next, env.wall_ms());
         trace_state(env.ctx, group, from, cause);
     }
 }

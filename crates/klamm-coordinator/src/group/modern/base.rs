@@ -27,12 +27,12 @@ impl ModernGroup {
     /// Creates a group that has not been persisted yet. Since 4.3 the first epoch that members see
     /// is 2, and the target assignment starts at the epoch before that
     /// (`TargetAssignmentMetadata.INITIAL`).
-    pub(crate) fn new(id: StrBytes, first_epoch: i32) -> Self {
+    pub(crate) fn new(id: StrBytes, initial_epoch: i32) -> Self {
         Self {
             id,
-            epoch: first_epoch,
+            epoch: initial_epoch,
             metadata_hash: 0,
-            target: TargetAssignment::new(first_epoch),
+            target: TargetAssignment::new(initial_epoch),
             subscriptions: Subscriptions::default(),
             checked: None,
         }
@@ -57,7 +57,7 @@ impl ModernGroup {
     }
 
     /// Computes the hash of the subscribed topics' current metadata.
-    pub(crate) fn hash_of(subscriptions: &Subscriptions, host: &dyn Host) -> i64 {
+    pub(crate) fn compute_metadata_hash(subscriptions: &Subscriptions, host: &dyn Host) -> i64 {
         hash::group_hash(subscriptions.topics().filter_map(|topic| hash::topic_hash(topic, host)))
     }
 }

@@ -29,7 +29,7 @@ impl TargetAssignment {
     }
 
     /// Returns a copy of a member's target partitions; empty if it has no entry.
-    pub(crate) fn of(&self, member: &StrBytes) -> Partitions {
+    pub(crate) fn for_member(&self, member: &StrBytes) -> Partitions {
         self.members.get(member).cloned().unwrap_or_default()
     }
 
@@ -48,7 +48,7 @@ impl TargetAssignment {
     /// Whether the next assignment can be computed (KIP-1263): immediately if there is none yet or
     /// its timestamp is unknown, otherwise once the interval has elapsed. An interval of 0 never
     /// delays it, even if the clock went backwards.
-    pub(crate) const fn may_recompute(&self, interval_ms: i32, wall_ms: i64) -> bool {
+    pub(crate) const fn can_recompute(&self, interval_ms: i32, wall_ms: i64) -> bool {
         self.timestamp_ms == 0
             || interval_ms == 0
             || wall_ms >= self.timestamp_ms.saturating_add(interval_ms as i64)

@@ -15,12 +15,12 @@ use klamm_wire::messages::{GroupId, OffsetCommitRequest, OffsetDeleteRequest, Of
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::store::{OffsetAndMetadata, View};
-use crate::copies::own;
+use crate::owned::to_owned_str;
 use crate::group::GroupTimer;
 use crate::group::classic::state::ClassicState;
-use crate::group::done::Done;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
-use crate::group::gather::GatherId;
+use crate::group::aggregate::ResponseId;
 use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
@@ -36,28 +36,28 @@ impl Shard {
         env: &mut Env<'_, '_>,
         rc: &RequestContext,
         request: OffsetCommitRequest,
-        refused: Vec<OffsetCommitResponseTopic>,
+        rejected: Vec<OffsetCommitResponseTopic>,
     ) {
         let to = rc.reply_to;
-        if let Err(error) = self.accept_commit(env, rc, &request) {
+        if let Err(error) = self.validate_commit(env, rc, &request) {
             let topics = commit_error(&request, error);
-            return self.finish(env, Done::Commit { to, refused, topics }, Ok(()));
+            return self.complete_deferred(env, DeferredEvent::Commit { to, rejected, topics }, Ok(()));
         }
         let wall_ms = env.wall_ms();
         let expire_timestamp =
             (request.retention_time_ms != -1).then(|| wall_ms.saturating_add(request.retention_time_ms));
         let group = match self.groups.group(&request.group_id.0) {
             Some(group) => group.id().clone(),
-            None => own(&request.group_id),
+            None => to_owned_str(&request.group_id),
         };
         let mut records = Vec::new();
         let mut topics = Vec::with_capacity(request.topics.len());
         for topic in request.topics {
-            let id = env.config.kept_id(topic.topic_id);
+            let id = env.config.stored_topic_id(topic.topic_id);
             let mut partitions = Vec::with_capacity(topic.partitions.len());
             for partition in topic.partitions {
                 let too_large =
-                    is_longer(partition.committed_metadata.as_ref(), env.config.metadata_max_size);
+                    exceeds_length(partition.committed_metadata.as_ref(), env.config.metadata_max_size);
                 let error = if too_large { ErrorCode::OffsetMetadataTooLarge } else { ErrorCode::None };
                 partitions.push(
                     OffsetCommitResponsePartition::default()
@@ -69,7 +69,7 @@ impl Shard {
                         group: group.clone(),
                         topic: topic.name.0.clone(),
                         partition: partition.partition_index,
-                        value: Some(position(partition, wall_ms, expire_timestamp, id)),
+                        value: Some(offset_and_metadata(partition, wall_ms, expire_timestamp, id)),
                     });
                 }
             }
@@ -80,15 +80,15 @@ impl Shard {
                     .with_partitions(partitions),
             );
         }
-        let done = Done::Commit { to, refused, topics };
+        let deferred = DeferredEvent::Commit { to, rejected, topics };
         if records.is_empty() {
-            self.after_writes(env, done);
+            self.after_writes(env, deferred);
         } else {
-            let _ = self.write(env, records, true, done);
+            let _ = self.write(env, records, true, deferred);
         }
     }
 
-    fn accept_commit(
+    fn validate_commit(
         &mut self,
         env: &mut Env<'_, '_>,
         rc: &RequestContext,
@@ -109,12 +109,12 @@ impl Shard {
             Group::Classic(group) => group,
             Group::Consumer(group) => {
                 let max = env.config.metadata_max_size;
-                let fits = |metadata: Option<&StrBytes>| !is_longer(metadata, max);
+                let fits = |metadata: Option<&StrBytes>| !exceeds_length(metadata, max);
                 return group.validate_offset_commit(request, rc.api_version, env.config.release, fits);
             }
             Group::Streams(group) => {
                 let max = env.config.metadata_max_size;
-                let fits = |metadata: Option<&StrBytes>| !is_longer(metadata, max);
+                let fits = |metadata: Option<&StrBytes>| !exceeds_length(metadata, max);
                 return group.validate_offset_commit(request, rc.api_version, fits);
             }
             // A share group stores its offsets at the share coordinator.
@@ -147,7 +147,7 @@ impl Shard {
         };
         if let Err(error) = valid {
             let response = OffsetDeleteResponse::default().with_error_code(error.code());
-            return self.finish(env, Done::OffsetDelete { to, response }, Ok(()));
+            return self.complete_deferred(env, DeferredEvent::OffsetDelete { to, response }, Ok(()));
         }
         let mut records = Vec::new();
         let mut known: SortedMap<StrBytes, usize> =
@@ -175,11 +175,11 @@ impl Shard {
             });
             response.topics[at].partitions.extend(partitions);
         }
-        let done = Done::OffsetDelete { to, response };
+        let deferred = DeferredEvent::OffsetDelete { to, response };
         if records.is_empty() {
-            self.after_writes(env, done);
+            self.after_writes(env, deferred);
         } else {
-            let _ = self.write(env, records, true, done);
+            let _ = self.write(env, records, true, deferred);
         }
     }
 
@@ -188,20 +188,20 @@ impl Shard {
     pub(crate) fn delete_groups(
         &mut self,
         env: &mut Env<'_, '_>,
-        gather: GatherId,
+        response_id: ResponseId,
         mut ids: Vec<(usize, StrBytes)>,
     ) {
-        ids.retain(|(slot, id)| !self.begins_share_deletion(env, gather, *slot, id));
+        ids.retain(|(slot, id)| !self.maybe_start_share_deletion(env, response_id, *slot, id));
         if !ids.is_empty() {
-            self.delete_now(env, gather, ids);
+            self.delete_groups_now(env, response_id, ids);
         }
     }
 
     /// Immediately deletes groups that have no state at the share coordinator.
-    pub(crate) fn delete_now(
+    pub(crate) fn delete_groups_now(
         &mut self,
         env: &mut Env<'_, '_>,
-        gather: GatherId,
+        response_id: ResponseId,
         ids: Vec<(usize, StrBytes)>,
     ) {
         let mut records = Vec::new();
@@ -222,11 +222,11 @@ impl Shard {
                 .with_error_code(error.code());
             results.push((slot, result));
         }
-        let done = Done::Delete { gather, results };
+        let deferred = DeferredEvent::Delete { response_id, results };
         if records.is_empty() {
-            self.after_writes(env, done);
+            self.after_writes(env, deferred);
         } else {
-            let _ = self.write(env, records, true, done);
+            let _ = self.write(env, records, true, deferred);
         }
     }
 
@@ -292,9 +292,9 @@ impl Shard {
         let mut next: Option<i64> = None;
         for (id, group) in self.groups.iter() {
             let base = expiry_base(group);
-            let mut stays = self.pending.has_group(id);
+            let mut is_retained = self.pending.has_group(id);
             for (topic, partition, value) in self.offsets.of_group(View::Latest, id) {
-                stays = true;
+                is_retained = true;
                 if self.pending.contains(id, topic, partition) || group.is_subscribed_to(topic) {
                     continue;
                 }
@@ -306,7 +306,7 @@ impl Shard {
                 };
                 next = Some(next.map_or(at, |next| next.min(at)));
             }
-            if !stays && group.is_empty() && !matches!(group, Group::Share(_)) {
+            if !is_retained && group.is_empty() && !matches!(group, Group::Share(_)) {
                 return Some(i64::MIN);
             }
         }
@@ -314,23 +314,23 @@ impl Shard {
     }
 
     /// Deletes the offsets of deleted topics.
-    pub(crate) fn forget_topics(&mut self, env: &mut Env<'_, '_>, deleted: &[(StrBytes, Uuid)]) {
+    pub(crate) fn delete_topic_offsets(&mut self, env: &mut Env<'_, '_>, deleted: &[(StrBytes, Uuid)]) {
         let mut records = Vec::new();
         // Keep the offsets of a topic that was recreated with the same name.
-        let is_gone = |topic: &StrBytes, value: &OffsetAndMetadata| {
+        let is_deleted = |topic: &StrBytes, value: &OffsetAndMetadata| {
             deleted.iter().any(|(name, topic_id)| {
                 name == topic && (value.topic_id.is_nil() || value.topic_id == *topic_id)
             })
         };
         for id in self.offsets.groups() {
             for (topic, partition, value) in self.offsets.of_group(View::Latest, id) {
-                if is_gone(topic, value) {
+                if is_deleted(topic, value) {
                     records.push(tombstone(id, topic, partition));
                 }
             }
         }
         for ((group, topic, partition), pending) in self.pending.iter() {
-            if is_gone(topic, &pending.value) {
+            if is_deleted(topic, &pending.value) {
                 records.push(tombstone(group, topic, *partition));
             }
         }
@@ -340,7 +340,7 @@ impl Shard {
     fn write_tombstones(&mut self, env: &mut Env<'_, '_>, mut records: Vec<Record>) {
         while !records.is_empty() {
             let rest = records.split_off(records.len().min(TOMBSTONES_PER_BATCH));
-            let _ = self.write(env, records, true, Done::Nothing);
+            let _ = self.write(env, records, true, DeferredEvent::Noop);
             records = rest;
         }
     }
@@ -377,7 +377,7 @@ fn expiry_base(group: &Group) -> ExpiryBase {
     }
 }
 
-fn position(
+fn offset_and_metadata(
     partition: OffsetCommitRequestPartition,
     commit_timestamp: i64,
     expire_timestamp: Option<i64>,
@@ -386,11 +386,11 @@ fn position(
     OffsetAndMetadata {
         offset: partition.committed_offset,
         leader_epoch: partition.committed_leader_epoch,
-        metadata: partition.committed_metadata.as_ref().map(own).unwrap_or_default(),
+        metadata: partition.committed_metadata.as_ref().map(to_owned_str).unwrap_or_default(),
         // In version 1 the client can set the commit timestamp.
         commit_timestamp: match partition.commit_timestamp {
             -1 => commit_timestamp,
-            said => said,
+            requested => requested,
         },
         expire_timestamp,
         topic_id,
@@ -398,7 +398,7 @@ fn position(
 }
 
 /// Whether a string has more than `max` UTF-16 code units. Kafka counts Java characters.
-pub(crate) fn is_longer(text: Option<&StrBytes>, max: usize) -> bool {
+pub(crate) fn exceeds_length(text: Option<&StrBytes>, max: usize) -> bool {
     // A string never has more UTF-16 code units than bytes.
     text.is_some_and(|text| text.len() > max && text.encode_utf16().count() > max)
 }

@@ -9,9 +9,9 @@ use klamm_wire::messages::offset_fetch_response::{
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::store::{OffsetAndMetadata, View};
-use crate::group::done::Done;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
-use crate::group::gather::GatherId;
+use crate::group::aggregate::ResponseId;
 use crate::group::shard::Shard;
 
 /// One group's entry in an OffsetFetch request.
@@ -25,11 +25,11 @@ pub struct GroupFetch {
     /// The requested topics; `None` for all.
     pub topics: Option<Vec<OffsetFetchRequestTopics>>,
     /// The results for unknown topic ids, which the broker has already rejected.
-    pub refused: Vec<OffsetFetchResponseTopics>,
+    pub rejected: Vec<OffsetFetchResponseTopics>,
 }
 
 /// The first version that identifies topics by id.
-const FIRST_WITH_IDS: i16 = 10;
+const FIRST_VERSION_WITH_TOPIC_IDS: i16 = 10;
 
 impl GroupFetch {
     /// Returns a result that fails the whole group with `error`. Version 1 has only partition-level
@@ -43,7 +43,7 @@ impl GroupFetch {
             let partitions = topic
                 .partition_indexes
                 .iter()
-                .map(|index| position(*index, None).with_error_code(error.code()));
+                .map(|index| partition_result(*index, None).with_error_code(error.code()));
             OffsetFetchResponseTopics::default()
                 .with_name(topic.name.clone())
                 .with_partitions(partitions.collect())
@@ -59,7 +59,7 @@ impl Shard {
     pub(crate) fn fetch_offsets(
         &mut self,
         env: &mut Env<'_, '_>,
-        gather: GatherId,
+        response_id: ResponseId,
         slot: usize,
         version: i16,
         require_stable: bool,
@@ -68,20 +68,20 @@ impl Shard {
         if let Some(group) = self.groups.consumer(&fetch.group)
             && let Err(error) = group.validate_offset_fetch(fetch.member.as_ref(), fetch.member_epoch)
         {
-            return env.gathers.fetched(env.ctx, gather, slot, fetch.error(version, error));
+            return env.aggregator.set_fetch_result(env.ctx, response_id, slot, fetch.error(version, error));
         }
         if let Some(group) = self.groups.streams(&fetch.group)
             && let Err(error) = group.validate_offset_fetch(fetch.member.as_ref(), fetch.member_epoch)
         {
-            return env.gathers.fetched(env.ctx, gather, slot, fetch.error(version, error));
+            return env.aggregator.set_fetch_result(env.ctx, response_id, slot, fetch.error(version, error));
         }
         let view = if require_stable { View::Latest } else { View::Committed };
-        let is_of_all = fetch.topics.is_none();
+        let fetches_all_topics = fetch.topics.is_none();
         let mut topics = match fetch.topics {
             Some(topics) => topics.into_iter().map(|t| self.fetch_topic(view, &fetch.group, t)).collect(),
             None => self.fetch_all(view, &fetch.group),
         };
-        if is_of_all && version >= FIRST_WITH_IDS {
+        if fetches_all_topics && version >= FIRST_VERSION_WITH_TOPIC_IDS {
             // The response identifies topics by id, so omit deleted topics.
             topics.retain_mut(|topic: &mut OffsetFetchResponseTopics| {
                 let known = env.host.topic(&topic.name);
@@ -89,13 +89,13 @@ impl Shard {
                 known.is_some()
             });
         }
-        topics.extend(fetch.refused);
+        topics.extend(fetch.rejected);
         let group =
             OffsetFetchResponseGroup::default().with_group_id(GroupId::from(fetch.group)).with_topics(topics);
         if require_stable {
-            self.after_writes(env, Done::Fetch { gather, slot, version, group });
+            self.after_writes(env, DeferredEvent::Fetch { response_id, slot, version, group });
         } else {
-            env.gathers.fetched(env.ctx, gather, slot, group);
+            env.aggregator.set_fetch_result(env.ctx, response_id, slot, group);
         }
     }
 
@@ -113,7 +113,7 @@ impl Shard {
             // Ignore an offset that was committed for an earlier topic with the same name.
             let value = value
                 .filter(|v| v.topic_id.is_nil() || topic.topic_id.is_nil() || v.topic_id == topic.topic_id);
-            position(*index, value)
+            partition_result(*index, value)
         });
         let partitions = partitions.collect();
         OffsetFetchResponseTopics::default()
@@ -133,7 +133,7 @@ impl Shard {
                 let is_pending = view == View::Latest && self.pending.contains(group, topic, partition);
                 last.partitions.push(match is_pending {
                     true => unstable(partition),
-                    false => position(partition, Some(value)),
+                    false => partition_result(partition, Some(value)),
                 });
             }
         }
@@ -144,10 +144,10 @@ impl Shard {
 /// Returns `UNSTABLE_OFFSET_COMMIT` for an offset that an open transaction may still change. The
 /// client must retry (KIP-447).
 fn unstable(partition: i32) -> OffsetFetchResponsePartitions {
-    position(partition, None).with_error_code(ErrorCode::UnstableOffsetCommit.code())
+    partition_result(partition, None).with_error_code(ErrorCode::UnstableOffsetCommit.code())
 }
 
-fn position(partition: i32, value: Option<&OffsetAndMetadata>) -> OffsetFetchResponsePartitions {
+fn partition_result(partition: i32, value: Option<&OffsetAndMetadata>) -> OffsetFetchResponsePartitions {
     let response = OffsetFetchResponsePartitions::default().with_partition_index(partition);
     match value {
         Some(value) => response

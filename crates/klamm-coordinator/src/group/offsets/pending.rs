@@ -7,7 +7,7 @@ use klamm_wire::StrBytes;
 use super::store::OffsetAndMetadata;
 
 /// A group id, topic and partition.
-type Place = (StrBytes, StrBytes, i32);
+type OffsetKey = (StrBytes, StrBytes, i32);
 
 /// An offset committed in an open transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,9 +20,9 @@ pub(crate) struct PendingOffset {
 /// The offsets of all open transactions.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct PendingOffsets {
-    by_producer: SortedMap<i64, SortedMap<Place, PendingOffset>>,
+    by_producer: SortedMap<i64, SortedMap<OffsetKey, PendingOffset>>,
     /// The ids of the producers that have a pending offset for each key.
-    open: SortedMap<Place, SortedSet<i64>>,
+    producers_by_key: SortedMap<OffsetKey, SortedSet<i64>>,
 }
 
 impl PendingOffsets {
@@ -30,23 +30,23 @@ impl PendingOffsets {
     pub(crate) fn add(
         &mut self,
         producer_id: i64,
-        place: Place,
+        key: OffsetKey,
         record_offset: i64,
         value: OffsetAndMetadata,
     ) {
-        self.open.entry(place.clone()).or_default().insert(producer_id);
-        let of_producer = self.by_producer.entry(producer_id).or_default();
-        of_producer.insert(place, PendingOffset { record_offset, value });
+        self.producers_by_key.entry(key.clone()).or_default().insert(producer_id);
+        let producer_offsets = self.by_producer.entry(producer_id).or_default();
+        producer_offsets.insert(key, PendingOffset { record_offset, value });
     }
 
     /// Removes and returns a producer's pending offsets when its transaction commits or aborts.
-    pub(crate) fn end(&mut self, producer_id: i64) -> SortedMap<Place, PendingOffset> {
+    pub(crate) fn take_transaction(&mut self, producer_id: i64) -> SortedMap<OffsetKey, PendingOffset> {
         let ended = self.by_producer.remove(&producer_id).unwrap_or_default();
-        for place in ended.keys() {
-            if let Some(producers) = self.open.get_mut(place) {
+        for key in ended.keys() {
+            if let Some(producers) = self.producers_by_key.get_mut(key) {
                 producers.remove(&producer_id);
                 if producers.is_empty() {
-                    self.open.remove(place);
+                    self.producers_by_key.remove(key);
                 }
             }
         }
@@ -54,15 +54,15 @@ impl PendingOffsets {
     }
 
     /// Removes all pending offsets for a key, when its tombstone is replayed.
-    pub(crate) fn forget(&mut self, group: &StrBytes, topic: &StrBytes, partition: i32) {
-        if self.open.is_empty() {
+    pub(crate) fn remove(&mut self, group: &StrBytes, topic: &StrBytes, partition: i32) {
+        if self.producers_by_key.is_empty() {
             return;
         }
-        let place = (group.clone(), topic.clone(), partition);
-        for producer_id in self.open.remove(&place).into_iter().flatten() {
-            if let Some(of_producer) = self.by_producer.get_mut(&producer_id) {
-                of_producer.remove(&place);
-                if of_producer.is_empty() {
+        let key = (group.clone(), topic.clone(), partition);
+        for producer_id in self.producers_by_key.remove(&key).into_iter().flatten() {
+            if let Some(producer_offsets) = self.by_producer.get_mut(&producer_id) {
+                producer_offsets.remove(&key);
+                if producer_offsets.is_empty() {
                     self.by_producer.remove(&producer_id);
                 }
             }
@@ -71,7 +71,7 @@ impl PendingOffsets {
 
     /// Whether an open transaction has a pending offset for the key.
     pub(crate) fn contains(&self, group: &StrBytes, topic: &StrBytes, partition: i32) -> bool {
-        !self.open.is_empty() && self.open.contains_key(&(group.clone(), topic.clone(), partition))
+        !self.producers_by_key.is_empty() && self.producers_by_key.contains_key(&(group.clone(), topic.clone(), partition))
     }
 
     /// Returns the topics and partitions for which a group has pending offsets.
@@ -80,8 +80,8 @@ impl PendingOffsets {
         group: &'a StrBytes,
     ) -> impl Iterator<Item = (&'a StrBytes, i32)> + use<'a> {
         let from = (group.clone(), StrBytes::default(), i32::MIN);
-        let places = self.open.range(from..).map(|(place, _)| place);
-        places.take_while(move |(g, ..)| g == group).map(|(_, topic, partition)| (topic, *partition))
+        let keys = self.producers_by_key.range(from..).map(|(key, _)| key);
+        keys.take_while(move |(g, ..)| g == group).map(|(_, topic, partition)| (topic, *partition))
     }
 
     /// Whether a group has pending offsets.
@@ -90,7 +90,7 @@ impl PendingOffsets {
     }
 
     /// Returns all pending offsets with their keys.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Place, &PendingOffset)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&OffsetKey, &PendingOffset)> {
         self.by_producer.values().flatten()
     }
 }

@@ -108,11 +108,11 @@ impl Offsets {
     pub(crate) fn commit(&mut self, high_watermark: i64) {
         while self.appended.front().is_some_and(|(offset, ..)| *offset < high_watermark) {
             let Some((_, group, topic, partition)) = self.appended.pop_front() else { break };
-            self.settle(&group, &topic, partition, high_watermark);
+            self.commit_entry(&group, &topic, partition, high_watermark);
         }
     }
 
-    fn settle(&mut self, group: &StrBytes, topic: &StrBytes, partition: i32, high_watermark: i64) {
+    fn commit_entry(&mut self, group: &StrBytes, topic: &StrBytes, partition: i32, high_watermark: i64) {
         let Some(topics) = self.groups.get_mut(group) else { return };
         let Some(partitions) = topics.get_mut(topic) else { return };
         let Some(entry) = partitions.get_mut(&partition) else { return };
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_of_committed_values_sees_nothing_above_the_high_watermark() {
+    fn committed_view_hides_offsets_above_high_watermark() {
         let (g, t) = (StrBytes::from_static_str("g"), StrBytes::from_static_str("t"));
         let mut offsets = Offsets::default();
         let read = |o: &Offsets, view| o.get(view, &g, &t, 0).map(|v| v.offset);

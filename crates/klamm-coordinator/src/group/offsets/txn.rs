@@ -12,17 +12,17 @@ use klamm_wire::messages::{ResponseKind, TxnOffsetCommitRequest, TxnOffsetCommit
 use klamm_wire::record::control::EndTxnMarker;
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes, Uuid};
 
-use super::commit::is_longer;
+use super::commit::exceeds_length;
 use super::store::OffsetAndMetadata;
-use crate::copies::own;
+use crate::owned::to_owned_str;
 use crate::group::classic::group::ClassicGroup;
 use crate::group::classic::state::ClassicState;
-use crate::group::done::Done;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::{Record, encode_transactional};
 use crate::group::shard::Shard;
-use crate::group::write::Failure;
+use crate::group::write::WriteFailure;
 use crate::group::{GroupCoordinator, offsets_partition};
 use crate::host::Host;
 use crate::marker::{MarkerOutcome, MarkersId, TxnEnd};
@@ -41,7 +41,7 @@ pub struct TxnCommit {
 
 impl TxnCommit {
     /// Responds with `error` for all partitions that were not already rejected.
-    pub fn refuse(mut self, ctx: &mut Ctx<'_>, rc: &RequestContext, error: ErrorCode) {
+    pub fn reject(mut self, ctx: &mut Ctx<'_>, rc: &RequestContext, error: ErrorCode) {
         merge(&mut self.response, commit_error(&self.request, error));
         reply(ctx, rc.reply_to, rc.api_version, self.response);
     }
@@ -56,9 +56,9 @@ impl GroupCoordinator {
         rc: &RequestContext,
         commit: TxnCommit,
     ) {
-        match self.shard_of_named(host, ctx, &commit.request.group_id) {
+        match self.shard_of_valid_group(host, ctx, &commit.request.group_id) {
             Ok((shard, mut env)) => shard.commit_transactional(&mut env, rc, commit),
-            Err(error) => commit.refuse(ctx, rc, error),
+            Err(error) => commit.reject(ctx, rc, error),
         }
     }
 
@@ -92,14 +92,14 @@ impl Shard {
     fn commit_transactional(&mut self, env: &mut Env<'_, '_>, rc: &RequestContext, commit: TxnCommit) {
         let TxnCommit { request, mut response, guard } = commit;
         let (to, version) = (rc.reply_to, rc.api_version);
-        if let Err(error) = self.accept_txn_commit(env, version, &request) {
+        if let Err(error) = self.validate_txn_commit(env, version, &request) {
             merge(&mut response, commit_error(&request, error));
-            return self.finish(env, Done::TxnCommit { to, version, response }, Ok(()));
+            return self.complete_deferred(env, DeferredEvent::TxnCommit { to, version, response }, Ok(()));
         }
         let wall_ms = env.wall_ms();
         let group = match self.groups.group(&request.group_id.0) {
             Some(group) => group.id().clone(),
-            None => own(&request.group_id),
+            None => to_owned_str(&request.group_id),
         };
         let mut records = Vec::new();
         let mut topics = Vec::with_capacity(request.topics.len());
@@ -108,53 +108,53 @@ impl Shard {
             let mut partitions = Vec::with_capacity(topic.partitions.len());
             for partition in topic.partitions {
                 let too_large =
-                    is_longer(partition.committed_metadata.as_ref(), env.config.metadata_max_size);
+                    exceeds_length(partition.committed_metadata.as_ref(), env.config.metadata_max_size);
                 let error = if too_large { ErrorCode::OffsetMetadataTooLarge } else { ErrorCode::None };
-                partitions.push(refusal(partition.partition_index, error));
+                partitions.push(partition_result(partition.partition_index, error));
                 if !too_large {
                     records.push(Record::Offset {
                         group: group.clone(),
                         topic: topic.name.0.clone(),
                         partition: partition.partition_index,
-                        value: Some(position(partition, wall_ms, env.config.kept_id(topic_id))),
+                        value: Some(offset_and_metadata(partition, wall_ms, env.config.stored_topic_id(topic_id))),
                     });
                 }
             }
-            let answer =
+            let topic_result =
                 TxnOffsetCommitResponseTopic::default().with_name(topic.name).with_topic_id(topic_id);
-            topics.push(answer.with_partitions(partitions));
+            topics.push(topic_result.with_partitions(partitions));
         }
         merge(&mut response, topics);
-        let done = Done::TxnCommit { to, version, response };
+        let deferred = DeferredEvent::TxnCommit { to, version, response };
         if records.is_empty() {
-            return self.after_writes(env, done);
+            return self.after_writes(env, deferred);
         }
         let (producer_id, epoch) = (request.producer_id.0, request.producer_epoch);
-        let how = AppendAs { guard, ..AppendOrigin::Coordinator.into() };
+        let append_as = AppendAs { guard, ..AppendOrigin::Coordinator.into() };
         let appended = encode_transactional(&records, wall_ms, env.config, producer_id, epoch)
-            .and_then(|batch| env.log.append_as(env.host, env.ctx, batch, how));
+            .and_then(|batch| env.log.append_as(env.host, env.ctx, batch, append_as));
         match appended {
             Ok(append) => {
                 for (offset, record) in (append.base_offset..).zip(records) {
-                    self.replay_of(producer_id, offset, record);
+                    self.replay_with_producer(producer_id, offset, record);
                 }
-                self.wait(env, done);
+                self.defer(env, deferred);
             }
             Err(error) => {
-                let failure = Failure { error: coordinator_error(error), in_log: false };
-                self.finish(env, done, Err(failure));
+                let failure = WriteFailure { error: coordinator_error(error), in_log: false };
+                self.complete_deferred(env, deferred, Err(failure));
             }
         }
     }
 
-    fn accept_txn_commit(
+    fn validate_txn_commit(
         &self,
         env: &Env<'_, '_>,
         version: i16,
         request: &TxnOffsetCommitRequest,
     ) -> Result<(), ErrorCode> {
         // Producers from before KIP-1319 only know `ILLEGAL_GENERATION`.
-        let older_word = |error| match error {
+        let to_legacy_error = |error| match error {
             ErrorCode::StaleMemberEpoch if version < 6 => ErrorCode::IllegalGeneration,
             error => error,
         };
@@ -162,14 +162,14 @@ impl Shard {
             Some(Group::Classic(group)) => group.validate_txn_offset_commit(request),
             Some(Group::Consumer(group)) => {
                 let max = env.config.metadata_max_size;
-                let fits = |metadata: Option<&StrBytes>| !is_longer(metadata, max);
+                let fits = |metadata: Option<&StrBytes>| !exceeds_length(metadata, max);
                 let valid = group.validate_txn_offset_commit(request, env.config.release, fits);
-                valid.map_err(older_word)
+                valid.map_err(to_legacy_error)
             }
             Some(Group::Streams(group)) => {
                 let max = env.config.metadata_max_size;
-                let fits = |metadata: Option<&StrBytes>| !is_longer(metadata, max);
-                group.validate_txn_offset_commit(request, fits).map_err(older_word)
+                let fits = |metadata: Option<&StrBytes>| !exceeds_length(metadata, max);
+                group.validate_txn_offset_commit(request, fits).map_err(to_legacy_error)
             }
             Some(Group::Share(_)) => Err(ErrorCode::GroupIdNotFound),
             None if request.generation_id_or_member_epoch < 0 => Ok(()),
@@ -185,12 +185,12 @@ impl Shard {
         id: MarkersId,
         outcome: MarkerOutcome,
     ) {
-        let (batch, how) = end.batch(env.wall_ms());
-        match env.log.append_as(env.host, env.ctx, batch, how) {
+        let (batch, append_as) = end.batch(env.wall_ms());
+        match env.log.append_as(env.host, env.ctx, batch, append_as) {
             Ok(append) => {
                 end.trace(env.ctx, &outcome.partition, append.base_offset);
                 self.replay_marker(append.base_offset, end.producer_id, end.marker.committed);
-                self.wait(env, Done::Marker { id, outcome });
+                self.defer(env, DeferredEvent::Marker { id, outcome });
             }
             Err(error) => env.host.marker_written(env.ctx, id, MarkerOutcome { error, ..outcome }),
         }
@@ -198,14 +198,14 @@ impl Shard {
 
     /// Replays a record that `producer_id` wrote in a transaction, or a non-transactional record if
     /// `producer_id` is -1.
-    pub(crate) fn replay_of(&mut self, producer_id: i64, offset: i64, record: Record) {
+    pub(crate) fn replay_with_producer(&mut self, producer_id: i64, offset: i64, record: Record) {
         let Record::Offset { group, topic, partition, value: Some(value) } = record else {
             return self.replay(offset, record);
         };
         if producer_id < 0 {
             return self.replay(offset, Record::Offset { group, topic, partition, value: Some(value) });
         }
-        self.know_group(&group, value.commit_timestamp);
+        self.ensure_group_exists(&group, value.commit_timestamp);
         self.pending.add(producer_id, (group, topic, partition), offset, value);
     }
 
@@ -222,7 +222,7 @@ impl Shard {
     }
 
     fn replay_marker(&mut self, marker_offset: i64, producer_id: i64, committed: bool) {
-        let ended = self.pending.end(producer_id);
+        let ended = self.pending.take_transaction(producer_id);
         if !committed {
             return;
         }
@@ -256,7 +256,7 @@ impl ClassicGroup {
     }
 }
 
-fn position(
+fn offset_and_metadata(
     partition: TxnOffsetCommitRequestPartition,
     commit_timestamp: i64,
     topic_id: Uuid,
@@ -264,7 +264,7 @@ fn position(
     OffsetAndMetadata {
         offset: partition.committed_offset,
         leader_epoch: partition.committed_leader_epoch,
-        metadata: partition.committed_metadata.as_ref().map(own).unwrap_or_default(),
+        metadata: partition.committed_metadata.as_ref().map(to_owned_str).unwrap_or_default(),
         commit_timestamp,
         expire_timestamp: None,
         topic_id,
@@ -273,7 +273,7 @@ fn position(
 
 /// Maps a failed marker write to the partition leader error that the transaction coordinator
 /// expects.
-pub(crate) const fn marker_error(failure: Failure) -> ErrorCode {
+pub(crate) const fn marker_error(failure: WriteFailure) -> ErrorCode {
     match failure.error {
         ErrorCode::CoordinatorNotAvailable if failure.in_log => ErrorCode::RequestTimedOut,
         ErrorCode::CoordinatorNotAvailable
@@ -284,14 +284,14 @@ pub(crate) const fn marker_error(failure: Failure) -> ErrorCode {
 }
 
 /// Builds the result for one partition.
-pub fn refusal(partition: i32, error: ErrorCode) -> TxnOffsetCommitResponsePartition {
+pub fn partition_result(partition: i32, error: ErrorCode) -> TxnOffsetCommitResponsePartition {
     TxnOffsetCommitResponsePartition::default().with_partition_index(partition).with_error_code(error.code())
 }
 
 /// Returns results that fail every partition of a commit with `error`.
 fn commit_error(request: &TxnOffsetCommitRequest, error: ErrorCode) -> Vec<TxnOffsetCommitResponseTopic> {
     let topics = request.topics.iter().map(|topic| {
-        let partitions = topic.partitions.iter().map(|p| refusal(p.partition_index, error));
+        let partitions = topic.partitions.iter().map(|p| partition_result(p.partition_index, error));
         TxnOffsetCommitResponseTopic::default()
             .with_name(topic.name.clone())
             .with_topic_id(topic.topic_id)
@@ -305,11 +305,11 @@ fn commit_error(request: &TxnOffsetCommitRequest, error: ErrorCode) -> Vec<TxnOf
 fn merge(response: &mut TxnOffsetCommitResponse, topics: Vec<TxnOffsetCommitResponseTopic>) {
     // A request identifies topics by id or by name, and a rejected topic has only the one that was
     // sent.
-    let place = |topic: &TxnOffsetCommitResponseTopic| (topic.topic_id, topic.name.clone());
+    let topic_key = |topic: &TxnOffsetCommitResponseTopic| (topic.topic_id, topic.name.clone());
     let known: SortedMap<_, usize> =
-        response.topics.iter().enumerate().map(|(at, topic)| (place(topic), at)).collect();
+        response.topics.iter().enumerate().map(|(at, topic)| (topic_key(topic), at)).collect();
     for topic in topics {
-        match known.get(&place(&topic)) {
+        match known.get(&topic_key(&topic)) {
             Some(at) => response.topics[*at].partitions.extend(topic.partitions),
             None => response.topics.push(topic),
         }

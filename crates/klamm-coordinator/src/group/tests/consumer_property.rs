@@ -14,20 +14,20 @@ const MEMBERS: [&str; 5] = ["a", "b", "c", "d", "e"];
 #[derive(Debug, Clone)]
 enum Action {
     /// A member sends a heartbeat with its owned partitions, or joins if it is not in the group.
-    Beat(usize),
+    Heartbeat(usize),
     /// A member sends a minimal heartbeat.
-    Alive(usize),
+    MinimalHeartbeat(usize),
     /// A member sends a heartbeat whose response is lost.
-    Unheard(usize),
+    LostResponse(usize),
     Leave(usize),
     /// A member loses its state and rejoins.
     Restart(usize),
     /// A member sets the assignor that it prefers from its next join on.
-    Prefer(usize, bool),
-    Grow,
+    PreferAssignor(usize, bool),
+    AddPartition,
     Wait(u64),
     /// Sets whether appends succeed.
-    Log(bool),
+    AppendsSucceed(bool),
     /// The coordinator fails over and reloads the log.
     Failover,
 }
@@ -35,21 +35,21 @@ enum Action {
 fn actions() -> impl Strategy<Value = Vec<Action>> {
     let member = 0..MEMBERS.len();
     let action = prop_oneof![
-        8 => member.clone().prop_map(Action::Beat),
-        2 => member.clone().prop_map(Action::Alive),
-        2 => member.clone().prop_map(Action::Unheard),
+        8 => member.clone().prop_map(Action::Heartbeat),
+        2 => member.clone().prop_map(Action::MinimalHeartbeat),
+        2 => member.clone().prop_map(Action::LostResponse),
         2 => member.clone().prop_map(Action::Leave),
         1 => member.clone().prop_map(Action::Restart),
-        1 => (member, any::<bool>()).prop_map(|(member, range)| Action::Prefer(member, range)),
-        1 => Just(Action::Grow),
+        1 => (member, any::<bool>()).prop_map(|(member, range)| Action::PreferAssignor(member, range)),
+        1 => Just(Action::AddPartition),
         2 => (100_u64..20_000).prop_map(Action::Wait),
-        1 => any::<bool>().prop_map(Action::Log),
+        1 => any::<bool>().prop_map(Action::AppendsSucceed),
         1 => Just(Action::Failover),
     ];
     proptest::collection::vec(action, 1..60)
 }
 
-struct Player {
+struct Runner {
     h: Harness,
     members: Vec<Consumer>,
     partitions: i32,
@@ -57,7 +57,7 @@ struct Player {
     epochs: (i32, i32),
 }
 
-impl Player {
+impl Runner {
     fn new() -> Self {
         let mut h = Harness::new();
         h.broker.set_topic("orders", 3);
@@ -70,12 +70,12 @@ impl Player {
         Self { h, members: MEMBERS.iter().enumerate().map(member).collect(), partitions: 3, epochs: (0, 0) }
     }
 
-    fn play(&mut self, action: &Action) {
+    fn apply(&mut self, action: &Action) {
         let h = &mut self.h;
         match action {
-            Action::Beat(i) => {
+            Action::Heartbeat(i) => {
                 let member = &mut self.members[*i];
-                match member.beat(h) {
+                match member.heartbeat(h) {
                     ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId => {
                         member.epoch = 0;
                         member.owned.clear();
@@ -83,21 +83,21 @@ impl Player {
                     _ => {}
                 }
             }
-            Action::Alive(i) if self.members[*i].epoch > 0 && !self.members[*i].lost => {
-                let request = self.members[*i].alive();
-                let response = h.consumer_beat(request);
-                self.members[*i].learn(&response);
+            Action::MinimalHeartbeat(i) if self.members[*i].epoch > 0 && !self.members[*i].response_lost => {
+                let request = self.members[*i].minimal_request();
+                let response = h.consumer_heartbeat(request);
+                self.members[*i].apply_response(&response);
             }
-            Action::Alive(_) => {}
-            Action::Unheard(i) => {
-                self.members[*i].clone().beat(h);
-                self.members[*i].lost = true;
+            Action::MinimalHeartbeat(_) => {}
+            Action::LostResponse(i) => {
+                self.members[*i].clone().heartbeat(h);
+                self.members[*i].response_lost = true;
             }
             Action::Leave(i) => {
                 let member = &mut self.members[*i];
                 let epoch = if member.instance.is_some() { -2 } else { -1 };
                 let leaving = Consumer { epoch, ..member.clone() };
-                h.consumer_beat(leaving.alive());
+                h.consumer_heartbeat(leaving.minimal_request());
                 member.epoch = 0;
                 member.owned.clear();
             }
@@ -106,16 +106,16 @@ impl Player {
                 member.epoch = 0;
                 member.owned.clear();
             }
-            Action::Prefer(i, range) => {
+            Action::PreferAssignor(i, range) => {
                 self.members[*i].assignor = Some(if *range { "range" } else { "uniform" });
             }
-            Action::Grow => {
+            Action::AddPartition => {
                 self.partitions += 1;
                 h.broker.set_topic("orders", self.partitions);
             }
             Action::Wait(ms) => h.advance(*ms),
-            Action::Log(takes) => {
-                h.broker.append_error = (!takes).then_some(ErrorCode::NotEnoughReplicas);
+            Action::AppendsSucceed(succeed) => {
+                h.broker.append_error = (!succeed).then_some(ErrorCode::NotEnoughReplicas);
             }
             Action::Failover => {
                 h.resign();
@@ -155,11 +155,11 @@ impl Player {
     }
 
     /// Runs heartbeats without faults, then checks that the assignment is balanced.
-    fn settle(&mut self) {
+    fn converge(&mut self) {
         self.h.broker.append_error = None;
         for _ in 0..40 {
             for i in 0..self.members.len() {
-                self.play(&Action::Beat(i));
+                self.apply(&Action::Heartbeat(i));
                 self.check();
             }
             self.h.advance(2_000);
@@ -179,13 +179,13 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 40, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_partition_has_one_owner_and_in_the_end_everyone_has_its_share(script in actions()) {
-        let mut player = Player::new();
+    fn partitions_have_one_owner_and_assignment_converges(script in actions()) {
+        let mut runner = Runner::new();
         for action in &script {
-            player.play(action);
-            player.check();
+            runner.apply(action);
+            runner.check();
         }
-        player.settle();
-        prop_assert_eq!(player.h.requests_sent(), player.h.requests_answered());
+        runner.converge();
+        prop_assert_eq!(runner.h.requests_sent(), runner.h.responses_received());
     }
 }

@@ -13,7 +13,7 @@ fn fail_over(h: &Harness) -> Harness {
 }
 
 #[test]
-fn a_stable_group_survives_its_coordinator() {
+fn stable_group_survives_failover() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 2);
     let generation = h.generation("g");
@@ -24,7 +24,7 @@ fn a_stable_group_survives_its_coordinator() {
     assert_eq!(other.heartbeat("g", generation, &ids[0]), ErrorCode::None);
     assert_eq!(other.fetch("g", "orders"), 9);
     let sync = other.sync_follower("g", generation, &ids[1]);
-    assert_eq!(other.synced(sync).assignment, ids[1].clone().into_bytes());
+    assert_eq!(other.sync_response(sync).assignment, ids[1].clone().into_bytes());
     // A member that does not reach the new coordinator within its session timeout is removed.
     other.advance(9_999);
     assert_eq!(other.heartbeat("g", generation, &ids[0]), ErrorCode::None);
@@ -33,46 +33,46 @@ fn a_stable_group_survives_its_coordinator() {
 }
 
 #[test]
-fn whoever_waits_is_sent_to_the_new_coordinator() {
+fn resignation_fails_pending_requests_with_not_coordinator() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 2);
     let (_, join) = h.join_new("g");
     let (solo, _) = h.join_new("other");
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     let sync = h.sync_leader("other", 1, &solo, &[&solo]);
     let commit = h.send_commit("third", -1, "", "t", 1);
     let heartbeat = h.send_heartbeat("g", h.generation("g"), &ids[0], None);
     let fetch = h.send_fetch(9, true, &[("third", Some("t"))]);
-    assert_eq!(h.requests_sent() - h.requests_answered(), 5);
+    assert_eq!(h.requests_sent() - h.responses_received(), 5);
     h.resign();
-    assert_eq!(h.requests_sent(), h.requests_answered());
-    assert_eq!(error(h.joined(join).error_code), ErrorCode::NotCoordinator);
-    assert_eq!(error(h.synced(sync).error_code), ErrorCode::NotCoordinator);
-    assert_eq!(h.committed(commit), ErrorCode::NotCoordinator);
-    assert!(h.is_answered(heartbeat));
-    assert_eq!(error(h.fetched(fetch).groups[0].error_code), ErrorCode::NotCoordinator);
+    assert_eq!(h.requests_sent(), h.responses_received());
+    assert_eq!(error(h.join_response(join).error_code), ErrorCode::NotCoordinator);
+    assert_eq!(error(h.sync_response(sync).error_code), ErrorCode::NotCoordinator);
+    assert_eq!(h.commit_error(commit), ErrorCode::NotCoordinator);
+    assert!(h.has_response(heartbeat));
+    assert_eq!(error(h.fetch_response(fetch).groups[0].error_code), ErrorCode::NotCoordinator);
     assert!(h.broker.timers.is_empty(), "{:?}", h.broker.timers);
 }
 
 #[test]
-fn a_broker_that_is_no_coordinator_says_so() {
+fn non_coordinator_returns_not_coordinator() {
     let mut h = Harness::new();
     h.resign();
     let join = h.send_join(JOIN, join_request("g", ""));
-    assert_eq!(error(h.joined(join).error_code), ErrorCode::NotCoordinator);
+    assert_eq!(error(h.join_response(join).error_code), ErrorCode::NotCoordinator);
     let sync = h.send_sync(5, sync_request("g", 1, "m"));
-    assert_eq!(error(h.synced(sync).error_code), ErrorCode::NotCoordinator);
+    assert_eq!(error(h.sync_response(sync).error_code), ErrorCode::NotCoordinator);
     assert_eq!(h.heartbeat("g", 1, "m"), ErrorCode::NotCoordinator);
     assert_eq!(h.commit("g", -1, "", "t", 1), ErrorCode::NotCoordinator);
     let left = h.send_leave(5, "g", &[("m", None)]);
-    assert_eq!(error(h.left(left).error_code), ErrorCode::NotCoordinator);
+    assert_eq!(error(h.leave_response(left).error_code), ErrorCode::NotCoordinator);
     let described = h.coordinator.describe(&GroupId(s("g")), 6);
     assert_eq!(error(described.error_code), ErrorCode::NotCoordinator);
     assert_eq!(h.coordinator.list(&[], &[]), Ok(Vec::new()));
 }
 
 #[test]
-fn a_long_log_is_loaded_piece_by_piece() {
+fn requests_get_load_in_progress_while_log_loads() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     let generation = h.generation("g");
@@ -88,23 +88,23 @@ fn a_long_log_is_loaded_piece_by_piece() {
     other.elect();
     assert_eq!(other.commit("g", generation, &ids[0], "orders", 1), ErrorCode::CoordinatorLoadInProgress);
     let join = other.send_join(JOIN, join_request("g", ""));
-    assert_eq!(error(other.joined(join).error_code), ErrorCode::CoordinatorLoadInProgress);
+    assert_eq!(error(other.join_response(join).error_code), ErrorCode::CoordinatorLoadInProgress);
     // Sessions have not started yet, so heartbeats succeed.
     assert_eq!(other.heartbeat("g", generation, &ids[0]), ErrorCode::None);
     assert_eq!(other.coordinator.list(&[], &[]), Err(ErrorCode::CoordinatorLoadInProgress));
     let fetch = other.send_fetch(9, false, &[("g", None)]);
-    assert_eq!(error(other.fetched(fetch).groups[0].error_code), ErrorCode::CoordinatorLoadInProgress);
+    assert_eq!(error(other.fetch_response(fetch).groups[0].error_code), ErrorCode::CoordinatorLoadInProgress);
     other.advance(0);
     assert_eq!(other.fetch("g", "orders"), 9);
     assert_eq!(other.heartbeat("g", generation, &ids[0]), ErrorCode::None);
 }
 
 #[test]
-fn what_was_not_committed_when_it_was_loaded_is_not_shown() {
+fn offsets_above_high_watermark_are_hidden_after_load() {
     let mut h = Harness::new();
     h.commit("g", -1, "", "t", 1);
     let committed = h.broker.log_end;
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     h.send_commit("g", -1, "", "t", 2);
     h.resign();
     h.broker.high_watermark = committed;
@@ -115,33 +115,33 @@ fn what_was_not_committed_when_it_was_loaded_is_not_shown() {
 }
 
 #[test]
-fn a_leader_that_stays_leader_keeps_its_state() {
+fn reelected_leader_keeps_state() {
     let mut h = Harness::new();
     h.stable_group("g", 1);
     let (_, join) = h.join_new("g");
     h.elect();
-    assert!(!h.is_answered(join));
+    assert!(!h.has_response(join));
     assert_eq!(h.state("g"), ClassicState::PreparingRebalance);
 }
 
 #[test]
-fn a_group_that_is_too_large_when_loaded_is_rebalanced() {
+fn oversized_group_rebalances_after_load() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 3);
     let mut other = Harness::on_log(&[("group.max.size", "2")], h.broker.log.clone());
     assert_eq!(other.state("g"), ClassicState::PreparingRebalance);
     let tokens: Vec<_> = ids.iter().map(|id| other.rejoin("g", id)).collect();
-    assert_eq!(error(other.joined(tokens[2]).error_code), ErrorCode::GroupMaxSizeReached);
+    assert_eq!(error(other.join_response(tokens[2]).error_code), ErrorCode::GroupMaxSizeReached);
     other.advance(60_000);
-    assert_eq!(other.joined(tokens[0]).error_code, 0);
+    assert_eq!(other.join_response(tokens[0]).error_code, 0);
 }
 
 #[test]
-fn a_group_whose_first_record_fails_never_was() {
+fn group_is_removed_if_first_append_fails() {
     let mut h = Harness::new();
     h.broker.append_error = Some(ErrorCode::NotEnoughReplicas);
     let join = h.send_join(3, join_request("g", ""));
-    assert_eq!(error(h.joined(join).error_code), ErrorCode::CoordinatorNotAvailable);
+    assert_eq!(error(h.join_response(join).error_code), ErrorCode::CoordinatorNotAvailable);
     assert!(!h.has_group("g"));
     assert!(h.broker.timers.deadline(&GroupTimer::Join { partition: 0, group: s("g") }.into()).is_none());
     h.broker.append_error = None;
@@ -149,7 +149,7 @@ fn a_group_whose_first_record_fails_never_was() {
 }
 
 #[test]
-fn nonsense_in_the_log_is_passed_over() {
+fn malformed_records_are_skipped_on_load() {
     let mut h = Harness::new();
     h.commit("g", -1, "", "t", 1);
     let mut batch = klamm_wire::record::builder::BatchBuilder::new();
@@ -165,13 +165,13 @@ fn nonsense_in_the_log_is_passed_over() {
 }
 
 #[test]
-fn heartbeats_wait_behind_writes_that_could_be_lost() {
+fn heartbeat_response_waits_for_uncommitted_writes() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     h.send_commit("g", h.generation("g"), &ids[0], "orders", 1);
     let token = h.send_heartbeat("g", h.generation("g"), &ids[0], None);
-    assert!(!h.is_answered(token));
+    assert!(!h.has_response(token));
     h.commit_log();
-    assert!(h.is_answered(token));
+    assert!(h.has_response(token));
 }

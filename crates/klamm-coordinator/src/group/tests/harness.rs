@@ -133,15 +133,15 @@ impl Harness {
         self.last()
     }
 
-    pub(super) fn joined(&self, token: Token) -> JoinGroupResponse {
-        match self.answer(token) {
+    pub(super) fn join_response(&self, token: Token) -> JoinGroupResponse {
+        match self.response(token) {
             Some(ResponseKind::JoinGroup(response)) => response.clone(),
             other => panic!("JoinGroup {token}: {other:?}"),
         }
     }
 
-    pub(super) fn synced(&self, token: Token) -> SyncGroupResponse {
-        match self.answer(token) {
+    pub(super) fn sync_response(&self, token: Token) -> SyncGroupResponse {
+        match self.response(token) {
             Some(ResponseKind::SyncGroup(response)) => response.clone(),
             other => panic!("SyncGroup {token}: {other:?}"),
         }
@@ -150,8 +150,8 @@ impl Harness {
     /// Joins a new member, which first obtains its member id (KIP-394).
     pub(super) fn join_new(&mut self, group: &str) -> (StrBytes, Token) {
         let first = self.send_join(JOIN, join_request(group, ""));
-        let id = self.joined(first).member_id;
-        assert_eq!(self.joined(first).error_code, ErrorCode::MemberIdRequired.code());
+        let id = self.join_response(first).member_id;
+        assert_eq!(self.join_response(first).error_code, ErrorCode::MemberIdRequired.code());
         let second = self.send_join(JOIN, join_request(group, &id));
         (id, second)
     }
@@ -201,7 +201,7 @@ impl Harness {
         let mut tokens = vec![self.rejoin(group, &leader)];
         tokens.extend(ids.iter().filter(|id| **id != leader).map(|id| self.rejoin(group, id)));
         for token in tokens {
-            assert_eq!(self.joined(token).error_code, 0);
+            assert_eq!(self.join_response(token).error_code, 0);
         }
         let generation = self.generation(group);
         let leader = self.leader(group);
@@ -222,8 +222,8 @@ impl Harness {
     }
 
     /// Returns the number of events that are waiting for the high watermark.
-    pub(super) fn waiting(&self) -> usize {
-        self.coordinator.shards.serving(0).expect("the partition is loaded").log.waiting()
+    pub(super) fn pending_events(&self) -> usize {
+        self.coordinator.shards.serving(0).expect("the partition is loaded").log.pending_events()
     }
 
     pub(super) fn shard_group(&self, group: &str) -> &crate::group::classic::group::ClassicGroup {
@@ -231,7 +231,7 @@ impl Harness {
     }
 
     pub(super) fn has_group(&self, group: &str) -> bool {
-        self.coordinator.shards.serving(0).is_ok_and(|led| led.state.groups.contains(&s(group)))
+        self.coordinator.shards.serving(0).is_ok_and(|owned| owned.state.groups.contains(&s(group)))
     }
 
     pub(super) fn state(&self, group: &str) -> ClassicState {
@@ -262,7 +262,7 @@ impl Harness {
         instance_id: Option<&str>,
     ) -> ErrorCode {
         let token = self.send_heartbeat(group, generation, member, instance_id);
-        match self.answer(token) {
+        match self.response(token) {
             Some(ResponseKind::Heartbeat(HeartbeatResponse { error_code, .. })) => error(*error_code),
             other => panic!("Heartbeat: {other:?}"),
         }
@@ -306,8 +306,8 @@ impl Harness {
         self.last()
     }
 
-    pub(super) fn left(&self, token: Token) -> LeaveGroupResponse {
-        match self.answer(token) {
+    pub(super) fn leave_response(&self, token: Token) -> LeaveGroupResponse {
+        match self.response(token) {
             Some(ResponseKind::LeaveGroup(response)) => response.clone(),
             other => panic!("LeaveGroup {token}: {other:?}"),
         }
@@ -331,8 +331,8 @@ impl Harness {
         self.last()
     }
 
-    pub(super) fn committed(&self, token: Token) -> ErrorCode {
-        match self.answer(token) {
+    pub(super) fn commit_error(&self, token: Token) -> ErrorCode {
+        match self.response(token) {
             Some(ResponseKind::OffsetCommit(OffsetCommitResponse { topics, .. })) => {
                 error(topics[0].partitions[0].error_code)
             }
@@ -349,7 +349,7 @@ impl Harness {
         offset: i64,
     ) -> ErrorCode {
         let token = self.send_commit(group, generation, member, topic, offset);
-        self.committed(token)
+        self.commit_error(token)
     }
 
     pub(super) fn send_fetch(
@@ -370,7 +370,7 @@ impl Harness {
                         .with_partition_indexes(vec![0]),
                 ]
             }),
-            refused: Vec::new(),
+            rejected: Vec::new(),
         });
         let groups = groups.collect();
         self.step(|coordinator, broker, ctx| coordinator.fetch(broker, ctx, &rc, require_stable, groups));
@@ -385,7 +385,7 @@ impl Harness {
             member: Some(s(member)),
             member_epoch: epoch,
             topics: None,
-            refused: Vec::new(),
+            rejected: Vec::new(),
         };
         self.step(|coordinator, broker, ctx| coordinator.fetch(broker, ctx, &rc, false, vec![fetch]));
         self.last()
@@ -395,14 +395,14 @@ impl Harness {
         let rc = self.rc(2);
         let groups = vec![GroupId(s(group))];
         self.step(|coordinator, broker, ctx| coordinator.delete_groups(broker, ctx, &rc, groups));
-        match self.answer(self.last()) {
+        match self.response(self.last()) {
             Some(ResponseKind::DeleteGroups(response)) => error(response.results[0].error_code),
             other => panic!("DeleteGroups: {other:?}"),
         }
     }
 
-    pub(super) fn fetched(&self, token: Token) -> OffsetFetchResponse {
-        match self.answer(token) {
+    pub(super) fn fetch_response(&self, token: Token) -> OffsetFetchResponse {
+        match self.response(token) {
             Some(ResponseKind::OffsetFetch(response)) => response.clone(),
             other => panic!("OffsetFetch {token}: {other:?}"),
         }
@@ -411,7 +411,7 @@ impl Harness {
     /// Returns the committed offset of partition 0 of a topic, or -1 if there is none.
     pub(super) fn fetch(&mut self, group: &str, topic: &str) -> i64 {
         let token = self.send_fetch(FETCH, false, &[(group, Some(topic))]);
-        self.fetched(token).groups[0].topics[0].partitions[0].committed_offset
+        self.fetch_response(token).groups[0].topics[0].partitions[0].committed_offset
     }
 
     /// Returns all records in the log, decoded.
@@ -422,6 +422,6 @@ impl Harness {
     /// Returns the record value for a group's current state.
     pub(super) fn group_value(&self, group: &StrBytes) -> GroupValue {
         let group = self.shard().groups.classic(group).expect("it is a classic group");
-        GroupValue::of(group, |member| member.assignment.clone())
+        GroupValue::from_group(group, |member| member.assignment.clone())
     }
 }

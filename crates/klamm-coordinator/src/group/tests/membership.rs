@@ -21,7 +21,7 @@ fn static_group(h: &mut Harness, count: usize) -> Vec<StrBytes> {
             let instance = Some(s(&format!("i{m}")));
             h.send_join(JOIN, join_request("g", id).with_group_instance_id(instance));
         }
-        ids.push(h.joined(token).member_id);
+        ids.push(h.join_response(token).member_id);
     }
     let generation = h.generation("g");
     let members: Vec<&str> = ids.iter().map(|id| id.as_str()).collect();
@@ -35,7 +35,7 @@ fn static_group(h: &mut Harness, count: usize) -> Vec<StrBytes> {
 }
 
 #[test]
-fn heartbeats_are_checked() {
+fn heartbeat_validates_member_and_generation() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     let generation = h.generation("g");
@@ -46,7 +46,7 @@ fn heartbeats_are_checked() {
 }
 
 #[test]
-fn a_silent_member_is_out_after_its_session_timeout() {
+fn member_is_removed_after_session_timeout() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 2);
     let generation = h.generation("g");
@@ -57,18 +57,18 @@ fn a_silent_member_is_out_after_its_session_timeout() {
     h.advance(1);
     assert_eq!(h.member_ids("g"), [ids[1].clone()]);
     assert_eq!(h.state("g"), ClassicState::PreparingRebalance);
-    assert!(h.told().iter().any(|c| c.contains("session expired")));
+    assert!(h.trace_lines().iter().any(|c| c.contains("session expired")));
     let join = h.rejoin("g", &ids[1]);
-    assert_eq!(h.joined(join).generation_id, generation + 1);
+    assert_eq!(h.join_response(join).generation_id, generation + 1);
 }
 
 #[test]
-fn a_group_without_members_is_empty_and_says_so_in_its_record() {
+fn empty_group_is_persisted_when_last_member_leaves() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     let generation = h.generation("g");
     let left = h.send_leave(LEAVE, "g", &[(&ids[0], None)]);
-    assert_eq!(h.left(left).error_code, 0);
+    assert_eq!(h.leave_response(left).error_code, 0);
     assert_eq!(h.state("g"), ClassicState::Empty);
     assert_eq!(h.generation("g"), generation + 1);
     let Some(crate::group::records::Record::Group { value: Some(value), .. }) = h.records().pop() else {
@@ -81,17 +81,17 @@ fn a_group_without_members_is_empty_and_says_so_in_its_record() {
 }
 
 #[test]
-fn members_leave_in_batches_each_with_its_own_answer() {
+fn batch_leave_returns_result_per_member() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 3);
     let pending = h.send_join(JOIN, join_request("g", ""));
-    let pending = h.joined(pending).member_id;
+    let pending = h.join_response(pending).member_id;
     let token = h.send_leave(
         LEAVE,
         "g",
         &[(&ids[0], None), ("stranger", None), (&pending, None), ("", Some("no such instance"))],
     );
-    let errors: Vec<_> = h.left(token).members.iter().map(|m| error(m.error_code)).collect();
+    let errors: Vec<_> = h.leave_response(token).members.iter().map(|m| error(m.error_code)).collect();
     assert_eq!(
         errors,
         [ErrorCode::None, ErrorCode::UnknownMemberId, ErrorCode::None, ErrorCode::UnknownMemberId]
@@ -101,37 +101,37 @@ fn members_leave_in_batches_each_with_its_own_answer() {
 }
 
 #[test]
-fn a_member_leaves_once() {
+fn duplicate_member_in_leave_gets_unknown_member_id() {
     let mut h = Harness::new();
     let ids = static_group(&mut h, 2);
     let token = h.send_leave(LEAVE, "g", &[(&ids[0], None), ("", Some("i0")), (&ids[0], Some("i0"))]);
-    let errors: Vec<_> = h.left(token).members.iter().map(|m| error(m.error_code)).collect();
+    let errors: Vec<_> = h.leave_response(token).members.iter().map(|m| error(m.error_code)).collect();
     assert_eq!(errors, [ErrorCode::None, ErrorCode::UnknownMemberId, ErrorCode::UnknownMemberId]);
 }
 
 #[test]
-fn before_version_3_one_member_leaves_and_the_answer_is_at_the_top() {
+fn leave_before_version_3_reports_top_level_error() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
-    let stranger = h.send_leave(2, "g", &[("stranger", None)]);
-    assert_eq!(error(h.left(stranger).error_code), ErrorCode::UnknownMemberId);
-    assert!(h.left(stranger).members.is_empty());
+    let unknown_member = h.send_leave(2, "g", &[("stranger", None)]);
+    assert_eq!(error(h.leave_response(unknown_member).error_code), ErrorCode::UnknownMemberId);
+    assert!(h.leave_response(unknown_member).members.is_empty());
     let token = h.send_leave(2, "g", &[(&ids[0], None)]);
-    assert_eq!((h.left(token).error_code, h.left(token).members.len()), (0, 0));
+    assert_eq!((h.leave_response(token).error_code, h.leave_response(token).members.len()), (0, 0));
 }
 
 #[test]
-fn leaving_a_group_that_does_not_exist_is_each_members_error() {
+fn leave_of_unknown_group_fails_each_member() {
     let mut h = Harness::new();
     let token = h.send_leave(LEAVE, "nope", &[("a", None)]);
-    assert_eq!(h.left(token).error_code, 0);
-    assert_eq!(error(h.left(token).members[0].error_code), ErrorCode::UnknownMemberId);
+    assert_eq!(h.leave_response(token).error_code, 0);
+    assert_eq!(error(h.leave_response(token).members[0].error_code), ErrorCode::UnknownMemberId);
 }
 
 /// Matches Kafka 4.4.0, both for a removed member and for one that resends its request on another
 /// connection.
 #[test]
-fn a_sync_of_a_member_that_is_removed_is_forgotten() {
+fn pending_sync_of_removed_member_is_dropped() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 2);
     let leader = h.leader("g");
@@ -140,55 +140,55 @@ fn a_sync_of_a_member_that_is_removed_is_forgotten() {
     h.rejoin("g", &follower);
     let generation = h.generation("g");
     let syncs = [(); 2].map(|()| h.sync_follower("g", generation, &follower));
-    assert_eq!(h.requests_forgotten(), 1);
+    assert_eq!(h.requests_dropped(), 1);
     let left = h.send_leave(LEAVE, "g", &[(&follower, None)]);
-    assert_eq!(h.left(left).members[0].error_code, 0);
+    assert_eq!(h.leave_response(left).members[0].error_code, 0);
     assert_eq!(h.state("g"), ClassicState::PreparingRebalance);
     h.rejoin("g", &leader);
     assert_eq!(h.generation("g"), generation + 1);
-    assert!(!syncs.iter().any(|sync| h.is_answered(*sync)));
-    assert_eq!(h.requests_forgotten(), 2);
+    assert!(!syncs.iter().any(|sync| h.has_response(*sync)));
+    assert_eq!(h.requests_dropped(), 2);
 }
 
 #[test]
-fn a_waiting_member_that_leaves_is_answered() {
+fn leave_fails_pending_join_of_member() {
     let mut h = Harness::new();
     h.stable_group("g", 1);
     let (id, join) = h.join_new("g");
     let left = h.send_leave(LEAVE, "g", &[(&id, None)]);
-    assert_eq!(h.left(left).members[0].error_code, 0);
-    assert_eq!(error(h.joined(join).error_code), ErrorCode::UnknownMemberId);
+    assert_eq!(h.leave_response(left).members[0].error_code, 0);
+    assert_eq!(error(h.join_response(join).error_code), ErrorCode::UnknownMemberId);
 }
 
 #[test]
-fn a_static_member_that_comes_back_takes_its_place_without_a_rebalance() {
+fn static_member_rejoins_without_rebalance() {
     let mut h = Harness::new();
     let ids = static_group(&mut h, 2);
     let generation = h.generation("g");
     let follower = ids.iter().position(|id| *id != h.leader("g")).unwrap_or_default();
     let instance = format!("i{follower}");
     let token = join_static(&mut h, "g", &instance);
-    let joined = h.joined(token);
+    let joined = h.join_response(token);
     assert_eq!((joined.error_code, joined.generation_id), (0, generation));
     assert!(!joined.skip_assignment && joined.members.is_empty());
     assert!(joined.member_id.starts_with(&instance) && joined.member_id != ids[follower]);
     assert_eq!(h.state("g"), ClassicState::Stable);
     // The member gets the assignment of its old id, which is now fenced.
     let sync = h.sync_follower("g", generation, &joined.member_id);
-    assert_eq!(h.synced(sync).assignment, ids[follower].clone().into_bytes());
+    assert_eq!(h.sync_response(sync).assignment, ids[follower].clone().into_bytes());
     assert_eq!(h.heartbeat_as("g", generation, &ids[follower], Some(&instance)), ErrorCode::FencedInstanceId);
     assert_eq!(h.heartbeat("g", generation, &ids[follower]), ErrorCode::UnknownMemberId);
     assert_eq!(h.heartbeat_as("g", generation, &joined.member_id, Some(&instance)), ErrorCode::None);
 }
 
 #[test]
-fn a_static_leader_that_comes_back_is_told_not_to_assign() {
+fn rejoining_static_leader_skips_assignment() {
     let mut h = Harness::new();
     let ids = static_group(&mut h, 2);
     let leader = ids.iter().position(|id| *id == h.leader("g")).unwrap_or_default();
     let instance = format!("i{leader}");
     let token = join_static(&mut h, "g", &instance);
-    let joined = h.joined(token);
+    let joined = h.join_response(token);
     assert_eq!(joined.leader, joined.member_id);
     assert!(joined.skip_assignment);
     assert_eq!(joined.members.len(), 2);
@@ -196,29 +196,29 @@ fn a_static_leader_that_comes_back_is_told_not_to_assign() {
     // leader.
     let old = joined.member_id;
     let token = h.send_join(8, join_request("g", "").with_group_instance_id(Some(s(&instance))));
-    let joined = h.joined(token);
+    let joined = h.join_response(token);
     assert_eq!(joined.leader, old);
     assert!(!joined.skip_assignment && joined.members.is_empty());
 }
 
 #[test]
-fn a_static_member_that_comes_back_with_other_protocols_starts_a_rebalance() {
+fn static_member_rejoin_with_new_protocols_triggers_rebalance() {
     let mut h = Harness::new();
     let offers = protocols(&[("range", "t"), ("sticky", "t")]);
     let both = |member: &str| {
         join_request("g", member).with_group_instance_id(Some(s("i0"))).with_protocols(offers.clone())
     };
     let token = h.send_join(JOIN, both(""));
-    let id = h.joined(token).member_id;
+    let id = h.join_response(token).member_id;
     h.sync_leader("g", 1, &id, &[&id]);
     let other = both("").with_protocols(protocols(&[("sticky", "t")]));
     let token = h.send_join(JOIN, other);
-    assert_eq!(h.joined(token).generation_id, 2);
-    assert_eq!(h.joined(token).protocol_name, Some(s("sticky")));
+    assert_eq!(h.join_response(token).generation_id, 2);
+    assert_eq!(h.join_response(token).protocol_name, Some(s("sticky")));
 }
 
 #[test]
-fn a_static_member_that_comes_back_during_a_sync_restarts_the_rebalance() {
+fn static_member_rejoin_during_sync_restarts_rebalance() {
     let mut h = Harness::new();
     let ids = static_group(&mut h, 2);
     let leader_position = ids.iter().position(|id| *id == h.leader("g")).unwrap_or_default();
@@ -231,39 +231,39 @@ fn a_static_member_that_comes_back_during_a_sync_restarts_the_rebalance() {
     rejoin(&mut h, follower_position);
     assert_eq!(h.state("g"), ClassicState::CompletingRebalance);
     let waiting = h.send_sync(5, sync_request("g", h.generation("g"), &ids[follower_position]));
-    let back = join_static(&mut h, "g", &format!("i{follower_position}"));
-    assert_eq!(error(h.synced(waiting).error_code), ErrorCode::FencedInstanceId);
+    let replacement = join_static(&mut h, "g", &format!("i{follower_position}"));
+    assert_eq!(error(h.sync_response(waiting).error_code), ErrorCode::FencedInstanceId);
     assert_eq!(h.state("g"), ClassicState::PreparingRebalance);
-    assert!(!h.is_answered(back));
+    assert!(!h.has_response(replacement));
     rejoin(&mut h, leader_position);
-    assert_eq!(h.joined(back).error_code, 0);
+    assert_eq!(h.join_response(replacement).error_code, 0);
 }
 
 #[test]
-fn a_waiting_static_member_is_fenced_by_its_successor() {
+fn pending_static_member_is_fenced_by_replacement() {
     let mut h = Harness::new();
     h.stable_group("g", 1);
     let first = join_static(&mut h, "g", "i");
     let second = join_static(&mut h, "g", "i");
-    assert_eq!(error(h.joined(first).error_code), ErrorCode::FencedInstanceId);
-    assert!(!h.is_answered(second));
+    assert_eq!(error(h.join_response(first).error_code), ErrorCode::FencedInstanceId);
+    assert!(!h.has_response(second));
     assert_eq!(h.member_ids("g").len(), 2);
 }
 
 #[test]
-fn a_new_static_id_that_cannot_be_written_is_taken_back() {
+fn static_member_replacement_is_reverted_if_append_fails() {
     let mut h = Harness::new();
     let ids = static_group(&mut h, 1);
     let generation = h.generation("g");
     h.broker.append_error = Some(ErrorCode::NotLeaderOrFollower);
     let token = join_static(&mut h, "g", "i0");
-    assert_eq!(error(h.joined(token).error_code), ErrorCode::NotCoordinator);
+    assert_eq!(error(h.join_response(token).error_code), ErrorCode::NotCoordinator);
     assert_eq!(h.member_ids("g"), ids);
     assert_eq!(h.heartbeat_as("g", generation, &ids[0], Some("i0")), ErrorCode::None);
 }
 
 #[test]
-fn static_members_that_do_not_join_in_time_stay_until_their_session_ends() {
+fn static_members_stay_after_missing_rebalance_timeout() {
     let mut h = Harness::new();
     let ids = static_group(&mut h, 2);
     let generation = h.generation("g");
@@ -273,24 +273,24 @@ fn static_members_that_do_not_join_in_time_stay_until_their_session_ends() {
         h.heartbeat_as("g", generation, &ids[0], Some("i0"));
         h.heartbeat_as("g", generation, &ids[1], Some("i1"));
     }
-    assert_eq!(h.joined(join).error_code, 0);
+    assert_eq!(h.join_response(join).error_code, 0);
     assert_eq!(h.member_ids("g").len(), 3);
 }
 
 #[test]
-fn an_administrator_removes_a_static_member_by_its_instance_id() {
+fn admin_removes_static_member_by_instance_id() {
     let mut h = Harness::new();
     let ids = static_group(&mut h, 2);
     let fenced = h.send_leave(LEAVE, "g", &[("somebody else", Some("i0"))]);
-    assert_eq!(error(h.left(fenced).members[0].error_code), ErrorCode::FencedInstanceId);
+    assert_eq!(error(h.leave_response(fenced).members[0].error_code), ErrorCode::FencedInstanceId);
     let token = h.send_leave(LEAVE, "g", &[("", Some("i0"))]);
-    let member = &h.left(token).members[0];
+    let member = &h.leave_response(token).members[0];
     assert_eq!((member.error_code, member.group_instance_id.clone()), (0, Some(s("i0"))));
     assert_eq!(h.member_ids("g"), [ids[1].clone()]);
 }
 
 #[test]
-fn a_rolling_restart_of_static_members_moves_nothing() {
+fn rolling_restart_of_static_members_keeps_assignment() {
     let mut h = Harness::new();
     let ids = static_group(&mut h, 3);
     let generation = h.generation("g");
@@ -302,14 +302,14 @@ fn a_rolling_restart_of_static_members_moves_nothing() {
             h.heartbeat_as("g", generation, id, Some(&format!("i{m}")));
         }
         let token = join_static(&mut h, "g", &format!("i{n}"));
-        let sync = h.sync_follower("g", generation, &h.joined(token).member_id);
-        assert_eq!(h.synced(sync).assignment, old_id.clone().into_bytes());
+        let sync = h.sync_follower("g", generation, &h.join_response(token).member_id);
+        assert_eq!(h.sync_response(sync).assignment, old_id.clone().into_bytes());
     }
     assert_eq!((h.state("g"), h.generation("g")), (ClassicState::Stable, generation));
 }
 
 #[test]
-fn a_new_member_that_gave_up_does_not_haunt_the_group() {
+fn new_member_expires_after_new_member_join_timeout() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     let generation = h.generation("g");
@@ -320,21 +320,21 @@ fn a_new_member_that_gave_up_does_not_haunt_the_group() {
         h.advance(5_000);
         h.heartbeat("g", generation, &ids[0]);
     }
-    assert_eq!(error(h.joined(first).error_code), ErrorCode::UnknownMemberId);
+    assert_eq!(error(h.join_response(first).error_code), ErrorCode::UnknownMemberId);
     assert_eq!(h.member_ids("g"), ids);
 }
 
 #[test]
-fn a_static_member_in_no_time_at_all_does_not_stop_the_clock() {
+fn zero_rebalance_timeout_does_not_busy_loop() {
     let mut h = Harness::new();
-    let hasty = |member: &str, instance: &str| {
+    let zero_timeout_join = |member: &str, instance: &str| {
         join_request("g", member).with_rebalance_timeout_ms(0).with_group_instance_id(Some(s(instance)))
     };
-    let token = h.send_join(JOIN, hasty("", "i0"));
-    let id = h.joined(token).member_id;
+    let token = h.send_join(JOIN, zero_timeout_join("", "i0"));
+    let id = h.join_response(token).member_id;
     h.sync_leader("g", 1, &id, &[&id]);
     let pending = h.send_join(JOIN, join_request("g", ""));
-    let pending = h.joined(pending).member_id;
+    let pending = h.join_response(pending).member_id;
     h.send_join(JOIN, join_request("g", &pending).with_rebalance_timeout_ms(0));
     h.advance(1);
     h.send_leave(LEAVE, "g", &[(&pending, None)]);

@@ -25,7 +25,7 @@ fn delete_offset(h: &mut Harness, group: &str, topic: &str) -> OffsetDeleteRespo
     h.step(|coordinator, broker, ctx| {
         coordinator.delete_offsets(broker, ctx, &rc, request, OffsetDeleteResponse::default());
     });
-    match h.answer(h.requests_sent()) {
+    match h.response(h.requests_sent()) {
         Some(ResponseKind::OffsetDelete(response)) => response.clone(),
         other => panic!("OffsetDelete: {other:?}"),
     }
@@ -35,7 +35,7 @@ fn delete_groups(h: &mut Harness, groups: &[&str]) -> Vec<(String, ErrorCode)> {
     let rc = h.rc(2);
     let groups = groups.iter().map(|group| GroupId(s(group))).collect();
     h.step(|coordinator, broker, ctx| coordinator.delete_groups(broker, ctx, &rc, groups));
-    match h.answer(h.requests_sent()) {
+    match h.response(h.requests_sent()) {
         Some(ResponseKind::DeleteGroups(DeleteGroupsResponse { results, .. })) => {
             results.iter().map(|r| (r.group_id.to_string(), error(r.error_code))).collect()
         }
@@ -44,7 +44,7 @@ fn delete_groups(h: &mut Harness, groups: &[&str]) -> Vec<(String, ErrorCode)> {
 }
 
 #[test]
-fn a_member_commits_and_reads_back() {
+fn committed_offset_can_be_fetched() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     let generation = h.generation("g");
@@ -54,7 +54,7 @@ fn a_member_commits_and_reads_back() {
 }
 
 #[test]
-fn one_commit_request_is_one_batch() {
+fn commit_request_is_written_as_one_batch() {
     let mut h = Harness::new();
     let before = h.broker.log.len();
     let mut request = commit_request("g", -1, "", "a", 1, "");
@@ -67,7 +67,7 @@ fn one_commit_request_is_one_batch() {
 }
 
 #[test]
-fn commits_without_a_group_make_a_simple_one() {
+fn commit_without_generation_creates_simple_group() {
     let mut h = Harness::new();
     assert_eq!(h.commit("simple", -1, "", "t", 7), ErrorCode::None);
     assert_eq!(h.state("simple"), ClassicState::Empty);
@@ -75,12 +75,12 @@ fn commits_without_a_group_make_a_simple_one() {
     // A commit with a generation requires an existing group.
     assert_eq!(h.commit("nope", 3, "m", "t", 7), ErrorCode::GroupIdNotFound);
     let old = h.send_commit_request(8, commit_request("nope", 3, "m", "t", 7, ""));
-    assert_eq!(h.committed(old), ErrorCode::IllegalGeneration);
+    assert_eq!(h.commit_error(old), ErrorCode::IllegalGeneration);
     assert!(!h.has_group("nope"));
 }
 
 #[test]
-fn commits_are_checked_against_the_generation() {
+fn commit_validates_member_and_generation() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     let generation = h.generation("g");
@@ -91,17 +91,17 @@ fn commits_are_checked_against_the_generation() {
     assert_eq!(h.commit("g", -1, "", "t", 1), ErrorCode::UnknownMemberId);
     assert_eq!(h.fetch("g", "t"), -1);
     // During the join phase the old generation can still commit.
-    let (newcomer, _) = h.join_new("g");
+    let (new_member, _) = h.join_new("g");
     assert_eq!(h.commit("g", generation, id, "t", 2), ErrorCode::None);
     h.rejoin("g", id);
     assert_eq!(h.commit("g", generation, id, "t", 3), ErrorCode::IllegalGeneration);
     assert_eq!(h.commit("g", generation + 1, id, "t", 3), ErrorCode::RebalanceInProgress);
-    assert_eq!(h.commit("g", generation + 1, &newcomer, "t", 3), ErrorCode::RebalanceInProgress);
+    assert_eq!(h.commit("g", generation + 1, &new_member, "t", 3), ErrorCode::RebalanceInProgress);
     assert_eq!(h.fetch("g", "t"), 2);
 }
 
 #[test]
-fn a_commit_keeps_its_member_alive() {
+fn commit_restarts_session_timer() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     let generation = h.generation("g");
@@ -112,7 +112,7 @@ fn a_commit_keeps_its_member_alive() {
 }
 
 #[test]
-fn metadata_has_a_largest_size_in_utf16_units() {
+fn metadata_size_limit_counts_utf16_units() {
     let mut h = Harness::with(&[("offset.metadata.max.bytes", "4")]);
     for (metadata, expected) in [
         ("1234", ErrorCode::None),
@@ -122,117 +122,117 @@ fn metadata_has_a_largest_size_in_utf16_units() {
         ("\u{1f600}\u{1f600}x", ErrorCode::OffsetMetadataTooLarge),
     ] {
         let token = h.send_commit_request(COMMIT, commit_request("g", -1, "", "t", 1, metadata));
-        assert_eq!(h.committed(token), expected, "{metadata}");
+        assert_eq!(h.commit_error(token), expected, "{metadata}");
     }
 }
 
 #[test]
-fn an_offset_is_not_seen_before_it_is_committed() {
+fn offset_is_hidden_until_record_is_committed() {
     let mut h = Harness::new();
     h.commit("g", -1, "", "t", 1);
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     let commit = h.send_commit("g", -1, "", "t", 2);
-    assert!(!h.is_answered(commit));
+    assert!(!h.has_response(commit));
     assert_eq!(h.fetch("g", "t"), 1);
     // A fetch with `require_stable` waits for the commit.
     let stable = h.send_fetch(FETCH, true, &[("g", Some("t")), ("other", Some("t"))]);
-    assert!(!h.is_answered(stable));
+    assert!(!h.has_response(stable));
     h.commit_log();
-    assert_eq!(h.committed(commit), ErrorCode::None);
-    let groups = h.fetched(stable).groups;
+    assert_eq!(h.commit_error(commit), ErrorCode::None);
+    let groups = h.fetch_response(stable).groups;
     assert_eq!(groups[0].topics[0].partitions[0].committed_offset, 2);
     assert_eq!(groups[1].topics[0].partitions[0].committed_offset, -1);
     assert_eq!(h.fetch("g", "t"), 2);
 }
 
 #[test]
-fn answers_wait_only_for_what_they_depend_on() {
+fn response_waits_only_for_earlier_writes() {
     let mut h = Harness::new();
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     let first = h.send_commit("g", -1, "", "t", 1);
     let middle = h.broker.log_end;
     let second = h.send_commit("g", -1, "", "t", 2);
     h.commit_log_to(middle);
-    assert!(h.is_answered(first) && !h.is_answered(second));
+    assert!(h.has_response(first) && !h.has_response(second));
     assert_eq!(h.fetch("g", "t"), 1);
 }
 
 #[test]
-fn a_commit_that_fails_leaves_nothing() {
+fn failed_commit_maps_error_and_keeps_old_offset() {
     let mut h = Harness::new();
     h.commit("g", -1, "", "t", 1);
-    for (cause, answer) in [
+    for (cause, expected) in [
         (ErrorCode::NotEnoughReplicas, ErrorCode::CoordinatorNotAvailable),
         (ErrorCode::NotLeaderOrFollower, ErrorCode::NotCoordinator),
         (ErrorCode::KafkaStorageError, ErrorCode::NotCoordinator),
         (ErrorCode::MessageTooLarge, ErrorCode::UnknownServerError),
     ] {
         h.broker.append_error = Some(cause);
-        assert_eq!(h.commit("g", -1, "", "t", 2), answer);
+        assert_eq!(h.commit("g", -1, "", "t", 2), expected);
         assert_eq!(h.fetch("g", "t"), 1);
     }
 }
 
 #[test]
-fn a_commit_that_is_not_replicated_in_time_is_told_so() {
+fn commit_write_timeout_returns_coordinator_not_available() {
     let mut h = Harness::new();
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     let commit = h.send_commit("g", -1, "", "t", 1);
     h.advance(5_000);
-    assert_eq!(h.committed(commit), ErrorCode::CoordinatorNotAvailable);
+    assert_eq!(h.commit_error(commit), ErrorCode::CoordinatorNotAvailable);
     // The record can still be committed later.
     h.commit_log();
     assert_eq!(h.fetch("g", "t"), 1);
-    assert_eq!(h.waiting(), 0);
+    assert_eq!(h.pending_events(), 0);
 }
 
 #[test]
-fn a_fetch_of_everything_comes_in_order() {
+fn fetch_of_all_topics_is_sorted() {
     let mut h = Harness::new();
     for topic in ["b", "a", "c"] {
         h.commit("g", -1, "", topic, 5);
     }
     let token = h.send_fetch(FETCH, false, &[("g", None), ("nobody", None)]);
-    let groups = h.fetched(token).groups;
+    let groups = h.fetch_response(token).groups;
     let topics: Vec<_> = groups[0].topics.iter().map(|t| t.name.to_string()).collect();
     assert_eq!(topics, ["a", "b", "c"]);
     assert!(groups[1].topics.is_empty());
 }
 
 #[test]
-fn before_version_8_a_fetch_is_about_one_group() {
+fn fetch_before_version_8_uses_single_group_format() {
     let mut h = Harness::new();
     h.commit("g", -1, "", "t", 5);
     let token = h.send_fetch(7, false, &[("g", Some("t"))]);
-    let response = h.fetched(token);
+    let response = h.fetch_response(token);
     assert!(response.groups.is_empty());
     assert_eq!(response.topics[0].partitions[0].committed_offset, 5);
 }
 
 #[test]
-fn before_version_2_a_fetch_has_room_for_errors_in_partitions_only() {
+fn fetch_before_version_2_reports_errors_per_partition() {
     let mut h = Harness::new();
     h.resign();
     let old = h.send_fetch(1, false, &[("g", Some("t"))]);
-    let response = h.fetched(old);
+    let response = h.fetch_response(old);
     assert_eq!(response.error_code, 0);
     assert_eq!(error(response.topics[0].partitions[0].error_code), ErrorCode::NotCoordinator);
     let newer = h.send_fetch(2, false, &[("g", Some("t"))]);
-    assert_eq!(error(h.fetched(newer).error_code), ErrorCode::NotCoordinator);
+    assert_eq!(error(h.fetch_response(newer).error_code), ErrorCode::NotCoordinator);
 }
 
 #[test]
-fn topics_that_the_broker_refused_keep_one_entry() {
+fn rejected_partitions_merge_into_one_topic_entry() {
     let mut h = Harness::new();
-    let refused = OffsetCommitResponseTopic::default().with_name(TopicName(s("t"))).with_partitions(vec![
+    let rejected = OffsetCommitResponseTopic::default().with_name(TopicName(s("t"))).with_partitions(vec![
         OffsetCommitResponsePartition::default()
             .with_partition_index(9)
             .with_error_code(ErrorCode::UnknownTopicOrPartition.code()),
     ]);
     let rc = h.rc(COMMIT);
     let request = commit_request("g", -1, "", "t", 1, "");
-    h.step(|coordinator, broker, ctx| coordinator.commit(broker, ctx, &rc, request, vec![refused]));
-    let Some(ResponseKind::OffsetCommit(response)) = h.answer(h.requests_sent()) else {
+    h.step(|coordinator, broker, ctx| coordinator.commit(broker, ctx, &rc, request, vec![rejected]));
+    let Some(ResponseKind::OffsetCommit(response)) = h.response(h.requests_sent()) else {
         panic!("no OffsetCommit response");
     };
     assert_eq!(response.topics.len(), 1);
@@ -242,7 +242,7 @@ fn topics_that_the_broker_refused_keep_one_entry() {
 }
 
 #[test]
-fn offsets_of_topics_that_nobody_reads_can_be_deleted() {
+fn only_offsets_of_unsubscribed_topics_can_be_deleted() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     let generation = h.generation("g");
@@ -258,7 +258,7 @@ fn offsets_of_topics_that_nobody_reads_can_be_deleted() {
 }
 
 #[test]
-fn offsets_of_a_live_group_that_is_no_consumer_stay() {
+fn offset_delete_is_rejected_for_active_non_consumer_group() {
     let mut h = Harness::new();
     let connect = join_request("g", "").with_protocol_type(s("connect"));
     h.send_join(3, connect);
@@ -267,7 +267,7 @@ fn offsets_of_a_live_group_that_is_no_consumer_stay() {
 }
 
 #[test]
-fn only_empty_groups_are_deleted_and_with_all_they_had() {
+fn only_empty_groups_are_deleted_with_their_offsets() {
     let mut h = Harness::new();
     h.stable_group("busy", 1);
     h.commit("idle", -1, "", "t", 1);
@@ -287,12 +287,12 @@ fn only_empty_groups_are_deleted_and_with_all_they_had() {
 }
 
 #[test]
-fn offsets_expire_when_their_group_has_been_empty_for_the_retention_time() {
+fn offsets_expire_after_group_is_empty_for_retention_time() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     h.commit("g", h.generation("g"), &ids[0], "orders", 1);
     let left = h.send_leave(LEAVE, "g", &[(&ids[0], None)]);
-    assert_eq!(h.left(left).error_code, 0);
+    assert_eq!(h.leave_response(left).error_code, 0);
     h.advance(7 * DAY - 600_000);
     assert_eq!(h.fetch("g", "orders"), 1);
     h.advance(2 * 600_000);
@@ -301,11 +301,11 @@ fn offsets_expire_when_their_group_has_been_empty_for_the_retention_time() {
 }
 
 #[test]
-fn offsets_of_what_a_live_group_reads_do_not_expire() {
+fn offsets_of_subscribed_topics_do_not_expire() {
     let mut h =
         Harness::with(&[("offsets.retention.minutes", "1"), ("group.max.session.timeout.ms", "86400000")]);
     let token = h.send_join(3, join_request("g", "").with_session_timeout_ms(86_400_000));
-    let id = h.joined(token).member_id;
+    let id = h.join_response(token).member_id;
     h.sync_leader("g", 1, &id, &[&id]);
     h.commit("g", 1, &id, "orders", 1);
     h.commit("g", 1, &id, "no longer read", 1);
@@ -314,7 +314,7 @@ fn offsets_of_what_a_live_group_reads_do_not_expire() {
 }
 
 #[test]
-fn offsets_of_a_simple_group_expire_each_by_its_own_age() {
+fn simple_group_offsets_expire_by_commit_time() {
     let mut h = Harness::with(&[("offsets.retention.minutes", "15")]);
     h.commit("g", -1, "", "old", 1);
     h.advance(10 * 60_000);
@@ -331,7 +331,7 @@ fn offsets_of_a_simple_group_expire_each_by_its_own_age() {
 }
 
 #[test]
-fn a_topic_that_is_deleted_takes_its_offsets_along() {
+fn topic_deletion_removes_its_offsets() {
     let mut h = Harness::new();
     let (old, new) = (Uuid::from_u128(1), Uuid::from_u128(2));
     for (group, id) in [("a", old), ("b", new)] {
@@ -344,7 +344,7 @@ fn a_topic_that_is_deleted_takes_its_offsets_along() {
 }
 
 #[test]
-fn groups_are_described_in_every_state() {
+fn describe_reflects_group_state() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     let describe = |h: &Harness, group: &str, version| h.coordinator.describe(&GroupId(s(group)), version);
@@ -371,7 +371,7 @@ fn groups_are_described_in_every_state() {
 }
 
 #[test]
-fn groups_are_listed_by_state_and_type() {
+fn list_filters_by_state_and_type() {
     let mut h = Harness::new();
     h.stable_group("busy", 1);
     h.commit("idle", -1, "", "t", 1);

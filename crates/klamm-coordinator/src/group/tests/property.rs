@@ -21,7 +21,7 @@ const INSTANCES: [&str; 2] = ["i0", "i1"];
 #[derive(Debug, Clone)]
 enum Action {
     JoinNew { group: usize, version: i16, instance: Option<usize>, rebalance_timeout: i32 },
-    JoinAgain { group: usize, member: usize, changed: bool },
+    Rejoin { group: usize, member: usize, changed: bool },
     Sync { group: usize, member: usize, stale: bool },
     Heartbeat { group: usize, member: usize },
     Leave { group: usize, member: usize },
@@ -29,10 +29,10 @@ enum Action {
     Commit { group: usize, member: Option<usize>, topic: usize, offset: i64, retention: i64 },
     DeleteGroup { group: usize },
     Advance { millis: u64 },
-    HoldCommits,
-    Commits,
+    PauseCommits,
+    ResumeCommits,
     FailAppends,
-    Appends,
+    AllowAppends,
 }
 
 fn actions() -> impl Strategy<Value = Vec<Action>> {
@@ -47,7 +47,7 @@ fn actions() -> impl Strategy<Value = Vec<Action>> {
                 Action::JoinNew { group, version, instance, rebalance_timeout }
             }),
         6 => (group.clone(), member.clone(), any::<bool>())
-            .prop_map(|(group, member, changed)| Action::JoinAgain { group, member, changed }),
+            .prop_map(|(group, member, changed)| Action::Rejoin { group, member, changed }),
         8 => (group.clone(), member.clone(), proptest::bool::weighted(0.1))
             .prop_map(|(group, member, stale)| Action::Sync { group, member, stale }),
         4 => (group.clone(), member.clone()).prop_map(|(group, member)| Action::Heartbeat { group, member }),
@@ -61,22 +61,22 @@ fn actions() -> impl Strategy<Value = Vec<Action>> {
         1 => group.prop_map(|group| Action::DeleteGroup { group }),
         4 => (0..30_000_u64).prop_map(|millis| Action::Advance { millis }),
         1 => Just(Action::Advance { millis: 8 * 24 * 60 * 60 * 1000 }),
-        2 => Just(Action::HoldCommits),
-        3 => Just(Action::Commits),
+        2 => Just(Action::PauseCommits),
+        3 => Just(Action::ResumeCommits),
         1 => Just(Action::FailAppends),
-        2 => Just(Action::Appends),
+        2 => Just(Action::AllowAppends),
     ];
     proptest::collection::vec(action, 1..120)
 }
 
 /// Runs a script of actions and tracks the assigned member ids.
-struct Player {
+struct Runner {
     h: Harness,
     ids: [Vec<(StrBytes, Option<usize>)>; 2],
     joins: Vec<(usize, Token, Option<usize>)>,
 }
 
-impl Player {
+impl Runner {
     fn new(delay_ms: &str) -> Self {
         let h = Harness::with(&[("group.initial.rebalance.delay.ms", delay_ms)]);
         Self { h, ids: [Vec::new(), Vec::new()], joins: Vec::new() }
@@ -90,7 +90,7 @@ impl Player {
         }
     }
 
-    fn play(&mut self, action: &Action) {
+    fn apply(&mut self, action: &Action) {
         match *action {
             Action::JoinNew { group, version, instance, rebalance_timeout } => {
                 let version = if instance.is_some() { version.max(5) } else { version };
@@ -100,7 +100,7 @@ impl Player {
                 let token = self.h.send_join(version, request);
                 self.joins.push((group, token, instance));
             }
-            Action::JoinAgain { group, member, changed } => {
+            Action::Rejoin { group, member, changed } => {
                 let (id, instance) = self.member(group, member);
                 let mut request = join_request(GROUPS[group], &id)
                     .with_group_instance_id(instance.map(|i| s(INSTANCES[i])));
@@ -150,13 +150,13 @@ impl Player {
                 self.h.step(|c, broker, ctx| c.delete_groups(broker, ctx, &rc, groups));
             }
             Action::Advance { millis } => self.h.advance(millis),
-            Action::HoldCommits => self.h.broker.commits = false,
-            Action::Commits => {
-                self.h.broker.commits = true;
+            Action::PauseCommits => self.h.broker.auto_commit = false,
+            Action::ResumeCommits => {
+                self.h.broker.auto_commit = true;
                 self.h.commit_log();
             }
             Action::FailAppends => self.h.broker.append_error = Some(ErrorCode::NotEnoughReplicas),
-            Action::Appends => self.h.broker.append_error = None,
+            Action::AllowAppends => self.h.broker.append_error = None,
         }
         self.collect_ids();
     }
@@ -164,10 +164,10 @@ impl Player {
     fn collect_ids(&mut self) {
         let (h, ids) = (&self.h, &mut self.ids);
         self.joins.retain(|(group, token, instance)| {
-            if !h.is_answered(*token) {
+            if !h.has_response(*token) {
                 return true;
             }
-            let id = h.joined(*token).member_id;
+            let id = h.join_response(*token).member_id;
             if !id.is_empty() {
                 ids[*group].push((id, *instance));
             }
@@ -213,7 +213,7 @@ impl Player {
                 && known.state() == loaded.state()
                 && known.generation() == loaded.generation()
             {
-                let value = |g| GroupValue::of(g, |m| m.assignment.clone()).without_timestamp();
+                let value = |g| GroupValue::from_group(g, |m| m.assignment.clone()).without_timestamp();
                 assert_eq!(value(known), value(loaded));
             } else {
                 // The live group is moving to a generation that has not been written, or whose
@@ -230,7 +230,7 @@ impl Player {
     /// Clears all faults and lets pending timeouts expire.
     fn finish(&mut self) {
         self.h.broker.append_error = None;
-        self.play(&Action::Commits);
+        self.apply(&Action::ResumeCommits);
         self.h.advance(10 * 60 * 1000);
     }
 }
@@ -239,42 +239,42 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 300, ..ProptestConfig::default() })]
 
     #[test]
-    fn the_log_says_what_the_coordinator_knows(script in actions(), delayed in any::<bool>()) {
-        let mut player = Player::new(if delayed { "500" } else { "0" });
+    fn log_replay_matches_live_state(script in actions(), delayed in any::<bool>()) {
+        let mut runner = Runner::new(if delayed { "500" } else { "0" });
         for action in &script {
-            player.play(action);
-            player.check();
+            runner.apply(action);
+            runner.check();
         }
-        player.check_failover();
-        player.finish();
-        player.check();
-        player.check_failover();
-        prop_assert_eq!(player.h.requests_sent(), player.h.requests_answered() + player.h.requests_forgotten());
-        prop_assert_eq!(player.h.coordinator.gathers.len(), 0);
-        prop_assert_eq!(player.h.waiting(), 0);
+        runner.check_failover();
+        runner.finish();
+        runner.check();
+        runner.check_failover();
+        prop_assert_eq!(runner.h.requests_sent(), runner.h.responses_received() + runner.h.requests_dropped());
+        prop_assert_eq!(runner.h.coordinator.aggregator.len(), 0);
+        prop_assert_eq!(runner.h.pending_events(), 0);
     }
 
     #[test]
-    fn a_resignation_leaves_nobody_waiting(script in actions()) {
-        let mut player = Player::new("0");
+    fn resignation_completes_all_pending_requests(script in actions()) {
+        let mut runner = Runner::new("0");
         for action in &script {
-            player.play(action);
+            runner.apply(action);
         }
-        player.h.resign();
-        prop_assert_eq!(player.h.requests_sent(), player.h.requests_answered() + player.h.requests_forgotten());
-        prop_assert_eq!(player.h.coordinator.gathers.len(), 0);
-        let left: Vec<_> = std::iter::from_fn(|| player.h.broker.timers.pop_due(klamm_node::Timestamp::MAX))
+        runner.h.resign();
+        prop_assert_eq!(runner.h.requests_sent(), runner.h.responses_received() + runner.h.requests_dropped());
+        prop_assert_eq!(runner.h.coordinator.aggregator.len(), 0);
+        let left: Vec<_> = std::iter::from_fn(|| runner.h.broker.timers.pop_due(klamm_node::Timestamp::MAX))
             .map(|(timer, _)| timer)
             .collect();
         prop_assert!(left.iter().all(|t| matches!(t, CoordinatorTimer::Group(GroupTimer::Session { .. }))), "{:?}", left);
     }
 
     #[test]
-    fn the_same_inputs_give_the_same_history(script in actions()) {
+    fn same_inputs_give_same_trace_and_log(script in actions()) {
         let run = || {
-            let mut player = Player::new("100");
-            script.iter().for_each(|action| player.play(action));
-            (player.h.trace.hash(), player.h.broker.log.clone())
+            let mut runner = Runner::new("100");
+            script.iter().for_each(|action| runner.apply(action));
+            (runner.h.trace.hash(), runner.h.broker.log.clone())
         };
         prop_assert_eq!(run(), run());
     }

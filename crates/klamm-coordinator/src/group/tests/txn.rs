@@ -39,26 +39,26 @@ fn commit_in_txn(h: &mut Harness, request: TxnOffsetCommitRequest) -> ErrorCode 
     let response = TxnOffsetCommitResponse::default();
     let commit = TxnCommit { request, response, guard: None };
     h.step(|coordinator, broker, ctx| coordinator.commit_transactional(broker, ctx, &rc, commit));
-    match h.answer(h.requests_sent()) {
+    match h.response(h.requests_sent()) {
         Some(ResponseKind::TxnOffsetCommit(response)) => error(response.topics[0].partitions[0].error_code),
         other => panic!("TxnOffsetCommit: {other:?}"),
     }
 }
 
-fn end(h: &mut Harness, producer_id: i64, committed: bool) {
+fn end_txn(h: &mut Harness, producer_id: i64, committed: bool) {
     let marker = EndTxnMarker { committed, coordinator_epoch: 0 };
-    let end = TxnEnd { producer_id, producer_epoch: 1, marker, version: 2 };
+    let end_txn = TxnEnd { producer_id, producer_epoch: 1, marker, version: 2 };
     h.step(|coordinator, broker, ctx| {
-        coordinator.complete_transaction(broker, ctx, 0, end, MarkersId::default());
+        coordinator.complete_transaction(broker, ctx, 0, end_txn, MarkersId::default());
     });
     let outcome = h.broker.markers.pop().expect("the marker is committed");
     assert_eq!((outcome.producer_id, outcome.error), (producer_id, ErrorCode::None));
 }
 
 /// Fetches the offset with `require_stable`.
-fn stable(h: &mut Harness, group: &str) -> Result<i64, ErrorCode> {
+fn fetch_stable(h: &mut Harness, group: &str) -> Result<i64, ErrorCode> {
     let token = h.send_fetch(FETCH, true, &[(group, Some("orders"))]);
-    let partition = h.fetched(token).groups[0].topics[0].partitions[0].clone();
+    let partition = h.fetch_response(token).groups[0].topics[0].partitions[0].clone();
     match error(partition.error_code) {
         ErrorCode::None => Ok(partition.committed_offset),
         error => Err(error),
@@ -66,57 +66,57 @@ fn stable(h: &mut Harness, group: &str) -> Result<i64, ErrorCode> {
 }
 
 #[test]
-fn an_offset_is_pending_until_its_transaction_is_decided() {
+fn offset_is_pending_until_transaction_ends() {
     for committed in [true, false] {
         let mut h = Harness::new();
         assert_eq!(h.commit("g", -1, "", "orders", 5), ErrorCode::None);
         assert_eq!(commit_in_txn(&mut h, request("g", -1, "", 10)), ErrorCode::None);
         assert_eq!(h.fetch("g", "orders"), 5);
-        assert_eq!(stable(&mut h, "g"), Err(ErrorCode::UnstableOffsetCommit));
-        end(&mut h, 8, true);
+        assert_eq!(fetch_stable(&mut h, "g"), Err(ErrorCode::UnstableOffsetCommit));
+        end_txn(&mut h, 8, true);
         assert_eq!(
-            stable(&mut h, "g"),
+            fetch_stable(&mut h, "g"),
             Err(ErrorCode::UnstableOffsetCommit),
             "the marker belongs to another producer"
         );
-        end(&mut h, 7, committed);
+        end_txn(&mut h, 7, committed);
         let expected = if committed { 10 } else { 5 };
-        assert_eq!((stable(&mut h, "g"), h.fetch("g", "orders")), (Ok(expected), expected));
+        assert_eq!((fetch_stable(&mut h, "g"), h.fetch("g", "orders")), (Ok(expected), expected));
     }
 }
 
 #[test]
-fn who_loads_the_log_knows_what_is_pending_and_what_was_decided() {
+fn pending_and_completed_offsets_survive_failover() {
     let mut h = Harness::new();
     assert_eq!(commit_in_txn(&mut h, request("g", -1, "", 10)), ErrorCode::None);
     let mut next = Harness::on_log(&[], h.broker.log.clone());
-    assert_eq!(stable(&mut next, "g"), Err(ErrorCode::UnstableOffsetCommit));
+    assert_eq!(fetch_stable(&mut next, "g"), Err(ErrorCode::UnstableOffsetCommit));
     assert_eq!(next.fetch("g", "orders"), -1);
-    end(&mut next, 7, true);
-    assert_eq!(stable(&mut next, "g"), Ok(10));
+    end_txn(&mut next, 7, true);
+    assert_eq!(fetch_stable(&mut next, "g"), Ok(10));
     let mut last = Harness::on_log(&[], next.broker.log.clone());
-    assert_eq!((stable(&mut last, "g"), last.fetch("g", "orders")), (Ok(10), 10));
+    assert_eq!((fetch_stable(&mut last, "g"), last.fetch("g", "orders")), (Ok(10), 10));
 }
 
 #[test]
-fn a_later_commit_outside_of_the_transaction_stands() {
+fn later_non_transactional_commit_takes_precedence() {
     let mut h = Harness::new();
     assert_eq!(commit_in_txn(&mut h, request("g", -1, "", 10)), ErrorCode::None);
     assert_eq!(h.commit("g", -1, "", "orders", 20), ErrorCode::None);
-    end(&mut h, 7, true);
-    assert_eq!(stable(&mut h, "g"), Ok(20));
+    end_txn(&mut h, 7, true);
+    assert_eq!(fetch_stable(&mut h, "g"), Ok(20));
 }
 
 #[test]
-fn a_marker_that_is_not_committed_changes_nothing_that_anybody_sees() {
+fn marker_is_invisible_until_committed() {
     let mut h = Harness::new();
     assert_eq!(h.commit("g", -1, "", "orders", 5), ErrorCode::None);
     assert_eq!(commit_in_txn(&mut h, request("g", -1, "", 10)), ErrorCode::None);
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     let marker = EndTxnMarker { committed: true, coordinator_epoch: 0 };
-    let end = TxnEnd { producer_id: 7, producer_epoch: 1, marker, version: 2 };
+    let end_txn = TxnEnd { producer_id: 7, producer_epoch: 1, marker, version: 2 };
     h.step(|coordinator, broker, ctx| {
-        coordinator.complete_transaction(broker, ctx, 0, end, MarkersId::default());
+        coordinator.complete_transaction(broker, ctx, 0, end_txn, MarkersId::default());
     });
     assert_eq!(h.fetch("g", "orders"), 5);
     assert!(h.broker.markers.is_empty());
@@ -126,32 +126,32 @@ fn a_marker_that_is_not_committed_changes_nothing_that_anybody_sees() {
 }
 
 #[test]
-fn a_deleted_group_takes_what_is_pending_with_it() {
+fn group_deletion_discards_pending_offsets() {
     let mut h = Harness::new();
     assert_eq!(commit_in_txn(&mut h, request("g", -1, "", 10)), ErrorCode::None);
     assert_eq!(h.delete_group("g"), ErrorCode::None);
-    end(&mut h, 7, true);
-    assert_eq!(stable(&mut h, "g"), Ok(-1));
+    end_txn(&mut h, 7, true);
+    assert_eq!(fetch_stable(&mut h, "g"), Ok(-1));
     let mut next = Harness::on_log(&[], h.broker.log.clone());
-    assert_eq!(stable(&mut next, "g"), Ok(-1), "replaying the log does not restore the offset");
+    assert_eq!(fetch_stable(&mut next, "g"), Ok(-1), "replaying the log does not restore the offset");
 }
 
 #[test]
-fn what_is_pending_does_not_expire_and_keeps_the_group() {
+fn pending_offset_prevents_expiration() {
     let mut h = Harness::new();
     assert_eq!(h.commit("g", -1, "", "orders", 5), ErrorCode::None);
     assert_eq!(commit_in_txn(&mut h, request("g", -1, "", 10)), ErrorCode::None);
     h.advance(8 * DAY);
     assert_eq!(h.fetch("g", "orders"), 5);
     assert!(h.has_group("g"));
-    end(&mut h, 7, false);
+    end_txn(&mut h, 7, false);
     h.advance(DAY);
     assert!(!h.has_group("g"));
     assert_eq!(h.fetch("g", "orders"), -1);
 }
 
 #[test]
-fn members_of_the_past_commit_nothing() {
+fn transactional_commit_validates_member_and_generation() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     let generation = h.generation("g");
@@ -162,7 +162,7 @@ fn members_of_the_past_commit_nothing() {
     // Versions before KIP-447 have no member id.
     assert_eq!(code(-1, ""), ErrorCode::None);
     assert_eq!(commit_in_txn(&mut h, request("other", 3, "", 1)), ErrorCode::IllegalGeneration);
-    let mut of_instance = request("g", generation, &ids[0], 10);
-    of_instance.group_instance_id = Some(s("instance"));
-    assert_eq!(commit_in_txn(&mut h, of_instance), ErrorCode::UnknownMemberId);
+    let mut static_request = request("g", generation, &ids[0], 10);
+    static_request.group_instance_id = Some(s("instance"));
+    assert_eq!(commit_in_txn(&mut h, static_request), ErrorCode::UnknownMemberId);
 }

@@ -7,10 +7,10 @@ use crate::host::CoordinatorTimer;
 use crate::share_coordinator::ShareCoordinatorTimer;
 
 #[test]
-fn the_next_coordinator_knows_what_was_written() {
+fn state_survives_failover() {
     let mut h = Harness::new();
     h.initialize(4);
-    h.ask(write(4, 5));
+    h.call(write(4, 5));
     assert!(h.read(2).is_ok());
     let mut other = Harness::on_log(&[], h.broker.log.clone());
     assert_eq!(other.summary(), Ok((4, 2, 5)));
@@ -19,24 +19,24 @@ fn the_next_coordinator_knows_what_was_written() {
 }
 
 #[test]
-fn whoever_waits_is_sent_to_the_new_coordinator() {
+fn resignation_fails_pending_requests_with_not_coordinator() {
     let mut h = Harness::new();
     h.initialize(1);
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     let token = h.send(vec![(0, write(1, 5))]);
     h.resign();
-    assert_eq!(h.answers(token), [Err(ErrorCode::NotCoordinator)]);
+    assert_eq!(h.results(token), [Err(ErrorCode::NotCoordinator)]);
     assert_eq!(h.summary(), Err(ErrorCode::NotCoordinator));
     let write_timeout = CoordinatorTimer::Share(ShareCoordinatorTimer::WriteTimeout(0));
     assert_eq!(h.broker.timers.deadline(&write_timeout), None);
 }
 
 #[test]
-fn a_long_log_is_loaded_piece_by_piece() {
+fn requests_get_load_in_progress_while_log_loads() {
     let mut h = Harness::new();
     h.initialize(1);
     for start in 1..5 {
-        h.ask(write(1, start));
+        h.call(write(1, start));
     }
     h.resign();
     h.broker.batches_per_read = 1;
@@ -47,13 +47,13 @@ fn a_long_log_is_loaded_piece_by_piece() {
 }
 
 #[test]
-fn a_coordinator_that_leads_on_keeps_who_waits() {
+fn reelected_leader_keeps_pending_requests() {
     let mut h = Harness::new();
     h.initialize(1);
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     let token = h.send(vec![(0, write(1, 5))]);
     h.elect();
-    assert!(!h.is_answered(token));
+    assert!(!h.has_response(token));
     h.commit_log();
-    assert!(h.answers(token)[0].is_ok());
+    assert!(h.results(token)[0].is_ok());
 }

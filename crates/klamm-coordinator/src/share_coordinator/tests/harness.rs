@@ -9,10 +9,10 @@ use klamm_wire::messages::{ReadShareGroupStateResponse, ReadShareGroupStateSumma
 use klamm_wire::{ErrorCode, KafkaVersion, RecordBatch};
 
 use crate::host::{CoordinatorEvent, CoordinatorTimer, SHARE_GROUP_STATE_TOPIC};
-use crate::share_coordinator::ask::{Ask, TopicAnswers};
+use crate::share_coordinator::request::{ShareStateRequest, TopicResults};
 use crate::share_coordinator::records::{self, Change};
 use crate::share_coordinator::state::StateBatch;
-use crate::share_coordinator::{Asks, ShareCoordinator};
+use crate::share_coordinator::{TopicRequests, ShareCoordinator};
 use crate::testing::{Driver, FakeBroker, Token, broker_config, error, s, topic_id};
 
 /// A coordinator for one partition of `__share_group_state`, in a cluster with a two-partition
@@ -47,9 +47,9 @@ pub(super) const fn available(first: i64, last: i64) -> StateBatch {
 
 /// Returns a write from leader epoch 0 that sets the start offset and the state of the first two
 /// records.
-pub(super) fn write(state_epoch: i32, start_offset: i64) -> Ask {
+pub(super) fn write(state_epoch: i32, start_offset: i64) -> ShareStateRequest {
     let batches = vec![available(start_offset, start_offset + 1)];
-    Ask::Write { state_epoch, leader_epoch: 0, start_offset, delivery_complete_count: 0, batches }
+    ShareStateRequest::Write { state_epoch, leader_epoch: 0, start_offset, delivery_complete_count: 0, batches }
 }
 
 impl Harness {
@@ -110,50 +110,50 @@ impl Harness {
     }
 
     /// Sends requests for partitions of `t` in group `g`. The response has the format of a summary.
-    pub(super) fn send(&mut self, asks: Vec<(i32, Ask)>) -> Token {
-        self.send_as(vec![(topic_id("t"), asks)], respond_summary)
+    pub(super) fn send(&mut self, requests: Vec<(i32, ShareStateRequest)>) -> Token {
+        self.send_as(vec![(topic_id("t"), requests)], summary_response)
     }
 
-    fn send_as(&mut self, asks: Asks, respond: fn(Vec<TopicAnswers>) -> ResponseKind) -> Token {
+    fn send_as(&mut self, requests: TopicRequests, build_response: fn(Vec<TopicResults>) -> ResponseKind) -> Token {
         let to = self.rc(0).reply_to;
-        self.step(|coordinator, broker, ctx| coordinator.ask(broker, ctx, to, "g", asks, respond));
+        self.step(|coordinator, broker, ctx| coordinator.handle(broker, ctx, to, "g", requests, build_response));
         self.last()
     }
 
     /// Returns the result for each partition.
-    pub(super) fn answers(&self, token: Token) -> Vec<Result<Summary, ErrorCode>> {
-        let Some(ResponseKind::ReadShareGroupStateSummary(response)) = self.answer(token) else {
+    pub(super) fn results(&self, token: Token) -> Vec<Result<Summary, ErrorCode>> {
+        let Some(ResponseKind::ReadShareGroupStateSummary(response)) = self.response(token) else {
             panic!("no response to request {token}");
         };
         let partitions = response.results.iter().flat_map(|topic| &topic.partitions);
-        let answers = partitions.map(|partition| match error(partition.error_code) {
+        let partition_results = partitions.map(|partition| match error(partition.error_code) {
             ErrorCode::None => Ok((partition.state_epoch, partition.leader_epoch, partition.start_offset)),
             error => Err(error),
         });
-        answers.collect()
+        partition_results.collect()
     }
 
     /// Sends a request for partition 0 of `t` and returns its error code.
-    pub(super) fn ask(&mut self, ask: Ask) -> ErrorCode {
-        let token = self.send(vec![(0, ask)]);
-        self.answers(token)[0].err().unwrap_or(ErrorCode::None)
+    pub(super) fn call(&mut self, request: ShareStateRequest) -> ErrorCode {
+        let token = self.send(vec![(0, request)]);
+        self.results(token)[0].err().unwrap_or(ErrorCode::None)
     }
 
     /// Initializes partition 0 of `t` at offset 0 with this state epoch.
     pub(super) fn initialize(&mut self, state_epoch: i32) {
-        assert_eq!(self.ask(Ask::Initialize { state_epoch, start_offset: 0 }), ErrorCode::None);
+        assert_eq!(self.call(ShareStateRequest::Initialize { state_epoch, start_offset: 0 }), ErrorCode::None);
     }
 
     pub(super) fn summary(&mut self) -> Result<Summary, ErrorCode> {
-        let token = self.send(vec![(0, Ask::Summary)]);
-        self.answers(token)[0]
+        let token = self.send(vec![(0, ShareStateRequest::Summary)]);
+        self.results(token)[0]
     }
 
     /// Reads the start offset and state batches of partition 0 of `t`.
     pub(super) fn read(&mut self, leader_epoch: i32) -> Result<(i64, Vec<StateBatch>), ErrorCode> {
-        let asks = vec![(topic_id("t"), vec![(0, Ask::Read { leader_epoch })])];
-        let token = self.send_as(asks, respond_read);
-        let Some(ResponseKind::ReadShareGroupState(response)) = self.answer(token) else {
+        let requests = vec![(topic_id("t"), vec![(0, ShareStateRequest::Read { leader_epoch })])];
+        let token = self.send_as(requests, read_response);
+        let Some(ResponseKind::ReadShareGroupState(response)) = self.response(token) else {
             panic!("no response to request {token}");
         };
         let partition = &response.results[0].partitions[0];
@@ -181,15 +181,15 @@ impl Harness {
     }
 }
 
-fn respond_summary(topics: Vec<TopicAnswers>) -> ResponseKind {
-    let results = topics.into_iter().map(|(topic_id, answers)| {
-        let partitions = answers.iter().map(|answer| {
+fn summary_response(topics: Vec<TopicResults>) -> ResponseKind {
+    let results = topics.into_iter().map(|(topic_id, partition_results)| {
+        let partitions = partition_results.iter().map(|result| {
             summary::PartitionResult::default()
-                .with_partition(answer.partition)
-                .with_error_code(answer.error.code())
-                .with_state_epoch(answer.state_epoch)
-                .with_leader_epoch(answer.leader_epoch)
-                .with_start_offset(answer.start_offset)
+                .with_partition(result.partition)
+                .with_error_code(result.error.code())
+                .with_state_epoch(result.state_epoch)
+                .with_leader_epoch(result.leader_epoch)
+                .with_start_offset(result.start_offset)
         });
         let partitions = partitions.collect();
         summary::ReadStateSummaryResult::default().with_topic_id(topic_id).with_partitions(partitions)
@@ -198,11 +198,11 @@ fn respond_summary(topics: Vec<TopicAnswers>) -> ResponseKind {
     ResponseKind::ReadShareGroupStateSummary(response)
 }
 
-fn respond_read(topics: Vec<TopicAnswers>) -> ResponseKind {
+fn read_response(topics: Vec<TopicResults>) -> ResponseKind {
     use klamm_wire::messages::read_share_group_state_response::StateBatch;
-    let results = topics.into_iter().map(|(topic_id, answers)| {
-        let partitions = answers.iter().map(|answer| {
-            let batches = answer.batches.iter().map(|batch| {
+    let results = topics.into_iter().map(|(topic_id, partition_results)| {
+        let partitions = partition_results.iter().map(|result| {
+            let batches = result.batches.iter().map(|batch| {
                 StateBatch::default()
                     .with_first_offset(batch.first)
                     .with_last_offset(batch.last)
@@ -210,9 +210,9 @@ fn respond_read(topics: Vec<TopicAnswers>) -> ResponseKind {
                     .with_delivery_count(batch.count)
             });
             PartitionResult::default()
-                .with_partition(answer.partition)
-                .with_error_code(answer.error.code())
-                .with_start_offset(answer.start_offset)
+                .with_partition(result.partition)
+                .with_error_code(result.error.code())
+                .with_start_offset(result.start_offset)
                 .with_state_batches(batches.collect())
         });
         ReadStateResult::default().with_topic_id(topic_id).with_partitions(partitions.collect())

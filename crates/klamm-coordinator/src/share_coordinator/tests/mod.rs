@@ -2,5 +2,5 @@
 
 mod failover;
 mod harness;
-mod questions;
+mod requests;
 mod snapshots;

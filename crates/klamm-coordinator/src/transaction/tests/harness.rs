@@ -11,11 +11,11 @@ use klamm_wire::{ErrorCode, KafkaVersion, RecordBatch, Response, StrBytes};
 
 use crate::host::{CoordinatorEvent, CoordinatorTimer, TRANSACTION_STATE_TOPIC};
 use crate::testing::{Driver, FakeBroker, Token, broker_config, error, s};
-use crate::transaction::metadata::Transit;
+use crate::transaction::metadata::TxnTransitMetadata;
 use crate::transaction::state::TransactionVersion;
 use crate::transaction::{
     AddPartitions, AddReply, EndReply, EndTransaction, InitProducerId, TransactionCoordinator,
-    TransactionCounts, TransactionView, records,
+    TransactionMetrics, TransactionView, records,
 };
 
 /// A producer id and its epoch.
@@ -118,8 +118,8 @@ impl Harness {
         self.last()
     }
 
-    pub(super) fn initialized(&self, token: Token) -> Result<Producer, ErrorCode> {
-        match self.answer(token) {
+    pub(super) fn init_result(&self, token: Token) -> Result<Producer, ErrorCode> {
+        match self.response(token) {
             Some(ResponseKind::InitProducerId(response)) => match error(response.error_code) {
                 ErrorCode::None => Ok((response.producer_id.0, response.producer_epoch)),
                 error => Err(error),
@@ -130,7 +130,7 @@ impl Harness {
 
     pub(super) fn init(&mut self, id: &str) -> Result<Producer, ErrorCode> {
         let token = self.send_init(id, 60_000);
-        self.initialized(token)
+        self.init_result(token)
     }
 
     /// Adds partitions of `t` to a producer's transaction.
@@ -144,11 +144,11 @@ impl Harness {
                 producer_epoch: producer.1,
                 topics,
                 client_version: TransactionVersion::V2,
-                reply: AddReply::Partitions(coordinator.begin_batch(ctx, to, 5, 1)),
+                reply: AddReply::Partitions(coordinator.start_add_partitions_response(ctx, to, 5, 1)),
             };
             coordinator.add_partitions(broker, ctx, add);
         });
-        match self.answer(self.last()) {
+        match self.response(self.last()) {
             Some(ResponseKind::AddPartitionsToTxn(response)) => {
                 let topic = &response.results_by_transaction[0].topic_results[0];
                 error(topic.results_by_partition[0].partition_error_code)
@@ -174,8 +174,8 @@ impl Harness {
     }
 
     /// Returns the producer id and epoch from an EndTxn response, or its error.
-    pub(super) fn ended(&self, token: Token) -> Result<Producer, ErrorCode> {
-        match self.answer(token) {
+    pub(super) fn end_result(&self, token: Token) -> Result<Producer, ErrorCode> {
+        match self.response(token) {
             Some(ResponseKind::EndTxn(response)) => match error(response.error_code) {
                 ErrorCode::None => Ok((response.producer_id.0, response.producer_epoch)),
                 error => Err(error),
@@ -186,7 +186,7 @@ impl Harness {
 
     pub(super) fn end(&mut self, id: &str, producer: Producer, commit: bool) -> Result<Producer, ErrorCode> {
         let token = self.send_end(id, producer, commit);
-        self.ended(token)
+        self.end_result(token)
     }
 
     /// Initializes a producer and starts a transaction with these partitions of `t`.
@@ -202,8 +202,8 @@ impl Harness {
     }
 
     /// Returns the current metrics.
-    pub(super) fn counts(&mut self) -> TransactionCounts {
-        self.step(|coordinator, _, ctx| coordinator.counts(ctx.wall.millis()))
+    pub(super) fn metrics(&mut self) -> TransactionMetrics {
+        self.step(|coordinator, _, ctx| coordinator.metrics(ctx.wall.millis()))
     }
 
     /// Returns Kafka's name for the state of a transactional id.
@@ -212,21 +212,21 @@ impl Harness {
     }
 
     /// Returns the destination broker and partition of each marker in flight.
-    pub(super) fn asked(&self) -> Vec<(NodeId, TopicPartition)> {
-        let mut asked = Vec::new();
-        for (leader, request) in &self.broker.sent {
+    pub(super) fn markers_in_flight(&self) -> Vec<(NodeId, TopicPartition)> {
+        let mut markers_in_flight = Vec::new();
+        for (leader, request) in &self.broker.sent_markers {
             for topic in request.markers.iter().flat_map(|marker| &marker.topics) {
                 let name = |index: &i32| (*leader, TopicPartition::new(topic.name.0.clone(), *index));
-                asked.extend(topic.partition_indexes.iter().map(name));
+                markers_in_flight.extend(topic.partition_indexes.iter().map(name));
             }
         }
-        asked
+        markers_in_flight
     }
 
     /// Responds to all markers in flight, with the error that `error_of` returns for each
     /// partition.
-    pub(super) fn answer_markers(&mut self, error_of: impl Fn(&TopicPartition) -> ErrorCode) {
-        for (leader, request) in std::mem::take(&mut self.broker.sent) {
+    pub(super) fn respond_to_markers(&mut self, error_of: impl Fn(&TopicPartition) -> ErrorCode) {
+        for (leader, request) in std::mem::take(&mut self.broker.sent_markers) {
             let markers = request.markers.iter().map(|marker| {
                 let topics = marker.topics.iter().map(|topic| {
                     let partitions = topic.partition_indexes.iter().map(|index| {
@@ -245,23 +245,23 @@ impl Harness {
             });
             let response = WriteTxnMarkersResponse::default().with_markers(markers.collect());
             let response = Response::Other(Box::new(ResponseKind::WriteTxnMarkers(response)));
-            self.markers_answered(leader, &Ok(response));
+            self.deliver_markers_response(leader, &Ok(response));
         }
     }
 
     /// Responds with success to all markers in flight.
     pub(super) fn write_markers(&mut self) {
-        self.answer_markers(|_| ErrorCode::None);
+        self.respond_to_markers(|_| ErrorCode::None);
     }
 
-    pub(super) fn markers_answered(&mut self, leader: NodeId, result: &Result<Response, SendError>) {
+    pub(super) fn deliver_markers_response(&mut self, leader: NodeId, result: &Result<Response, SendError>) {
         self.step(|coordinator, broker, ctx| {
-            coordinator.on_markers_answered(broker, ctx, leader, result);
+            coordinator.on_markers_response(broker, ctx, leader, result);
         });
     }
 
     /// Returns all records in the log, decoded.
-    pub(super) fn records(&self) -> Vec<(StrBytes, Option<Transit>)> {
+    pub(super) fn records(&self) -> Vec<(StrBytes, Option<TxnTransitMetadata>)> {
         self.broker.log.iter().flat_map(records::decode).collect()
     }
 }

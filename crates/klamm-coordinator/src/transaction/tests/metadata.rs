@@ -5,7 +5,7 @@ use klamm_sorted::SortedSet;
 use klamm_wire::{ErrorCode, StrBytes};
 use proptest::prelude::*;
 
-use crate::transaction::metadata::{NO_PRODUCER_ID, TransactionMetadata, Transit};
+use crate::transaction::metadata::{NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata};
 use crate::transaction::records;
 use crate::transaction::state::{TransactionState as S, TransactionVersion as V};
 
@@ -19,7 +19,7 @@ fn partitions(ids: &[i32]) -> SortedSet<TopicPartition> {
 fn initialized() -> TransactionMetadata {
     let mut metadata = TransactionMetadata::new(7, TIMEOUT_MS, 0);
     let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, None, 1).unwrap();
-    metadata.complete(transit).unwrap();
+    metadata.complete_transition(transit).unwrap();
     metadata
 }
 
@@ -27,7 +27,7 @@ fn initialized() -> TransactionMetadata {
 fn ongoing(version: V) -> TransactionMetadata {
     let mut metadata = initialized();
     let transit = metadata.prepare_add_partitions(partitions(&[0, 1]), 2, version).unwrap();
-    metadata.complete(transit).unwrap();
+    metadata.complete_transition(transit).unwrap();
     metadata
 }
 
@@ -36,7 +36,7 @@ fn producer(metadata: &TransactionMetadata) -> (i64, i16) {
 }
 
 #[test]
-fn each_state_follows_those_that_kafka_lets_it() {
+fn transition_table_matches_kafka() {
     let table: [(S, &[S]); 8] = [
         (S::Empty, &[S::Empty, S::CompleteCommit, S::CompleteAbort]),
         (S::Ongoing, &[S::Empty, S::Ongoing, S::CompleteCommit, S::CompleteAbort]),
@@ -48,7 +48,7 @@ fn each_state_follows_those_that_kafka_lets_it() {
         (S::PrepareEpochFence, &[S::Ongoing]),
     ];
     for (state, allowed) in table {
-        let follows: Vec<S> = S::ALL.iter().copied().filter(|p| state.may_follow(*p)).collect();
+        let follows: Vec<S> = S::ALL.iter().copied().filter(|p| state.can_follow(*p)).collect();
         assert_eq!(follows, allowed, "{state:?}");
         assert_eq!(S::from_id(state.id()), Some(state));
         assert_eq!(S::from_name(state.name()), Some(state));
@@ -58,18 +58,18 @@ fn each_state_follows_those_that_kafka_lets_it() {
 }
 
 #[test]
-fn a_producer_that_recovers_gets_the_next_epoch_once() {
+fn epoch_bump_is_idempotent_on_retry() {
     let mut metadata = initialized();
     let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, Some(0), 2).unwrap();
-    metadata.complete(transit).unwrap();
+    metadata.complete_transition(transit).unwrap();
     assert_eq!(producer(&metadata), (7, 1));
     // A retry after a lost response gets the same epoch.
     let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, Some(0), 3).unwrap();
-    metadata.complete(transit).unwrap();
+    metadata.complete_transition(transit).unwrap();
     assert_eq!(producer(&metadata), (7, 1));
     // A new producer fences the first one.
     let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, None, 4).unwrap();
-    metadata.complete(transit).unwrap();
+    metadata.complete_transition(transit).unwrap();
     assert_eq!(producer(&metadata), (7, 2));
     assert_eq!(
         metadata.prepare_increment_epoch(TIMEOUT_MS, Some(1), 5),
@@ -80,56 +80,56 @@ fn a_producer_that_recovers_gets_the_next_epoch_once() {
 }
 
 #[test]
-fn the_last_epoch_is_the_coordinators() {
+fn exhausted_epoch_requires_producer_id_rotation() {
     let mut metadata = initialized();
     metadata.current.producer_epoch = i16::MAX - 1;
     assert!(metadata.is_epoch_exhausted());
     assert_eq!(metadata.prepare_increment_epoch(TIMEOUT_MS, None, 2), Err(ErrorCode::UnknownServerError));
     let transit = metadata.prepare_producer_id_rotation(8, TIMEOUT_MS, 2, true).unwrap();
-    metadata.complete(transit).unwrap();
+    metadata.complete_transition(transit).unwrap();
     assert_eq!(producer(&metadata), (8, 0));
     assert_eq!((metadata.current.prev_producer_id, metadata.current.last_producer_epoch), (7, i16::MAX - 1));
 }
 
 #[test]
-fn with_kip_890_the_end_of_a_transaction_bumps_the_epoch() {
+fn ending_transaction_bumps_epoch_with_kip_890() {
     let mut metadata = ongoing(V::V2);
     let transit =
         metadata.prepare_abort_or_commit(S::PrepareCommit, V::V2, NO_PRODUCER_ID, 3, false).unwrap();
-    metadata.complete(transit).unwrap();
+    metadata.complete_transition(transit).unwrap();
     assert_eq!((metadata.current.state, producer(&metadata)), (S::PrepareCommit, (7, 1)));
     metadata.current.partitions.clear();
     let transit = metadata.prepare_complete(4).unwrap();
-    metadata.complete(transit).unwrap();
+    metadata.complete_transition(transit).unwrap();
     assert_eq!((metadata.current.state, producer(&metadata)), (S::CompleteCommit, (7, 1)));
 
     let mut metadata = ongoing(V::V0);
     let transit = metadata.prepare_abort_or_commit(S::PrepareAbort, V::V0, NO_PRODUCER_ID, 3, false).unwrap();
-    metadata.complete(transit).unwrap();
+    metadata.complete_transition(transit).unwrap();
     assert_eq!((metadata.current.state, producer(&metadata)), (S::PrepareAbort, (7, 0)));
 }
 
 #[test]
-fn with_kip_890_a_used_up_producer_id_is_replaced_at_the_end_of_its_last_transaction() {
+fn exhausted_producer_id_rotates_on_completion_with_kip_890() {
     let mut metadata = ongoing(V::V2);
     metadata.current.producer_epoch = i16::MAX - 1;
     let transit = metadata.prepare_abort_or_commit(S::PrepareCommit, V::V2, 8, 3, false).unwrap();
-    metadata.complete(transit).unwrap();
+    metadata.complete_transition(transit).unwrap();
     assert_eq!(producer(&metadata), (7, i16::MAX), "the markers carry the last epoch");
     let transit = metadata.prepare_complete(4).unwrap();
-    metadata.complete(transit).unwrap();
+    metadata.complete_transition(transit).unwrap();
     assert_eq!(producer(&metadata), (8, 0));
     assert_eq!(metadata.current.prev_producer_id, 7);
     assert_eq!(metadata.current.next_producer_id, NO_PRODUCER_ID);
 }
 
 #[test]
-fn a_fence_that_failed_does_not_bump_again() {
+fn retried_fence_does_not_bump_epoch_again() {
     let mut metadata = ongoing(V::V0);
     let fence = metadata.prepare_fence().unwrap();
     assert_eq!((fence.state, fence.producer_epoch), (S::PrepareEpochFence, 1));
     assert_eq!(
-        metadata.complete(fence),
+        metadata.complete_transition(fence),
         Err(ErrorCode::UnknownServerError),
         "PrepareEpochFence is never written"
     );
@@ -140,7 +140,7 @@ fn a_fence_that_failed_does_not_bump_again() {
 }
 
 #[test]
-fn what_is_known_of_an_id_is_what_its_record_says() {
+fn metadata_round_trips_through_record() {
     let mut metadata = ongoing(V::V2);
     metadata.current.next_producer_id = 9;
     metadata.current.prev_producer_id = 6;
@@ -181,7 +181,7 @@ enum Action {
     MarkAll,
     PrepareComplete,
     Fence,
-    Die,
+    Expire,
     /// The pending transition is committed.
     Commit,
     /// The write of the pending transition fails.
@@ -200,7 +200,7 @@ fn actions() -> impl Strategy<Value = Vec<Action>> {
         2 => Just(Action::MarkAll),
         2 => Just(Action::PrepareComplete),
         1 => Just(Action::Fence),
-        1 => Just(Action::Die),
+        1 => Just(Action::Expire),
         8 => Just(Action::Commit),
         1 => Just(Action::Fail),
     ];
@@ -211,7 +211,7 @@ fn attempt(
     metadata: &mut TransactionMetadata,
     action: &Action,
     now: i64,
-) -> Option<Result<Transit, ErrorCode>> {
+) -> Option<Result<TxnTransitMetadata, ErrorCode>> {
     Some(match action {
         Action::Increment { expected } => metadata.prepare_increment_epoch(TIMEOUT_MS, *expected, now),
         Action::Rotate { record_last } => {
@@ -228,7 +228,7 @@ fn attempt(
         }
         Action::PrepareComplete => metadata.prepare_complete(now),
         Action::Fence => metadata.prepare_fence(),
-        Action::Die => metadata.prepare_dead(),
+        Action::Expire => metadata.prepare_dead(),
         Action::MarkAll | Action::Commit | Action::Fail => return None,
     })
 }
@@ -238,17 +238,17 @@ proptest! {
     /// one is pending, that each is valid, that the producer epoch never decreases, and that
     /// records round-trip.
     #[test]
-    fn changes_keep_their_rules(first_epoch in prop_oneof![Just(0_i16), Just(i16::MAX - 2)], actions in actions()) {
+    fn random_transitions_preserve_invariants(initial_epoch in prop_oneof![Just(0_i16), Just(i16::MAX - 2)], actions in actions()) {
         let mut metadata = initialized();
-        metadata.current.producer_epoch = first_epoch;
-        let mut prepared: Option<Transit> = None;
+        metadata.current.producer_epoch = initial_epoch;
+        let mut prepared: Option<TxnTransitMetadata> = None;
         for (now, action) in (10..).zip(&actions) {
             let before = metadata.clone();
             match action {
                 Action::Commit => {
                     let Some(transit) = prepared.take() else { continue };
-                    if metadata.complete(transit.clone()).is_ok() {
-                        prop_assert!(transit.state.may_follow(before.current.state));
+                    if metadata.complete_transition(transit.clone()).is_ok() {
+                        prop_assert!(transit.state.can_follow(before.current.state));
                         prop_assert_eq!(&metadata.current, &transit);
                         prop_assert_eq!(metadata.pending, None);
                         let (was, is) = (producer(&before), producer(&metadata));

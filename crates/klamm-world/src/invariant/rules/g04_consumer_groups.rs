@@ -179,7 +179,7 @@ fn forgotten(
     partitions: impl Fn(&StrBytes, i64) -> Vec<(Uuid, i32)>,
     report: &mut Report,
 ) {
-    let Some(known) = group.topics_known.filter(|_| group.target_epoch == group.epoch) else { return };
+    let Some(known) = group.checked_metadata_offset.filter(|_| group.target_epoch == group.epoch) else { return };
     let topics: SortedSet<_> = group.members.iter().flat_map(|member| &member.topics).collect();
     let mut due = topics.into_iter().flat_map(|topic| partitions(topic, known));
     let is_nobodys = |key: &(Uuid, i32)| !group.members.iter().any(|member| member.target.contains(key));
@@ -250,7 +250,7 @@ mod tests {
             state: "Stable",
             epoch: 4,
             target_epoch: 4,
-            topics_known: Some(20),
+            checked_metadata_offset: Some(20),
             members: vec![member("a", 0), member("b", 1)],
             ..GroupInspection::default()
         }
@@ -301,12 +301,12 @@ mod tests {
         assert_eq!(look(&forgotten), ["G5"]);
         let raised = GroupInspection { epoch: 5, state: "Assigning", ..forgotten.clone() };
         assert!(look(&raised).is_empty(), "the target assignment is from an older epoch");
-        let unknown = GroupInspection { topics_known: None, ..forgotten };
+        let unknown = GroupInspection { checked_metadata_offset: None, ..forgotten };
         assert!(look(&unknown).is_empty(), "a new coordinator has not compared the topics yet");
         let mut grown = stable();
-        grown.topics_known = Some(29);
+        grown.checked_metadata_offset = Some(29);
         assert!(look(&grown).is_empty(), "the third partition is not known yet");
-        grown.topics_known = Some(30);
+        grown.checked_metadata_offset = Some(30);
         assert_eq!(look(&grown), ["G5"]);
         let mut revoking = stable();
         (revoking.state, revoking.members[0].is_reconciled) = ("Reconciling", false);

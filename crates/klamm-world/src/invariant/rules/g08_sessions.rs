@@ -52,7 +52,7 @@ impl Sessions {
         }
         let since = since.1;
         let mut overdue = SortedMap::new();
-        for member in group.members.iter().filter(|member| !member.waits && !excused) {
+        for member in group.members.iter().filter(|member| !member.awaits_response && !excused) {
             let key = (name.clone(), member.id.clone());
             let heard = self.heard.get(&key).copied().unwrap_or_default().max(since);
             let session = Duration::from_millis(u64::try_from(member.session_timeout_ms).unwrap_or(0));

@@ -16,8 +16,8 @@ pub(super) fn assign(spec: &GroupSpec) -> Assignment {
     if builder.topics.is_empty() {
         return Assignment::new();
     }
-    builder.keep();
-    builder.assign_rest();
+    builder.retain_previous();
+    builder.assign_remaining();
     builder.balance();
     builder.finish()
 }
@@ -42,7 +42,7 @@ impl<'a> Builder<'a> {
         let mut topics: SortedMap<Uuid, Topic> = SortedMap::new();
         for (index, member) in spec.members.iter().enumerate() {
             for topic in &member.topics {
-                let count = usize::try_from(spec.count(topic)).unwrap_or(0);
+                let count = usize::try_from(spec.partition_count(topic)).unwrap_or(0);
                 let new = || Topic { subscribers: Vec::new(), owners: vec![None; count] };
                 topics.entry(*topic).or_insert_with(new).subscribers.push(index);
             }
@@ -50,13 +50,13 @@ impl<'a> Builder<'a> {
         Self { spec, topics, sizes: vec![0; spec.members.len()] }
     }
 
-    fn keep(&mut self) {
+    fn retain_previous(&mut self) {
         for (index, member) in self.spec.members.iter().enumerate() {
-            for (id, partitions) in member.before.iter().filter(|(id, _)| member.topics.contains(*id)) {
+            for (id, partitions) in member.previous.iter().filter(|(id, _)| member.topics.contains(*id)) {
                 let Some(topic) = self.topics.get_mut(id) else { continue };
                 for partition in partitions {
-                    let place = usize::try_from(*partition).ok().and_then(|p| topic.owners.get_mut(p));
-                    if let Some(owner @ None) = place {
+                    let slot = usize::try_from(*partition).ok().and_then(|p| topic.owners.get_mut(p));
+                    if let Some(owner @ None) = slot {
                         *owner = Some(index);
                         self.sizes[index] += 1;
                     }
@@ -81,7 +81,7 @@ impl<'a> Builder<'a> {
         ids.into_iter().map(|(id, _)| *id).collect()
     }
 
-    fn assign_rest(&mut self) {
+    fn assign_remaining(&mut self) {
         for id in self.sorted(|topic| topic.owners.contains(&None)) {
             let Some(topic) = self.topics.get_mut(&id) else { continue };
             let mut balancer = Balancer::new(&topic.subscribers, &self.sizes);
@@ -137,8 +137,8 @@ impl<'a> Builder<'a> {
             if balancer.is_balanced() {
                 break;
             }
-            if let Some(before) = topic.owners[partition].replace(least) {
-                self.sizes[before] -= 1;
+            if let Some(previous_owner) = topic.owners[partition].replace(least) {
+                self.sizes[previous_owner] -= 1;
             }
             self.sizes[least] += 1;
             moved = true;

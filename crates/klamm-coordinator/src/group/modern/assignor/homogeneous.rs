@@ -15,16 +15,16 @@ pub(super) fn assign(spec: &GroupSpec) -> Assignment {
         return Assignment::new();
     }
     let members = spec.members.len();
-    let total: usize = subscribed.iter().map(|topic| usize::try_from(spec.count(topic)).unwrap_or(0)).sum();
-    let mut shares = Shares { minimum: total / members, extra: total % members, left: members };
+    let total: usize = subscribed.iter().map(|topic| usize::try_from(spec.partition_count(topic)).unwrap_or(0)).sum();
+    let mut quotas = Quotas { minimum: total / members, extra: total % members, remaining_members: members };
     let mut free = unassigned(spec);
     let mut assignment = Assignment::new();
     let mut unfilled: Vec<(&MemberSpec, usize)> = Vec::new();
     for member in &spec.members {
-        let mut quota = shares.offer();
+        let mut quota = quotas.next_quota();
         let mut kept = Partitions::new();
-        for (topic, partitions) in member.before.iter().filter(|(topic, _)| subscribed.contains(*topic)) {
-            for partition in partitions.iter().filter(|p| (0..spec.count(topic)).contains(p)) {
+        for (topic, partitions) in member.previous.iter().filter(|(topic, _)| subscribed.contains(*topic)) {
+            for partition in partitions.iter().filter(|p| (0..spec.partition_count(topic)).contains(p)) {
                 if quota > 0 {
                     quota -= 1;
                     kept.entry(*topic).or_default().insert(*partition);
@@ -33,7 +33,7 @@ pub(super) fn assign(spec: &GroupSpec) -> Assignment {
                 }
             }
         }
-        let quota = shares.settle(quota);
+        let quota = quotas.remaining_quota(quota);
         if quota > 0 {
             unfilled.push((member, quota));
         }
@@ -50,28 +50,28 @@ pub(super) fn assign(spec: &GroupSpec) -> Assignment {
 }
 
 /// The per-member partition quotas.
-struct Shares {
+struct Quotas {
     /// The number of partitions that every member gets.
     minimum: usize,
     /// The number of members that get one extra partition.
     extra: usize,
     /// The number of members not yet processed, including the current one.
-    left: usize,
+    remaining_members: usize,
 }
 
-impl Shares {
+impl Quotas {
     /// Returns the maximum number of partitions that the next member may retain.
-    const fn offer(&self) -> usize {
+    const fn next_quota(&self) -> usize {
         if self.extra > 0 { self.minimum + 1 } else { self.minimum }
     }
 
     /// Returns the number of partitions that a member still needs, given the unused part of its
     /// `quota`. A member below its quota leaves the extra partition to another member, unless every
     /// remaining member has to take one.
-    const fn settle(&mut self, quota: usize) -> usize {
+    const fn remaining_quota(&mut self, quota: usize) -> usize {
         let has_extra = self.extra > 0;
-        let gives_up = quota > 0 && has_extra && self.left > self.extra;
-        self.left -= 1;
+        let gives_up = quota > 0 && has_extra && self.remaining_members > self.extra;
+        self.remaining_members -= 1;
         if gives_up {
             return quota - 1;
         }
@@ -86,9 +86,9 @@ impl Shares {
 fn unassigned(spec: &GroupSpec) -> Vec<(Uuid, i32)> {
     let Some(first) = spec.members.first() else { return Vec::new() };
     let mut owned = Partitions::new();
-    for (topic, partitions) in spec.members.iter().flat_map(|member| &member.before) {
+    for (topic, partitions) in spec.members.iter().flat_map(|member| &member.previous) {
         owned.entry(*topic).or_default().extend(partitions);
     }
-    let all = first.topics.iter().flat_map(|topic| (0..spec.count(topic)).map(|p| (*topic, p)));
+    let all = first.topics.iter().flat_map(|topic| (0..spec.partition_count(topic)).map(|p| (*topic, p)));
     all.filter(|(topic, p)| owned.get(topic).is_none_or(|owned| !owned.contains(p))).collect()
 }

@@ -23,7 +23,7 @@ pub(crate) struct MemberSpec {
     /// The subscribed topics that exist.
     pub(crate) topics: SortedSet<Uuid>,
     /// The member's previous target assignment.
-    pub(crate) before: Partitions,
+    pub(crate) previous: Partitions,
 }
 
 /// An assignor's input for a group.
@@ -38,7 +38,7 @@ pub(crate) struct GroupSpec {
 }
 
 impl GroupSpec {
-    fn count(&self, topic: &Uuid) -> i32 {
+    fn partition_count(&self, topic: &Uuid) -> i32 {
         self.partitions.get(topic).copied().unwrap_or(0)
     }
 }
@@ -67,7 +67,7 @@ impl Assignor {
     }
 
     /// Looks up an assignor by name.
-    pub(crate) fn named(name: &str) -> Option<Self> {
+    pub(crate) fn from_name(name: &str) -> Option<Self> {
         [Self::Uniform, Self::Range].into_iter().find(|assignor| assignor.name() == name)
     }
 

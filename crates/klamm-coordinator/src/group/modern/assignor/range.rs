@@ -36,10 +36,10 @@ impl Topic {
 
 /// Assigns each member a range of each subscribed topic.
 pub(super) fn assign(spec: &GroupSpec) -> Assignment {
-    let members = in_order(spec);
+    let members = sorted_members(spec);
     let mut topics: SortedMap<Uuid, Topic> = SortedMap::new();
     for topic in members.iter().flat_map(|member| &member.topics) {
-        let new = || Topic { count: spec.count(topic), members: 0, next: 0, extra_given: 0 };
+        let new = || Topic { count: spec.partition_count(topic), members: 0, next: 0, extra_given: 0 };
         topics.entry(*topic).or_insert_with(new).members += 1;
     }
     let mut assign_one = |member: &MemberSpec| {
@@ -56,7 +56,7 @@ pub(super) fn assign(spec: &GroupSpec) -> Assignment {
 }
 
 /// Sorts static members first, by instance id, so that their ranges stay the same across restarts.
-fn in_order(spec: &GroupSpec) -> Vec<&MemberSpec> {
+fn sorted_members(spec: &GroupSpec) -> Vec<&MemberSpec> {
     let mut members: Vec<&MemberSpec> = spec.members.iter().collect();
     members.sort_by_key(|member| match &member.instance_id {
         Some(instance) => (false, instance.clone()),

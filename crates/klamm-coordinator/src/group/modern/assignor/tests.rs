@@ -17,21 +17,21 @@ fn spec(topics: &[i32], members: &[SortedSet<usize>], before: &Assignment) -> Gr
     let members: Vec<MemberSpec> = members
         .iter()
         .enumerate()
-        .map(|(index, reads)| {
+        .map(|(index, subscribed)| {
             let id = StrBytes::from(format!("member-{index:03}"));
             MemberSpec {
-                before: before.get(&id).cloned().unwrap_or_default(),
+                previous: before.get(&id).cloned().unwrap_or_default(),
                 id,
                 instance_id: None,
-                topics: reads.iter().map(|t| ids[*t]).collect(),
+                topics: subscribed.iter().map(|t| ids[*t]).collect(),
             }
         })
         .collect();
-    let read: SortedSet<Uuid> = members.iter().flat_map(|m| m.topics.clone()).collect();
+    let subscribed_topics: SortedSet<Uuid> = members.iter().flat_map(|m| m.topics.clone()).collect();
     GroupSpec {
         homogeneous: members.windows(2).all(|pair| pair[0].topics == pair[1].topics),
         members,
-        partitions: ids.into_iter().zip(topics.iter().copied()).filter(|(id, _)| read.contains(id)).collect(),
+        partitions: ids.into_iter().zip(topics.iter().copied()).filter(|(id, _)| subscribed_topics.contains(id)).collect(),
     }
 }
 
@@ -53,7 +53,7 @@ fn check_complete(spec: &GroupSpec, assignment: &Assignment) {
     }
     let all: usize = spec.partitions.values().map(|count| *count as usize).sum();
     assert_eq!(owners.len(), all, "partitions without an owner");
-    assert!(owners.keys().all(|(topic, p)| (0..spec.count(topic)).contains(p)));
+    assert!(owners.keys().all(|(topic, p)| (0..spec.partition_count(topic)).contains(p)));
 }
 
 fn sizes(spec: &GroupSpec, assignment: &Assignment) -> Vec<usize> {
@@ -62,8 +62,8 @@ fn sizes(spec: &GroupSpec, assignment: &Assignment) -> Vec<usize> {
 
 fn subscriptions() -> impl Strategy<Value = (Vec<i32>, Vec<SortedSet<usize>>)> {
     (1_usize..5).prop_flat_map(|topics| {
-        let reads = proptest::collection::btree_set(0..topics, 0..=topics).prop_map(SortedSet::from_iter);
-        (proptest::collection::vec(1..12, topics), proptest::collection::vec(reads, 1..9))
+        let subscribed = proptest::collection::btree_set(0..topics, 0..=topics).prop_map(SortedSet::from_iter);
+        (proptest::collection::vec(1..12, topics), proptest::collection::vec(subscribed, 1..9))
     })
 }
 
@@ -71,7 +71,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 400, ..ProptestConfig::default() })]
 
     #[test]
-    fn any_group_is_assigned_completely((topics, members) in subscriptions(), after in 0_usize..9) {
+    fn every_subscribed_partition_is_assigned_once((topics, members) in subscriptions(), after in 0_usize..9) {
         for assignor in [Assignor::Uniform, Assignor::Range] {
             let first = spec(&topics, &members, &Assignment::new());
             let assignment = assignor.assign(&first);
@@ -87,7 +87,7 @@ proptest! {
     }
 
     #[test]
-    fn a_uniform_assignment_is_balanced_and_sticky(
+    fn uniform_assignment_is_balanced_and_sticky(
         topics in proptest::collection::vec(1..12, 1..5),
         before in 1_usize..9,
         after in 1_usize..9,
@@ -118,7 +118,7 @@ proptest! {
     }
 
     #[test]
-    fn where_subscriptions_differ_nobody_who_could_take_a_partition_has_two_less(
+    fn heterogeneous_assignment_is_balanced_among_subscribers(
         (topics, members) in subscriptions(),
     ) {
         let spec = spec(&topics, &members, &Assignment::new());
@@ -138,7 +138,7 @@ proptest! {
 }
 
 #[test]
-fn ranges_of_equal_topics_go_together() {
+fn range_assignor_co_partitions_topics() {
     // The example in the documentation of Kafka's RangeAssignor.
     let both = SortedSet::from([0, 1]);
     let spec = spec(&[3, 3], &[both.clone(), both], &Assignment::new());
@@ -152,7 +152,7 @@ fn ranges_of_equal_topics_go_together() {
 }
 
 #[test]
-fn static_members_come_first_in_ranges() {
+fn range_assignor_orders_static_members_first() {
     let one = SortedSet::from([0]);
     let mut spec = spec(&[3], &[one.clone(), one], &Assignment::new());
     spec.members[1].instance_id = Some(StrBytes::from_static_str("i"));

@@ -16,26 +16,26 @@ use klamm_wire::messages::{
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::Partitions;
-use super::super::refusal::Refusal;
+use super::super::error::ApiError;
 use super::group::ConsumerGroup;
-use super::heartbeat::{check_room, replace_static, require_static};
+use super::heartbeat::{ensure_not_full, replace_static, require_static};
 use super::member::{ClassicMember, ConsumerMember, MemberState, without_epochs};
-use super::migrate::{classic_record, downgraded, partition_ids, partition_names};
+use super::migrate::{classic_record, to_classic_group, partition_ids, partition_names};
 use super::protocol;
 use super::records::ConsumerRecord;
 use crate::group::classic::group::CONSUMER_PROTOCOL;
-use crate::group::classic::join::Join;
-use crate::group::classic::member::Parked;
+use crate::group::classic::join::JoinParams;
+use crate::group::classic::member::ParkedRequest;
 use crate::group::config::MigrationPolicy;
-use crate::group::done::{Done, MemberJoin};
+use crate::group::deferred::{DeferredEvent, MemberJoin};
 use crate::group::env::Env;
 use crate::group::records::Record;
 use crate::group::reply;
 use crate::group::shard::Shard;
-use crate::group::write::Wrote;
+use crate::group::write::WriteOutcome;
 
 /// The planned effects of a JoinGroup.
-struct Plan {
+struct JoinPlan {
     records: Vec<Record>,
     member: ConsumerMember,
     checked: Option<(i64, i32)>,
@@ -45,8 +45,8 @@ struct Plan {
 
 impl Shard {
     /// Handles a JoinGroup for a non-empty consumer group.
-    pub(crate) fn join_consumer_group(&mut self, env: &mut Env<'_, '_>, mut join: Join) {
-        let asker = join.asker;
+    pub(crate) fn join_consumer_group(&mut self, env: &mut Env<'_, '_>, mut join: JoinParams) {
+        let requester = join.requester;
         let is_new = join.member.is_empty();
         if is_new {
             join.member = uuid_text(env.ctx.rng.uuid());
@@ -54,21 +54,21 @@ impl Shard {
         let plan = match self.plan_join(env, &join, is_new) {
             Ok(Some(plan)) => plan,
             // KIP-394: return the member id first.
-            Ok(None) => return reply::join_error(env.ctx, asker, join.member, ErrorCode::MemberIdRequired),
+            Ok(None) => return reply::join_error(env.ctx, requester, join.member, ErrorCode::MemberIdRequired),
             // Unlike in a classic group, the error response has no member id
             // (`GroupCoordinatorService.joinGroup`).
-            Err(refusal) => return reply::join_error(env.ctx, asker, StrBytes::default(), refusal.error),
+            Err(api_error) => return reply::join_error(env.ctx, requester, StrBytes::default(), api_error.error),
         };
-        let Plan { records, member, checked, downgrade } = plan;
+        let JoinPlan { records, member, checked, downgrade } = plan;
         let protocol = join.protocols.first().map(|protocol| protocol.name.clone());
         let response = JoinGroupResponse::default()
             .with_member_id(member.id.clone())
             .with_generation_id(member.epoch)
             .with_protocol_type(Some(StrBytes::from_static_str(CONSUMER_PROTOCOL)))
             .with_protocol_name(protocol);
-        let done = Done::MemberJoin(Box::new(MemberJoin {
+        let deferred = DeferredEvent::MemberJoin(Box::new(MemberJoin {
             group: join.group.clone(),
-            asker,
+            requester,
             response,
             session_timeout_ms: join.session_timeout_ms,
             rebalance_timeout_ms: join.rebalance_timeout_ms,
@@ -77,35 +77,35 @@ impl Shard {
         if let Some((classic, rebalance)) = downgrade {
             let old = self.groups.consumer(&join.group).map(|g| g.members().map(|m| m.id.clone()).collect());
             let cause = rebalance.then_some("a classic static member changed its subscription");
-            let _ = self.install_classic(env, classic, old.unwrap_or_default(), records, done, cause);
+            let _ = self.install_classic(env, classic, old.unwrap_or_default(), records, deferred, cause);
             return;
         }
         let known = self.groups.consumer(&join.group).is_some_and(|group| group.member(&member.id).is_some());
         if !known && env.ctx.tracing() {
             env.ctx.trace(GroupEvent::MemberJoined { group: join.group.clone(), member: member.id });
         }
-        let wrote = self.write_consumer(env, &join.group, records, done, "a classic member joined");
-        if !matches!(wrote, Wrote::Failed(_))
+        let write_outcome = self.write_modern(env, &join.group, records, deferred, "a classic member joined");
+        if !matches!(write_outcome, WriteOutcome::Failed(_))
             && let (Some((offset, epoch)), Some(group)) = (checked, self.groups.consumer_mut(&join.group))
         {
             group.base.set_metadata_checked(offset, epoch);
         }
     }
 
-    fn plan_join(&self, env: &Env<'_, '_>, join: &Join, is_new: bool) -> Result<Option<Plan>, Refusal> {
+    fn plan_join(&self, env: &Env<'_, '_>, join: &JoinParams, is_new: bool) -> Result<Option<JoinPlan>, ApiError> {
         let Some(group) = self.groups.consumer(&join.group) else {
             return Err(ErrorCode::UnknownMemberId.into());
         };
-        let inconsistent = || Refusal::from(ErrorCode::InconsistentGroupProtocol);
+        let inconsistent = || ApiError::from(ErrorCode::InconsistentGroupProtocol);
         if env.config.consumer.migration == MigrationPolicy::Disabled {
             return Err(inconsistent());
         }
-        check_room(env.config, group, &join.member, join.instance_id.as_ref())?;
+        ensure_not_full(env.config, group, &join.member, join.instance_id.as_ref())?;
         let names: Vec<&StrBytes> = join.protocols.iter().map(|protocol| &protocol.name).collect();
-        if !group.supports_classic(&join.protocol_type, &names) {
+        if !group.supports_classic_protocols(&join.protocol_type, &names) {
             return Err(inconsistent());
         }
-        if is_new && join.instance_id.is_none() && join.asker.version >= 4 {
+        if is_new && join.instance_id.is_none() && join.requester.version >= 4 {
             return Ok(None);
         }
         let mut records = Vec::new();
@@ -121,7 +121,7 @@ impl Shard {
             (Some(instance), existing) => require_static(existing, &join.member, instance)?.clone(),
             (None, _) => return Err(ErrorCode::UnknownMemberId.into()),
         };
-        let replaced = existing.filter(|existing| self.may_downgrade_replacing(env, group, existing));
+        let replaced = existing.filter(|existing| self.can_downgrade_replacing(env, group, existing));
         let metadata = join.protocols.first().map(|protocol| protocol.metadata.clone()).unwrap_or_default();
         let subscription = protocol::subscription(metadata).ok_or_else(inconsistent)?;
         let owned = partition_ids(&*env.host, subscription.owned);
@@ -139,7 +139,7 @@ impl Shard {
             }),
             ..old.clone()
         };
-        let after = group.with_change(Some(&old), Some(&updated));
+        let after = group.subscriptions_with(Some(&old), Some(&updated));
         if updated != old {
             records.push(group.record(ConsumerRecord::member(&updated)));
         }
@@ -160,10 +160,10 @@ impl Shard {
             return self.plan_downgrade(env, group, replaced, updated, epoch, &owned, records).map(Some);
         }
         let (target_epoch, target) =
-            self.update_target(env, group, epoch, &old, &updated, &after, &mut records);
+            self.maybe_update_target_assignment(env, group, epoch, &old, &updated, &after, &mut records);
         let step = (target_epoch, &target);
         updated = self.reconcile(env, group, &updated, step, bump, Some(&owned), &mut records)?;
-        Ok(Some(Plan { records, member: updated, checked, downgrade: None }))
+        Ok(Some(JoinPlan { records, member: updated, checked, downgrade: None }))
     }
 
     /// Plans the downgrade when the last consumer protocol member is static and rejoins with the
@@ -178,37 +178,37 @@ impl Shard {
         epoch: i32,
         owned: &Partitions,
         mut records: Vec<Record>,
-    ) -> Result<Plan, Refusal> {
+    ) -> Result<JoinPlan, ApiError> {
         let rebalance = group.base.target.epoch < epoch;
-        let target = group.base.target.of(&replaced.id);
+        let target = group.base.target.for_member(&replaced.id);
         if !rebalance {
             let step = (group.base.target.epoch, &target);
             updated = self.reconcile(env, group, &updated, step, false, Some(owned), &mut records)?;
         }
         let others = group.members().filter(|member| member.id != replaced.id);
         let mut members: Vec<(&ConsumerMember, Partitions)> =
-            others.map(|member| (member, group.base.target.of(&member.id))).collect();
+            others.map(|member| (member, group.base.target.for_member(&member.id))).collect();
         members.push((&updated, target));
-        let classic = downgraded(env, group, members).ok_or(ErrorCode::GroupIdNotFound)?;
+        let classic = to_classic_group(env, group, members).ok_or(ErrorCode::GroupIdNotFound)?;
         // The preceding records replaced the old member with a new one, which also needs
         // tombstones.
         records.extend(ConsumerRecord::remove_member(&updated.id).map(|record| group.record(record)));
         records.extend(group.tombstones());
         records.push(classic_record(&classic));
-        Ok(Plan { records, member: updated, checked: None, downgrade: Some((classic, rebalance)) })
+        Ok(JoinPlan { records, member: updated, checked: None, downgrade: Some((classic, rebalance)) })
     }
 
     /// Completes a JoinGroup once its records are committed or the write has failed.
-    pub(crate) fn finish_member_join(
+    pub(crate) fn complete_member_join(
         &mut self,
         env: &mut Env<'_, '_>,
         join: MemberJoin,
         error: Option<ErrorCode>,
     ) {
-        let MemberJoin { group, asker, response, session_timeout_ms, rebalance_timeout_ms, downgraded } =
+        let MemberJoin { group, requester, response, session_timeout_ms, rebalance_timeout_ms, downgraded } =
             join;
         if let Some(error) = error {
-            return reply::join_error(env.ctx, asker, response.member_id, error);
+            return reply::join_error(env.ctx, requester, response.member_id, error);
         }
         let member = response.member_id.clone();
         env.cancel_timer(self.member_join_timer(&group, &member));
@@ -216,7 +216,7 @@ impl Shard {
             self.set_member_session(env, &group, &member, session_timeout_ms);
             env.set_timer(self.member_sync_timer(&group, &member), rebalance_timeout_ms);
         }
-        reply::join(env.ctx, asker, response);
+        reply::join(env.ctx, requester, response);
     }
 
     /// Handles a SyncGroup for a consumer group.
@@ -226,19 +226,19 @@ impl Shard {
         rc: &RequestContext,
         request: &SyncGroupRequest,
     ) {
-        let asker = Parked { to: rc.reply_to, version: rc.api_version };
+        let requester = ParkedRequest { to: rc.reply_to, version: rc.api_version };
         let id = request.group_id.0.clone();
         let Some(group) = self.groups.consumer(&id).filter(|group| !group.is_empty()) else {
-            return reply::sync_error(env.ctx, asker, ErrorCode::UnknownMemberId);
+            return reply::sync_error(env.ctx, requester, ErrorCode::UnknownMemberId);
         };
         let id = group.id().clone();
-        match check_sync(group, request) {
-            Err((error, join_again)) => {
-                if let Some(member) = join_again {
+        match validate_sync(group, request) {
+            Err((error, must_rejoin)) => {
+                if let Some(member) = must_rejoin {
                     let (member, timeout_ms) = (member.id.clone(), member.rebalance_timeout_ms);
-                    self.expect_join(env, &id, &member, timeout_ms);
+                    self.schedule_join_timeout(env, &id, &member, timeout_ms);
                 }
-                reply::sync_error(env.ctx, asker, error);
+                reply::sync_error(env.ctx, requester, error);
             }
             Ok((member, version)) => {
                 let names = partition_names(&*env.host, &without_epochs(&member.assigned));
@@ -248,18 +248,18 @@ impl Shard {
                     .with_protocol_name(request.protocol_name.clone())
                     .with_assignment(protocol::write_assignment(version, &names));
                 let response = Box::new(response);
-                self.after_writes(env, Done::MemberSync { group: id, member, asker, response });
+                self.after_writes(env, DeferredEvent::MemberSync { group: id, member, requester, response });
             }
         }
     }
 
     /// Sends the SyncGroup response once the assignment in it is committed.
-    pub(crate) fn finish_member_sync(
+    pub(crate) fn complete_member_sync(
         &mut self,
         env: &mut Env<'_, '_>,
         group: &StrBytes,
         member: &StrBytes,
-        asker: Parked,
+        requester: ParkedRequest,
         response: SyncGroupResponse,
     ) {
         env.cancel_timer(self.member_sync_timer(group, member));
@@ -268,12 +268,12 @@ impl Shard {
             let timeout_ms = classic.session_timeout_ms;
             self.set_member_session(env, group, member, timeout_ms);
         }
-        reply::sync(env.ctx, asker, response);
+        reply::sync(env.ctx, requester, response);
     }
 
     /// Gives a member its rebalance timeout to rejoin, counted from the first
     /// `REBALANCE_IN_PROGRESS`.
-    fn expect_join(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StrBytes, timeout_ms: i32) {
+    fn schedule_join_timeout(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StrBytes, timeout_ms: i32) {
         env.set_timer_if_absent(self.member_join_timer(group, member), timeout_ms);
     }
 
@@ -287,7 +287,7 @@ impl Shard {
         let Some(group) = self.groups.consumer(&request.group_id.0) else {
             return reply::heartbeat(env.ctx, rc.reply_to, ErrorCode::UnknownMemberId);
         };
-        let found = known_member(group, &request.member_id, request.group_instance_id.as_ref());
+        let found = validate_member(group, &request.member_id, request.group_instance_id.as_ref());
         let (member, classic) = match found.and_then(|member| {
             let classic = member.classic.as_ref().ok_or(ErrorCode::UnknownMemberId)?;
             if member.epoch == request.generation_id {
@@ -303,15 +303,15 @@ impl Shard {
         // revoke, or if the partitions that it was waiting for have been released.
         let rejoin = member.epoch < group.base.target.epoch
             || member.state == MemberState::UnrevokedPartitions
-            || member.state == MemberState::UnreleasedPartitions && !group.waits_for_release(member);
+            || member.state == MemberState::UnreleasedPartitions && !group.waiting_on_unreleased_partition(member);
         let (id, member_id) = (group.id().clone(), member.id.clone());
         let (session_ms, rebalance_ms) = (classic.session_timeout_ms, member.rebalance_timeout_ms);
         self.set_member_session(env, &id, &member_id, session_ms);
         if rejoin {
-            self.expect_join(env, &id, &member_id, rebalance_ms);
+            self.schedule_join_timeout(env, &id, &member_id, rebalance_ms);
         }
         let error = if rejoin { ErrorCode::RebalanceInProgress } else { ErrorCode::None };
-        self.after_writes(env, Done::Heartbeat { to: rc.reply_to, error });
+        self.after_writes(env, DeferredEvent::Heartbeat { to: rc.reply_to, error });
     }
 
     /// Handles a LeaveGroup for a consumer group.
@@ -319,13 +319,13 @@ impl Shard {
         &mut self,
         env: &mut Env<'_, '_>,
         id: &StrBytes,
-        asker: Parked,
+        requester: ParkedRequest,
         identities: Vec<MemberIdentity>,
     ) {
         let Some(group) = self.groups.consumer(id) else { return };
         let mut leaving = SortedSet::new();
         let members = identities.into_iter().map(|identity| {
-            let found = leaver(group, &identity);
+            let found = resolve_leaving_member(group, &identity);
             let error = found.as_ref().err().copied().unwrap_or(ErrorCode::None);
             leaving.extend(found.ok());
             MemberResponse::default()
@@ -334,13 +334,13 @@ impl Shard {
                 .with_error_code(error.code())
         });
         let response = LeaveGroupResponse::default().with_members(members.collect());
-        let _ = self.fence_members(env, id, &leaving, Done::Leave { asker, response }, "left");
+        let _ = self.fence_members(env, id, &leaving, DeferredEvent::Leave { requester, response }, "left");
     }
 }
 
 /// Resolves a member identity in a LeaveGroup. An admin client identifies a static member by its
 /// instance id alone.
-fn leaver(group: &ConsumerGroup, identity: &MemberIdentity) -> Result<StrBytes, ErrorCode> {
+fn resolve_leaving_member(group: &ConsumerGroup, identity: &MemberIdentity) -> Result<StrBytes, ErrorCode> {
     let member = match &identity.group_instance_id {
         None => group.member(&identity.member_id),
         Some(instance) => {
@@ -355,7 +355,7 @@ fn leaver(group: &ConsumerGroup, identity: &MemberIdentity) -> Result<StrBytes, 
 }
 
 /// Returns the member that sent a classic request (`validateConsumerGroupMember`).
-fn known_member<'g>(
+fn validate_member<'g>(
     group: &'g ConsumerGroup,
     member: &StrBytes,
     instance_id: Option<&StrBytes>,
@@ -374,24 +374,24 @@ fn known_member<'g>(
 /// the member that must rejoin, if any.
 type SyncCheck<'g> = Result<(&'g ConsumerMember, i16), (ErrorCode, Option<&'g ConsumerMember>)>;
 
-fn check_sync<'g>(group: &'g ConsumerGroup, request: &SyncGroupRequest) -> SyncCheck<'g> {
-    let refuse = |error| (error, None);
+fn validate_sync<'g>(group: &'g ConsumerGroup, request: &SyncGroupRequest) -> SyncCheck<'g> {
+    let reject = |error| (error, None);
     let member =
-        known_member(group, &request.member_id, request.group_instance_id.as_ref()).map_err(refuse)?;
+        validate_member(group, &request.member_id, request.group_instance_id.as_ref()).map_err(reject)?;
     let Some(protocol) = member.classic.as_ref().and_then(|classic| classic.protocols.first()) else {
-        return Err(refuse(ErrorCode::UnknownMemberId));
+        return Err(reject(ErrorCode::UnknownMemberId));
     };
     if member.epoch != request.generation_id {
-        return Err(refuse(ErrorCode::IllegalGeneration));
+        return Err(reject(ErrorCode::IllegalGeneration));
     }
     let other_type = request.protocol_type.as_ref().is_some_and(|t| t.as_str() != CONSUMER_PROTOCOL);
     let other_name = request.protocol_name.as_ref().is_some_and(|name| *name != protocol.name);
     if other_type || other_name {
-        return Err(refuse(ErrorCode::InconsistentGroupProtocol));
+        return Err(reject(ErrorCode::InconsistentGroupProtocol));
     }
     if group.base.target.epoch > member.epoch && member.state != MemberState::UnrevokedPartitions {
         return Err((ErrorCode::RebalanceInProgress, Some(member)));
     }
     let version = protocol::subscription(protocol.metadata.clone()).map(|subscription| subscription.version);
-    version.map(|version| (member, version)).ok_or_else(|| refuse(ErrorCode::UnknownServerError))
+    version.map(|version| (member, version)).ok_or_else(|| reject(ErrorCode::UnknownServerError))
 }

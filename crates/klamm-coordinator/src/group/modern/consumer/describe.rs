@@ -26,8 +26,8 @@ impl Shard {
     ) -> DescribedGroup {
         let response = DescribedGroup::default().with_group_id(GroupId::from(id.clone()));
         let Some(group) = self.groups.consumer(id) else {
-            let refusal = not_a_consumer_group(id, self.groups.contains(id));
-            return response.with_error_code(refusal.error.code()).with_error_message(refusal.message);
+            let api_error = not_a_consumer_group(id, self.groups.contains(id));
+            return response.with_error_code(api_error.error.code()).with_error_message(api_error.message);
         };
         let assignor = group.preferred_assignor().cloned();
         let assignor = assignor.unwrap_or_else(|| StrBytes::from(default_assignor.to_owned()));
@@ -36,11 +36,11 @@ impl Shard {
             .with_group_epoch(group.base.epoch)
             .with_group_state(StrBytes::from_static_str(group.state().name()))
             .with_assignment_epoch(group.base.target.epoch)
-            .with_members(group.members().map(|member| described(host, group, member)).collect())
+            .with_members(group.members().map(|member| describe_member(host, group, member)).collect())
     }
 }
 
-fn described(host: &dyn Host, group: &ConsumerGroup, member: &ConsumerMember) -> Member {
+fn describe_member(host: &dyn Host, group: &ConsumerGroup, member: &ConsumerMember) -> Member {
     // Partitions pending revocation still belong to the member.
     let mut owned = without_epochs(&member.assigned);
     for (topic, partitions) in without_epochs(&member.revoking) {
@@ -56,7 +56,7 @@ fn described(host: &dyn Host, group: &ConsumerGroup, member: &ConsumerMember) ->
         .with_subscribed_topic_names(member.topics.iter().cloned().map(TopicName::from).collect())
         .with_subscribed_topic_regex(member.regex.clone())
         .with_assignment(assignment(host, &owned))
-        .with_target_assignment(assignment(host, &group.base.target.of(&member.id)))
+        .with_target_assignment(assignment(host, &group.base.target.for_member(&member.id)))
         .with_member_type(MEMBER_TYPES[usize::from(!member.is_classic())])
 }
 

@@ -5,7 +5,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::super::base::ModernGroup;
-use super::super::refusal::Refusal;
+use super::super::error::ApiError;
 use super::super::subscriptions::{Change, Subscriptions};
 use super::member::{Assigned, ConsumerMember, MemberState};
 use super::records::ResolvedRegex;
@@ -58,9 +58,9 @@ pub(crate) struct ConsumerGroup {
 
 impl ConsumerGroup {
     /// Creates a group that has not been persisted yet.
-    pub(crate) fn new(id: StrBytes, first_epoch: i32) -> Self {
+    pub(crate) fn new(id: StrBytes, initial_epoch: i32) -> Self {
         Self {
-            base: ModernGroup::new(id, first_epoch),
+            base: ModernGroup::new(id, initial_epoch),
             members: SortedMap::new(),
             static_members: SortedMap::new(),
             partition_epochs: SortedMap::new(),
@@ -104,10 +104,10 @@ impl ConsumerGroup {
     }
 
     /// Returns a member, or `UNKNOWN_MEMBER_ID` with Kafka's message.
-    pub(crate) fn require(&self, id: &StrBytes) -> Result<&ConsumerMember, Refusal> {
+    pub(crate) fn require_member(&self, id: &StrBytes) -> Result<&ConsumerMember, ApiError> {
         self.member(id).ok_or_else(|| {
             let text = format!("Member {id} is not a member of group {}.", self.id());
-            Refusal::new(ErrorCode::UnknownMemberId, text)
+            ApiError::new(ErrorCode::UnknownMemberId, text)
         })
     }
 
@@ -143,7 +143,7 @@ impl ConsumerGroup {
 
     /// Whether a classic member with these protocols is compatible with the current members
     /// (`supportsClassicProtocols`).
-    pub(crate) fn supports_classic(&self, protocol_type: &str, names: &[&StrBytes]) -> bool {
+    pub(crate) fn supports_classic_protocols(&self, protocol_type: &str, names: &[&StrBytes]) -> bool {
         protocol_type == crate::group::classic::group::CONSUMER_PROTOCOL
             && names
                 .iter()
@@ -153,20 +153,20 @@ impl ConsumerGroup {
     /// Adds or replaces a member.
     pub(crate) fn update_member(&mut self, member: ConsumerMember) {
         if let Some(old) = self.members.remove(&member.id) {
-            self.count(&old, Change::Remove);
+            self.update_counts(&old, Change::Remove);
         }
-        self.count(&member, Change::Add);
+        self.update_counts(&member, Change::Add);
         self.members.insert(member.id.clone(), member);
     }
 
     pub(crate) fn remove_member(&mut self, id: &StrBytes) {
         if let Some(old) = self.members.remove(id) {
-            self.count(&old, Change::Remove);
+            self.update_counts(&old, Change::Remove);
         }
     }
 
-    fn count(&mut self, member: &ConsumerMember, change: Change) {
-        self.base.subscriptions.names(&member.topics, change);
+    fn update_counts(&mut self, member: &ConsumerMember, change: Change) {
+        self.base.subscriptions.update_by_name(&member.topics, change);
         if let Some(regex) = member.regex() {
             count(&mut self.regexes, regex, change);
         }
@@ -185,7 +185,7 @@ impl ConsumerGroup {
                     self.static_members.insert(instance.clone(), member.id.clone());
                 }
                 for assigned in [&member.assigned, &member.revoking] {
-                    self.own(assigned, member.epoch);
+                    self.add_partition_epochs(assigned, member.epoch);
                 }
             }
             Change::Remove => {
@@ -196,7 +196,7 @@ impl ConsumerGroup {
                     self.static_members.remove(instance);
                 }
                 for assigned in [&member.assigned, &member.revoking] {
-                    self.disown(assigned, member.epoch);
+                    self.remove_partition_epochs(assigned, member.epoch);
                 }
             }
         }
@@ -204,7 +204,7 @@ impl ConsumerGroup {
 
     /// Records `epoch` as the owner epoch of the partitions. The highest epoch wins, because after
     /// log compaction a previous owner's record may be replayed later.
-    fn own(&mut self, assigned: &Assigned, epoch: i32) {
+    fn add_partition_epochs(&mut self, assigned: &Assigned, epoch: i32) {
         for (topic, partitions) in assigned {
             let owners = self.partition_epochs.entry(*topic).or_default();
             for partition in partitions.keys() {
@@ -214,7 +214,7 @@ impl ConsumerGroup {
         }
     }
 
-    fn disown(&mut self, assigned: &Assigned, epoch: i32) {
+    fn remove_partition_epochs(&mut self, assigned: &Assigned, epoch: i32) {
         for (topic, partitions) in assigned {
             let Some(owners) = self.partition_epochs.get_mut(topic) else { continue };
             for partition in partitions.keys() {
@@ -229,27 +229,27 @@ impl ConsumerGroup {
     }
 
     /// Sets the topics that a regular expression matches; `None` removes the entry.
-    pub(crate) fn resolve(&mut self, regex: StrBytes, resolved: Option<ResolvedRegex>) {
+    pub(crate) fn update_resolved_regex(&mut self, regex: StrBytes, resolved: Option<ResolvedRegex>) {
         if let Some(old) = self.resolved.remove(&regex) {
-            self.base.subscriptions.regex(&old.topics, Change::Remove);
+            self.base.subscriptions.update_by_regex(&old.topics, Change::Remove);
         }
         if let Some(new) = resolved {
-            self.base.subscriptions.regex(&new.topics, Change::Add);
+            self.base.subscriptions.update_by_regex(&new.topics, Change::Add);
             self.resolved.insert(regex, new);
         }
     }
 
     /// Returns the group's subscriptions as they would be after adding, updating or removing one
     /// member.
-    pub(crate) fn with_change(&self, old: Option<&ConsumerMember>, new: Option<&ConsumerMember>) -> Changed {
-        let mut changed = Changed {
+    pub(crate) fn subscriptions_with(&self, old: Option<&ConsumerMember>, new: Option<&ConsumerMember>) -> UpdatedSubscriptions {
+        let mut changed = UpdatedSubscriptions {
             subscriptions: self.base.subscriptions.clone(),
             regexes: self.regexes.clone(),
             assignors: self.assignors.clone(),
         };
         for (member, change) in [(old, Change::Remove), (new, Change::Add)] {
             let Some(member) = member else { continue };
-            changed.subscriptions.names(&member.topics, change);
+            changed.subscriptions.update_by_name(&member.topics, change);
             if let Some(regex) = member.regex() {
                 count(&mut changed.regexes, regex, change);
             }
@@ -261,19 +261,19 @@ impl ConsumerGroup {
             && !changed.regexes.contains_key(regex)
             && let Some(resolved) = self.resolved.get(regex)
         {
-            changed.subscriptions.regex(&resolved.topics, Change::Remove);
+            changed.subscriptions.update_by_regex(&resolved.topics, Change::Remove);
         }
         changed
     }
 
     /// Returns the assignor that most members prefer.
     pub(crate) fn preferred_assignor(&self) -> Option<&StrBytes> {
-        most(&self.assignors)
+        most_common(&self.assignors)
     }
 
     /// Returns all topics that a member subscribes to, by name or through a resolved regular
     /// expression.
-    pub(crate) fn topics_of(&self, member: &ConsumerMember) -> SortedSet<StrBytes> {
+    pub(crate) fn subscribed_topics_of(&self, member: &ConsumerMember) -> SortedSet<StrBytes> {
         let mut topics = member.topics.clone();
         if let Some(resolved) = member.regex().and_then(|regex| self.resolved.get(regex)) {
             topics.extend(resolved.topics.iter().cloned());
@@ -283,15 +283,15 @@ impl ConsumerGroup {
 
     /// Whether a partition in the member's target assignment is still owned by another member
     /// (`waitingOnUnreleasedPartition`).
-    pub(crate) fn waits_for_release(&self, member: &ConsumerMember) -> bool {
+    pub(crate) fn waiting_on_unreleased_partition(&self, member: &ConsumerMember) -> bool {
         if member.state != MemberState::UnreleasedPartitions {
             return false;
         }
-        let target = self.base.target.of(&member.id);
+        let target = self.base.target.for_member(&member.id);
         target.iter().any(|(topic, partitions)| {
-            let has = member.assigned.get(topic);
+            let assigned = member.assigned.get(topic);
             partitions.iter().any(|p| {
-                has.is_none_or(|has| !has.contains_key(p)) && self.partition_epoch(topic, *p).is_some()
+                assigned.is_none_or(|assigned| !assigned.contains_key(p)) && self.partition_epoch(topic, *p).is_some()
             })
         })
     }
@@ -299,31 +299,31 @@ impl ConsumerGroup {
 
 /// A group's subscriptions and assignor preferences after a change to one member.
 #[derive(Debug, Clone)]
-pub(crate) struct Changed {
+pub(crate) struct UpdatedSubscriptions {
     pub(crate) subscriptions: Subscriptions,
     /// The subscriber count of each regular expression.
     pub(crate) regexes: SortedMap<StrBytes, usize>,
     assignors: SortedMap<StrBytes, usize>,
 }
 
-impl Changed {
+impl UpdatedSubscriptions {
     /// Whether all `members` members have the same subscription (`ConsumerGroup.subscriptionType`).
     pub(crate) fn is_homogeneous(&self, members: usize) -> bool {
         match self.regexes.values().next() {
-            None => self.subscriptions.all_named_by(members),
-            Some(count) => *count == members && self.subscriptions.all_of_one_regex(),
+            None => self.subscriptions.all_subscribed_by_name(members),
+            Some(count) => *count == members && self.subscriptions.all_subscribed_by_one_regex(),
         }
     }
 
     /// Returns the assignor that most members prefer.
     pub(crate) fn preferred_assignor(&self) -> Option<&StrBytes> {
-        most(&self.assignors)
+        most_common(&self.assignors)
     }
 }
 
 /// Returns the name with the highest count. Ties go to the first by name, whereas Kafka uses hash
 /// map order.
-fn most(counts: &SortedMap<StrBytes, usize>) -> Option<&StrBytes> {
+fn most_common(counts: &SortedMap<StrBytes, usize>) -> Option<&StrBytes> {
     let highest = counts.values().max()?;
     counts.iter().find(|(_, count)| *count == highest).map(|(name, _)| name)
 }

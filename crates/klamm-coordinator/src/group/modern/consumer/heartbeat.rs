@@ -7,24 +7,24 @@ use klamm_wire::messages::consumer_group_heartbeat_response::{Assignment, TopicP
 use klamm_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::super::refusal::Refusal;
+use super::super::error::ApiError;
 use super::super::{LEAVE_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_MEMBER_EPOCH, Partitions, partitions};
-use super::group::{Changed, ConsumerGroup};
+use super::group::{UpdatedSubscriptions, ConsumerGroup};
 use super::member::{Assigned, ConsumerMember};
 use super::records::ConsumerRecord;
-use crate::copies::own;
+use crate::owned::to_owned_str;
 use crate::group::config::GroupConfig;
-use crate::group::done::Done;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
-use crate::group::write::Wrote;
+use crate::group::write::WriteOutcome;
 
 /// A ConsumerGroupHeartbeat request in the coordinator's internal form. Fields that may be stored
 /// are copied.
 #[derive(Debug, Clone)]
-pub(crate) struct Beat {
+pub(crate) struct ConsumerHeartbeat {
     pub(super) to: ReplyTo,
     pub(super) group: StrBytes,
     pub(super) member: StrBytes,
@@ -41,24 +41,24 @@ pub(crate) struct Beat {
     client_host: StrBytes,
 }
 
-impl Beat {
+impl ConsumerHeartbeat {
     pub(crate) fn new(rc: &RequestContext, request: ConsumerGroupHeartbeatRequest) -> Self {
         Self {
             to: rc.reply_to,
-            group: own(&request.group_id),
-            member: own(&request.member_id),
+            group: to_owned_str(&request.group_id),
+            member: to_owned_str(&request.member_id),
             epoch: request.member_epoch,
-            instance_id: request.instance_id.as_ref().map(own),
-            rack_id: request.rack_id.as_ref().map(own),
+            instance_id: request.instance_id.as_ref().map(to_owned_str),
+            rack_id: request.rack_id.as_ref().map(to_owned_str),
             rebalance_timeout_ms: (request.rebalance_timeout_ms != -1)
                 .then_some(request.rebalance_timeout_ms),
-            topics: request.subscribed_topic_names.map(|names| names.iter().map(|name| own(name)).collect()),
-            regex: request.subscribed_topic_regex.as_ref().map(own),
-            assignor: request.server_assignor.as_ref().map(own),
+            topics: request.subscribed_topic_names.map(|names| names.iter().map(|name| to_owned_str(name)).collect()),
+            regex: request.subscribed_topic_regex.as_ref().map(to_owned_str),
+            assignor: request.server_assignor.as_ref().map(to_owned_str),
             owned: request
                 .topic_partitions
                 .map(|topics| partitions(topics.into_iter().map(|t| (t.topic_id, t.partitions)))),
-            client_id: own(&rc.client_id()),
+            client_id: to_owned_str(&rc.client_id()),
             client_host: rc.client_host(),
         }
     }
@@ -70,7 +70,7 @@ impl Beat {
             && self.owned.is_some()
     }
 
-    const fn leaves(&self) -> bool {
+    const fn is_leaving(&self) -> bool {
         matches!(self.epoch, LEAVE_GROUP_MEMBER_EPOCH | LEAVE_GROUP_STATIC_MEMBER_EPOCH)
     }
 }
@@ -80,8 +80,8 @@ pub(crate) fn validate(
     config: &GroupConfig,
     request: &ConsumerGroupHeartbeatRequest,
     version: i16,
-) -> Result<(), Refusal> {
-    let invalid = |text: &str| Err(Refusal::new(ErrorCode::InvalidRequest, text));
+) -> Result<(), ApiError> {
+    let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidRequest, text));
     let blank = |text: &StrBytes| text.trim().is_empty();
     let epoch = request.member_epoch;
     // Since version 1, members generate their own ids (KIP-1082).
@@ -124,13 +124,13 @@ pub(crate) fn validate(
         let names: Vec<&str> = assignors.iter().map(|assignor| assignor.name()).collect();
         let text =
             format!("ServerAssignor {name} is not supported. Supported assignors: {}.", names.join(", "));
-        return Err(Refusal::new(ErrorCode::UnsupportedAssignor, text));
+        return Err(ApiError::new(ErrorCode::UnsupportedAssignor, text));
     }
     Ok(())
 }
 
 /// The planned effects of a heartbeat.
-pub(super) struct Outcome {
+pub(super) struct HeartbeatPlan {
     /// The records to write.
     pub(super) records: Vec<Record>,
     /// The updated member.
@@ -153,84 +153,84 @@ impl Shard {
         rc: &RequestContext,
         request: ConsumerGroupHeartbeatRequest,
     ) {
-        let mut beat = Beat::new(rc, request);
-        let result = if beat.leaves() {
-            self.consumer_leave(env, &beat)
+        let mut heartbeat = ConsumerHeartbeat::new(rc, request);
+        let result = if heartbeat.is_leaving() {
+            self.consumer_leave(env, &heartbeat)
         } else {
-            if beat.member.is_empty() {
+            if heartbeat.member.is_empty() {
                 // In version 0 the coordinator generates the member id, randomly as in Kafka.
-                beat.member = uuid_text(env.ctx.rng.uuid());
+                heartbeat.member = uuid_text(env.ctx.rng.uuid());
             }
-            self.consumer_beat(env, &beat)
+            self.apply_consumer_heartbeat(env, &heartbeat)
         };
-        if let Err(refusal) = result {
-            reply_error(env, beat.to, refusal);
+        if let Err(api_error) = result {
+            reply_error(env, heartbeat.to, api_error);
         }
     }
 
-    fn consumer_beat(&mut self, env: &mut Env<'_, '_>, beat: &Beat) -> Result<(), Refusal> {
-        let converted = self.groups.classic(&beat.group).cloned();
-        let outcome = match self.plan_beat(env, beat) {
-            Ok(outcome) => outcome,
-            Err(refusal) => {
-                if beat.epoch == 0 {
-                    self.after_refused_upgrade(env, &beat.group);
+    fn apply_consumer_heartbeat(&mut self, env: &mut Env<'_, '_>, heartbeat: &ConsumerHeartbeat) -> Result<(), ApiError> {
+        let converted = self.groups.classic(&heartbeat.group).cloned();
+        let plan = match self.plan_consumer_heartbeat(env, heartbeat) {
+            Ok(plan) => plan,
+            Err(api_error) => {
+                if heartbeat.epoch == 0 {
+                    self.on_upgrade_rejected(env, &heartbeat.group);
                 }
-                return Err(refusal);
+                return Err(api_error);
             }
         };
-        let Outcome { records, member, assignment_changed, reconciled, checked, cause } = outcome;
-        let was_member = self.groups.consumer(&beat.group).is_some_and(|g| g.member(&member.id).is_some());
+        let HeartbeatPlan { records, member, assignment_changed, reconciled, checked, cause } = plan;
+        let was_member = self.groups.consumer(&heartbeat.group).is_some_and(|g| g.member(&member.id).is_some());
         let mut response = ConsumerGroupHeartbeatResponse::default()
             .with_member_id(Some(member.id.clone()))
             .with_member_epoch(member.epoch)
-            .with_heartbeat_interval_ms(env.consumer_heartbeat_interval_ms(&beat.group));
-        if beat.epoch == 0 || beat.is_full() || assignment_changed {
+            .with_heartbeat_interval_ms(env.consumer_heartbeat_interval_ms(&heartbeat.group));
+        if heartbeat.epoch == 0 || heartbeat.is_full() || assignment_changed {
             response = response.with_assignment(Some(assignment(&member.assigned)));
         }
         if !was_member && env.ctx.tracing() {
-            env.ctx.trace(GroupEvent::MemberJoined { group: beat.group.clone(), member: member.id.clone() });
+            env.ctx.trace(GroupEvent::MemberJoined { group: heartbeat.group.clone(), member: member.id.clone() });
         }
-        let session_timeout_ms = env.consumer_session_timeout_ms(&beat.group);
-        self.set_member_session(env, &beat.group, &member.id, session_timeout_ms);
+        let session_timeout_ms = env.consumer_session_timeout_ms(&heartbeat.group);
+        self.set_member_session(env, &heartbeat.group, &member.id, session_timeout_ms);
         if reconciled {
-            self.set_rebalance_timer(env, &beat.group, &member);
+            self.set_rebalance_timer(env, &heartbeat.group, &member);
         }
-        let done = Done::ConsumerHeartbeat { to: beat.to, response: Box::new(response) };
-        let wrote = self.write_consumer(env, &beat.group, records, done, cause);
-        if matches!(wrote, Wrote::Failed(_)) {
+        let deferred = DeferredEvent::ConsumerHeartbeat { to: heartbeat.to, response: Box::new(response) };
+        let write_outcome = self.write_modern(env, &heartbeat.group, records, deferred, cause);
+        if matches!(write_outcome, WriteOutcome::Failed(_)) {
             return Ok(());
         }
-        if let (Some((offset, epoch)), Some(group)) = (checked, self.groups.consumer_mut(&beat.group)) {
+        if let (Some((offset, epoch)), Some(group)) = (checked, self.groups.consumer_mut(&heartbeat.group)) {
             group.base.set_metadata_checked(offset, epoch);
         }
         if let Some(classic) = converted {
-            self.end_classic(env, classic);
+            self.complete_upgrade(env, classic);
         }
-        self.maybe_refresh_regexes(env, &beat.group);
+        self.maybe_refresh_regexes(env, &heartbeat.group);
         Ok(())
     }
 
     /// Computes the effects of a heartbeat without modifying any state.
-    fn plan_beat(&self, env: &Env<'_, '_>, beat: &Beat) -> Result<Outcome, Refusal> {
+    fn plan_consumer_heartbeat(&self, env: &Env<'_, '_>, heartbeat: &ConsumerHeartbeat) -> Result<HeartbeatPlan, ApiError> {
         let mut records = Vec::new();
-        let joins = beat.epoch == 0;
-        let made;
-        let group = match self.groups.group(&beat.group) {
+        let is_joining = heartbeat.epoch == 0;
+        let created;
+        let group = match self.groups.group(&heartbeat.group) {
             Some(Group::Consumer(group)) => &**group,
             found => {
-                made = self.make_consumer_group(env, &beat.group, found, joins, &mut records)?;
-                &made
+                created = self.create_consumer_group(env, &heartbeat.group, found, is_joining, &mut records)?;
+                &created
             }
         };
-        check_capacity(env.config, group, beat)?;
-        let old = self.member_of_beat(group, beat, joins, &mut records)?;
-        let mut updated = updated_member(&old, beat);
+        check_capacity(env.config, group, heartbeat)?;
+        let old = self.get_or_create_member(group, heartbeat, is_joining, &mut records)?;
+        let mut updated = updated_member(&old, heartbeat);
         let mut change = MemberChange::new(group, &old, &updated);
         if updated != old {
             records.push(group.record(ConsumerRecord::member(&updated)));
         }
-        change.regex(group, &old, &updated, &mut records)?;
+        change.update_regex(group, &old, &updated, &mut records)?;
         let names_changed = old.topics != updated.topics;
         let default = env.config.consumer.default_assignor().name();
         let assignor_changed = group.preferred_assignor().map_or(default, |name| name.as_str())
@@ -246,7 +246,7 @@ impl Shard {
             checked = Some((offset, epoch));
         }
         let (target_epoch, target) =
-            self.update_target(env, group, epoch, &old, &updated, &change.after, &mut records);
+            self.maybe_update_target_assignment(env, group, epoch, &old, &updated, &change.after, &mut records);
         let before = updated.clone();
         updated = self.reconcile(
             env,
@@ -254,10 +254,10 @@ impl Shard {
             &updated,
             (target_epoch, &target),
             subscription_changed,
-            beat.owned.as_ref(),
+            heartbeat.owned.as_ref(),
             &mut records,
         )?;
-        Ok(Outcome {
+        Ok(HeartbeatPlan {
             records,
             assignment_changed: old.assigned != updated.assigned,
             reconciled: before != updated,
@@ -269,43 +269,43 @@ impl Shard {
 
     /// Returns the member that sent a heartbeat: an existing member with a valid epoch, or a new
     /// one.
-    fn member_of_beat(
+    fn get_or_create_member(
         &self,
         group: &ConsumerGroup,
-        beat: &Beat,
-        joins: bool,
+        heartbeat: &ConsumerHeartbeat,
+        is_joining: bool,
         records: &mut Vec<Record>,
-    ) -> Result<ConsumerMember, Refusal> {
-        let Some(instance_id) = &beat.instance_id else {
-            let member = match group.member(&beat.member) {
+    ) -> Result<ConsumerMember, ApiError> {
+        let Some(instance_id) = &heartbeat.instance_id else {
+            let member = match group.member(&heartbeat.member) {
                 Some(member) => member.clone(),
-                None if joins => ConsumerMember::new(beat.member.clone()),
-                None => group.require(&beat.member)?.clone(),
+                None if is_joining => ConsumerMember::new(heartbeat.member.clone()),
+                None => group.require_member(&heartbeat.member)?.clone(),
             };
-            check_epoch(&member, beat)?;
+            check_epoch(&member, heartbeat)?;
             return Ok(member);
         };
         let existing = group.static_member(instance_id);
-        if !joins {
-            let member = require_static(existing, &beat.member, instance_id)?;
-            check_epoch(member, beat)?;
+        if !is_joining {
+            let member = require_static(existing, &heartbeat.member, instance_id)?;
+            check_epoch(member, heartbeat)?;
             return Ok(member.clone());
         }
         match existing {
             None => Ok(group
-                .member(&beat.member)
+                .member(&heartbeat.member)
                 .cloned()
-                .unwrap_or_else(|| ConsumerMember::new(beat.member.clone()))),
+                .unwrap_or_else(|| ConsumerMember::new(heartbeat.member.clone()))),
             Some(existing) => {
                 if !existing.is_classic() && existing.epoch != LEAVE_GROUP_STATIC_MEMBER_EPOCH {
                     let text = format!(
                         "Static member {} with instance id {instance_id} cannot join the group because the instance id \
                          is owned by {} member.",
-                        beat.member, existing.id
+                        heartbeat.member, existing.id
                     );
-                    return Err(Refusal::new(ErrorCode::UnreleasedInstanceId, text));
+                    return Err(ApiError::new(ErrorCode::UnreleasedInstanceId, text));
                 }
-                Ok(replace_static(group, existing, &beat.member, records))
+                Ok(replace_static(group, existing, &heartbeat.member, records))
             }
         }
     }
@@ -321,7 +321,7 @@ pub(super) fn replace_static(
     let member = ConsumerMember { id: id.clone(), epoch: 0, previous_epoch: 0, ..existing.clone() };
     records.extend(ConsumerRecord::remove_member(&existing.id).map(|record| group.record(record)));
     records.push(group.record(ConsumerRecord::member(&member)));
-    let target = group.base.target.of(&existing.id);
+    let target = group.base.target.for_member(&existing.id);
     records.push(group.record(ConsumerRecord::TargetMember(id.clone(), Some(target))));
     records.push(group.record(ConsumerRecord::current(&member)));
     member
@@ -332,24 +332,24 @@ pub(super) fn require_static<'g>(
     existing: Option<&'g ConsumerMember>,
     member: &StrBytes,
     instance_id: &StrBytes,
-) -> Result<&'g ConsumerMember, Refusal> {
+) -> Result<&'g ConsumerMember, ApiError> {
     let Some(existing) = existing else {
         let text = format!("Instance id {instance_id} is unknown.");
-        return Err(Refusal::new(ErrorCode::UnknownMemberId, text));
+        return Err(ApiError::new(ErrorCode::UnknownMemberId, text));
     };
     if existing.id != *member {
         let text = format!(
             "Static member {member} with instance id {instance_id} was fenced by member {}.",
             existing.id
         );
-        return Err(Refusal::new(ErrorCode::FencedInstanceId, text));
+        return Err(ApiError::new(ErrorCode::FencedInstanceId, text));
     }
     Ok(existing)
 }
 
 /// The effects on a group of a change to one member.
 struct MemberChange {
-    after: Changed,
+    after: UpdatedSubscriptions,
     regex_changed: bool,
     /// Whether the new regular expression is already resolved.
     regex_resolved: bool,
@@ -358,7 +358,7 @@ struct MemberChange {
 impl MemberChange {
     fn new(group: &ConsumerGroup, old: &ConsumerMember, updated: &ConsumerMember) -> Self {
         Self {
-            after: group.with_change(Some(old), Some(updated)),
+            after: group.subscriptions_with(Some(old), Some(updated)),
             regex_changed: false,
             regex_resolved: false,
         }
@@ -366,13 +366,13 @@ impl MemberChange {
 
     /// Validates a new regular expression, and deletes the old one if it has no other subscriber
     /// (`maybeUpdateRegularExpressions`).
-    fn regex(
+    fn update_regex(
         &mut self,
         group: &ConsumerGroup,
         old: &ConsumerMember,
         updated: &ConsumerMember,
         records: &mut Vec<Record>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ApiError> {
         if old.regex == updated.regex {
             return Ok(());
         }
@@ -383,7 +383,7 @@ impl MemberChange {
             records.push(group.record(ConsumerRecord::Regex(regex.clone(), None)));
         }
         match updated.regex() {
-            Some(regex) if group.subscribers_of(regex) == 0 => super::regex::check(regex)?,
+            Some(regex) if group.subscribers_of(regex) == 0 => super::regex::validate(regex)?,
             Some(regex) => self.regex_resolved = group.resolved.contains_key(regex),
             None => self.regex_resolved = old.regex().is_some(),
         }
@@ -411,11 +411,11 @@ impl ConsumerGroup {
     pub(super) fn update_subscriptions(
         &self,
         env: &Env<'_, '_>,
-        after: &Changed,
+        after: &UpdatedSubscriptions,
         bump: bool,
         records: &mut Vec<Record>,
     ) -> i32 {
-        let hash = super::super::base::ModernGroup::hash_of(&after.subscriptions, &*env.host);
+        let hash = super::super::base::ModernGroup::compute_metadata_hash(&after.subscriptions, &*env.host);
         let mut epoch = self.base.epoch;
         if bump || hash != self.base.metadata_hash {
             epoch = epoch.saturating_add(1);
@@ -428,17 +428,17 @@ impl ConsumerGroup {
     }
 }
 
-fn check_capacity(config: &GroupConfig, group: &ConsumerGroup, beat: &Beat) -> Result<(), Refusal> {
-    check_room(config, group, &beat.member, beat.instance_id.as_ref())
+fn check_capacity(config: &GroupConfig, group: &ConsumerGroup, heartbeat: &ConsumerHeartbeat) -> Result<(), ApiError> {
+    ensure_not_full(config, group, &heartbeat.member, heartbeat.instance_id.as_ref())
 }
 
 /// Checks that the group has capacity for a member (`throwIfConsumerGroupIsFull`).
-pub(super) fn check_room(
+pub(super) fn ensure_not_full(
     config: &GroupConfig,
     group: &ConsumerGroup,
     member: &StrBytes,
     instance_id: Option<&StrBytes>,
-) -> Result<(), Refusal> {
+) -> Result<(), ApiError> {
     let max = config.consumer.max_size;
     let known = instance_id.is_some_and(|instance| group.static_member(instance).is_some())
         || group.member(member).is_some();
@@ -446,54 +446,54 @@ pub(super) fn check_room(
         return Ok(());
     }
     let text = format!("The consumer group has reached its maximum capacity of {max} members.");
-    Err(Refusal::new(ErrorCode::GroupMaxSizeReached, text))
+    Err(ApiError::new(ErrorCode::GroupMaxSizeReached, text))
 }
 
 /// Validates the member epoch of a heartbeat. The previous epoch is accepted if every partition
 /// that the member reports is assigned to it, because the response with the new epoch may have been
 /// lost.
-fn check_epoch(member: &ConsumerMember, beat: &Beat) -> Result<(), Refusal> {
-    let fenced = |how: &str| {
+fn check_epoch(member: &ConsumerMember, heartbeat: &ConsumerHeartbeat) -> Result<(), ApiError> {
+    let fenced = |comparison: &str| {
         let text = format!(
-            "The consumer group member has a {how} member epoch ({}) than the one known by the group coordinator ({}). \
+            "The consumer group member has a {comparison} member epoch ({}) than the one known by the group coordinator ({}). \
              The member must abandon all its partitions and rejoin.",
-            beat.epoch, member.epoch
+            heartbeat.epoch, member.epoch
         );
-        Err(Refusal::new(ErrorCode::FencedMemberEpoch, text))
+        Err(ApiError::new(ErrorCode::FencedMemberEpoch, text))
     };
-    if beat.epoch == 0 || beat.epoch == member.epoch {
+    if heartbeat.epoch == 0 || heartbeat.epoch == member.epoch {
         return Ok(());
     }
-    if beat.epoch > member.epoch {
+    if heartbeat.epoch > member.epoch {
         return fenced("greater");
     }
-    let owns_only_its_own = beat.owned.as_ref().is_some_and(|owned| {
+    let owned_is_subset_of_assigned = heartbeat.owned.as_ref().is_some_and(|owned| {
         owned.iter().all(|(topic, owned)| {
-            member.assigned.get(topic).is_some_and(|has| owned.iter().all(|p| has.contains_key(p)))
+            member.assigned.get(topic).is_some_and(|assigned| owned.iter().all(|p| assigned.contains_key(p)))
         })
     });
-    if beat.epoch == member.previous_epoch && owns_only_its_own { Ok(()) } else { fenced("smaller") }
+    if heartbeat.epoch == member.previous_epoch && owned_is_subset_of_assigned { Ok(()) } else { fenced("smaller") }
 }
 
-fn updated_member(member: &ConsumerMember, beat: &Beat) -> ConsumerMember {
+fn updated_member(member: &ConsumerMember, heartbeat: &ConsumerHeartbeat) -> ConsumerMember {
     let mut updated = member.clone();
-    let keep = |new: &Option<StrBytes>, old: &mut Option<StrBytes>| {
+    let update_if_set = |new: &Option<StrBytes>, old: &mut Option<StrBytes>| {
         if new.is_some() {
             old.clone_from(new);
         }
     };
-    keep(&beat.instance_id, &mut updated.instance_id);
-    keep(&beat.rack_id, &mut updated.rack_id);
-    keep(&beat.assignor, &mut updated.assignor);
-    keep(&beat.regex, &mut updated.regex);
-    if let Some(timeout_ms) = beat.rebalance_timeout_ms {
+    update_if_set(&heartbeat.instance_id, &mut updated.instance_id);
+    update_if_set(&heartbeat.rack_id, &mut updated.rack_id);
+    update_if_set(&heartbeat.assignor, &mut updated.assignor);
+    update_if_set(&heartbeat.regex, &mut updated.regex);
+    if let Some(timeout_ms) = heartbeat.rebalance_timeout_ms {
         updated.rebalance_timeout_ms = timeout_ms;
     }
-    if let Some(topics) = &beat.topics {
+    if let Some(topics) = &heartbeat.topics {
         updated.topics.clone_from(topics);
     }
-    updated.client_id.clone_from(&beat.client_id);
-    updated.client_host.clone_from(&beat.client_host);
+    updated.client_id.clone_from(&heartbeat.client_id);
+    updated.client_host.clone_from(&heartbeat.client_host);
     updated.classic = None;
     updated
 }
@@ -506,13 +506,13 @@ fn assignment(assigned: &Assigned) -> Assignment {
 }
 
 /// Sends an error response to a heartbeat.
-pub(crate) fn reply_error(env: &mut Env<'_, '_>, to: ReplyTo, refusal: Refusal) {
-    env.ctx.reply(to, ResponseKind::ConsumerGroupHeartbeat(error_response(refusal)));
+pub(crate) fn reply_error(env: &mut Env<'_, '_>, to: ReplyTo, api_error: ApiError) {
+    env.ctx.reply(to, ResponseKind::ConsumerGroupHeartbeat(error_response(api_error)));
 }
 
 /// Builds the error response to a heartbeat.
-pub(crate) fn error_response(refusal: Refusal) -> ConsumerGroupHeartbeatResponse {
+pub(crate) fn error_response(api_error: ApiError) -> ConsumerGroupHeartbeatResponse {
     ConsumerGroupHeartbeatResponse::default()
-        .with_error_code(refusal.error.code())
-        .with_error_message(refusal.message)
+        .with_error_code(api_error.error.code())
+        .with_error_message(api_error.message)
 }

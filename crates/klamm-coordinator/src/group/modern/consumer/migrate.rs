@@ -6,7 +6,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::base::ModernGroup;
-use super::super::refusal::Refusal;
+use super::super::error::ApiError;
 use super::super::{Partitions, partitions};
 use super::fence::not_a_consumer_group;
 use super::group::ConsumerGroup;
@@ -17,41 +17,41 @@ use crate::group::classic::group::{CONSUMER_PROTOCOL, ClassicGroup};
 use crate::group::classic::member::Member;
 use crate::group::classic::state::ClassicState;
 use crate::group::config::GroupConfig;
-use crate::group::done::Done;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::{GroupValue, Record};
 use crate::group::reply;
 use crate::group::shard::Shard;
-use crate::group::write::Wrote;
+use crate::group::write::WriteOutcome;
 use crate::host::Host;
 
 impl Shard {
     /// Creates the consumer group for a heartbeat (`getOrMaybeCreateConsumerGroup`). It is a new
     /// group, replaces an empty classic group, or is converted from a classic group with members.
-    pub(super) fn make_consumer_group(
+    pub(super) fn create_consumer_group(
         &self,
         env: &Env<'_, '_>,
         id: &StrBytes,
         found: Option<&Group>,
-        joins: bool,
+        is_joining: bool,
         records: &mut Vec<Record>,
-    ) -> Result<ConsumerGroup, Refusal> {
-        let new = || ConsumerGroup::new(id.clone(), self.groups.first_epoch);
+    ) -> Result<ConsumerGroup, ApiError> {
+        let new = || ConsumerGroup::new(id.clone(), self.groups.initial_epoch);
         match found {
-            None if joins => Ok(new()),
+            None if is_joining => Ok(new()),
             None => {
                 let text = format!("Consumer group {id} not found.");
-                Err(Refusal::new(ErrorCode::GroupIdNotFound, text))
+                Err(ApiError::new(ErrorCode::GroupIdNotFound, text))
             }
-            Some(Group::Classic(classic)) if joins => {
+            Some(Group::Classic(classic)) if is_joining => {
                 records.push(Record::Group { group: id.clone(), value: None });
                 if classic.is(ClassicState::Empty) {
                     return Ok(new());
                 }
                 validate_upgrade(env.config, classic)?;
-                let group = upgraded(&*env.host, classic)?;
-                records.extend(group.creation());
+                let group = from_classic_group(&*env.host, classic)?;
+                records.extend(group.creation_records());
                 Ok(group)
             }
             Some(_) => Err(not_a_consumer_group(id, true)),
@@ -59,7 +59,7 @@ impl Shard {
     }
 
     /// Cleans up a classic group after its upgrade. Members with parked requests must rejoin.
-    pub(super) fn end_classic(&mut self, env: &mut Env<'_, '_>, mut old: ClassicGroup) {
+    pub(super) fn complete_upgrade(&mut self, env: &mut Env<'_, '_>, mut old: ClassicGroup) {
         let id = old.id().clone();
         env.cancel_timer(self.join_timer(&id));
         env.cancel_timer(self.sync_timer(&id));
@@ -67,41 +67,41 @@ impl Shard {
         for member in pending {
             self.cancel_session(env, &id, &member);
         }
-        send_back(env, &mut old);
-        note_conversion(env, &id, "classic", "consumer", old.generation());
+        fail_parked_requests(env, &mut old);
+        trace_conversion(env, &id, "classic", "consumer", old.generation());
         self.schedule_consumer_sessions(env, &id, false);
     }
 
     /// Handles a rejected heartbeat. If it would have upgraded a classic group, members with parked
     /// requests must still rejoin, as in Kafka (`convertToConsumerGroup` completes those requests
     /// before it converts the group).
-    pub(super) fn after_refused_upgrade(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) {
+    pub(super) fn on_upgrade_rejected(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) {
         if let Some(classic) = self.groups.classic_mut(id)
             && !classic.is(ClassicState::Empty)
             && validate_upgrade(env.config, classic).is_ok()
         {
-            send_back(env, classic);
+            fail_parked_requests(env, classic);
         }
     }
 
     /// Whether the group can be downgraded once `removed` are removed, because only classic members
     /// remain.
-    pub(super) fn may_downgrade(
+    pub(super) fn can_downgrade(
         &self,
         env: &Env<'_, '_>,
         group: &ConsumerGroup,
-        gone: &SortedSet<StrBytes>,
+        removed: &SortedSet<StrBytes>,
     ) -> bool {
-        let classic_gone = gone.iter().filter_map(|id| group.member(id)).filter(|m| m.is_classic()).count();
-        let left = group.members().len().saturating_sub(gone.len());
-        left > 0
-            && group.classic_members() - classic_gone == left
+        let classic_removed = removed.iter().filter_map(|id| group.member(id)).filter(|m| m.is_classic()).count();
+        let remaining_count = group.members().len().saturating_sub(removed.len());
+        remaining_count > 0
+            && group.classic_members() - classic_removed == remaining_count
             && env.config.consumer.migration.allows_downgrade()
-            && left <= env.config.max_size
+            && remaining_count <= env.config.max_size
     }
 
     /// Like [`Self::can_downgrade`], for a classic member that replaces a static member.
-    pub(super) fn may_downgrade_replacing(
+    pub(super) fn can_downgrade_replacing(
         &self,
         env: &Env<'_, '_>,
         group: &ConsumerGroup,
@@ -118,23 +118,23 @@ impl Shard {
         &mut self,
         env: &mut Env<'_, '_>,
         id: &StrBytes,
-        gone: &SortedSet<StrBytes>,
-        done: Done,
+        removed: &SortedSet<StrBytes>,
+        deferred: DeferredEvent,
         cause: &'static str,
-    ) -> Wrote {
-        let Some(group) = self.groups.consumer(id) else { return Wrote::Nothing };
-        let stay = group.members().filter(|member| !gone.contains(&member.id));
-        let stay = stay.map(|member| (member, group.base.target.of(&member.id)));
-        let Some(classic) = downgraded(env, group, stay.collect()) else {
+    ) -> WriteOutcome {
+        let Some(group) = self.groups.consumer(id) else { return WriteOutcome::Nothing };
+        let remaining = group.members().filter(|member| !removed.contains(&member.id));
+        let remaining = remaining.map(|member| (member, group.base.target.for_member(&member.id)));
+        let Some(classic) = to_classic_group(env, group, remaining.collect()) else {
             let error = ErrorCode::GroupIdNotFound;
-            let failure = crate::group::write::Failure { error, in_log: false };
-            self.finish(env, done, Err(failure));
-            return Wrote::Failed(error);
+            let failure = crate::group::write::WriteFailure { error, in_log: false };
+            self.complete_deferred(env, deferred, Err(failure));
+            return WriteOutcome::Failed(error);
         };
         let mut records = group.tombstones();
         records.push(classic_record(&classic));
         let ids: Vec<StrBytes> = group.members().map(|member| member.id.clone()).collect();
-        self.install_classic(env, classic, ids, records, done, Some(cause))
+        self.install_classic(env, classic, ids, records, deferred, Some(cause))
     }
 
     /// Writes the downgrade records and replaces the consumer group with the classic group. Starts
@@ -145,20 +145,20 @@ impl Shard {
         classic: ClassicGroup,
         old_members: Vec<StrBytes>,
         records: Vec<Record>,
-        done: Done,
+        deferred: DeferredEvent,
         rebalance: Option<&'static str>,
-    ) -> Wrote {
+    ) -> WriteOutcome {
         let id = classic.id().clone();
-        let wrote = self.write(env, records, false, done);
-        if wrote != Wrote::Appended {
-            return wrote;
+        let write_outcome = self.write(env, records, false, deferred);
+        if write_outcome != WriteOutcome::Appended {
+            return write_outcome;
         }
         for member in old_members {
             self.cancel_member_timers(env, &id, &member);
         }
         let sessions: Vec<(StrBytes, i32)> =
             classic.members().map(|m| (m.id.clone(), m.session_timeout_ms)).collect();
-        note_conversion(env, &id, "consumer", "classic", classic.generation());
+        trace_conversion(env, &id, "consumer", "classic", classic.generation());
         self.groups.insert(Group::Classic(Box::new(classic)));
         for (member, timeout_ms) in sessions {
             self.restart_session(env, &id, &member, timeout_ms);
@@ -166,12 +166,12 @@ impl Shard {
         if let Some(cause) = rebalance {
             let _ = self.prepare_rebalance(env, &id, cause);
         }
-        wrote
+        write_outcome
     }
 }
 
 /// Traces the conversion of a group to another protocol.
-pub(super) fn note_conversion(
+pub(super) fn trace_conversion(
     env: &mut Env<'_, '_>,
     group: &StrBytes,
     from: &'static str,
@@ -183,18 +183,18 @@ pub(super) fn note_conversion(
     }
 }
 
-fn validate_upgrade(config: &GroupConfig, group: &ClassicGroup) -> Result<(), Refusal> {
+fn validate_upgrade(config: &GroupConfig, group: &ClassicGroup) -> Result<(), ApiError> {
     let id = group.id();
-    let refuse = |why: &str| {
-        let text = format!("Cannot upgrade classic group {id} to consumer group because {why}.");
-        Err(Refusal::new(ErrorCode::GroupIdNotFound, text))
+    let reject = |reason: &str| {
+        let text = format!("Cannot upgrade classic group {id} to consumer group because {reason}.");
+        Err(ApiError::new(ErrorCode::GroupIdNotFound, text))
     };
     if !config.consumer.migration.allows_upgrade() {
-        refuse("online upgrade is disabled")
+        reject("online upgrade is disabled")
     } else if !group.uses_consumer_protocol() {
-        refuse("the group does not use the consumer embedded protocol")
+        reject("the group does not use the consumer embedded protocol")
     } else if group.members().len() > config.consumer.max_size {
-        refuse("the group size exceeds the consumer group maximum size")
+        reject("the group size exceeds the consumer group maximum size")
     } else {
         Ok(())
     }
@@ -202,7 +202,7 @@ fn validate_upgrade(config: &GroupConfig, group: &ClassicGroup) -> Result<(), Re
 
 /// Fails all parked JoinGroup and SyncGroup requests of a classic group with
 /// `REBALANCE_IN_PROGRESS`, so that the members rejoin.
-fn send_back(env: &mut Env<'_, '_>, group: &mut ClassicGroup) {
+fn fail_parked_requests(env: &mut Env<'_, '_>, group: &mut ClassicGroup) {
     let members: Vec<StrBytes> = group.members().map(|member| member.id.clone()).collect();
     for member in members {
         if let Some(parked) = group.take_joining(&member) {
@@ -216,26 +216,26 @@ fn send_back(env: &mut Env<'_, '_>, group: &mut ClassicGroup) {
 
 /// Converts a classic group to a consumer group. Each member keeps its assignment, and the
 /// generation becomes its epoch.
-fn upgraded(host: &dyn Host, classic: &ClassicGroup) -> Result<ConsumerGroup, Refusal> {
-    let refuse = |why: &str| {
-        let text = format!("Cannot upgrade classic group {} to consumer group because {why}.", classic.id());
-        Refusal::new(ErrorCode::GroupIdNotFound, text)
+fn from_classic_group(host: &dyn Host, classic: &ClassicGroup) -> Result<ConsumerGroup, ApiError> {
+    let reject = |reason: &str| {
+        let text = format!("Cannot upgrade classic group {} to consumer group because {reason}.", classic.id());
+        ApiError::new(ErrorCode::GroupIdNotFound, text)
     };
-    let malformed = || refuse("the embedded consumer protocol is malformed");
+    let malformed = || reject("the embedded consumer protocol is malformed");
     let generation = classic.generation();
     let mut group = ConsumerGroup::new(classic.id().clone(), generation);
     group.base.target.epoch = generation;
     for member in classic.members() {
         let mut assigned = Partitions::new();
         if !member.assignment.is_empty() {
-            let read = protocol::assignment(member.assignment.clone()).ok_or_else(malformed)?;
-            if read.has_user_data {
-                return Err(refuse(
+            let parsed = protocol::assignment(member.assignment.clone()).ok_or_else(malformed)?;
+            if parsed.has_user_data {
+                return Err(reject(
                     "an unsupported custom assignor is in use. Please refer to the documentation or switch to a default \
                      assignor before re-attempting the upgrade",
                 ));
             }
-            assigned = partition_ids(host, read.partitions);
+            assigned = partition_ids(host, parsed.partitions);
         }
         let metadata = member.metadata(classic.protocol_name().or_else(|| first_protocol(member)));
         let subscription = protocol::subscription(metadata).ok_or_else(malformed)?;
@@ -258,7 +258,7 @@ fn upgraded(host: &dyn Host, classic: &ClassicGroup) -> Result<ConsumerGroup, Re
             ..ConsumerMember::new(member.id.clone())
         });
     }
-    group.base.metadata_hash = ModernGroup::hash_of(&group.base.subscriptions, host);
+    group.base.metadata_hash = ModernGroup::compute_metadata_hash(&group.base.subscriptions, host);
     Ok(group)
 }
 
@@ -283,12 +283,12 @@ pub(super) fn partition_names(host: &dyn Host, partitions: &Partitions) -> Vec<(
 impl ConsumerGroup {
     /// Returns the records that create the group in its current state
     /// (`createConsumerGroupRecords`).
-    fn creation(&self) -> Vec<Record> {
+    fn creation_records(&self) -> Vec<Record> {
         let mut records: Vec<ConsumerRecord> = self.members().map(ConsumerRecord::member).collect();
         records.push(ConsumerRecord::Epoch(Some((self.base.epoch, self.base.metadata_hash))));
         records.extend(
             self.members()
-                .map(|m| ConsumerRecord::TargetMember(m.id.clone(), Some(self.base.target.of(&m.id)))),
+                .map(|m| ConsumerRecord::TargetMember(m.id.clone(), Some(self.base.target.for_member(&m.id)))),
         );
         let target = &self.base.target;
         records.push(ConsumerRecord::Target(Some((target.epoch, target.timestamp_ms))));
@@ -299,10 +299,10 @@ impl ConsumerGroup {
 
 /// Builds a classic group from these members and their target assignments. Returns `None` if a
 /// subscription is malformed or the members have no protocol in common.
-pub(super) fn downgraded(
+pub(super) fn to_classic_group(
     env: &Env<'_, '_>,
     group: &ConsumerGroup,
-    stay: Vec<(&ConsumerMember, Partitions)>,
+    remaining: Vec<(&ConsumerMember, Partitions)>,
 ) -> Option<ClassicGroup> {
     let member = |member: &ConsumerMember| {
         let classic = member.classic.clone()?;
@@ -320,9 +320,9 @@ pub(super) fn downgraded(
             is_new: false,
         })
     };
-    let members = stay.iter().map(|(m, _)| member(m)).collect::<Option<Vec<_>>>()?;
+    let members = remaining.iter().map(|(m, _)| member(m)).collect::<Option<Vec<_>>>()?;
     let restore = |members: Vec<Member>, protocol: Option<StrBytes>| {
-        ClassicGroup::restored(
+        ClassicGroup::restore(
             group.id().clone(),
             Some(StrBytes::from_static_str(CONSUMER_PROTOCOL)),
             protocol,
@@ -334,7 +334,7 @@ pub(super) fn downgraded(
     };
     let protocol = restore(members.clone(), None).select_protocol()?;
     let mut classic = restore(members, Some(protocol.clone()));
-    for (member, target) in stay {
+    for (member, target) in remaining {
         let metadata = classic.member(&member.id)?.metadata(Some(&protocol));
         let version = protocol::subscription(metadata)?.version;
         let names = partition_names(&*env.host, &target);
@@ -345,6 +345,6 @@ pub(super) fn downgraded(
 
 /// Returns the record for a classic group, including its members' assignments.
 pub(super) fn classic_record(classic: &ClassicGroup) -> Record {
-    let value = GroupValue::of(classic, |member| member.assignment.clone());
+    let value = GroupValue::from_group(classic, |member| member.assignment.clone());
     Record::Group { group: classic.id().clone(), value: Some(value) }
 }

@@ -31,7 +31,7 @@ impl ConsumerGroup {
             return Ok(());
         }
         if epoch > member.epoch || release < KafkaVersion::V4_3 {
-            return Err(stale(member));
+            return Err(stale_epoch_error(member));
         }
         for topic in &request.topics {
             for partition in &topic.partitions {
@@ -52,8 +52,8 @@ impl ConsumerGroup {
         metadata_fits: impl Fn(Option<&StrBytes>) -> bool,
     ) -> Result<(), ErrorCode> {
         let epoch = request.generation_id_or_member_epoch;
-        let by_nobody = request.member_id.is_empty() && request.group_instance_id.is_none();
-        if (epoch < 0 && self.is_empty()) || (epoch == -1 && by_nobody) {
+        let has_no_member = request.member_id.is_empty() && request.group_instance_id.is_none();
+        if (epoch < 0 && self.is_empty()) || (epoch == -1 && has_no_member) {
             return Ok(());
         }
         let member = self.member(&request.member_id).ok_or(ErrorCode::UnknownMemberId)?;
@@ -61,7 +61,7 @@ impl ConsumerGroup {
             return Ok(());
         }
         if epoch > member.epoch || release < KafkaVersion::V4_3 {
-            return Err(stale(member));
+            return Err(stale_epoch_error(member));
         }
         for topic in &request.topics {
             for partition in &topic.partitions {
@@ -82,7 +82,7 @@ impl ConsumerGroup {
     ) -> Result<(), ErrorCode> {
         match member.assignment_epoch(&topic, partition) {
             Some(assigned) if epoch >= assigned => Ok(()),
-            Some(_) | None => Err(stale(member)),
+            Some(_) | None => Err(stale_epoch_error(member)),
         }
     }
 
@@ -96,11 +96,11 @@ impl ConsumerGroup {
             return if epoch < 0 { Ok(()) } else { Err(ErrorCode::UnknownMemberId) };
         };
         let member = self.member(id).ok_or(ErrorCode::UnknownMemberId)?;
-        if epoch == member.epoch { Ok(()) } else { Err(stale(member)) }
+        if epoch == member.epoch { Ok(()) } else { Err(stale_epoch_error(member)) }
     }
 }
 
 /// Returns the error for a member epoch mismatch.
-const fn stale(member: &ConsumerMember) -> ErrorCode {
+const fn stale_epoch_error(member: &ConsumerMember) -> ErrorCode {
     if member.is_classic() { ErrorCode::IllegalGeneration } else { ErrorCode::StaleMemberEpoch }
 }

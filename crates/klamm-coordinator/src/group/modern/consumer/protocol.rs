@@ -4,10 +4,10 @@
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use klamm_wire::StrBytes;
 
-use crate::copies::own;
+use crate::owned::to_owned_str;
 
 /// The latest version of both schemas.
-const NEWEST: i16 = 3;
+const LATEST_VERSION: i16 = 3;
 
 /// A consumer's subscription.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,9 +32,9 @@ pub(super) struct Assignment {
 /// Parses a subscription, or returns `None` if it is malformed.
 pub(super) fn subscription(mut bytes: Bytes) -> Option<Subscription> {
     let version = bytes.try_get_i16().ok().filter(|version| *version >= 0)?;
-    let known = version.min(NEWEST);
+    let known = version.min(LATEST_VERSION);
     let topics = array(&mut bytes, string)?;
-    user_data(&mut bytes)?;
+    skip_user_data(&mut bytes)?;
     let owned = if known >= 1 { array(&mut bytes, topic_partitions)? } else { Vec::new() };
     if known >= 2 {
         bytes.try_get_i32().ok()?;
@@ -47,7 +47,7 @@ pub(super) fn subscription(mut bytes: Bytes) -> Option<Subscription> {
 pub(super) fn assignment(mut bytes: Bytes) -> Option<Assignment> {
     bytes.try_get_i16().ok().filter(|version| *version >= 0)?;
     let partitions = array(&mut bytes, topic_partitions)?;
-    let has_user_data = user_data(&mut bytes)? > 0;
+    let has_user_data = skip_user_data(&mut bytes)? > 0;
     Some(Assignment { partitions, has_user_data })
 }
 
@@ -55,7 +55,7 @@ pub(super) fn assignment(mut bytes: Bytes) -> Option<Assignment> {
 pub(super) fn write_assignment(version: i16, partitions: &[(StrBytes, Vec<i32>)]) -> Bytes {
     let mut out = BytesMut::new();
     let length = |length: usize| i32::try_from(length).unwrap_or(i32::MAX);
-    out.put_i16(version.min(NEWEST));
+    out.put_i16(version.min(LATEST_VERSION));
     out.put_i32(length(partitions.len()));
     for (topic, partitions) in partitions {
         out.put_i16(i16::try_from(topic.len()).unwrap_or(i16::MAX));
@@ -91,7 +91,7 @@ fn nullable_string(bytes: &mut Bytes) -> Option<Option<StrBytes>> {
     if bytes.remaining() < length {
         return None;
     }
-    StrBytes::from_utf8(bytes.split_to(length)).ok().map(|text| Some(own(&text)))
+    StrBytes::from_utf8(bytes.split_to(length)).ok().map(|text| Some(to_owned_str(&text)))
 }
 
 fn topic_partitions(bytes: &mut Bytes) -> Option<(StrBytes, Vec<i32>)> {
@@ -101,7 +101,7 @@ fn topic_partitions(bytes: &mut Bytes) -> Option<(StrBytes, Vec<i32>)> {
 }
 
 /// Skips the user data and returns its length.
-fn user_data(bytes: &mut Bytes) -> Option<usize> {
+fn skip_user_data(bytes: &mut Bytes) -> Option<usize> {
     let length = usize::try_from(bytes.try_get_i32().ok()?).unwrap_or(0);
     if bytes.remaining() < length {
         return None;
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_assignment_is_read_as_it_was_written() {
+    fn assignment_round_trips_and_rejects_truncation() {
         let partitions = vec![(StrBytes::from_static_str("t"), vec![0, 3]), (StrBytes::default(), vec![])];
         let written = write_assignment(1, &partitions);
         let read = assignment(written.clone()).unwrap();
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_length_without_bytes_is_malformed() {
+    fn array_length_beyond_buffer_is_malformed() {
         let mut bytes = BytesMut::new();
         bytes.put_i16(0);
         bytes.put_i32(i32::MAX);

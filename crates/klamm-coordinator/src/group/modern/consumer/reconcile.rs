@@ -10,7 +10,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, Uuid};
 
 use super::super::Partitions;
-use super::super::refusal::Refusal;
+use super::super::error::ApiError;
 use super::member::{Assigned, ConsumerMember, MemberState};
 
 /// The inputs of a reconciliation step.
@@ -31,9 +31,9 @@ pub(crate) struct Reconciliation<'a> {
 
 impl Reconciliation<'_> {
     /// Returns the member after one step, or unchanged if it cannot make progress.
-    pub(crate) fn apply(&self, member: &ConsumerMember) -> Result<ConsumerMember, Refusal> {
+    pub(crate) fn apply(&self, member: &ConsumerMember) -> Result<ConsumerMember, ApiError> {
         match member.state {
-            MemberState::Stable if member.epoch != self.target_epoch => Ok(self.next(member, member.epoch)),
+            MemberState::Stable if member.epoch != self.target_epoch => Ok(self.compute_next_assignment(member, member.epoch)),
             MemberState::Stable if self.subscription_changed => Ok(self.drop_unsubscribed(member)),
             MemberState::Stable => Ok(member.clone()),
             // Partitions count as revoked once a heartbeat reports the owned partitions without
@@ -42,14 +42,14 @@ impl Reconciliation<'_> {
                 Ok(if self.subscription_changed { self.drop_unsubscribed(member) } else { member.clone() })
             }
             MemberState::UnrevokedPartitions | MemberState::UnreleasedPartitions => {
-                Ok(self.next(member, member.epoch))
+                Ok(self.compute_next_assignment(member, member.epoch))
             }
-            MemberState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => Err(Refusal::new(
+            MemberState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => Err(ApiError::new(
                 ErrorCode::FencedMemberEpoch,
                 "The consumer group member is in a unknown state. The member must abandon all its partitions and \
                  rejoin.",
             )),
-            MemberState::Unknown => Ok(self.next(member, self.target_epoch)),
+            MemberState::Unknown => Ok(self.compute_next_assignment(member, self.target_epoch)),
         }
     }
 
@@ -86,7 +86,7 @@ impl Reconciliation<'_> {
     }
 
     /// Computes the member's next state towards the target assignment, starting from `epoch`.
-    fn next(&self, member: &ConsumerMember, epoch: i32) -> ConsumerMember {
+    fn compute_next_assignment(&self, member: &ConsumerMember, epoch: i32) -> ConsumerMember {
         let mut assigned = Assigned::new();
         let mut revoking = Assigned::new();
         let mut pending: SortedMap<Uuid, SortedSet<i32>> = SortedMap::new();
@@ -99,19 +99,19 @@ impl Reconciliation<'_> {
                 true => self.target.get(&topic).unwrap_or(&no_partitions),
                 false => &no_partitions,
             };
-            let has = member.assigned.get(&topic).unwrap_or(&none_assigned);
-            let (keeps, gives): (SortedMap<i32, i32>, SortedMap<i32, i32>) =
-                has.iter().map(|(p, epoch)| (*p, *epoch)).partition(|(p, _)| target.contains(p));
+            let current = member.assigned.get(&topic).unwrap_or(&none_assigned);
+            let (retained, revoked): (SortedMap<i32, i32>, SortedMap<i32, i32>) =
+                current.iter().map(|(p, epoch)| (*p, *epoch)).partition(|(p, _)| target.contains(p));
             let own_revoking = member.revoking.get(&topic);
             let (free, taken): (SortedSet<i32>, SortedSet<i32>) =
-                target.iter().copied().filter(|p| !keeps.contains_key(p)).partition(|p| {
+                target.iter().copied().filter(|p| !retained.contains_key(p)).partition(|p| {
                     // A partition that this member is revoking has no other owner.
                     !(self.is_owned)(&topic, *p) || own_revoking.is_some_and(|own| own.contains_key(p))
                 });
             unreleased |= !taken.is_empty();
-            for (into, what) in [(&mut assigned, keeps), (&mut revoking, gives)] {
-                if !what.is_empty() {
-                    into.insert(topic, what);
+            for (destination, partitions) in [(&mut assigned, retained), (&mut revoking, revoked)] {
+                if !partitions.is_empty() {
+                    destination.insert(topic, partitions);
                 }
             }
             if !free.is_empty() {

@@ -19,7 +19,7 @@ use klamm_wire::internal::offsets::{
 
 use super::super::{Partitions, partitions};
 use super::member::{Assigned, ClassicMember, ConsumerMember, MemberState};
-use crate::copies::{own, own_bytes};
+use crate::owned::{to_owned_str, to_owned_bytes};
 use crate::group::classic::member::Protocol;
 use crate::record::{read_value, write_value};
 
@@ -162,21 +162,21 @@ impl ConsumerRecord {
         Some(match key {
             GroupRecordKey::ConsumerGroupMetadata(key) => {
                 let value: Option<ConsumerGroupMetadataValue> = read_value(value)?;
-                (own(&key.group_id), Self::Epoch(value.map(|v| (v.epoch, v.metadata_hash))))
+                (to_owned_str(&key.group_id), Self::Epoch(value.map(|v| (v.epoch, v.metadata_hash))))
             }
             GroupRecordKey::ConsumerGroupPartitionMetadata(key) => {
-                (own(&key.group_id), Self::PartitionMetadata(value.map(|_| ())))
+                (to_owned_str(&key.group_id), Self::PartitionMetadata(value.map(|_| ())))
             }
             GroupRecordKey::ConsumerGroupMemberMetadata(key) => {
                 let value: Option<ConsumerGroupMemberMetadataValue> = read_value(value)?;
-                let id = own(&key.member_id);
+                let id = to_owned_str(&key.member_id);
                 let member = value.map(|value| Box::new(read_member(id.clone(), value)));
-                (own(&key.group_id), Self::Member(id, member))
+                (to_owned_str(&key.group_id), Self::Member(id, member))
             }
             GroupRecordKey::ConsumerGroupTargetAssignmentMetadata(key) => {
                 let value: Option<ConsumerGroupTargetAssignmentMetadataValue> = read_value(value)?;
                 (
-                    own(&key.group_id),
+                    to_owned_str(&key.group_id),
                     Self::Target(value.map(|v| (v.assignment_epoch, v.assignment_timestamp))),
                 )
             }
@@ -184,7 +184,7 @@ impl ConsumerRecord {
                 let value: Option<ConsumerGroupTargetAssignmentMemberValue> = read_value(value)?;
                 let target = value
                     .map(|v| partitions(v.topic_partitions.into_iter().map(|t| (t.topic_id, t.partitions))));
-                (own(&key.group_id), Self::TargetMember(own(&key.member_id), target))
+                (to_owned_str(&key.group_id), Self::TargetMember(to_owned_str(&key.member_id), target))
             }
             GroupRecordKey::ConsumerGroupCurrentMemberAssignment(key) => {
                 let value: Option<ConsumerGroupCurrentMemberAssignmentValue> = read_value(value)?;
@@ -197,16 +197,16 @@ impl ConsumerRecord {
                         revoking: read_assigned(v.partitions_pending_revocation, v.member_epoch),
                     })
                 });
-                (own(&key.group_id), Self::Current(own(&key.member_id), current))
+                (to_owned_str(&key.group_id), Self::Current(to_owned_str(&key.member_id), current))
             }
             GroupRecordKey::ConsumerGroupRegularExpression(key) => {
                 let value: Option<ConsumerGroupRegularExpressionValue> = read_value(value)?;
                 let resolved = value.map(|v| ResolvedRegex {
-                    topics: v.topics.iter().map(own).collect::<SortedSet<_>>(),
+                    topics: v.topics.iter().map(to_owned_str).collect::<SortedSet<_>>(),
                     version: v.version,
                     timestamp_ms: v.timestamp,
                 });
-                (own(&key.group_id), Self::Regex(own(&key.regular_expression), resolved))
+                (to_owned_str(&key.group_id), Self::Regex(to_owned_str(&key.regular_expression), resolved))
             }
             _ => return None,
         })
@@ -236,20 +236,20 @@ fn member_value(member: &ConsumerMember) -> ConsumerGroupMemberMetadataValue {
 
 fn read_member(id: StrBytes, value: ConsumerGroupMemberMetadataValue) -> ConsumerMember {
     ConsumerMember {
-        instance_id: value.instance_id.as_ref().map(own),
-        rack_id: value.rack_id.as_ref().map(own),
-        client_id: own(&value.client_id),
-        client_host: own(&value.client_host),
-        topics: value.subscribed_topic_names.iter().map(own).collect(),
-        regex: value.subscribed_topic_regex.as_ref().map(own),
+        instance_id: value.instance_id.as_ref().map(to_owned_str),
+        rack_id: value.rack_id.as_ref().map(to_owned_str),
+        client_id: to_owned_str(&value.client_id),
+        client_host: to_owned_str(&value.client_host),
+        topics: value.subscribed_topic_names.iter().map(to_owned_str).collect(),
+        regex: value.subscribed_topic_regex.as_ref().map(to_owned_str),
         rebalance_timeout_ms: value.rebalance_timeout_ms,
-        assignor: value.server_assignor.as_ref().map(own),
+        assignor: value.server_assignor.as_ref().map(to_owned_str),
         classic: value.classic_member_metadata.map(|classic| ClassicMember {
             session_timeout_ms: classic.session_timeout_ms,
             protocols: classic
                 .supported_protocols
                 .iter()
-                .map(|p| Protocol { name: own(&p.name), metadata: own_bytes(&p.metadata) })
+                .map(|p| Protocol { name: to_owned_str(&p.name), metadata: to_owned_bytes(&p.metadata) })
                 .collect(),
         }),
         ..ConsumerMember::new(id)

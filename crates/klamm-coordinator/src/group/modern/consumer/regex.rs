@@ -5,10 +5,10 @@ use klamm_sorted::SortedSet;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::base::ModernGroup;
-use super::super::refusal::Refusal;
+use super::super::error::ApiError;
 use super::super::subscriptions::Change;
 use super::records::{ConsumerRecord, ResolvedRegex};
-use crate::group::done::Done;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::shard::Shard;
 use crate::pattern::compile;
@@ -17,10 +17,10 @@ use crate::pattern::compile;
 /// (`REGEX_BATCH_REFRESH_MIN_INTERVAL_MS`).
 const MIN_REFRESH_MS: i64 = 10_000;
 /// Validates a regular expression (`throwIfRegularExpressionIsInvalid`).
-pub(super) fn check(expression: &StrBytes) -> Result<(), Refusal> {
-    compile(expression).map(drop).map_err(|why| {
-        let text = format!("SubscribedTopicRegex `{expression}` is not a valid regular expression: {why}.");
-        Refusal::new(ErrorCode::InvalidRegularExpression, text)
+pub(super) fn validate(expression: &StrBytes) -> Result<(), ApiError> {
+    compile(expression).map(drop).map_err(|reason| {
+        let text = format!("SubscribedTopicRegex `{expression}` is not a valid regular expression: {reason}.");
+        ApiError::new(ErrorCode::InvalidRegularExpression, text)
     })
 }
 
@@ -60,18 +60,18 @@ impl Shard {
             let old = old.map_or(&none, |old| &old.topics);
             if *old != topics {
                 bump = true;
-                subscriptions.regex(old, Change::Remove);
-                subscriptions.regex(&topics, Change::Add);
+                subscriptions.update_by_regex(old, Change::Remove);
+                subscriptions.update_by_regex(&topics, Change::Add);
             }
             let resolved = ResolvedRegex { topics, version, timestamp_ms: now };
             records.push(group.record(ConsumerRecord::Regex(regex.clone(), Some(resolved))));
         }
-        let hash = ModernGroup::hash_of(&subscriptions, &*env.host);
+        let hash = ModernGroup::compute_metadata_hash(&subscriptions, &*env.host);
         if bump || hash != group.base.metadata_hash {
             let epoch = group.base.epoch.saturating_add(1);
             records.push(group.record(ConsumerRecord::Epoch(Some((epoch, hash)))));
         }
-        let _ = self.write_consumer(env, id, records, Done::Nothing, "regular expressions were resolved");
+        let _ = self.write_modern(env, id, records, DeferredEvent::Noop, "regular expressions were resolved");
     }
 }
 
@@ -80,14 +80,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_no_expression_or_too_large_is_refused() {
-        for wrong in ["(", "[", "*a", "(?=a)", r"(a)\1", r"(?:\pL{500}){500}", &"a".repeat(40_000)] {
-            let refusal = check(&StrBytes::from_string(wrong.to_owned())).unwrap_err();
-            assert_eq!(refusal.error, ErrorCode::InvalidRegularExpression, "{wrong:.40}");
+    fn invalid_or_oversized_regex_is_rejected() {
+        for invalid in ["(", "[", "*a", "(?=a)", r"(a)\1", r"(?:\pL{500}){500}", &"a".repeat(40_000)] {
+            let api_error = validate(&StrBytes::from_string(invalid.to_owned())).unwrap_err();
+            assert_eq!(api_error.error, ErrorCode::InvalidRegularExpression, "{invalid:.40}");
         }
-        let refusal = check(&StrBytes::from_static_str("[")).unwrap_err();
+        let api_error = validate(&StrBytes::from_static_str("[")).unwrap_err();
         assert_eq!(
-            refusal.message.unwrap().as_str(),
+            api_error.message.unwrap().as_str(),
             "SubscribedTopicRegex `[` is not a valid regular expression: unclosed character class."
         );
     }

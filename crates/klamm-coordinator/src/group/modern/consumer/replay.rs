@@ -19,14 +19,14 @@ impl Groups {
             }
             return;
         }
-        let makes_group = record.has_value();
+        let creates_group = record.has_value();
         let holds_offsets_only = match self.group(id) {
             None => true,
             Some(Group::Classic(group)) => group.is_simple(),
             Some(_) => false,
         };
-        if makes_group && holds_offsets_only {
-            let group = ConsumerGroup::new(id.clone(), self.first_epoch);
+        if creates_group && holds_offsets_only {
+            let group = ConsumerGroup::new(id.clone(), self.initial_epoch);
             self.insert(Group::Consumer(Box::new(group)));
         }
         if let Some(group) = self.consumer_mut(id) {
@@ -100,7 +100,7 @@ impl ConsumerGroup {
                     });
                 }
             }
-            ConsumerRecord::Regex(regex, resolved) => self.resolve(regex, resolved),
+            ConsumerRecord::Regex(regex, resolved) => self.update_resolved_regex(regex, resolved),
         }
     }
 

@@ -11,22 +11,22 @@ use klamm_wire::messages::alter_share_group_offsets_response::{
 use klamm_wire::messages::{AlterShareGroupOffsetsRequest, TopicName};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use super::super::refusal::Refusal;
-use super::alteration::{OffsetsAlteration, refuse};
-use super::asked::{Answers, AskedFor, Asks, ShareAsked};
+use super::super::error::ApiError;
+use super::alter_offsets_response::{PendingAlterOffsets, reply_error};
+use super::pending::{PersisterResults, PersisterOperation, PersisterRequests, PersisterCallback};
 use super::group::{NOT_EMPTY, not_a_share_group};
 use super::member::StateMetadata;
 use super::records::ShareRecord;
 use crate::UNKNOWN_PARTITION;
-use crate::copies::own;
+use crate::owned::to_owned_str;
 use crate::group::GroupCoordinator;
-use crate::group::done::Done;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
 use crate::host::Host;
-use crate::share_coordinator::ask::Ask;
+use crate::share_coordinator::request::ShareStateRequest;
 use crate::share_coordinator::key::SharePartitionKey;
 
 impl GroupCoordinator {
@@ -38,9 +38,9 @@ impl GroupCoordinator {
         rc: &RequestContext,
         request: AlterShareGroupOffsetsRequest,
     ) {
-        match self.shard_of_named(host, ctx, &request.group_id) {
+        match self.shard_of_valid_group(host, ctx, &request.group_id) {
             Ok((shard, mut env)) => shard.alter_share_offsets(&mut env, rc.reply_to, request),
-            Err(error) => refuse(ctx, rc.reply_to, error.into()),
+            Err(error) => reply_error(ctx, rc.reply_to, error.into()),
         }
     }
 }
@@ -52,47 +52,47 @@ impl Shard {
         to: ReplyTo,
         request: AlterShareGroupOffsetsRequest,
     ) {
-        let id = own(&request.group_id);
+        let id = to_owned_str(&request.group_id);
         let (state_epoch, mut state) = match self.groups.group(&id) {
-            None => (self.groups.first_epoch, StateMetadata::default()),
+            None => (self.groups.initial_epoch, StateMetadata::default()),
             Some(Group::Share(group)) if group.is_empty() => (group.base.epoch, group.state.clone()),
             Some(Group::Share(_)) => {
-                return refuse(env.ctx, to, Refusal::new(ErrorCode::NonEmptyGroup, NOT_EMPTY));
+                return reply_error(env.ctx, to, ApiError::new(ErrorCode::NonEmptyGroup, NOT_EMPTY));
             }
-            Some(_) => return refuse(env.ctx, to, not_a_share_group(&id, true)),
+            Some(_) => return reply_error(env.ctx, to, not_a_share_group(&id, true)),
         };
         let now = env.wall_ms();
         let (mut known, mut unknown) = (Vec::new(), Vec::new());
-        let mut starts: SortedMap<(Uuid, i32), i64> = SortedMap::new();
+        let mut start_offsets: SortedMap<(Uuid, i32), i64> = SortedMap::new();
         for topic in request.topics {
-            let name = own(&topic.topic_name);
-            let asked = topic.partitions.iter();
+            let name = to_owned_str(&topic.topic_name);
+            let requested = topic.partitions.iter();
             let Some(found) = env.host.topic(&name) else {
-                answer_topic(&mut unknown, &name, Uuid::nil(), asked.map(|p| refused(p.partition_index)));
+                add_topic_results(&mut unknown, &name, Uuid::nil(), requested.map(|p| unknown_partition_result(p.partition_index)));
                 continue;
             };
             let exists = |partition: i32| (0..found.partitions).contains(&partition);
-            let answers = asked.clone().map(|p| match p.partition_index {
+            let results = requested.clone().map(|p| match p.partition_index {
                 partition if exists(partition) => {
                     AlteredPartition::default().with_partition_index(partition).with_error_message(None)
                 }
-                partition => refused(partition),
+                partition => unknown_partition_result(partition),
             });
-            answer_topic(&mut known, &name, found.id, answers);
+            add_topic_results(&mut known, &name, found.id, results);
             state.deleting.remove(&found.id);
             let entry = state.initializing.entry(found.id).or_default();
             entry.name.clone_from(&name);
             entry.timestamp_ms = now;
-            for partition in asked.filter(|p| exists(p.partition_index)) {
-                starts.insert((found.id, partition.partition_index), partition.start_offset);
+            for partition in requested.filter(|p| exists(p.partition_index)) {
+                start_offsets.insert((found.id, partition.partition_index), partition.start_offset);
                 entry.partitions.insert(partition.partition_index);
             }
         }
-        let asks: Asks = starts
+        let requests: PersisterRequests = start_offsets
             .into_iter()
             .map(|((topic_id, partition), start_offset)| {
                 let key = SharePartitionKey { group: id.clone(), topic_id, partition };
-                (key, Ask::Initialize { state_epoch, start_offset })
+                (key, ShareStateRequest::Initialize { state_epoch, start_offset })
             })
             .collect();
         let mut records = Vec::new();
@@ -101,8 +101,8 @@ impl Shard {
             records.push(Record::Share { group: id.clone(), record: ShareRecord::State(Some(state)) });
         }
         unknown.append(&mut known);
-        let asked = ShareAsked(AskedFor::Alter(OffsetsAlteration { group: id.clone(), to, topics: unknown }));
-        let _ = self.write_consumer(env, &id, records, Done::ShareAsk { asked, asks }, "offsets are altered");
+        let requested = PersisterCallback(PersisterOperation::AlterOffsets(PendingAlterOffsets { group: id.clone(), to, topics: unknown }));
+        let _ = self.write_modern(env, &id, records, DeferredEvent::PersisterCall { callback: requested, requests }, "offsets are altered");
     }
 
     /// Handles the share coordinator's results. The partitions are marked as initialized only if
@@ -110,17 +110,17 @@ impl Shard {
     pub(crate) fn on_share_offsets_altered(
         &mut self,
         env: &mut Env<'_, '_>,
-        alteration: OffsetsAlteration,
-        answers: &Answers,
+        pending: PendingAlterOffsets,
+        results: &PersisterResults,
     ) {
-        if !answers.is_empty() && answers.iter().all(|(_, answer)| answer.error == ErrorCode::None) {
-            self.on_share_state_initialized(env, &alteration.group, answers);
+        if !results.is_empty() && results.iter().all(|(_, result)| result.error == ErrorCode::None) {
+            self.on_share_state_initialized(env, &pending.group, results);
         }
-        alteration.answered(env.ctx, answers);
+        pending.complete(env.ctx, results);
     }
 }
 
-fn refused(partition: i32) -> AlteredPartition {
+fn unknown_partition_result(partition: i32) -> AlteredPartition {
     AlteredPartition::default()
         .with_partition_index(partition)
         .with_error_code(ErrorCode::UnknownTopicOrPartition.code())
@@ -128,7 +128,7 @@ fn refused(partition: i32) -> AlteredPartition {
 }
 
 /// Adds partition results for a topic. Consecutive results for the same topic share one entry.
-fn answer_topic(
+fn add_topic_results(
     topics: &mut Vec<AlteredTopic>,
     name: &StrBytes,
     topic_id: Uuid,

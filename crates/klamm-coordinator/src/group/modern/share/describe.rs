@@ -8,7 +8,7 @@ use klamm_wire::messages::{GroupId, TopicName};
 
 use super::group::not_a_share_group;
 use super::member::ShareMember;
-use super::simple;
+use super::assignor;
 use crate::group::shard::Shard;
 use crate::host::Host;
 
@@ -17,19 +17,19 @@ impl Shard {
     pub(crate) fn describe_share(&self, host: &dyn Host, id: &StrBytes) -> DescribedGroup {
         let response = DescribedGroup::default().with_group_id(GroupId::from(id.clone()));
         let Some(group) = self.groups.share(id) else {
-            let refusal = not_a_share_group(id, self.groups.contains(id));
-            return response.with_error_code(refusal.error.code()).with_error_message(refusal.message);
+            let api_error = not_a_share_group(id, self.groups.contains(id));
+            return response.with_error_code(api_error.error.code()).with_error_message(api_error.message);
         };
         response
-            .with_assignor_name(StrBytes::from_static_str(simple::NAME))
+            .with_assignor_name(StrBytes::from_static_str(assignor::NAME))
             .with_group_epoch(group.base.epoch)
             .with_group_state(StrBytes::from_static_str(group.state_name()))
             .with_assignment_epoch(group.base.target.epoch)
-            .with_members(group.members().map(|member| described(host, member)).collect())
+            .with_members(group.members().map(|member| describe_member(host, member)).collect())
     }
 }
 
-fn described(host: &dyn Host, member: &ShareMember) -> Member {
+fn describe_member(host: &dyn Host, member: &ShareMember) -> Member {
     let topics = member.assigned.iter().filter_map(|(topic, partitions)| {
         Some(
             TopicPartitions::default()

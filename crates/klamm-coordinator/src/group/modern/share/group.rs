@@ -4,7 +4,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::base::ModernGroup;
-use super::super::refusal::Refusal;
+use super::super::error::ApiError;
 use super::super::subscriptions::{Change, Subscriptions};
 use super::member::{ShareMember, StateMetadata};
 use super::records::ShareRecord;
@@ -20,9 +20,9 @@ pub(crate) struct ShareGroup {
 
 impl ShareGroup {
     /// Creates a group that has not been persisted yet.
-    pub(crate) fn new(id: StrBytes, first_epoch: i32) -> Self {
+    pub(crate) fn new(id: StrBytes, initial_epoch: i32) -> Self {
         Self {
-            base: ModernGroup::new(id, first_epoch),
+            base: ModernGroup::new(id, initial_epoch),
             members: SortedMap::new(),
             state: StateMetadata::default(),
         }
@@ -51,10 +51,10 @@ impl ShareGroup {
     }
 
     /// Returns a member, or `UNKNOWN_MEMBER_ID` with Kafka's message.
-    pub(crate) fn require(&self, id: &StrBytes) -> Result<&ShareMember, Refusal> {
+    pub(crate) fn require_member(&self, id: &StrBytes) -> Result<&ShareMember, ApiError> {
         self.member(id).ok_or_else(|| {
             let text = format!("Member {id} is not a member of group {}.", self.id());
-            Refusal::new(ErrorCode::UnknownMemberId, text)
+            ApiError::new(ErrorCode::UnknownMemberId, text)
         })
     }
 
@@ -78,7 +78,7 @@ impl ShareGroup {
         let mut subscriptions = self.base.subscriptions.clone();
         for (member, change) in [(old, Change::Remove), (new, Change::Add)] {
             if let Some(member) = member {
-                subscriptions.names(&member.topics, change);
+                subscriptions.update_by_name(&member.topics, change);
             }
         }
         subscriptions
@@ -98,15 +98,15 @@ impl ShareGroup {
     }
 
     /// Adds or replaces a member.
-    pub(super) fn update(&mut self, member: ShareMember) {
-        self.remove(&member.id.clone());
-        self.base.subscriptions.names(&member.topics, Change::Add);
+    pub(super) fn update_member(&mut self, member: ShareMember) {
+        self.remove_member(&member.id.clone());
+        self.base.subscriptions.update_by_name(&member.topics, Change::Add);
         self.members.insert(member.id.clone(), member);
     }
 
-    pub(super) fn remove(&mut self, id: &StrBytes) {
+    pub(super) fn remove_member(&mut self, id: &StrBytes) {
         if let Some(old) = self.members.remove(id) {
-            self.base.subscriptions.names(&old.topics, Change::Remove);
+            self.base.subscriptions.update_by_name(&old.topics, Change::Remove);
         }
     }
 }
@@ -115,8 +115,8 @@ impl ShareGroup {
 pub(super) const NOT_EMPTY: &str = "The group is not empty.";
 
 /// Returns Kafka's error for a group that is missing or is not a share group.
-pub(crate) fn not_a_share_group(id: &StrBytes, exists: bool) -> Refusal {
+pub(crate) fn not_a_share_group(id: &StrBytes, exists: bool) -> ApiError {
     let text =
         if exists { format!("Group {id} is not a share group.") } else { format!("Group {id} not found.") };
-    Refusal::new(ErrorCode::GroupIdNotFound, text)
+    ApiError::new(ErrorCode::GroupIdNotFound, text)
 }

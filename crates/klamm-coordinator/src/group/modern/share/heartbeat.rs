@@ -12,24 +12,24 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::assignor::{GroupSpec, MemberSpec};
 use super::super::base::ModernGroup;
-use super::super::refusal::Refusal;
+use super::super::error::ApiError;
 use super::super::subscriptions::Subscriptions;
 use super::super::{LEAVE_GROUP_MEMBER_EPOCH, Partitions};
 use super::group::{ShareGroup, not_a_share_group};
 use super::member::ShareMember;
 use super::records::ShareRecord;
-use super::simple;
-use crate::copies::own;
-use crate::group::done::Done;
+use super::assignor;
+use crate::owned::to_owned_str;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
-use crate::group::write::Wrote;
+use crate::group::write::WriteOutcome;
 
 /// Validates the request's fields, independently of any group state.
-pub(crate) fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), Refusal> {
-    let invalid = |text: &str| Err(Refusal::new(ErrorCode::InvalidRequest, text));
+pub(crate) fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), ApiError> {
+    let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidRequest, text));
     let blank = |text: &StrBytes| text.trim().is_empty();
     if blank(&request.member_id) {
         return invalid("MemberId can't be empty.");
@@ -52,7 +52,7 @@ pub(crate) fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), Refus
 
 /// A ShareGroupHeartbeat request in the coordinator's internal form. Fields that may be stored are
 /// copied.
-struct Beat {
+struct ShareHeartbeat {
     to: ReplyTo,
     group: StrBytes,
     member: StrBytes,
@@ -64,7 +64,7 @@ struct Beat {
 }
 
 /// The planned effects of a heartbeat.
-struct Outcome {
+struct HeartbeatPlan {
     records: Vec<Record>,
     epoch: i32,
     member: ShareMember,
@@ -82,59 +82,59 @@ impl Shard {
         rc: &RequestContext,
         request: ShareGroupHeartbeatRequest,
     ) {
-        let beat = Beat {
+        let heartbeat = ShareHeartbeat {
             to: rc.reply_to,
-            group: own(&request.group_id),
-            member: own(&request.member_id),
+            group: to_owned_str(&request.group_id),
+            member: to_owned_str(&request.member_id),
             epoch: request.member_epoch,
-            rack_id: request.rack_id.as_ref().map(own),
-            topics: request.subscribed_topic_names.map(|names| names.iter().map(|name| own(name)).collect()),
-            client_id: own(&rc.client_id()),
+            rack_id: request.rack_id.as_ref().map(to_owned_str),
+            topics: request.subscribed_topic_names.map(|names| names.iter().map(|name| to_owned_str(name)).collect()),
+            client_id: to_owned_str(&rc.client_id()),
             client_host: rc.client_host(),
         };
-        let result = if beat.epoch == LEAVE_GROUP_MEMBER_EPOCH {
-            self.share_leave(env, &beat)
+        let result = if heartbeat.epoch == LEAVE_GROUP_MEMBER_EPOCH {
+            self.share_leave(env, &heartbeat)
         } else {
-            self.share_beat(env, &beat)
+            self.apply_share_heartbeat(env, &heartbeat)
         };
-        if let Err(refusal) = result {
-            env.ctx.reply(beat.to, ResponseKind::ShareGroupHeartbeat(error_response(refusal)));
+        if let Err(api_error) = result {
+            env.ctx.reply(heartbeat.to, ResponseKind::ShareGroupHeartbeat(error_response(api_error)));
         }
     }
 
-    fn share_beat(&mut self, env: &mut Env<'_, '_>, beat: &Beat) -> Result<(), Refusal> {
-        let mut outcome = self.plan_share_beat(env, beat)?;
-        let was_member = self.groups.share(&beat.group).is_some_and(|g| g.member(&beat.member).is_some());
+    fn apply_share_heartbeat(&mut self, env: &mut Env<'_, '_>, heartbeat: &ShareHeartbeat) -> Result<(), ApiError> {
+        let mut plan = self.plan_share_heartbeat(env, heartbeat)?;
+        let was_member = self.groups.share(&heartbeat.group).is_some_and(|g| g.member(&heartbeat.member).is_some());
         let interval_ms =
-            env.of_group(&beat.group, SHARE_HEARTBEAT_INTERVAL_MS, env.config.share.heartbeat_interval_ms);
+            env.group_config_or(&heartbeat.group, SHARE_HEARTBEAT_INTERVAL_MS, env.config.share.heartbeat_interval_ms);
         let mut response = ShareGroupHeartbeatResponse::default()
-            .with_member_id(Some(outcome.member.id.clone()))
-            .with_member_epoch(outcome.member.epoch)
+            .with_member_id(Some(plan.member.id.clone()))
+            .with_member_epoch(plan.member.epoch)
             .with_heartbeat_interval_ms(interval_ms);
-        if beat.epoch == 0 || beat.topics.is_some() || outcome.assignment_changed {
-            response = response.with_assignment(Some(assignment(&outcome.member.assigned)));
+        if heartbeat.epoch == 0 || heartbeat.topics.is_some() || plan.assignment_changed {
+            response = response.with_assignment(Some(assignment(&plan.member.assigned)));
         }
         let initialize = self.plan_initialization(
             env,
-            &beat.group,
-            outcome.epoch,
-            &outcome.subscriptions,
-            &mut outcome.records,
+            &heartbeat.group,
+            plan.epoch,
+            &plan.subscriptions,
+            &mut plan.records,
         );
         if !was_member && env.ctx.tracing() {
             env.ctx
-                .trace(GroupEvent::MemberJoined { group: beat.group.clone(), member: beat.member.clone() });
+                .trace(GroupEvent::MemberJoined { group: heartbeat.group.clone(), member: heartbeat.member.clone() });
         }
-        self.set_share_session(env, &beat.group, &beat.member);
-        let done = Done::ShareHeartbeat {
-            to: beat.to,
+        self.set_share_session(env, &heartbeat.group, &heartbeat.member);
+        let deferred = DeferredEvent::ShareHeartbeat {
+            to: heartbeat.to,
             response: Box::new(response),
-            group: beat.group.clone(),
+            group: heartbeat.group.clone(),
             initialize,
         };
-        let wrote = self.write_consumer(env, &beat.group, outcome.records, done, outcome.cause);
-        if let (Some((offset, epoch)), Some(group)) = (outcome.checked, self.groups.share_mut(&beat.group))
-            && !matches!(wrote, Wrote::Failed(_))
+        let write_outcome = self.write_modern(env, &heartbeat.group, plan.records, deferred, plan.cause);
+        if let (Some((offset, epoch)), Some(group)) = (plan.checked, self.groups.share_mut(&heartbeat.group))
+            && !matches!(write_outcome, WriteOutcome::Failed(_))
         {
             group.base.set_metadata_checked(offset, epoch);
         }
@@ -142,40 +142,40 @@ impl Shard {
     }
 
     /// Computes the effects of a heartbeat without modifying any state.
-    fn plan_share_beat(&self, env: &Env<'_, '_>, beat: &Beat) -> Result<Outcome, Refusal> {
-        let made;
-        let group = match self.groups.group(&beat.group) {
+    fn plan_share_heartbeat(&self, env: &Env<'_, '_>, heartbeat: &ShareHeartbeat) -> Result<HeartbeatPlan, ApiError> {
+        let created;
+        let group = match self.groups.group(&heartbeat.group) {
             Some(Group::Share(group)) => &**group,
-            None if beat.epoch == 0 => {
-                made = ShareGroup::new(beat.group.clone(), self.groups.first_epoch);
-                &made
+            None if heartbeat.epoch == 0 => {
+                created = ShareGroup::new(heartbeat.group.clone(), self.groups.initial_epoch);
+                &created
             }
-            Some(_) => return Err(not_a_share_group(&beat.group, true)),
+            Some(_) => return Err(not_a_share_group(&heartbeat.group, true)),
             None => {
-                let text = format!("Share group {} not found.", beat.group);
-                return Err(Refusal::new(ErrorCode::GroupIdNotFound, text));
+                let text = format!("Share group {} not found.", heartbeat.group);
+                return Err(ApiError::new(ErrorCode::GroupIdNotFound, text));
             }
         };
         let max = env.config.share.max_size;
-        if group.members().len() >= max && group.member(&beat.member).is_none() {
+        if group.members().len() >= max && group.member(&heartbeat.member).is_none() {
             let text = format!("The share group has reached its maximum capacity of {max} members.");
-            return Err(Refusal::new(ErrorCode::GroupMaxSizeReached, text));
+            return Err(ApiError::new(ErrorCode::GroupMaxSizeReached, text));
         }
-        let old = match group.member(&beat.member) {
+        let old = match group.member(&heartbeat.member) {
             Some(member) => member.clone(),
-            None if beat.epoch == 0 => ShareMember::new(beat.member.clone()),
-            None => group.require(&beat.member)?.clone(),
+            None if heartbeat.epoch == 0 => ShareMember::new(heartbeat.member.clone()),
+            None => group.require_member(&heartbeat.member)?.clone(),
         };
-        check_epoch(&old, beat.epoch)?;
+        check_epoch(&old, heartbeat.epoch)?;
         let mut updated = old.clone();
-        if beat.rack_id.is_some() {
-            updated.rack_id.clone_from(&beat.rack_id);
+        if heartbeat.rack_id.is_some() {
+            updated.rack_id.clone_from(&heartbeat.rack_id);
         }
-        if let Some(topics) = &beat.topics {
+        if let Some(topics) = &heartbeat.topics {
             updated.topics.clone_from(topics);
         }
-        updated.client_id.clone_from(&beat.client_id);
-        updated.client_host.clone_from(&beat.client_host);
+        updated.client_id.clone_from(&heartbeat.client_id);
+        updated.client_host.clone_from(&heartbeat.client_host);
         let mut records = Vec::new();
         if updated != old {
             records.push(group.record(ShareRecord::member(&updated)));
@@ -190,7 +190,7 @@ impl Shard {
         let offset = env.host.metadata_offset();
         if bump || group.base.has_metadata_expired(offset) {
             subscriptions = group.subscriptions_with(Some(&old), Some(&updated));
-            let hash = ModernGroup::hash_of(&subscriptions, &*env.host);
+            let hash = ModernGroup::compute_metadata_hash(&subscriptions, &*env.host);
             if hash != group.base.metadata_hash && !bump {
                 bump = true;
                 cause = "topics changed";
@@ -201,7 +201,7 @@ impl Shard {
             }
             checked = Some((offset, epoch));
         }
-        let (target_epoch, target) = update_target(env, group, epoch, &updated, &subscriptions, &mut records);
+        let (target_epoch, target) = maybe_update_target_assignment(env, group, epoch, &updated, &subscriptions, &mut records);
         let before = updated.clone();
         if bump || updated.epoch != target_epoch {
             let subscribed: SortedSet<_> =
@@ -217,24 +217,24 @@ impl Shard {
             records.push(group.record(ShareRecord::current(&updated)));
         }
         let assignment_changed = updated.assigned != old.assigned;
-        Ok(Outcome { records, epoch, member: updated, subscriptions, assignment_changed, checked, cause })
+        Ok(HeartbeatPlan { records, epoch, member: updated, subscriptions, assignment_changed, checked, cause })
     }
 
-    fn share_leave(&mut self, env: &mut Env<'_, '_>, beat: &Beat) -> Result<(), Refusal> {
-        let Some(group) = self.groups.share(&beat.group) else {
-            return Err(not_a_share_group(&beat.group, self.groups.contains(&beat.group)));
+    fn share_leave(&mut self, env: &mut Env<'_, '_>, heartbeat: &ShareHeartbeat) -> Result<(), ApiError> {
+        let Some(group) = self.groups.share(&heartbeat.group) else {
+            return Err(not_a_share_group(&heartbeat.group, self.groups.contains(&heartbeat.group)));
         };
-        group.require(&beat.member)?;
+        group.require_member(&heartbeat.member)?;
         let response = ShareGroupHeartbeatResponse::default()
-            .with_member_id(Some(beat.member.clone()))
-            .with_member_epoch(beat.epoch);
-        let done = Done::ShareHeartbeat {
-            to: beat.to,
+            .with_member_id(Some(heartbeat.member.clone()))
+            .with_member_epoch(heartbeat.epoch);
+        let deferred = DeferredEvent::ShareHeartbeat {
+            to: heartbeat.to,
             response: Box::new(response),
-            group: beat.group.clone(),
+            group: heartbeat.group.clone(),
             initialize: None,
         };
-        self.fence_share_member(env, &beat.group, &beat.member, done, "left");
+        self.fence_share_member(env, &heartbeat.group, &heartbeat.member, deferred, "left");
         Ok(())
     }
 
@@ -244,30 +244,30 @@ impl Shard {
         env: &mut Env<'_, '_>,
         id: &StrBytes,
         member: &StrBytes,
-        done: Done,
+        deferred: DeferredEvent,
         cause: &'static str,
     ) {
-        let Some((group, gone)) =
+        let Some((group, removed)) =
             self.groups.share(id).and_then(|group| Some((group, group.member(member)?)))
         else {
-            return self.after_writes(env, done);
+            return self.after_writes(env, deferred);
         };
         let mut records: Vec<Record> =
             ShareRecord::remove_member(member).into_iter().map(|record| group.record(record)).collect();
-        let hash = ModernGroup::hash_of(&group.subscriptions_with(Some(gone), None), &*env.host);
+        let hash = ModernGroup::compute_metadata_hash(&group.subscriptions_with(Some(removed), None), &*env.host);
         let epoch = group.base.epoch.saturating_add(1);
         records.push(group.record(ShareRecord::Epoch(Some((epoch, hash)))));
         if group.members().len() == 1 {
             records.push(group.record(ShareRecord::Target(Some((epoch, 0)))));
         }
-        if self.write_consumer(env, id, records, done, cause) == Wrote::Appended {
+        if self.write_modern(env, id, records, deferred, cause) == WriteOutcome::Appended {
             self.cancel_session(env, id, member);
         }
     }
 
     /// Fences a member whose session has expired. Returns `true` if the group is a share group,
     /// whether or not it has the member.
-    pub(crate) fn fence_silent_share(
+    pub(crate) fn fence_timed_out_share(
         &mut self,
         env: &mut Env<'_, '_>,
         id: &StrBytes,
@@ -276,12 +276,12 @@ impl Shard {
         if self.groups.share(id).is_none() {
             return false;
         }
-        self.fence_share_member(env, id, member, Done::Nothing, "session timed out");
+        self.fence_share_member(env, id, member, DeferredEvent::Noop, "session timed out");
         true
     }
 
     fn set_share_session(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StrBytes) {
-        let timeout_ms = env.of_group(group, SHARE_SESSION_TIMEOUT_MS, env.config.share.session_timeout_ms);
+        let timeout_ms = env.group_config_or(group, SHARE_SESSION_TIMEOUT_MS, env.config.share.session_timeout_ms);
         self.set_member_session(env, group, member, timeout_ms);
     }
 
@@ -302,7 +302,7 @@ impl ShareGroup {
         }
         let mut assigned = Partitions::new();
         for member in self.members() {
-            for (topic, partitions) in self.base.target.of(&member.id) {
+            for (topic, partitions) in self.base.target.for_member(&member.id) {
                 assigned.entry(topic).or_default().extend(partitions);
             }
         }
@@ -314,7 +314,7 @@ impl ShareGroup {
 
 /// Computes a new target assignment if the group epoch is newer and the assignment interval has
 /// elapsed. Returns the target epoch and the member's target assignment.
-fn update_target(
+fn maybe_update_target_assignment(
     env: &Env<'_, '_>,
     group: &ShareGroup,
     epoch: i32,
@@ -324,13 +324,13 @@ fn update_target(
 ) -> (i32, Partitions) {
     let target = &group.base.target;
     let interval_ms =
-        env.of_group(group.id(), SHARE_ASSIGNMENT_INTERVAL_MS, env.config.share.assignment_interval_ms);
-    if target.epoch >= epoch || !target.may_recompute(interval_ms, env.wall_ms()) {
-        return (target.epoch, target.of(&updated.id));
+        env.group_config_or(group.id(), SHARE_ASSIGNMENT_INTERVAL_MS, env.config.share.assignment_interval_ms);
+    if target.epoch >= epoch || !target.can_recompute(interval_ms, env.wall_ms()) {
+        return (target.epoch, target.for_member(&updated.id));
     }
     let mut members: SortedMap<&StrBytes, &ShareMember> = group.members().map(|m| (&m.id, m)).collect();
     members.insert(&updated.id, updated);
-    let homogeneous = subscriptions.all_named_by(members.len());
+    let homogeneous = subscriptions.all_subscribed_by_name(members.len());
     let mut partitions = SortedMap::new();
     let members = members.into_values().map(|member| {
         let mut topics = SortedSet::new();
@@ -338,31 +338,31 @@ fn update_target(
             topics.insert(topic.id);
             partitions.insert(topic.id, topic.partitions);
         }
-        MemberSpec { id: member.id.clone(), instance_id: None, topics, before: target.of(&member.id) }
+        MemberSpec { id: member.id.clone(), instance_id: None, topics, previous: target.for_member(&member.id) }
     });
     let spec = GroupSpec { members: members.collect(), homogeneous, partitions };
-    let mut assignment = simple::assign(&spec, &group.state.assignable());
-    let mut own = Partitions::new();
+    let mut assignment = assignor::assign(&spec, &group.state.assignable());
+    let mut member_target = Partitions::new();
     for member in spec.members {
         let new = assignment.remove(&member.id).unwrap_or_default();
-        if target.get(&member.id).is_none() || member.before != new {
+        if target.get(&member.id).is_none() || member.previous != new {
             records.push(group.record(ShareRecord::TargetMember(member.id.clone(), Some(new.clone()))));
         }
         if member.id == updated.id {
-            own = new;
+            member_target = new;
         }
     }
     records.push(group.record(ShareRecord::Target(Some((epoch, env.wall_ms())))));
-    (epoch, own)
+    (epoch, member_target)
 }
 
 /// Validates the member epoch of a heartbeat. The previous epoch is accepted, because the response
 /// with the new one may have been lost.
-fn check_epoch(member: &ShareMember, epoch: i32) -> Result<(), Refusal> {
+fn check_epoch(member: &ShareMember, epoch: i32) -> Result<(), ApiError> {
     if epoch == 0 || epoch == member.epoch || epoch < member.epoch && epoch == member.previous_epoch {
         return Ok(());
     }
-    let how = if epoch > member.epoch {
+    let detail = if epoch > member.epoch {
         format!(
             "a greater member epoch ({epoch}) than the one known by the group coordinator ({}).",
             member.epoch
@@ -375,8 +375,8 @@ fn check_epoch(member: &ShareMember, epoch: i32) -> Result<(), Refusal> {
         )
     };
     let text =
-        format!("The share group member has {how} The member must abandon all its partitions and rejoin.");
-    Err(Refusal::new(ErrorCode::FencedMemberEpoch, text))
+        format!("The share group member has {detail} The member must abandon all its partitions and rejoin.");
+    Err(ApiError::new(ErrorCode::FencedMemberEpoch, text))
 }
 
 fn assignment(assigned: &Partitions) -> Assignment {
@@ -387,8 +387,8 @@ fn assignment(assigned: &Partitions) -> Assignment {
 }
 
 /// Builds the error response to a heartbeat.
-pub(crate) fn error_response(refusal: Refusal) -> ShareGroupHeartbeatResponse {
+pub(crate) fn error_response(api_error: ApiError) -> ShareGroupHeartbeatResponse {
     ShareGroupHeartbeatResponse::default()
-        .with_error_code(refusal.error.code())
-        .with_error_message(refusal.message)
+        .with_error_code(api_error.error.code())
+        .with_error_message(api_error.message)
 }

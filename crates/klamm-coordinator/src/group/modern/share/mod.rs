@@ -2,11 +2,11 @@
 //! revoked before they are reassigned.
 
 pub(crate) mod alter_offsets;
-pub(crate) mod alteration;
-pub(crate) mod asked;
+pub(crate) mod alter_offsets_response;
+pub(crate) mod pending;
 pub(crate) mod delete;
 pub(crate) mod delete_offsets;
-pub(crate) mod deletion;
+pub(crate) mod delete_offsets_response;
 pub(crate) mod describe;
 pub(crate) mod group;
 pub(crate) mod heartbeat;
@@ -15,4 +15,4 @@ pub(crate) mod member;
 pub(crate) mod offsets;
 pub(crate) mod records;
 mod replay;
-pub(crate) mod simple;
+pub(crate) mod assignor;

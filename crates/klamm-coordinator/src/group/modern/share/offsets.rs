@@ -13,21 +13,21 @@ use klamm_wire::messages::describe_share_group_offsets_response::{
 use klamm_wire::messages::{GroupId, TopicName};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use super::asked::{Answers, Asks, OffsetsAsked};
+use super::pending::{PersisterResults, PersisterRequests, PendingDescribeOffsets};
 use crate::group::shard::Shard;
-use crate::host::Ends;
+use crate::host::EndOffsets;
 use crate::host::Host;
-use crate::share_coordinator::ask::{Answer, Ask};
+use crate::share_coordinator::request::{ShareStateResult, ShareStateRequest};
 use crate::share_coordinator::key::SharePartitionKey;
 use crate::share_coordinator::state::UNINITIALIZED_START_OFFSET;
 
-impl OffsetsAsked {
+impl PendingDescribeOffsets {
     /// Builds the group's entry in the response.
-    pub(crate) fn answer(self, host: &dyn Host, answers: &Answers, ends: &Ends) -> GroupOffsets {
+    pub(crate) fn into_result(self, host: &dyn Host, results: &PersisterResults, end_offsets: &EndOffsets) -> GroupOffsets {
         let mut topics: SortedMap<Uuid, Vec<PartitionOffset>> = SortedMap::new();
-        for (key, answer) in answers {
-            let end = partition_name(host, key).and_then(|name| ends.get(&name)).copied();
-            topics.entry(key.topic_id).or_default().push(describe(key.partition, answer, end));
+        for (key, result) in results {
+            let end = partition_name(host, key).and_then(|name| end_offsets.get(&name)).copied();
+            topics.entry(key.topic_id).or_default().push(describe(key.partition, result, end));
         }
         let known = topics.into_iter().map(|(id, mut partitions)| {
             partitions.sort_by_key(|partition| partition.partition_index);
@@ -44,19 +44,19 @@ impl OffsetsAsked {
 
 /// Builds a partition's entry in the response. As in Kafka, a share coordinator error is not
 /// propagated: the partition is reported without a start offset.
-fn describe(partition: i32, answer: &Answer, end: Option<Result<i64, ErrorCode>>) -> PartitionOffset {
+fn describe(partition: i32, result: &ShareStateResult, end: Option<Result<i64, ErrorCode>>) -> PartitionOffset {
     let described = PartitionOffset::default().with_partition_index(partition);
-    if answer.error != ErrorCode::None {
+    if result.error != ErrorCode::None {
         return described.with_start_offset(UNINITIALIZED_START_OFFSET);
     }
     let known = |described: PartitionOffset| {
-        described.with_start_offset(answer.start_offset).with_leader_epoch(answer.leader_epoch)
+        described.with_start_offset(result.start_offset).with_leader_epoch(result.leader_epoch)
     };
     match end {
         None => known(described),
         Some(Ok(end)) => {
-            let behind = end.wrapping_sub(answer.start_offset);
-            known(described).with_lag(behind.wrapping_sub(answer.delivery_complete_count.into()))
+            let offset_span = end.wrapping_sub(result.start_offset);
+            known(described).with_lag(offset_span.wrapping_sub(result.delivery_complete_count.into()))
         }
         Some(Err(error)) => {
             let message = format!("Failed to fetch the end offset of the partition: {error}.");
@@ -67,13 +67,13 @@ fn describe(partition: i32, answer: &Answer, end: Option<Result<i64, ErrorCode>>
 
 /// Returns the partitions whose lag can be computed, which requires a known start offset and
 /// delivery complete count (`shouldComputeSharePartitionLag`).
-pub(crate) fn with_lag(host: &dyn Host, answers: &Answers) -> SortedSet<TopicPartition> {
-    let is_known = |answer: &Answer| {
-        answer.error == ErrorCode::None
-            && answer.start_offset != UNINITIALIZED_START_OFFSET
-            && answer.delivery_complete_count != -1
+pub(crate) fn partitions_with_computable_lag(host: &dyn Host, results: &PersisterResults) -> SortedSet<TopicPartition> {
+    let is_known = |result: &ShareStateResult| {
+        result.error == ErrorCode::None
+            && result.start_offset != UNINITIALIZED_START_OFFSET
+            && result.delivery_complete_count != -1
     };
-    let known = answers.iter().filter(|(_, answer)| is_known(answer));
+    let known = results.iter().filter(|(_, result)| is_known(result));
     known.filter_map(|(key, _)| partition_name(host, key)).collect()
 }
 
@@ -83,15 +83,15 @@ fn partition_name(host: &dyn Host, key: &SharePartitionKey) -> Option<TopicParti
 
 /// Returns the summary requests for the requested partitions, and the results for topics that do
 /// not exist.
-pub(crate) fn ask_about_topics(
+pub(crate) fn summary_requests_for_topics(
     host: &dyn Host,
     group: &StrBytes,
     topics: Vec<AskedTopic>,
-) -> (Asks, Vec<TopicOffsets>) {
-    let (mut asks, mut unknown) = (Asks::new(), Vec::new());
+) -> (PersisterRequests, Vec<TopicOffsets>) {
+    let (mut requests, mut unknown) = (PersisterRequests::new(), Vec::new());
     for topic in topics {
         match host.topic(&topic.topic_name) {
-            Some(found) => asks.extend(summaries(group, found.id, topic.partitions)),
+            Some(found) => requests.extend(summary_requests(group, found.id, topic.partitions)),
             None => {
                 let partitions = topic.partitions.into_iter().map(|partition| {
                     PartitionOffset::default()
@@ -105,22 +105,22 @@ pub(crate) fn ask_about_topics(
             }
         }
     }
-    (asks, unknown)
+    (requests, unknown)
 }
 
 impl Shard {
     /// Returns the summary requests for all initialized partitions of a group; empty if the group
     /// does not exist.
-    pub(crate) fn ask_about_share_offsets(&self, host: &dyn Host, id: &StrBytes) -> Asks {
+    pub(crate) fn summary_requests_for_group(&self, host: &dyn Host, id: &StrBytes) -> PersisterRequests {
         let initialized = self.groups.share(id).into_iter().flat_map(|group| &group.state.initialized);
         initialized
             .filter(|(topic, _)| host.topic_name(**topic).is_some())
-            .flat_map(|(topic, state)| summaries(id, *topic, state.partitions.iter().copied()))
+            .flat_map(|(topic, state)| summary_requests(id, *topic, state.partitions.iter().copied()))
             .collect()
     }
 }
 
-fn summaries(group: &StrBytes, topic_id: Uuid, partitions: impl IntoIterator<Item = i32>) -> Asks {
+fn summary_requests(group: &StrBytes, topic_id: Uuid, partitions: impl IntoIterator<Item = i32>) -> PersisterRequests {
     let key = |partition| SharePartitionKey { group: group.clone(), topic_id, partition };
-    partitions.into_iter().map(|partition| (key(partition), Ask::Summary)).collect()
+    partitions.into_iter().map(|partition| (key(partition), ShareStateRequest::Summary)).collect()
 }

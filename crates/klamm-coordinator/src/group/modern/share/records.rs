@@ -20,7 +20,7 @@ use klamm_wire::{StrBytes, Uuid};
 
 use super::super::{Partitions, partitions};
 use super::member::{ShareMember, StateMetadata, TopicState};
-use crate::copies::own;
+use crate::owned::to_owned_str;
 use crate::record::{read_value, write_value};
 
 /// A record of a share group. A value of `None` is a tombstone.
@@ -163,32 +163,32 @@ impl ShareRecord {
         Some(match key {
             GroupRecordKey::ShareGroupMetadata(key) => {
                 let value: Option<ShareGroupMetadataValue> = read_value(value)?;
-                (own(&key.group_id), Self::Epoch(value.map(|v| (v.epoch, v.metadata_hash))))
+                (to_owned_str(&key.group_id), Self::Epoch(value.map(|v| (v.epoch, v.metadata_hash))))
             }
             GroupRecordKey::ShareGroupMemberMetadata(key) => {
                 let value: Option<ShareGroupMemberMetadataValue> = read_value(value)?;
-                let id = own(&key.member_id);
+                let id = to_owned_str(&key.member_id);
                 let member = value.map(|value| {
                     Box::new(ShareMember {
-                        rack_id: value.rack_id.as_ref().map(own),
-                        client_id: own(&value.client_id),
-                        client_host: own(&value.client_host),
-                        topics: value.subscribed_topic_names.iter().map(own).collect(),
+                        rack_id: value.rack_id.as_ref().map(to_owned_str),
+                        client_id: to_owned_str(&value.client_id),
+                        client_host: to_owned_str(&value.client_host),
+                        topics: value.subscribed_topic_names.iter().map(to_owned_str).collect(),
                         ..ShareMember::new(id.clone())
                     })
                 });
-                (own(&key.group_id), Self::Member(id, member))
+                (to_owned_str(&key.group_id), Self::Member(id, member))
             }
             GroupRecordKey::ShareGroupTargetAssignmentMetadata(key) => {
                 let value: Option<ShareGroupTargetAssignmentMetadataValue> = read_value(value)?;
                 let value = value.map(|v| (v.assignment_epoch, v.assignment_timestamp));
-                (own(&key.group_id), Self::Target(value))
+                (to_owned_str(&key.group_id), Self::Target(value))
             }
             GroupRecordKey::ShareGroupTargetAssignmentMember(key) => {
                 let value: Option<ShareGroupTargetAssignmentMemberValue> = read_value(value)?;
                 let target = value
                     .map(|v| partitions(v.topic_partitions.into_iter().map(|t| (t.topic_id, t.partitions))));
-                (own(&key.group_id), Self::TargetMember(own(&key.member_id), target))
+                (to_owned_str(&key.group_id), Self::TargetMember(to_owned_str(&key.member_id), target))
             }
             GroupRecordKey::ShareGroupCurrentMemberAssignment(key) => {
                 let value: Option<ShareGroupCurrentMemberAssignmentValue> = read_value(value)?;
@@ -199,16 +199,16 @@ impl ShareRecord {
                         v.assigned_partitions.into_iter().map(|t| (t.topic_id, t.partitions)),
                     ),
                 });
-                (own(&key.group_id), Self::Current(own(&key.member_id), current))
+                (to_owned_str(&key.group_id), Self::Current(to_owned_str(&key.member_id), current))
             }
             GroupRecordKey::ShareGroupStatePartitionMetadata(key) => {
                 let value: Option<ShareGroupStatePartitionMetadataValue> = read_value(value)?;
                 let state = value.map(|v| StateMetadata {
                     initializing: read_topics(v.initializing_topics),
                     initialized: read_topics(v.initialized_topics),
-                    deleting: v.deleting_topics.iter().map(|t| (t.topic_id, own(&t.topic_name))).collect(),
+                    deleting: v.deleting_topics.iter().map(|t| (t.topic_id, to_owned_str(&t.topic_name))).collect(),
                 });
-                (own(&key.group_id), Self::State(state))
+                (to_owned_str(&key.group_id), Self::State(state))
             }
             _ => return None,
         })
@@ -229,7 +229,7 @@ fn write_topics(topics: &SortedMap<Uuid, TopicState>) -> Vec<TopicPartitionsInfo
 fn read_topics(topics: Vec<TopicPartitionsInfo>) -> SortedMap<Uuid, TopicState> {
     let topics = topics.into_iter().map(|topic| {
         let partitions = topic.partitions.into_iter().collect();
-        (topic.topic_id, TopicState { name: own(&topic.topic_name), partitions, timestamp_ms: 0 })
+        (topic.topic_id, TopicState { name: to_owned_str(&topic.topic_name), partitions, timestamp_ms: 0 })
     });
     topics.collect()
 }

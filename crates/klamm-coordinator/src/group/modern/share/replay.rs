@@ -26,7 +26,7 @@ impl Groups {
     }
 
     /// Returns all share groups.
-    pub(crate) fn shares(&self) -> impl Iterator<Item = &ShareGroup> {
+    pub(crate) fn share_groups(&self) -> impl Iterator<Item = &ShareGroup> {
         self.iter().filter_map(|(_, group)| match group {
             Group::Share(group) => Some(&**group),
             _ => None,
@@ -43,7 +43,7 @@ impl Groups {
             return;
         }
         if record.has_value() && !self.contains(id) {
-            self.insert(Group::Share(Box::new(ShareGroup::new(id.clone(), self.first_epoch))));
+            self.insert(Group::Share(Box::new(ShareGroup::new(id.clone(), self.initial_epoch))));
         }
         if let Some(group) = self.share_mut(id) {
             group.replay(record);
@@ -67,9 +67,9 @@ impl ShareGroup {
                 let member = member_or_new(self, &id);
                 let (epoch, previous_epoch, assigned) =
                     (member.epoch, member.previous_epoch, member.assigned);
-                self.update(ShareMember { epoch, previous_epoch, assigned, ..*metadata });
+                self.update_member(ShareMember { epoch, previous_epoch, assigned, ..*metadata });
             }
-            ShareRecord::Member(id, None) => self.remove(&id),
+            ShareRecord::Member(id, None) => self.remove_member(&id),
             ShareRecord::Target(value) => {
                 let (epoch, timestamp_ms) = value.unwrap_or((-1, 0));
                 self.base.target.epoch = epoch;
@@ -79,12 +79,12 @@ impl ShareGroup {
             ShareRecord::Current(id, Some(current)) => {
                 let CurrentAssignment { epoch, previous_epoch, assigned } = current;
                 let member = member_or_new(self, &id);
-                self.update(ShareMember { epoch, previous_epoch, assigned, ..member });
+                self.update_member(ShareMember { epoch, previous_epoch, assigned, ..member });
             }
             ShareRecord::Current(id, None) => {
                 if let Some(member) = self.member(&id).cloned() {
                     let assigned = Partitions::new();
-                    self.update(ShareMember { epoch: -1, previous_epoch: -1, assigned, ..member });
+                    self.update_member(ShareMember { epoch: -1, previous_epoch: -1, assigned, ..member });
                 }
             }
             ShareRecord::State(value) => self.state = value.unwrap_or_default(),

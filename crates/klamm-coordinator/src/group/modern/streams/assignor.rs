@@ -7,7 +7,7 @@
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
-use super::tasks::{Target, Task, Tasks};
+use super::tasks::{TargetTasks, Task, Tasks};
 
 /// Kafka's name for the assignor.
 pub(crate) const NAME: &str = "sticky";
@@ -39,7 +39,7 @@ pub(super) fn assign(
     members: &SortedMap<StrBytes, MemberSpec>,
     subtopologies: &SortedMap<StrBytes, SubtopologySpec>,
     standby_replicas: i32,
-) -> SortedMap<StrBytes, Target> {
+) -> SortedMap<StrBytes, TargetTasks> {
     let mut assignment = Assignment::new(members, subtopologies, standby_replicas);
     let tasks = |stateful: bool| {
         let wanted = subtopologies.iter().filter(move |(_, spec)| !stateful || spec.stateful);
@@ -60,20 +60,20 @@ pub(super) fn assign(
 struct Quota {
     tasks: i64,
     members: i64,
-    each: i64,
+    per_member: i64,
 }
 
 impl Quota {
     const fn new(tasks: i64, members: i64) -> Self {
-        let each = if members == 0 { 0 } else { tasks / members + (tasks % members > 0) as i64 };
-        Self { tasks, members, each }
+        let per_member = if members == 0 { 0 } else { tasks / members + (tasks % members > 0) as i64 };
+        Self { tasks, members, per_member }
     }
 
     /// Updates the quota for a member's new task count. Once the member is full, the remaining
     /// tasks are divided among the others.
-    const fn count(&mut self, has: i64) {
-        if has == self.each {
-            *self = Self::new(self.tasks - has, self.members - 1);
+    const fn update(&mut self, task_count: i64) {
+        if task_count == self.per_member {
+            *self = Self::new(self.tasks - task_count, self.members - 1);
         }
     }
 }
@@ -98,15 +98,15 @@ impl Process {
 }
 
 /// A process id and a member id.
-type Place = (StrBytes, StrBytes);
+type MemberKey = (StrBytes, StrBytes);
 
 struct Assignment {
     processes: SortedMap<StrBytes, Process>,
-    targets: SortedMap<StrBytes, Target>,
+    targets: SortedMap<StrBytes, TargetTasks>,
     /// The previous owner of each active task.
-    was_active: SortedMap<Task, Place>,
+    previous_active: SortedMap<Task, MemberKey>,
     /// The members that have state for each task, best candidate first.
-    was_standby: SortedMap<Task, Vec<Place>>,
+    previous_standby: SortedMap<Task, Vec<MemberKey>>,
     active_quota: Quota,
     total_quota: Quota,
 }
@@ -123,30 +123,30 @@ impl Assignment {
         };
         let size = i64::try_from(members.len()).unwrap_or(i64::MAX);
         let mut processes: SortedMap<StrBytes, Process> = SortedMap::new();
-        let mut was_active = SortedMap::new();
-        let mut candidates: SortedMap<Task, Vec<(bool, i64, Place)>> = SortedMap::new();
+        let mut previous_active = SortedMap::new();
+        let mut candidates: SortedMap<Task, Vec<(bool, i64, MemberKey)>> = SortedMap::new();
         for (id, spec) in members {
-            let place = || (spec.process.clone(), id.clone());
+            let member_key = || (spec.process.clone(), id.clone());
             processes.entry(spec.process.clone()).or_default().members.insert(id.clone(), 0);
-            was_active.extend(spec.active.iter().map(|task| (task.clone(), place())));
+            previous_active.extend(spec.active.iter().map(|task| (task.clone(), member_key())));
             for task in &spec.standby {
-                let read = spec.offsets.get(task).copied().unwrap_or(0);
-                candidates.entry(task.clone()).or_default().push((true, read, place()));
+                let offset = spec.offsets.get(task).copied().unwrap_or(0);
+                candidates.entry(task.clone()).or_default().push((true, offset, member_key()));
             }
             // A restarted member has local state but no tasks yet.
-            for (task, read) in spec.offsets.iter().filter(|(task, _)| !spec.standby.contains(*task)) {
-                candidates.entry(task.clone()).or_default().push((false, *read, place()));
+            for (task, offset) in spec.offsets.iter().filter(|(task, _)| !spec.standby.contains(*task)) {
+                candidates.entry(task.clone()).or_default().push((false, *offset, member_key()));
             }
         }
-        let was_standby = candidates.into_iter().map(|(task, mut places)| {
-            places.sort_by_key(|(is_standby, read, _)| (!is_standby, std::cmp::Reverse(*read)));
-            (task, places.into_iter().map(|(.., place)| place).collect())
+        let previous_standby = candidates.into_iter().map(|(task, mut member_keys)| {
+            member_keys.sort_by_key(|(is_standby, offset, _)| (!is_standby, std::cmp::Reverse(*offset)));
+            (task, member_keys.into_iter().map(|(.., member_key)| member_key).collect())
         });
         Self {
             processes,
-            targets: members.keys().map(|id| (id.clone(), Target::default())).collect(),
-            was_active,
-            was_standby: was_standby.collect(),
+            targets: members.keys().map(|id| (id.clone(), TargetTasks::default())).collect(),
+            previous_active,
+            previous_standby: previous_standby.collect(),
             active_quota: Quota::new(count(false), size),
             total_quota: Quota::new(
                 count(false) + count(true).saturating_mul(i64::from(standby_replicas)),
@@ -160,30 +160,30 @@ impl Assignment {
         // together.
         tasks.sort_by(|(a, i), (b, j)| (i, a).cmp(&(j, b)));
         tasks.retain(|task| {
-            let place = self.was_active.get(task).cloned();
-            !place.is_some_and(|place| self.take_active(&place, task))
+            let member_key = self.previous_active.get(task).cloned();
+            !member_key.is_some_and(|member_key| self.try_assign_active(&member_key, task))
         });
         tasks.retain(|task| {
-            let place = self.least_loaded(self.was_standby.get(task), None);
-            !place.is_some_and(|place| self.take_active(&place, task))
+            let member_key = self.least_loaded_previous_member(self.previous_standby.get(task), None);
+            !member_key.is_some_and(|member_key| self.try_assign_active(&member_key, task))
         });
         tasks.sort_unstable();
         for task in tasks {
-            let Some(place) = self.freest(None) else { return };
-            let has = self.add(&place, task, true);
-            self.active_quota.count(has);
-            self.total_quota.count(has);
+            let Some(member_key) = self.least_loaded_member(None) else { return };
+            let task_count = self.add(&member_key, task, true);
+            self.active_quota.update(task_count);
+            self.total_quota.update(task_count);
         }
     }
 
     /// Assigns an active task to a member if it is below its quota.
-    fn take_active(&mut self, place: &Place, task: &Task) -> bool {
-        if self.tasks_of(place) >= self.active_quota.each {
+    fn try_assign_active(&mut self, member_key: &MemberKey, task: &Task) -> bool {
+        if self.member_task_count(member_key) >= self.active_quota.per_member {
             return false;
         }
-        let has = self.add(place, task.clone(), true);
-        self.active_quota.count(has);
-        self.total_quota.count(has);
+        let task_count = self.add(member_key, task.clone(), true);
+        self.active_quota.update(task_count);
+        self.total_quota.update(task_count);
         true
     }
 
@@ -192,12 +192,12 @@ impl Assignment {
         let mut rest = Vec::new();
         for task in tasks {
             for replica in 0..replicas {
-                let before = self.was_active.get(&task).filter(|place| !self.has(place, &task)).cloned();
-                if before.is_some_and(|place| self.take_standby(&place, &task)) {
+                let before = self.previous_active.get(&task).filter(|member_key| !self.process_has_task(member_key, &task)).cloned();
+                if before.is_some_and(|member_key| self.try_assign_standby(&member_key, &task)) {
                     continue;
                 }
-                let before = self.least_loaded(self.was_standby.get(&task), Some(&task));
-                if before.is_some_and(|place| self.take_standby(&place, &task)) {
+                let before = self.least_loaded_previous_member(self.previous_standby.get(&task), Some(&task));
+                if before.is_some_and(|member_key| self.try_assign_standby(&member_key, &task)) {
                     continue;
                 }
                 rest.push((task, replicas - replica));
@@ -208,68 +208,68 @@ impl Assignment {
         for (task, replicas) in rest {
             for _ in 0..replicas {
                 // A process gets at most one replica of a task.
-                let Some(place) = self.freest(Some(&task)) else { break };
-                let has = self.add(&place, task.clone(), false);
-                self.total_quota.count(has);
+                let Some(member_key) = self.least_loaded_member(Some(&task)) else { break };
+                let task_count = self.add(&member_key, task.clone(), false);
+                self.total_quota.update(task_count);
             }
         }
     }
 
-    fn take_standby(&mut self, place: &Place, task: &Task) -> bool {
-        if self.tasks_of(place) >= self.total_quota.each {
+    fn try_assign_standby(&mut self, member_key: &MemberKey, task: &Task) -> bool {
+        if self.member_task_count(member_key) >= self.total_quota.per_member {
             return false;
         }
-        let has = self.add(place, task.clone(), false);
-        self.total_quota.count(has);
+        let task_count = self.add(member_key, task.clone(), false);
+        self.total_quota.update(task_count);
         true
     }
 
-    fn tasks_of(&self, (process, member): &Place) -> i64 {
+    fn member_task_count(&self, (process, member): &MemberKey) -> i64 {
         self.processes.get(process).and_then(|process| process.members.get(member)).copied().unwrap_or(0)
     }
 
-    fn has(&self, (process, _): &Place, task: &Task) -> bool {
+    fn process_has_task(&self, (process, _): &MemberKey, task: &Task) -> bool {
         self.processes.get(process).is_some_and(|process| process.tasks.contains(task))
     }
 
     /// Returns a lightly loaded member among those with state for a task
     /// (`findPrevMemberWithLeastLoad`). A standby task cannot go to a process that already has the
     /// task.
-    fn least_loaded(&self, places: Option<&Vec<Place>>, standby: Option<&Task>) -> Option<Place> {
-        let mut best: Option<(f64, i64, &Place)> = None;
-        for place in places.into_iter().flatten() {
-            if standby.is_some_and(|task| self.has(place, task)) {
+    fn least_loaded_previous_member(&self, member_keys: Option<&Vec<MemberKey>>, standby: Option<&Task>) -> Option<MemberKey> {
+        let mut best: Option<(f64, i64, &MemberKey)> = None;
+        for member_key in member_keys.into_iter().flatten() {
+            if standby.is_some_and(|task| self.process_has_task(member_key, task)) {
                 continue;
             }
-            let Some(process) = self.processes.get(&place.0) else { continue };
-            let (load, has) = (process.load(), self.tasks_of(place));
-            if best.is_none_or(|(best_load, best_has, _)| load < best_load && has < best_has) {
-                best = Some((load, has, place));
+            let Some(process) = self.processes.get(&member_key.0) else { continue };
+            let (load, task_count) = (process.load(), self.member_task_count(member_key));
+            if best.is_none_or(|(best_load, best_task_count, _)| load < best_load && task_count < best_task_count) {
+                best = Some((load, task_count, member_key));
             }
         }
-        best.map(|(.., place)| place.clone())
+        best.map(|(.., member_key)| member_key.clone())
     }
 
     /// Returns the least loaded member of the least loaded process, skipping processes that have
     /// the task `without`.
-    fn freest(&self, without: Option<&Task>) -> Option<Place> {
+    fn least_loaded_member(&self, without: Option<&Task>) -> Option<MemberKey> {
         let free = self.processes.iter().filter(|(_, p)| without.is_none_or(|task| !p.tasks.contains(task)));
         let (id, process) = free.min_by(|(_, a), (_, b)| a.load().total_cmp(&b.load()))?;
-        let (member, _) = process.members.iter().min_by_key(|(_, has)| **has)?;
+        let (member, _) = process.members.iter().min_by_key(|(_, task_count)| **task_count)?;
         Some((id.clone(), member.clone()))
     }
 
     /// Assigns a task to a member and returns the member's new task count.
-    fn add(&mut self, (process, member): &Place, task: Task, is_active: bool) -> i64 {
+    fn add(&mut self, (process, member): &MemberKey, task: Task, is_active: bool) -> i64 {
         let target = self.targets.entry(member.clone()).or_default();
         let tasks = if is_active { &mut target.active } else { &mut target.standby };
         tasks.insert(task.clone());
         let process = self.processes.entry(process.clone()).or_default();
         process.tasks.insert(task);
         process.count += 1;
-        let has = process.members.entry(member.clone()).or_default();
-        *has += 1;
-        *has
+        let task_count = process.members.entry(member.clone()).or_default();
+        *task_count += 1;
+        *task_count
     }
 }
 
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn tasks_are_spread_over_processes_and_stay_where_they_were() {
+    fn tasks_are_balanced_across_processes_and_sticky() {
         let topology = subtopologies(&[("0", 4, false), ("1", 4, true)]);
         let mut members = SortedMap::from([(id("a1"), member("a")), (id("b1"), member("b"))]);
         let first = assign(&members, &topology, 0);
@@ -316,16 +316,16 @@ mod tests {
     }
 
     #[test]
-    fn a_standby_is_in_another_process_and_takes_over() {
+    fn standby_is_placed_in_another_process_and_takes_over() {
         let topology = subtopologies(&[("0", 2, false), ("1", 2, true)]);
         let mut members =
             SortedMap::from([(id("a1"), member("a")), (id("a2"), member("a")), (id("b1"), member("b"))]);
         let first = assign(&members, &topology, 1);
         for task in [(id("1"), 0), (id("1"), 1)] {
-            let process = |has: fn(&Target) -> &Tasks| {
+            let process = |task_count: fn(&TargetTasks) -> &Tasks| {
                 let holders: SortedSet<&StrBytes> = first
                     .iter()
-                    .filter(|(_, t)| has(t).contains(&task))
+                    .filter(|(_, t)| task_count(t).contains(&task))
                     .map(|(id, _)| &members[id].process)
                     .collect();
                 assert_eq!(holders.len(), 1, "{first:?}");
@@ -337,10 +337,10 @@ mod tests {
             let spec = members.get_mut(id).unwrap();
             (spec.active, spec.standby) = (target.active.clone(), target.standby.clone());
         }
-        let copies = first[&id("b1")].standby.clone();
+        let standbys = first[&id("b1")].standby.clone();
         members.retain(|_, spec| spec.process == id("b"));
         let alone = assign(&members, &topology, 1);
-        assert_eq!(names(&alone[&id("b1")].active), ["0_0", "0_1", "1_0", "1_1"], "{copies:?}");
+        assert_eq!(names(&alone[&id("b1")].active), ["0_0", "0_1", "1_0", "1_1"], "{standbys:?}");
         assert_eq!(names(&alone[&id("b1")].standby), [""; 0]);
     }
 }

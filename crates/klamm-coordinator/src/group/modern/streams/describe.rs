@@ -20,12 +20,12 @@ impl Shard {
     pub(crate) fn describe_streams(&self, id: &StrBytes) -> DescribedGroup {
         let response = DescribedGroup::default().with_group_id(GroupId::from(id.clone()));
         let Some(group) = self.groups.streams(id) else {
-            let refusal = not_a_streams_group(id, self.groups.contains(id));
-            return response.with_error_code(refusal.error.code()).with_error_message(refusal.message);
+            let api_error = not_a_streams_group(id, self.groups.contains(id));
+            return response.with_error_code(api_error.error.code()).with_error_message(api_error.message);
         };
         response
             .with_assignor_name(Some(StrBytes::from_static_str(assignor::NAME)))
-            .with_group_epoch(group.at.epoch)
+            .with_group_epoch(group.metadata.epoch)
             .with_group_state(StrBytes::from_static_str(group.state_name()))
             .with_assignment_epoch(group.target.0)
             .with_topology(topology(group))
@@ -36,8 +36,8 @@ impl Shard {
 /// Describes the topology with resolved partition counts, or as the members reported it while
 /// topics are missing.
 fn topology(group: &StreamsGroup) -> Option<Topology> {
-    let told = group.topology.as_ref()?;
-    let ready = group.memory.configured.as_ref().and_then(|configured| configured.ready());
+    let reported = group.topology.as_ref()?;
+    let ready = group.transient.configured.as_ref().and_then(|configured| configured.ready());
     let subtopologies: Vec<Subtopology> = match ready {
         Some(subtopologies) => subtopologies
             .iter()
@@ -50,7 +50,7 @@ fn topology(group: &StreamsGroup) -> Option<Topology> {
                     .with_state_changelog_topics(topics(subtopology.changelogs.values()))
             })
             .collect(),
-        None => told
+        None => reported
             .subtopologies
             .iter()
             .map(|(id, subtopology)| {
@@ -63,7 +63,7 @@ fn topology(group: &StreamsGroup) -> Option<Topology> {
             })
             .collect(),
     };
-    Some(Topology::default().with_epoch(told.epoch).with_subtopologies(Some(subtopologies)))
+    Some(Topology::default().with_epoch(reported.epoch).with_subtopologies(Some(subtopologies)))
 }
 
 fn names<'t>(topics: impl Iterator<Item = &'t StrBytes>) -> Vec<TopicName> {
@@ -92,7 +92,7 @@ fn pair(key: &StrBytes, value: &StrBytes) -> KeyValue {
 
 fn described(group: &StreamsGroup, member: &StreamsMember) -> Member {
     let target = group.target_of(&member.id);
-    let told = group.memory.offsets.get(&member.id).cloned().unwrap_or_default();
+    let reported = group.transient.offsets.get(&member.id).cloned().unwrap_or_default();
     let endpoint = member.endpoint.clone();
     Member::default()
         .with_member_id(member.id.clone())
@@ -105,8 +105,8 @@ fn described(group: &StreamsGroup, member: &StreamsMember) -> Member {
         .with_process_id(member.process_id.clone())
         .with_user_endpoint(endpoint.map(|(host, port)| Endpoint::default().with_host(host).with_port(port)))
         .with_client_tags(member.tags.iter().map(|(key, value)| pair(key, value)).collect())
-        .with_task_offsets(offsets(&told.read))
-        .with_task_end_offsets(offsets(&told.ends))
+        .with_task_offsets(offsets(&reported.positions))
+        .with_task_end_offsets(offsets(&reported.end_offsets))
         .with_assignment(
             Assignment::default()
                 .with_active_tasks(tasks(member.assigned.active.keys()))
@@ -125,8 +125,8 @@ fn tasks<'t>(tasks: impl IntoIterator<Item = &'t Task>) -> Vec<TaskIds> {
     ids.collect()
 }
 
-fn offsets(told: &SortedMap<Task, i64>) -> Vec<TaskOffset> {
-    let offsets = told.iter().map(|((subtopology, partition), offset)| {
+fn offsets(reported: &SortedMap<Task, i64>) -> Vec<TaskOffset> {
+    let offsets = reported.iter().map(|((subtopology, partition), offset)| {
         TaskOffset::default()
             .with_subtopology_id(subtopology.clone())
             .with_partition(*partition)

@@ -9,7 +9,7 @@ use klamm_wire::messages::streams_group_heartbeat_response::{
     Endpoint, EndpointToPartitions, TopicPartition,
 };
 
-use super::configure::{Configured, ConfiguredSubtopology};
+use super::internal_topics::{ConfiguredTopology, ConfiguredSubtopology};
 use super::member::StreamsMember;
 use super::tasks::Task;
 use crate::host::Host;
@@ -17,7 +17,7 @@ use crate::host::Host;
 /// Returns the endpoint and task partitions of each member that has an endpoint.
 pub(super) fn endpoints<'m>(
     host: &dyn Host,
-    configured: &Configured,
+    configured: &ConfiguredTopology,
     members: impl Iterator<Item = &'m StreamsMember>,
 ) -> Vec<EndpointToPartitions> {
     let none = SortedMap::new();

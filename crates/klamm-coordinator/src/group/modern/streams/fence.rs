@@ -6,56 +6,56 @@ use klamm_wire::StrBytes;
 use klamm_wire::messages::StreamsGroupHeartbeatResponse;
 
 use super::super::LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-use super::super::refusal::Refusal;
-use super::beat::Beat;
+use super::super::error::ApiError;
+use super::heartbeat_request::StreamsHeartbeat;
 use super::group::not_a_streams_group;
-use super::member::TaskState;
+use super::member::StreamsMemberState;
 use super::plan::require_static;
-use super::records::{GroupEpoch, StreamsRecord};
-use super::tasks::Held;
-use crate::group::done::Done;
+use super::records::{StreamsGroupMetadata, StreamsRecord};
+use super::tasks::AssignedTasks;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
-use crate::group::write::Wrote;
+use crate::group::write::WriteOutcome;
 
 /// The backoff before retrying a member removal whose write failed, in milliseconds.
 const RETRY_MS: i32 = 500;
 
 impl Shard {
     /// Handles a heartbeat with a leave epoch.
-    pub(super) fn streams_leave(&mut self, env: &mut Env<'_, '_>, beat: &Beat) -> Result<(), Refusal> {
-        let exists = self.groups.contains(&beat.group);
-        let Some(group) = self.groups.streams_mut(&beat.group) else {
-            return Err(not_a_streams_group(&beat.group, exists));
+    pub(super) fn streams_leave(&mut self, env: &mut Env<'_, '_>, heartbeat: &StreamsHeartbeat) -> Result<(), ApiError> {
+        let exists = self.groups.contains(&heartbeat.group);
+        let Some(group) = self.groups.streams_mut(&heartbeat.group) else {
+            return Err(not_a_streams_group(&heartbeat.group, exists));
         };
-        if beat.shutdown {
-            group.memory.shutdown.get_or_insert_with(|| beat.member.clone());
+        if heartbeat.shutdown {
+            group.transient.shutdown.get_or_insert_with(|| heartbeat.member.clone());
         }
-        let member = match &beat.instance_id {
-            None => group.require(&beat.member)?,
-            Some(instance) => require_static(group, &beat.member, instance)?,
+        let member = match &heartbeat.instance_id {
+            None => group.require_member(&heartbeat.member)?,
+            Some(instance) => require_static(group, &heartbeat.member, instance)?,
         };
         let response = StreamsGroupHeartbeatResponse::default()
-            .with_member_id(beat.member.clone())
-            .with_member_epoch(beat.epoch)
+            .with_member_id(heartbeat.member.clone())
+            .with_member_epoch(heartbeat.epoch)
             .with_status(Some(Vec::new()));
-        let done = Done::StreamsHeartbeat {
-            to: beat.to,
+        let deferred = DeferredEvent::StreamsHeartbeat {
+            to: heartbeat.to,
             response: Box::new(response),
-            group: beat.group.clone(),
-            missing: Vec::new(),
+            group: heartbeat.group.clone(),
+            missing_topics: Vec::new(),
         };
-        if beat.instance_id.is_some() && beat.epoch == LEAVE_GROUP_STATIC_MEMBER_EPOCH {
+        if heartbeat.instance_id.is_some() && heartbeat.epoch == LEAVE_GROUP_STATIC_MEMBER_EPOCH {
             // The member will rejoin, so it keeps its tasks until its session expires.
             let mut leaving = member.clone();
             leaving.epoch = LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-            leaving.revoking = Held::default();
+            leaving.revoking = AssignedTasks::default();
             leaving.assigned.active.values_mut().for_each(|epoch| *epoch = 0);
             let records = vec![group.record(StreamsRecord::current(&leaving))];
-            let _ = self.write_consumer(env, &beat.group, records, done, "static member left for a while");
+            let _ = self.write_modern(env, &heartbeat.group, records, deferred, "static member left for a while");
         } else {
-            let _ = self.fence_streams_member(env, &beat.group, &beat.member, done, "left");
+            let _ = self.fence_streams_member(env, &heartbeat.group, &heartbeat.member, deferred, "left");
         }
         Ok(())
     }
@@ -66,32 +66,32 @@ impl Shard {
         env: &mut Env<'_, '_>,
         id: &StrBytes,
         member: &StrBytes,
-        done: Done,
+        deferred: DeferredEvent,
         cause: &'static str,
-    ) -> Wrote {
+    ) -> WriteOutcome {
         let Some(group) = self.groups.streams(id).filter(|group| group.member(member).is_some()) else {
-            self.after_writes(env, done);
-            return Wrote::Nothing;
+            self.after_writes(env, deferred);
+            return WriteOutcome::Nothing;
         };
-        let gone = StreamsRecord::remove_member(member).into_iter();
-        let mut records: Vec<Record> = gone.map(|record| group.record(record)).collect();
-        let epoch = group.at.epoch.saturating_add(1);
-        records.push(group.record(StreamsRecord::Epoch(Some(GroupEpoch { epoch, ..group.at.clone() }))));
+        let tombstones = StreamsRecord::remove_member(member).into_iter();
+        let mut records: Vec<Record> = tombstones.map(|record| group.record(record)).collect();
+        let epoch = group.metadata.epoch.saturating_add(1);
+        records.push(group.record(StreamsRecord::Epoch(Some(StreamsGroupMetadata { epoch, ..group.metadata.clone() }))));
         if group.members().len() == 1 {
             // The group is now empty. Advance the target epoch, so that the next member does not
             // have to wait.
             records.push(group.record(StreamsRecord::Target(Some((epoch, 0)))));
         }
-        let wrote = self.write_consumer(env, id, records, done, cause);
-        if wrote == Wrote::Appended {
+        let write_outcome = self.write_modern(env, id, records, deferred, cause);
+        if write_outcome == WriteOutcome::Appended {
             self.cancel_member_timers(env, id, member);
         }
-        wrote
+        write_outcome
     }
 
     /// Fences a member after a timeout. Returns `true` if the group is a streams group, whether or
     /// not it has the member.
-    pub(crate) fn fence_silent_streams(
+    pub(crate) fn fence_timed_out_streams(
         &mut self,
         env: &mut Env<'_, '_>,
         id: &StrBytes,
@@ -101,7 +101,7 @@ impl Shard {
         if self.groups.streams(id).is_none() {
             return false;
         }
-        if let Wrote::Failed(_) = self.fence_streams_member(env, id, member, Done::Nothing, cause) {
+        if let WriteOutcome::Failed(_) = self.fence_streams_member(env, id, member, DeferredEvent::Noop, cause) {
             self.set_member_session(env, id, member, RETRY_MS);
         }
         true
@@ -109,29 +109,29 @@ impl Shard {
 
     /// Bumps the group epoch without any other change. Returns `true` if the group is a streams
     /// group.
-    pub(crate) fn raise_streams_epoch(
+    pub(crate) fn bump_streams_epoch(
         &mut self,
         env: &mut Env<'_, '_>,
         id: &StrBytes,
         cause: &'static str,
     ) -> bool {
         let Some(group) = self.groups.streams(id) else { return false };
-        let at = GroupEpoch { epoch: group.at.epoch.saturating_add(1), ..group.at.clone() };
-        let records = vec![group.record(StreamsRecord::Epoch(Some(at)))];
-        let _ = self.write_consumer(env, id, records, Done::Nothing, cause);
+        let metadata = StreamsGroupMetadata { epoch: group.metadata.epoch.saturating_add(1), ..group.metadata.clone() };
+        let records = vec![group.record(StreamsRecord::Epoch(Some(metadata)))];
+        let _ = self.write_modern(env, id, records, DeferredEvent::Noop, cause);
         true
     }
 
     /// Whether a member still has tasks to revoke.
-    pub(crate) fn is_slow_streams_member(&self, id: &StrBytes, member: &StrBytes) -> bool {
+    pub(crate) fn has_unrevoked_tasks(&self, id: &StrBytes, member: &StrBytes) -> bool {
         let member = self.groups.streams(id).and_then(|group| group.member(member));
-        member.is_some_and(|member| member.state == TaskState::UnrevokedTasks)
+        member.is_some_and(|member| member.state == StreamsMemberState::UnrevokedTasks)
     }
 
     /// Starts or restarts a member's session timer.
     pub(super) fn set_streams_session(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StrBytes) {
         let timeout_ms =
-            env.of_group(group, STREAMS_SESSION_TIMEOUT_MS, env.config.streams.session_timeout_ms);
+            env.group_config_or(group, STREAMS_SESSION_TIMEOUT_MS, env.config.streams.session_timeout_ms);
         self.set_member_session(env, group, member, timeout_ms);
     }
 }

@@ -3,17 +3,17 @@
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::super::refusal::Refusal;
-use super::configure::Configured;
+use super::super::error::ApiError;
+use super::internal_topics::ConfiguredTopology;
 use super::member::{StreamsMember, TaskOffsets};
-use super::records::{GroupEpoch, StreamsRecord};
-use super::tasks::{Held, Target, Task};
+use super::records::{StreamsGroupMetadata, StreamsRecord};
+use super::tasks::{AssignedTasks, TargetTasks, Task};
 use super::topology::StreamsTopology;
 use crate::group::records::Record;
 
 /// The processes that own each task, including tasks pending revocation.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Owners {
+pub(crate) struct TaskOwners {
     /// The process id for each active task.
     pub(super) active: SortedMap<Task, StrBytes>,
     /// The process ids for each standby task.
@@ -22,9 +22,9 @@ pub(crate) struct Owners {
 
 /// Group state that is not persisted.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct InMemory {
+pub(crate) struct TransientState {
     /// The topology resolved against the existing topics.
-    pub(super) configured: Option<Configured>,
+    pub(super) configured: Option<ConfiguredTopology>,
     /// The metadata offset and group epoch at which the metadata hash was last checked.
     pub(super) checked: Option<(i64, i32)>,
     /// The member that requested an application shutdown.
@@ -39,32 +39,32 @@ pub(crate) struct InMemory {
 pub(crate) struct StreamsGroup {
     id: StrBytes,
     /// The group epoch and the metadata that it reflects.
-    pub(crate) at: GroupEpoch,
+    pub(crate) metadata: StreamsGroupMetadata,
     /// The target assignment's epoch and wall-clock timestamp in milliseconds.
     pub(crate) target: (i32, i64),
     /// The target assignment of each member.
-    pub(crate) targets: SortedMap<StrBytes, Target>,
+    pub(crate) targets: SortedMap<StrBytes, TargetTasks>,
     pub(crate) topology: Option<StreamsTopology>,
     members: SortedMap<StrBytes, StreamsMember>,
     /// Member ids by group instance id.
     static_members: SortedMap<StrBytes, StrBytes>,
-    pub(super) owners: Owners,
-    pub(super) memory: InMemory,
+    pub(super) owners: TaskOwners,
+    pub(super) transient: TransientState,
 }
 
 impl StreamsGroup {
     /// Creates a group that has not been persisted yet.
-    pub(crate) fn new(id: StrBytes, first_epoch: i32) -> Self {
+    pub(crate) fn new(id: StrBytes, initial_epoch: i32) -> Self {
         Self {
             id,
-            at: GroupEpoch { epoch: first_epoch, validated_topology: -1, ..GroupEpoch::default() },
-            target: (first_epoch, 0),
+            metadata: StreamsGroupMetadata { epoch: initial_epoch, validated_topology_epoch: -1, ..StreamsGroupMetadata::default() },
+            target: (initial_epoch, 0),
             targets: SortedMap::new(),
             topology: None,
             members: SortedMap::new(),
             static_members: SortedMap::new(),
-            owners: Owners::default(),
-            memory: InMemory::default(),
+            owners: TaskOwners::default(),
+            transient: TransientState::default(),
         }
     }
 
@@ -77,9 +77,9 @@ impl StreamsGroup {
         let topology = self.topology.as_ref().map(|topology| topology.epoch);
         if self.members.is_empty() {
             "Empty"
-        } else if topology != Some(self.at.validated_topology) {
+        } else if topology != Some(self.metadata.validated_topology_epoch) {
             "NotReady"
-        } else if self.at.epoch > self.target.0 {
+        } else if self.metadata.epoch > self.target.0 {
             "Assigning"
         } else if self.members.values().all(|member| member.is_reconciled_to(self.target.0)) {
             "Stable"
@@ -102,10 +102,10 @@ impl StreamsGroup {
     }
 
     /// Returns a member, or `UNKNOWN_MEMBER_ID` with Kafka's message.
-    pub(crate) fn require(&self, id: &StrBytes) -> Result<&StreamsMember, Refusal> {
+    pub(crate) fn require_member(&self, id: &StrBytes) -> Result<&StreamsMember, ApiError> {
         self.member(id).ok_or_else(|| {
             let text = format!("Member {id} is not a member of group {}.", self.id);
-            Refusal::new(ErrorCode::UnknownMemberId, text)
+            ApiError::new(ErrorCode::UnknownMemberId, text)
         })
     }
 
@@ -115,13 +115,13 @@ impl StreamsGroup {
     }
 
     /// Returns a member's target assignment.
-    pub(crate) fn target_of(&self, member: &StrBytes) -> Target {
+    pub(crate) fn target_of(&self, member: &StrBytes) -> TargetTasks {
         self.targets.get(member).cloned().unwrap_or_default()
     }
 
     /// Whether the group has members and its topology consumes the topic.
     pub(crate) fn is_subscribed_to(&self, topic: &StrBytes) -> bool {
-        !self.is_empty() && self.topology.as_ref().is_some_and(|topology| topology.reader_of(topic).is_some())
+        !self.is_empty() && self.topology.as_ref().is_some_and(|topology| topology.subtopology_for_topic(topic).is_some())
     }
 
     /// Wraps a record with this group's id.
@@ -144,11 +144,11 @@ impl StreamsGroup {
 
     /// Adds or replaces a member.
     pub(super) fn update_member(&mut self, member: StreamsMember) {
-        self.take_member(&member.id);
+        self.unregister_member(&member.id);
         if let Some(instance) = &member.instance_id {
             self.static_members.insert(instance.clone(), member.id.clone());
         }
-        for Held { active, standby } in [&member.assigned, &member.revoking] {
+        for AssignedTasks { active, standby } in [&member.assigned, &member.revoking] {
             let process = &member.process_id;
             self.owners.active.extend(active.keys().map(|task| (task.clone(), process.clone())));
             for task in standby {
@@ -159,19 +159,19 @@ impl StreamsGroup {
     }
 
     pub(super) fn remove_member(&mut self, id: &StrBytes) {
-        self.take_member(id);
-        self.memory.offsets.remove(id);
+        self.unregister_member(id);
+        self.transient.offsets.remove(id);
         if self.members.is_empty() {
-            self.memory.shutdown = None;
+            self.transient.shutdown = None;
         }
     }
 
-    fn take_member(&mut self, id: &StrBytes) {
+    fn unregister_member(&mut self, id: &StrBytes) {
         let Some(member) = self.members.remove(id) else { return };
         if let Some(instance) = &member.instance_id {
             self.static_members.remove(instance);
         }
-        for Held { active, standby } in [&member.assigned, &member.revoking] {
+        for AssignedTasks { active, standby } in [&member.assigned, &member.revoking] {
             for task in active.keys() {
                 if self.owners.active.get(task) == Some(&member.process_id) {
                     self.owners.active.remove(task);
@@ -190,8 +190,8 @@ impl StreamsGroup {
 }
 
 /// Returns Kafka's error for a group that is missing or is not a streams group.
-pub(crate) fn not_a_streams_group(id: &StrBytes, exists: bool) -> Refusal {
+pub(crate) fn not_a_streams_group(id: &StrBytes, exists: bool) -> ApiError {
     let text =
         if exists { format!("Group {id} is not a streams group.") } else { format!("Group {id} not found.") };
-    Refusal::new(ErrorCode::GroupIdNotFound, text)
+    ApiError::new(ErrorCode::GroupIdNotFound, text)
 }

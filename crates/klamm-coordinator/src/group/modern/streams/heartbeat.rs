@@ -7,17 +7,17 @@ use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::streams_group_heartbeat_response::TaskIds;
 use klamm_wire::messages::{ResponseKind, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
 
-use super::super::refusal::Refusal;
-use super::beat::Beat;
-use super::member::{StreamsMember, TaskState};
-use super::plan::{Plan, RACK_AWARE_TAGS};
+use super::super::error::ApiError;
+use super::heartbeat_request::StreamsHeartbeat;
+use super::member::{StreamsMember, StreamsMemberState};
+use super::plan::{HeartbeatPlan, RACK_AWARE_TAGS};
 use super::status::{MISSING_INTERNAL_TOPICS, status};
 use super::target::NUM_STANDBY_REPLICAS;
 use super::tasks::{Task, by_subtopology};
-use crate::group::done::Done;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::shard::Shard;
-use crate::group::write::Wrote;
+use crate::group::write::WriteOutcome;
 
 impl Shard {
     /// Handles a StreamsGroupHeartbeat.
@@ -27,57 +27,57 @@ impl Shard {
         rc: &RequestContext,
         request: StreamsGroupHeartbeatRequest,
     ) {
-        let result = Beat::new(rc, request).and_then(|beat| match beat.leaves() {
-            true => self.streams_leave(env, &beat),
-            false => self.streams_beat(env, &beat),
+        let result = StreamsHeartbeat::new(rc, request).and_then(|heartbeat| match heartbeat.is_leaving() {
+            true => self.streams_leave(env, &heartbeat),
+            false => self.apply_streams_heartbeat(env, &heartbeat),
         });
-        if let Err(refusal) = result {
-            env.ctx.reply(rc.reply_to, ResponseKind::StreamsGroupHeartbeat(error_response(refusal)));
+        if let Err(api_error) = result {
+            env.ctx.reply(rc.reply_to, ResponseKind::StreamsGroupHeartbeat(error_response(api_error)));
         }
     }
 
-    fn streams_beat(&mut self, env: &mut Env<'_, '_>, beat: &Beat) -> Result<(), Refusal> {
-        let plan = self.plan_streams_beat(env, beat)?;
-        let mut response = response(env, beat, &plan);
-        let Plan { records, member, reconciled, memory, mut missing, cause, .. } = plan;
-        let forbidden = missing.iter().map(|topic| topic.name.as_str());
-        let forbidden: Vec<&str> = forbidden.filter(|topic| !env.host.may_create(topic)).collect();
-        if !forbidden.is_empty() {
-            tell_forbidden(&mut response, &forbidden);
-            missing.clear();
+    fn apply_streams_heartbeat(&mut self, env: &mut Env<'_, '_>, heartbeat: &StreamsHeartbeat) -> Result<(), ApiError> {
+        let plan = self.plan_streams_heartbeat(env, heartbeat)?;
+        let mut response = response(env, heartbeat, &plan);
+        let HeartbeatPlan { records, member, reconciled, transient, mut missing_topics, cause, .. } = plan;
+        let unauthorized = missing_topics.iter().map(|topic| topic.name.as_str());
+        let unauthorized: Vec<&str> = unauthorized.filter(|topic| !env.host.can_create_topic(topic)).collect();
+        if !unauthorized.is_empty() {
+            report_unauthorized_topics(&mut response, &unauthorized);
+            missing_topics.clear();
         }
-        let group = self.groups.streams(&beat.group);
+        let group = self.groups.streams(&heartbeat.group);
         if group.is_none_or(|group| group.member(&member.id).is_none()) && env.ctx.tracing() {
-            env.ctx.trace(GroupEvent::MemberJoined { group: beat.group.clone(), member: member.id.clone() });
+            env.ctx.trace(GroupEvent::MemberJoined { group: heartbeat.group.clone(), member: member.id.clone() });
         }
-        let delay_ms = env.streams_initial_delay_ms(&beat.group);
+        let delay_ms = env.streams_initial_delay_ms(&heartbeat.group);
         if group.is_none_or(|group| group.is_empty()) && delay_ms > 0 {
-            env.set_timer_if_absent(self.initial_rebalance_timer(&beat.group), delay_ms);
+            env.set_timer_if_absent(self.initial_rebalance_timer(&heartbeat.group), delay_ms);
         }
-        self.set_streams_session(env, &beat.group, &member.id);
+        self.set_streams_session(env, &heartbeat.group, &member.id);
         if reconciled {
-            self.time_revocation(env, &beat.group, &member);
+            self.update_revocation_timer(env, &heartbeat.group, &member);
         }
-        let done = Done::StreamsHeartbeat {
-            to: beat.to,
+        let deferred = DeferredEvent::StreamsHeartbeat {
+            to: heartbeat.to,
             response: Box::new(response),
-            group: beat.group.clone(),
-            missing,
+            group: heartbeat.group.clone(),
+            missing_topics,
         };
-        let wrote = self.write_consumer(env, &beat.group, records, done, cause);
-        if let (Some(memory), Some(group)) = (memory, self.groups.streams_mut(&beat.group))
-            && !matches!(wrote, Wrote::Failed(_))
+        let write_outcome = self.write_modern(env, &heartbeat.group, records, deferred, cause);
+        if let (Some(transient), Some(group)) = (transient, self.groups.streams_mut(&heartbeat.group))
+            && !matches!(write_outcome, WriteOutcome::Failed(_))
         {
-            group.memory = memory;
+            group.transient = transient;
         }
         Ok(())
     }
 
     /// Sets the rebalance timer if the member has tasks to revoke, and cancels it otherwise.
-    fn time_revocation(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StreamsMember) {
+    fn update_revocation_timer(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StreamsMember) {
         let timer = self.rebalance_timer(group, &member.id);
         match member.state {
-            TaskState::UnrevokedTasks => env.set_timer(timer, member.rebalance_timeout_ms),
+            StreamsMemberState::UnrevokedTasks => env.set_timer(timer, member.rebalance_timeout_ms),
             _ => env.cancel_timer(timer),
         }
     }
@@ -87,25 +87,25 @@ impl Shard {
         let Some(group) = self.groups.streams(id) else { return };
         for member in group.members() {
             self.set_streams_session(env, id, &member.id);
-            if member.state == TaskState::UnrevokedTasks {
-                self.time_revocation(env, id, member);
+            if member.state == StreamsMemberState::UnrevokedTasks {
+                self.update_revocation_timer(env, id, member);
             }
         }
     }
 
     /// Completes a heartbeat once its records are committed. Requests the creation of missing
     /// internal topics, and adds any errors from the last attempt to the response.
-    pub(crate) fn finish_streams_heartbeat(
+    pub(crate) fn complete_streams_heartbeat(
         env: &mut Env<'_, '_>,
         to: ReplyTo,
         mut response: StreamsGroupHeartbeatResponse,
         group: &StrBytes,
-        missing: Vec<CreatableTopic>,
+        missing_topics: Vec<CreatableTopic>,
     ) {
-        if !missing.is_empty() {
+        if !missing_topics.is_empty() {
             // A creation error is reported for two heartbeat intervals.
             let interval_ms = env.streams_heartbeat_interval_ms(group);
-            let failed = env.host.create_streams_topics(env.ctx, missing, interval_ms.saturating_mul(2));
+            let failed = env.host.create_streams_topics(env.ctx, missing_topics, interval_ms.saturating_mul(2));
             let mut statuses = response.status.iter_mut().flatten();
             if let Some(status) = statuses.find(|status| status.status_code == MISSING_INTERNAL_TOPICS)
                 && !failed.is_empty()
@@ -125,14 +125,14 @@ impl Shard {
 impl Env<'_, '_> {
     /// Returns a streams group's heartbeat interval, in milliseconds.
     pub(super) fn streams_heartbeat_interval_ms(&self, group: &StrBytes) -> i32 {
-        self.of_group(group, STREAMS_HEARTBEAT_INTERVAL_MS, self.config.streams.heartbeat_interval_ms)
+        self.group_config_or(group, STREAMS_HEARTBEAT_INTERVAL_MS, self.config.streams.heartbeat_interval_ms)
     }
 
     /// Returns the time that a streams group's first target assignment waits for more members, in
     /// milliseconds.
     pub(super) fn streams_initial_delay_ms(&self, group: &StrBytes) -> i32 {
         use klamm_node::config::group_resource::STREAMS_INITIAL_REBALANCE_DELAY_MS;
-        self.of_group(group, STREAMS_INITIAL_REBALANCE_DELAY_MS, self.config.streams.initial_delay_ms)
+        self.group_config_or(group, STREAMS_INITIAL_REBALANCE_DELAY_MS, self.config.streams.initial_delay_ms)
     }
 
     /// Returns the settings that affect a streams group's assignment.
@@ -144,14 +144,14 @@ impl Env<'_, '_> {
             STREAMS_NUM_STANDBY_REPLICAS, STREAMS_RACK_AWARE_ASSIGNMENT_TAGS,
         };
         let streams = &self.config.streams;
-        let replicas = self.of_group(group, STREAMS_NUM_STANDBY_REPLICAS, streams.num_standby_replicas);
+        let replicas = self.group_config_or(group, STREAMS_NUM_STANDBY_REPLICAS, streams.num_standby_replicas);
         let mut configs = klamm_sorted::SortedMap::from([(
             StrBytes::from_static_str(NUM_STANDBY_REPLICAS),
             StrBytes::from_string(replicas.to_string()),
         )]);
-        let own = self.host.group_override(group, STREAMS_RACK_AWARE_ASSIGNMENT_TAGS.name());
-        let tags: Vec<String> = match own {
-            Some(own) => own.split(',').map(|tag| tag.trim().to_owned()).filter(|t| !t.is_empty()).collect(),
+        let overridden = self.host.group_override(group, STREAMS_RACK_AWARE_ASSIGNMENT_TAGS.name());
+        let tags: Vec<String> = match overridden {
+            Some(overridden) => overridden.split(',').map(|tag| tag.trim().to_owned()).filter(|t| !t.is_empty()).collect(),
             None => streams.rack_aware_tags.clone(),
         };
         if !tags.is_empty() {
@@ -161,20 +161,20 @@ impl Env<'_, '_> {
     }
 }
 
-fn response(env: &Env<'_, '_>, beat: &Beat, plan: &Plan) -> StreamsGroupHeartbeatResponse {
+fn response(env: &Env<'_, '_>, heartbeat: &StreamsHeartbeat, plan: &HeartbeatPlan) -> StreamsGroupHeartbeatResponse {
     use klamm_node::config::group_resource::{
         STREAMS_ACCEPTABLE_RECOVERY_LAG, STREAMS_TASK_OFFSET_INTERVAL_MS,
     };
     let streams = &env.config.streams;
-    let lag = env.host.group_override(&beat.group, STREAMS_ACCEPTABLE_RECOVERY_LAG.name());
+    let lag = env.host.group_override(&heartbeat.group, STREAMS_ACCEPTABLE_RECOVERY_LAG.name());
     let lag = lag.and_then(|lag| lag.trim().parse().ok()).unwrap_or(streams.acceptable_recovery_lag);
     let member = &plan.member;
     let response = StreamsGroupHeartbeatResponse::default()
         .with_member_id(member.id.clone())
         .with_member_epoch(member.epoch)
-        .with_heartbeat_interval_ms(env.streams_heartbeat_interval_ms(&beat.group))
-        .with_task_offset_interval_ms(env.of_group(
-            &beat.group,
+        .with_heartbeat_interval_ms(env.streams_heartbeat_interval_ms(&heartbeat.group))
+        .with_task_offset_interval_ms(env.group_config_or(
+            &heartbeat.group,
             STREAMS_TASK_OFFSET_INTERVAL_MS,
             streams.task_offset_interval_ms,
         ))
@@ -182,7 +182,7 @@ fn response(env: &Env<'_, '_>, beat: &Beat, plan: &Plan) -> StreamsGroupHeartbea
         .with_status(Some(plan.statuses.clone()))
         .with_endpoint_information_epoch(plan.endpoints.0)
         .with_partitions_by_user_endpoint(plan.endpoints.1.clone());
-    if !beat.joins() && plan.before.assigned == member.assigned {
+    if !heartbeat.is_joining() && plan.before.assigned == member.assigned {
         return response;
     }
     response
@@ -193,7 +193,7 @@ fn response(env: &Env<'_, '_>, beat: &Beat, plan: &Plan) -> StreamsGroupHeartbea
 
 /// Adds a status for the topics that the client is not authorized to create. In that case no topic
 /// is created.
-fn tell_forbidden(response: &mut StreamsGroupHeartbeatResponse, topics: &[&str]) {
+fn report_unauthorized_topics(response: &mut StreamsGroupHeartbeatResponse, topics: &[&str]) {
     let text = format!("Unauthorized to CREATE on topics {}.", topics.join(", "));
     let statuses = response.status.get_or_insert_default();
     match statuses.iter_mut().find(|status| status.status_code == MISSING_INTERNAL_TOPICS) {
@@ -211,8 +211,8 @@ fn task_ids<'t>(tasks: impl IntoIterator<Item = &'t Task>) -> Vec<TaskIds> {
 }
 
 /// Builds the error response to a heartbeat.
-pub(crate) fn error_response(refusal: Refusal) -> StreamsGroupHeartbeatResponse {
+pub(crate) fn error_response(api_error: ApiError) -> StreamsGroupHeartbeatResponse {
     StreamsGroupHeartbeatResponse::default()
-        .with_error_code(refusal.error.code())
-        .with_error_message(refusal.message)
+        .with_error_code(api_error.error.code())
+        .with_error_message(api_error.message)
 }

@@ -3,11 +3,11 @@
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
-use super::tasks::{Held, Task};
+use super::tasks::{AssignedTasks, Task};
 
 /// The reconciliation state of a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TaskState {
+pub(crate) enum StreamsMemberState {
     /// The member has its full assignment for its epoch.
     Stable,
     /// The member must revoke tasks before it can move to the next epoch.
@@ -18,7 +18,7 @@ pub(crate) enum TaskState {
     Unknown,
 }
 
-impl TaskState {
+impl StreamsMemberState {
     /// Returns the value stored in records.
     pub(crate) const fn value(self) -> i8 {
         match self {
@@ -59,7 +59,7 @@ pub(crate) struct StreamsMember {
     pub(crate) epoch: i32,
     /// The previous member epoch. A heartbeat with this epoch means that a response was lost.
     pub(crate) previous_epoch: i32,
-    pub(crate) state: TaskState,
+    pub(crate) state: StreamsMemberState,
     /// The group instance id.
     pub(crate) instance_id: Option<StrBytes>,
     pub(crate) rack_id: Option<StrBytes>,
@@ -78,9 +78,9 @@ pub(crate) struct StreamsMember {
     /// The client tags.
     pub(crate) tags: SortedMap<StrBytes, StrBytes>,
     /// The assigned tasks.
-    pub(crate) assigned: Held,
+    pub(crate) assigned: AssignedTasks,
     /// The tasks pending revocation.
-    pub(crate) revoking: Held,
+    pub(crate) revoking: AssignedTasks,
 }
 
 impl StreamsMember {
@@ -90,7 +90,7 @@ impl StreamsMember {
             id,
             epoch: 0,
             previous_epoch: 0,
-            state: TaskState::Stable,
+            state: StreamsMemberState::Stable,
             instance_id: None,
             rack_id: None,
             client_id: StrBytes::default(),
@@ -100,14 +100,14 @@ impl StreamsMember {
             process_id: StrBytes::default(),
             endpoint: None,
             tags: SortedMap::new(),
-            assigned: Held::default(),
-            revoking: Held::default(),
+            assigned: AssignedTasks::default(),
+            revoking: AssignedTasks::default(),
         }
     }
 
     /// Whether the member is stable at `target_epoch`.
     pub(crate) fn is_reconciled_to(&self, target_epoch: i32) -> bool {
-        self.state == TaskState::Stable && self.epoch == target_epoch
+        self.state == StreamsMemberState::Stable && self.epoch == target_epoch
     }
 
     /// Sets the member epoch and saves the previous one.
@@ -126,7 +126,7 @@ impl StreamsMember {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct TaskOffsets {
     /// The offsets up to which the member has read.
-    pub(crate) read: SortedMap<Task, i64>,
+    pub(crate) positions: SortedMap<Task, i64>,
     /// The changelog end offsets.
-    pub(crate) ends: SortedMap<Task, i64>,
+    pub(crate) end_offsets: SortedMap<Task, i64>,
 }

@@ -4,8 +4,8 @@
 //! source topics.
 
 mod assignor;
-pub(crate) mod beat;
-mod configure;
+pub(crate) mod heartbeat_request;
+mod internal_topics;
 pub(crate) mod describe;
 mod endpoints;
 mod fence;

@@ -40,8 +40,8 @@ impl StreamsGroup {
         metadata_fits: impl Fn(Option<&StrBytes>) -> bool,
     ) -> Result<(), ErrorCode> {
         let epoch = request.generation_id_or_member_epoch;
-        let by_nobody = request.member_id.is_empty() && request.group_instance_id.is_none();
-        if (epoch < 0 && self.is_empty()) || (epoch == -1 && by_nobody) {
+        let has_no_member = request.member_id.is_empty() && request.group_instance_id.is_none();
+        if (epoch < 0 && self.is_empty()) || (epoch == -1 && has_no_member) {
             return Ok(());
         }
         let member = self.member(&request.member_id).ok_or(ErrorCode::UnknownMemberId)?;
@@ -65,7 +65,7 @@ impl StreamsGroup {
             return Err(ErrorCode::StaleMemberEpoch);
         }
         for (topic, partition) in committed {
-            let subtopology = self.topology.as_ref().and_then(|topology| topology.reader_of(topic));
+            let subtopology = self.topology.as_ref().and_then(|topology| topology.subtopology_for_topic(topic));
             let assigned = subtopology
                 .and_then(|subtopology| member.assignment_epoch(&(subtopology.clone(), partition)));
             if assigned.is_none_or(|assigned| epoch < assigned) {

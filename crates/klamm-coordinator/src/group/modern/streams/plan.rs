@@ -6,18 +6,18 @@ use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::streams_group_heartbeat_response::{EndpointToPartitions, Status};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::super::refusal::Refusal;
+use super::super::error::ApiError;
 use super::super::{LEAVE_GROUP_STATIC_MEMBER_EPOCH, hash};
-use super::beat::Beat;
-use super::configure::{Configured, configure};
+use super::heartbeat_request::StreamsHeartbeat;
+use super::internal_topics::{ConfiguredTopology, configure};
 use super::endpoints::endpoints;
-use super::group::{InMemory, StreamsGroup, not_a_streams_group};
+use super::group::{TransientState, StreamsGroup, not_a_streams_group};
 use super::member::StreamsMember;
 use super::reconcile::Reconciliation;
-use super::records::{GroupEpoch, StreamsRecord};
+use super::records::{StreamsGroupMetadata, StreamsRecord};
 use super::status::{ASSIGNMENT_DELAYED, MISSING_CLIENT_TAGS, SHUTDOWN_APPLICATION, STALE_TOPOLOGY, status};
-use super::target::Aim;
-use super::tasks::{Owned, Target};
+use super::target::TargetAssignmentBuilder;
+use super::tasks::{OwnedTasks, TargetTasks};
 use super::topology::StreamsTopology;
 use crate::group::classic::state::ClassicState;
 use crate::group::env::Env;
@@ -26,7 +26,7 @@ use crate::group::records::Record;
 use crate::group::shard::Shard;
 
 /// The planned effects of a heartbeat.
-pub(super) struct Plan {
+pub(super) struct HeartbeatPlan {
     /// The records to write.
     pub(super) records: Vec<Record>,
     /// The member before the heartbeat.
@@ -36,54 +36,54 @@ pub(super) struct Plan {
     /// Whether reconciliation changed the member.
     pub(super) reconciled: bool,
     /// The group's new transient state; `None` if this heartbeat creates the group.
-    pub(super) memory: Option<InMemory>,
+    pub(super) transient: Option<TransientState>,
     /// The statuses for the response.
     pub(super) statuses: Vec<Status>,
     /// The endpoint information epoch, and the endpoint-to-partitions map if the member's copy is
     /// outdated.
     pub(super) endpoints: (i32, Option<Vec<EndpointToPartitions>>),
     /// The internal topics that must be created.
-    pub(super) missing: Vec<CreatableTopic>,
+    pub(super) missing_topics: Vec<CreatableTopic>,
     /// The reason for the epoch bump, if there was one.
     pub(super) cause: &'static str,
 }
 
 impl Shard {
     /// Computes the effects of a heartbeat.
-    pub(super) fn plan_streams_beat(&self, env: &Env<'_, '_>, beat: &Beat) -> Result<Plan, Refusal> {
+    pub(super) fn plan_streams_heartbeat(&self, env: &Env<'_, '_>, heartbeat: &StreamsHeartbeat) -> Result<HeartbeatPlan, ApiError> {
         let mut records = Vec::new();
-        let found = self.groups.group(&beat.group);
-        let made;
+        let found = self.groups.group(&heartbeat.group);
+        let created;
         let group = match found {
             Some(Group::Streams(group)) => &**group,
-            None if !beat.joins() => {
-                let text = format!("Streams group {} not found.", beat.group);
-                return Err(Refusal::new(ErrorCode::GroupIdNotFound, text));
+            None if !heartbeat.is_joining() => {
+                let text = format!("Streams group {} not found.", heartbeat.group);
+                return Err(ApiError::new(ErrorCode::GroupIdNotFound, text));
             }
-            Some(Group::Classic(classic)) if beat.joins() && classic.is(ClassicState::Empty) => {
-                records.push(Record::Group { group: beat.group.clone(), value: None });
-                made = StreamsGroup::new(beat.group.clone(), self.groups.first_epoch);
-                &made
+            Some(Group::Classic(classic)) if heartbeat.is_joining() && classic.is(ClassicState::Empty) => {
+                records.push(Record::Group { group: heartbeat.group.clone(), value: None });
+                created = StreamsGroup::new(heartbeat.group.clone(), self.groups.initial_epoch);
+                &created
             }
             None => {
-                made = StreamsGroup::new(beat.group.clone(), self.groups.first_epoch);
-                &made
+                created = StreamsGroup::new(heartbeat.group.clone(), self.groups.initial_epoch);
+                &created
             }
-            Some(_) => return Err(not_a_streams_group(&beat.group, true)),
+            Some(_) => return Err(not_a_streams_group(&heartbeat.group, true)),
         };
-        if beat.joins() {
-            check_room(env.config.streams.max_size, group, beat)?;
+        if heartbeat.is_joining() {
+            ensure_not_full(env.config.streams.max_size, group, heartbeat)?;
         }
-        let (before, replaced) = member_of_beat(group, beat, &mut records)?;
-        let mut member = updated_member(&before, beat);
+        let (before, replaced) = get_or_create_member(group, heartbeat, &mut records)?;
+        let mut member = updated_member(&before, heartbeat);
         let mut causes = Vec::new();
         if member != before {
             records.push(group.record(StreamsRecord::member(&member)));
-            if beat.instance_id.is_none() || matters(&before, &member) {
+            if heartbeat.instance_id.is_none() || affects_assignment(&before, &member) {
                 causes.push("a member joined or changed");
             }
         }
-        let topology = updated_topology(group, beat, &mut records)?;
+        let topology = updated_topology(group, heartbeat, &mut records)?;
         let mut statuses = Vec::new();
         if let Some(known) = &group.topology
             && member.topology_epoch < known.epoch
@@ -94,61 +94,61 @@ impl Shard {
             );
             statuses.push(status(STALE_TOPOLOGY, text));
         }
-        let mut memory = group.memory.clone();
-        let mut at = GroupEpoch { configs: env.streams_assignment_configs(&beat.group), ..group.at.clone() };
+        let mut transient = group.transient.clone();
+        let mut metadata = StreamsGroupMetadata { configs: env.streams_assignment_configs(&heartbeat.group), ..group.metadata.clone() };
         let offset = env.host.metadata_offset();
-        let is_old = memory.checked.is_none_or(|(seen, epoch)| seen < offset || group.at.epoch < epoch);
-        if group.topology.is_none() || memory.configured.is_none() || is_old {
+        let metadata_expired = transient.checked.is_none_or(|(checked_offset, epoch)| checked_offset < offset || group.metadata.epoch < epoch);
+        if group.topology.is_none() || transient.configured.is_none() || metadata_expired {
             let topics = topology.required_topics();
-            at.metadata_hash =
+            metadata.metadata_hash =
                 hash::group_hash(topics.into_iter().filter_map(|topic| hash::topic_hash(topic, &*env.host)));
-            if at.metadata_hash != group.at.metadata_hash {
+            if metadata.metadata_hash != group.metadata.metadata_hash {
                 causes.push("topics changed");
-                memory.configured = None;
+                transient.configured = None;
             }
             if group.topology.is_none() {
-                memory.configured = None;
+                transient.configured = None;
             }
         }
-        let configured = match memory.configured.take() {
+        let configured = match transient.configured.take() {
             Some(configured) => configured,
             None => configure(&topology, &*env.host)?,
         };
-        at.validated_topology = if configured.ready().is_some() { topology.epoch } else { -1 };
-        check_tasks(&configured, beat.owned.as_ref())?;
-        if beat.read.is_some() || beat.ends.is_some() {
-            let offsets = memory.offsets.entry(member.id.clone()).or_default();
-            offsets.read = beat.read.clone().unwrap_or_else(|| std::mem::take(&mut offsets.read));
-            offsets.ends = beat.ends.clone().unwrap_or_else(|| std::mem::take(&mut offsets.ends));
+        metadata.validated_topology_epoch = if configured.ready().is_some() { topology.epoch } else { -1 };
+        check_tasks(&configured, heartbeat.owned.as_ref())?;
+        if heartbeat.task_offsets.is_some() || heartbeat.task_end_offsets.is_some() {
+            let offsets = transient.offsets.entry(member.id.clone()).or_default();
+            offsets.positions = heartbeat.task_offsets.clone().unwrap_or_else(|| std::mem::take(&mut offsets.positions));
+            offsets.end_offsets = heartbeat.task_end_offsets.clone().unwrap_or_else(|| std::mem::take(&mut offsets.end_offsets));
         }
-        if at.validated_topology != group.at.validated_topology {
+        if metadata.validated_topology_epoch != group.metadata.validated_topology_epoch {
             causes.push("the topology has other topics");
         }
-        if at.configs != group.at.configs {
+        if metadata.configs != group.metadata.configs {
             causes.push("assignments are configured anew");
         }
         if !causes.is_empty() {
-            at.epoch = at.epoch.saturating_add(1);
-            records.push(group.record(StreamsRecord::Epoch(Some(at.clone()))));
+            metadata.epoch = metadata.epoch.saturating_add(1);
+            records.push(group.record(StreamsRecord::Epoch(Some(metadata.clone()))));
         }
-        memory.checked = Some((offset, at.epoch));
-        let (target_epoch, target) = if self.waits_for_members(env, group) {
+        transient.checked = Some((offset, metadata.epoch));
+        let (target_epoch, target) = if self.is_initial_delay_active(env, group) {
             let text = "Assignment delayed due to the configured initial rebalance delay.";
             statuses.push(status(ASSIGNMENT_DELAYED, text));
-            (group.target.0, Target::default())
+            (group.target.0, TargetTasks::default())
         } else {
-            let aim = Aim {
+            let builder = TargetAssignmentBuilder {
                 group,
-                epoch: at.epoch,
+                epoch: metadata.epoch,
                 configured: &configured,
-                configs: &at.configs,
-                offsets: &memory.offsets,
+                configs: &metadata.configs,
+                offsets: &transient.offsets,
             };
-            aim.update(env, Some(&member), &mut records, &mut statuses)
+            builder.maybe_update(env, Some(&member), &mut records, &mut statuses)
         };
         let mut reconciled = false;
         if !member.is_reconciled_to(target_epoch) {
-            let owned = beat.owned.as_ref();
+            let owned = heartbeat.owned.as_ref();
             let step = Reconciliation { target_epoch, target: &target, owned, owners: &group.owners };
             let next = step.apply(&member)?;
             reconciled = next != member;
@@ -157,80 +157,80 @@ impl Shard {
             }
             member = next;
         }
-        if beat.shutdown {
-            memory.shutdown.get_or_insert_with(|| member.id.clone());
+        if heartbeat.shutdown {
+            transient.shutdown.get_or_insert_with(|| member.id.clone());
         }
-        statuses.extend(configured.trouble.as_ref().map(|(code, text)| status(*code, text.clone())));
-        statuses.extend(memory.shutdown.as_ref().map(|member| {
+        statuses.extend(configured.error_status.as_ref().map(|(code, text)| status(*code, text.clone())));
+        statuses.extend(transient.shutdown.as_ref().map(|member| {
             let text = format!(
                 "Streams group member {member} encountered a fatal error and requested a shutdown for the entire \
                  application."
             );
             status(SHUTDOWN_APPLICATION, text)
         }));
-        statuses.extend(missing_tags(&at.configs, &member).filter(|_| beat.version >= 1));
+        statuses.extend(missing_tags(&metadata.configs, &member).filter(|_| heartbeat.version >= 1));
         if before.endpoint != member.endpoint
             || before.assigned != member.assigned && member.endpoint.is_some()
         {
-            memory.endpoint_epoch = memory.endpoint_epoch.wrapping_add(1);
+            transient.endpoint_epoch = transient.endpoint_epoch.wrapping_add(1);
         }
-        let told = (memory.endpoint_epoch != beat.endpoint_epoch).then(|| {
+        let reported = (transient.endpoint_epoch != heartbeat.endpoint_epoch).then(|| {
             let others = group.members().filter(|m| m.id != member.id && Some(&m.id) != replaced.as_ref());
             endpoints(&*env.host, &configured, others.chain([&member]))
         });
-        let endpoint_epoch = if found.is_some() { memory.endpoint_epoch } else { 0 };
-        let missing = configured.missing.clone();
-        memory.configured = Some(configured);
+        let endpoint_epoch = if found.is_some() { transient.endpoint_epoch } else { 0 };
+        let missing_topics = configured.missing_topics.clone();
+        transient.configured = Some(configured);
         if let Some(replaced) = replaced {
-            memory.offsets.remove(&replaced);
+            transient.offsets.remove(&replaced);
         }
-        Ok(Plan {
+        Ok(HeartbeatPlan {
             records,
             before,
             member,
             reconciled,
-            memory: matches!(found, Some(Group::Streams(_))).then_some(memory),
+            transient: matches!(found, Some(Group::Streams(_))).then_some(transient),
             statuses,
-            endpoints: (endpoint_epoch, told),
-            missing,
+            endpoints: (endpoint_epoch, reported),
+            missing_topics,
             cause: causes.first().copied().unwrap_or("a member took a step"),
         })
     }
 
     /// Whether the initial rebalance delay is still deferring the first target assignment.
-    fn waits_for_members(&self, env: &Env<'_, '_>, group: &StreamsGroup) -> bool {
+    fn is_initial_delay_active(&self, env: &Env<'_, '_>, group: &StreamsGroup) -> bool {
         group.is_empty() && env.streams_initial_delay_ms(group.id()) > 0
             || env.host.has_timer(&self.initial_rebalance_timer(group.id()).into())
     }
 }
 
-fn check_room(max: usize, group: &StreamsGroup, beat: &Beat) -> Result<(), Refusal> {
-    let is_known = beat.instance_id.as_ref().is_some_and(|instance| group.static_member(instance).is_some())
-        || group.member(&beat.member).is_some();
+fn ensure_not_full(max: usize, group: &StreamsGroup, heartbeat: &StreamsHeartbeat) -> Result<(), ApiError> {
+    let is_known = heartbeat.instance_id.as_ref().is_some_and(|instance| group.static_member(instance).is_some())
+        || group.member(&heartbeat.member).is_some();
     if is_known || group.members().len() < max {
         return Ok(());
     }
     let text = format!("The streams group has reached its maximum capacity of {max} members.");
-    Err(Refusal::new(ErrorCode::GroupMaxSizeReached, text))
+    Err(ApiError::new(ErrorCode::GroupMaxSizeReached, text))
 }
 
 /// Returns the member that sent a heartbeat: an existing member with a valid epoch, or a new one.
 /// If a static member rejoins with a new id, also returns the id that it replaces.
-fn member_of_beat(
+fn get_or_create_member(
     group: &StreamsGroup,
-    beat: &Beat,
+    heartbeat: &StreamsHeartbeat,
     records: &mut Vec<Record>,
-) -> Result<(StreamsMember, Option<StrBytes>), Refusal> {
+) -> Result<(StreamsMember, Option<StrBytes>), ApiError> {
     let member_or_new =
-        || group.member(&beat.member).cloned().unwrap_or_else(|| StreamsMember::new(beat.member.clone()));
-    let Some(instance) = &beat.instance_id else {
-        let member = if beat.joins() { member_or_new() } else { group.require(&beat.member)?.clone() };
-        check_epoch(&member, beat)?;
+        || group.member(&heartbeat.member).cloned().unwrap_or_else(|| StreamsMember::new(heartbeat.member.clone()));
+    let Some(instance) = &heartbeat.instance_id else {
+        let member = if heartbeat.is_joining() { member_or_new() } else { group.require_member(&heartbeat.member)?.clone() };
+        check_epoch(&member, heartbeat)?;
         return Ok((member, None));
     };
-    if !beat.joins() {
-        let member = require_static(group, &beat.member, instance)?;
-        check_epoch(member, beat)?;
+    if !heartbeat.is_joining() {
+        let member = require_static(group, &heartbeat.member, instance)?;
+        check_epoch(member, heartbeat)?;
         return Ok((member.clone(), None));
     }
     let Some(existing) = group.static_member(instance) else { return Ok((member_or_new(), None)) };
@@ -238,11 +238,11 @@ fn member_of_beat(
         let text = format!(
             "Static member {} with instance id {instance} cannot join the group because the instance id is owned by {} \
              member.",
-            beat.member, existing.id
+            heartbeat.member, existing.id
         );
-        return Err(Refusal::new(ErrorCode::UnreleasedInstanceId, text));
+        return Err(ApiError::new(ErrorCode::UnreleasedInstanceId, text));
     }
-    let member = StreamsMember { id: beat.member.clone(), epoch: 0, previous_epoch: 0, ..existing.clone() };
+    let member = StreamsMember { id: heartbeat.member.clone(), epoch: 0, previous_epoch: 0, ..existing.clone() };
     let target = group.target_of(&existing.id);
     let mut write = |record| records.push(group.record(record));
     StreamsRecord::remove_member(&existing.id).into_iter().for_each(&mut write);
@@ -258,63 +258,63 @@ pub(super) fn require_static<'g>(
     group: &'g StreamsGroup,
     member: &StrBytes,
     instance: &StrBytes,
-) -> Result<&'g StreamsMember, Refusal> {
+) -> Result<&'g StreamsMember, ApiError> {
     let Some(existing) = group.static_member(instance) else {
         let text = format!("Instance id {instance} is unknown.");
-        return Err(Refusal::new(ErrorCode::UnknownMemberId, text));
+        return Err(ApiError::new(ErrorCode::UnknownMemberId, text));
     };
     if existing.id != *member {
         let text = format!(
             "Static member {member} with instance id {instance} was fenced by member {}.",
             existing.id
         );
-        return Err(Refusal::new(ErrorCode::FencedInstanceId, text));
+        return Err(ApiError::new(ErrorCode::FencedInstanceId, text));
     }
     Ok(existing)
 }
 
 /// Validates the member epoch of a heartbeat. The previous epoch is accepted if the member reports
 /// only tasks that are assigned to it, because the response with the new epoch may have been lost.
-fn check_epoch(member: &StreamsMember, beat: &Beat) -> Result<(), Refusal> {
-    let was_lost = beat.epoch == member.previous_epoch
-        && beat.owned.as_ref().is_some_and(|owned| owned.is_within(&member.assigned));
-    let how = match beat.epoch.cmp(&member.epoch) {
-        _ if beat.joins() => return Ok(()),
+fn check_epoch(member: &StreamsMember, heartbeat: &StreamsHeartbeat) -> Result<(), ApiError> {
+    let response_was_lost = heartbeat.epoch == member.previous_epoch
+        && heartbeat.owned.as_ref().is_some_and(|owned| owned.is_subset_of(&member.assigned));
+    let comparison = match heartbeat.epoch.cmp(&member.epoch) {
+        _ if heartbeat.is_joining() => return Ok(()),
         std::cmp::Ordering::Equal => return Ok(()),
-        std::cmp::Ordering::Less if was_lost => return Ok(()),
+        std::cmp::Ordering::Less if response_was_lost => return Ok(()),
         std::cmp::Ordering::Less => "smaller",
         std::cmp::Ordering::Greater => "greater",
     };
     let text = format!(
-        "The streams group member has a {how} member epoch ({}) than the one known by the group coordinator ({}). The \
+        "The streams group member has a {comparison} member epoch ({}) than the one known by the group coordinator ({}). The \
          member must abandon all its partitions and rejoin.",
-        beat.epoch, member.epoch
+        heartbeat.epoch, member.epoch
     );
-    Err(Refusal::new(ErrorCode::FencedMemberEpoch, text))
+    Err(ApiError::new(ErrorCode::FencedMemberEpoch, text))
 }
 
-fn updated_member(member: &StreamsMember, beat: &Beat) -> StreamsMember {
-    let keep = |new: &Option<StrBytes>, old: &Option<StrBytes>| new.clone().or_else(|| old.clone());
+fn updated_member(member: &StreamsMember, heartbeat: &StreamsHeartbeat) -> StreamsMember {
+    let new_or_old = |new: &Option<StrBytes>, old: &Option<StrBytes>| new.clone().or_else(|| old.clone());
     StreamsMember {
-        instance_id: keep(&beat.instance_id, &member.instance_id),
-        rack_id: keep(&beat.rack_id, &member.rack_id),
-        rebalance_timeout_ms: beat.rebalance_timeout_ms.unwrap_or(member.rebalance_timeout_ms),
-        topology_epoch: beat.topology.as_ref().map_or(member.topology_epoch, |topology| topology.epoch),
-        process_id: beat.process_id.clone().unwrap_or_else(|| member.process_id.clone()),
+        instance_id: new_or_old(&heartbeat.instance_id, &member.instance_id),
+        rack_id: new_or_old(&heartbeat.rack_id, &member.rack_id),
+        rebalance_timeout_ms: heartbeat.rebalance_timeout_ms.unwrap_or(member.rebalance_timeout_ms),
+        topology_epoch: heartbeat.topology.as_ref().map_or(member.topology_epoch, |topology| topology.epoch),
+        process_id: heartbeat.process_id.clone().unwrap_or_else(|| member.process_id.clone()),
         // A joining member sends all fields, so `None` means that it has no endpoint.
-        endpoint: match &beat.endpoint {
-            None if !beat.joins() => member.endpoint.clone(),
-            told => told.clone(),
+        endpoint: match &heartbeat.endpoint {
+            None if !heartbeat.is_joining() => member.endpoint.clone(),
+            reported => reported.clone(),
         },
-        tags: beat.tags.clone().unwrap_or_else(|| member.tags.clone()),
-        client_id: beat.client_id.clone(),
-        client_host: beat.client_host.clone(),
+        tags: heartbeat.tags.clone().unwrap_or_else(|| member.tags.clone()),
+        client_id: heartbeat.client_id.clone(),
+        client_host: heartbeat.client_host.clone(),
         ..member.clone()
     }
 }
 
 /// Whether a change to a static member can affect the assignment.
-fn matters(old: &StreamsMember, new: &StreamsMember) -> bool {
+fn affects_assignment(old: &StreamsMember, new: &StreamsMember) -> bool {
     old.topology_epoch != new.topology_epoch
         || old.rack_id != new.rack_id
         || old.tags != new.tags
@@ -324,29 +324,29 @@ fn matters(old: &StreamsMember, new: &StreamsMember) -> bool {
 /// Returns the group's topology after this heartbeat.
 fn updated_topology(
     group: &StreamsGroup,
-    beat: &Beat,
+    heartbeat: &StreamsHeartbeat,
     records: &mut Vec<Record>,
-) -> Result<StreamsTopology, Refusal> {
-    let unexpected = || Refusal::from(ErrorCode::UnknownServerError);
-    let Some(value) = &beat.topology else { return group.topology.clone().ok_or_else(unexpected) };
-    let told = StreamsTopology::new(value.clone());
-    if told.epoch < 0 || told.subtopologies.len() != value.subtopologies.len() {
+) -> Result<StreamsTopology, ApiError> {
+    let unexpected = || ApiError::from(ErrorCode::UnknownServerError);
+    let Some(value) = &heartbeat.topology else { return group.topology.clone().ok_or_else(unexpected) };
+    let reported = StreamsTopology::new(value.clone());
+    if reported.epoch < 0 || reported.subtopologies.len() != value.subtopologies.len() {
         return Err(unexpected());
     }
     match &group.topology {
         None => {
             records.push(group.record(StreamsRecord::Topology(Some(value.clone()))));
-            Ok(told)
+            Ok(reported)
         }
-        Some(known) if known.epoch > told.epoch || *known == told => Ok(known.clone()),
-        Some(_) => Err(Refusal::new(ErrorCode::InvalidRequest, "Topology updates are not supported yet.")),
+        Some(known) if known.epoch > reported.epoch || *known == reported => Ok(known.clone()),
+        Some(_) => Err(ApiError::new(ErrorCode::InvalidRequest, "Topology updates are not supported yet.")),
     }
 }
 
 /// Checks that all tasks that a member reports exist in the topology.
-fn check_tasks(configured: &Configured, owned: Option<&Owned>) -> Result<(), Refusal> {
+fn check_tasks(configured: &ConfiguredTopology, owned: Option<&OwnedTasks>) -> Result<(), ApiError> {
     let Some(subtopologies) = configured.ready() else { return Ok(()) };
-    for (id, number) in owned.into_iter().flat_map(Owned::all) {
+    for (id, number) in owned.into_iter().flat_map(OwnedTasks::all) {
         let text = match subtopologies.get(id).map(|subtopology| subtopology.tasks) {
             None => format!("Subtopology {id} does not exist in the topology."),
             Some(tasks) if !(0..tasks).contains(number) => format!(
@@ -354,7 +354,7 @@ fn check_tasks(configured: &Configured, owned: Option<&Owned>) -> Result<(), Ref
             ),
             Some(_) => continue,
         };
-        return Err(Refusal::new(ErrorCode::InvalidRequest, text));
+        return Err(ApiError::new(ErrorCode::InvalidRequest, text));
     }
     Ok(())
 }

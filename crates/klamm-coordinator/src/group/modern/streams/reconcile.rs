@@ -10,49 +10,49 @@
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::super::refusal::Refusal;
-use super::group::Owners;
-use super::member::{StreamsMember, TaskState};
-use super::tasks::{Held, Owned, Target, Task, Tasks};
+use super::super::error::ApiError;
+use super::group::TaskOwners;
+use super::member::{StreamsMember, StreamsMemberState};
+use super::tasks::{AssignedTasks, OwnedTasks, TargetTasks, Task, Tasks};
 
 /// The inputs of a reconciliation step.
 pub(super) struct Reconciliation<'a> {
     /// The target assignment epoch.
     pub(super) target_epoch: i32,
     /// The member's target assignment.
-    pub(super) target: &'a Target,
+    pub(super) target: &'a TargetTasks,
     /// The tasks that the member reports as owned; `None` if the request omits them.
-    pub(super) owned: Option<&'a Owned>,
+    pub(super) owned: Option<&'a OwnedTasks>,
     /// The processes that own each task.
-    pub(super) owners: &'a Owners,
+    pub(super) owners: &'a TaskOwners,
 }
 
 impl Reconciliation<'_> {
     /// Returns the member after one step, or unchanged if it cannot make progress.
-    pub(super) fn apply(&self, member: &StreamsMember) -> Result<StreamsMember, Refusal> {
+    pub(super) fn apply(&self, member: &StreamsMember) -> Result<StreamsMember, ApiError> {
         match member.state {
-            TaskState::Stable if member.epoch == self.target_epoch => Ok(member.clone()),
-            TaskState::UnrevokedTasks if self.still_has(&member.revoking) => Ok(member.clone()),
-            TaskState::UnrevokedTasks => Ok(self.next(member, member.epoch.saturating_add(1))),
-            TaskState::Stable | TaskState::UnreleasedTasks => Ok(self.next(member, member.epoch)),
-            TaskState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => Err(Refusal::new(
+            StreamsMemberState::Stable if member.epoch == self.target_epoch => Ok(member.clone()),
+            StreamsMemberState::UnrevokedTasks if self.still_owns(&member.revoking) => Ok(member.clone()),
+            StreamsMemberState::UnrevokedTasks => Ok(self.compute_next_assignment(member, member.epoch.saturating_add(1))),
+            StreamsMemberState::Stable | StreamsMemberState::UnreleasedTasks => Ok(self.compute_next_assignment(member, member.epoch)),
+            StreamsMemberState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => Err(ApiError::new(
                 ErrorCode::FencedMemberEpoch,
                 "The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.",
             )),
-            TaskState::Unknown => Ok(self.next(member, self.target_epoch)),
+            StreamsMemberState::Unknown => Ok(self.compute_next_assignment(member, self.target_epoch)),
         }
     }
 
     /// Whether the member still owns any of these tasks. They count as revoked once a heartbeat
     /// reports the owned tasks without them.
-    fn still_has(&self, revoking: &Held) -> bool {
-        self.owned.is_none_or(|owned| owned.has_any_of(revoking))
+    fn still_owns(&self, revoking: &AssignedTasks) -> bool {
+        self.owned.is_none_or(|owned| owned.contains_any(revoking))
     }
 
     /// Computes the member's next state towards the target assignment, starting from `epoch`.
-    fn next(&self, member: &StreamsMember, epoch: i32) -> StreamsMember {
-        let Target { active, standby } = self.target;
-        let (kept, given): (SortedMap<Task, i32>, SortedMap<Task, i32>) = member
+    fn compute_next_assignment(&self, member: &StreamsMember, epoch: i32) -> StreamsMember {
+        let TargetTasks { active, standby } = self.target;
+        let (kept_active, revoked_active): (SortedMap<Task, i32>, SortedMap<Task, i32>) = member
             .assigned
             .active
             .iter()
@@ -60,10 +60,10 @@ impl Reconciliation<'_> {
             .partition(|(task, _)| active.contains(task));
         let (free_active, taken_active): (Tasks, Tasks) = active
             .iter()
-            .filter(|task| !kept.contains_key(*task))
+            .filter(|task| !kept_active.contains_key(*task))
             .cloned()
             .partition(|task| !self.is_active_taken(member, task));
-        let (mut kept_standby, mut given_standby): (Tasks, Tasks) =
+        let (mut kept_standby, mut revoked_standby): (Tasks, Tasks) =
             member.assigned.standby.iter().cloned().partition(|task| standby.contains(task));
         let (mut free_standby, taken_standby): (Tasks, Tasks) = standby
             .iter()
@@ -78,43 +78,43 @@ impl Reconciliation<'_> {
             }
         }
         // Do not revoke a standby task that is promoted to active.
-        given_standby.retain(|task| !active.contains(task));
-        let revoking = Held { active: given, standby: given_standby };
-        let must_revoke = !revoking.is_empty() && self.still_has(&revoking);
+        revoked_standby.retain(|task| !active.contains(task));
+        let revoking = AssignedTasks { active: revoked_active, standby: revoked_standby };
+        let must_revoke = !revoking.is_empty() && self.still_owns(&revoking);
         for task in member.assigned.standby.iter().filter(|task| active.contains(*task)) {
             if must_revoke || !free_active.contains(task) {
                 kept_standby.insert(task.clone());
             }
         }
         let mut updated = member.clone();
-        updated.assigned = Held { active: kept, standby: kept_standby };
+        updated.assigned = AssignedTasks { active: kept_active, standby: kept_standby };
         if must_revoke {
-            updated.state = TaskState::UnrevokedTasks;
+            updated.state = StreamsMemberState::UnrevokedTasks;
             updated.update_epoch(epoch);
             updated.revoking = revoking;
             return updated;
         }
-        let waits = !taken_active.is_empty() || !taken_standby.is_empty();
-        updated.state = if waits { TaskState::UnreleasedTasks } else { TaskState::Stable };
+        let has_unreleased = !taken_active.is_empty() || !taken_standby.is_empty();
+        updated.state = if has_unreleased { StreamsMemberState::UnreleasedTasks } else { StreamsMemberState::Stable };
         updated.update_epoch(self.target_epoch);
         updated.assigned.active.extend(free_active.into_iter().map(|task| (task, self.target_epoch)));
         updated.assigned.standby.extend(free_standby);
-        updated.revoking = Held::default();
+        updated.revoking = AssignedTasks::default();
         updated
     }
 
     fn is_active_taken(&self, member: &StreamsMember, task: &Task) -> bool {
         self.owners.active.contains_key(task)
-            || self.copies_in(&member.process_id, task) && !member.assigned.standby.contains(task)
+            || self.process_has_standby(&member.process_id, task) && !member.assigned.standby.contains(task)
     }
 
     fn is_standby_taken(&self, member: &StreamsMember, task: &Task) -> bool {
         self.owners.active.get(task) == Some(&member.process_id) && !member.assigned.active.contains_key(task)
-            || self.copies_in(&member.process_id, task)
+            || self.process_has_standby(&member.process_id, task)
     }
 
     /// Whether any member of a process has the task as a standby.
-    fn copies_in(&self, process: &StrBytes, task: &Task) -> bool {
+    fn process_has_standby(&self, process: &StrBytes, task: &Task) -> bool {
         self.owners.standby.get(task).is_some_and(|processes| processes.contains(process))
     }
 }

@@ -16,16 +16,16 @@ use klamm_wire::internal::offsets::{
     streams_group_target_assignment_member_value as target,
 };
 
-use super::member::{StreamsMember, TaskState};
-use super::tasks::{Held, Target, Task, Tasks, by_subtopology};
-use crate::copies::{own, own_bytes};
+use super::member::{StreamsMember, StreamsMemberState};
+use super::tasks::{AssignedTasks, TargetTasks, Task, Tasks, by_subtopology};
+use crate::owned::{to_owned_str, to_owned_bytes};
 use crate::record::{read_value, write_value};
 
 /// A record of a streams group. A value of `None` is a tombstone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum StreamsRecord {
     /// The group epoch and the metadata that it reflects.
-    Epoch(Option<GroupEpoch>),
+    Epoch(Option<StreamsGroupMetadata>),
     /// The application's topology.
     Topology(Option<StreamsGroupTopologyValue>),
     /// A member's metadata.
@@ -33,19 +33,19 @@ pub(crate) enum StreamsRecord {
     /// The target assignment's epoch and timestamp.
     Target(Option<(i32, i64)>),
     /// A member's target assignment.
-    TargetMember(StrBytes, Option<Target>),
+    TargetMember(StrBytes, Option<TargetTasks>),
     /// A member's current assignment.
     Current(StrBytes, Option<Box<CurrentTasks>>),
 }
 
 /// A group epoch and the metadata that it reflects.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct GroupEpoch {
+pub(crate) struct StreamsGroupMetadata {
     pub(crate) epoch: i32,
     /// The hash of the required topics' metadata.
     pub(crate) metadata_hash: i64,
     /// The epoch of the topology whose topics all exist; -1 for none.
-    pub(crate) validated_topology: i32,
+    pub(crate) validated_topology_epoch: i32,
     /// The settings that affect the assignment.
     pub(crate) configs: SortedMap<StrBytes, StrBytes>,
 }
@@ -57,11 +57,11 @@ pub(crate) struct CurrentTasks {
     pub(crate) epoch: i32,
     /// The previous member epoch.
     pub(crate) previous_epoch: i32,
-    pub(crate) state: TaskState,
+    pub(crate) state: StreamsMemberState,
     /// The assigned tasks.
-    pub(crate) assigned: Held,
+    pub(crate) assigned: AssignedTasks,
     /// The tasks pending revocation.
-    pub(crate) revoking: Held,
+    pub(crate) revoking: AssignedTasks,
 }
 
 impl StreamsRecord {
@@ -165,23 +165,23 @@ impl StreamsRecord {
         Some(match key {
             GroupRecordKey::StreamsGroupMetadata(key) => {
                 let value: Option<StreamsGroupMetadataValue> = read_value(value)?;
-                (own(&key.group_id), Self::Epoch(value.map(read_epoch)))
+                (to_owned_str(&key.group_id), Self::Epoch(value.map(read_epoch)))
             }
             GroupRecordKey::StreamsGroupTopology(key) => {
                 // Copy the value once, so that the decoded strings are slices of the copy.
-                let value = value.map(own_bytes);
-                (own(&key.group_id), Self::Topology(read_value(value.as_ref())?))
+                let value = value.map(to_owned_bytes);
+                (to_owned_str(&key.group_id), Self::Topology(read_value(value.as_ref())?))
             }
             GroupRecordKey::StreamsGroupMemberMetadata(key) => {
                 let value: Option<StreamsGroupMemberMetadataValue> = read_value(value)?;
-                let id = own(&key.member_id);
+                let id = to_owned_str(&key.member_id);
                 let member = value.map(|value| Box::new(read_member(id.clone(), value)));
-                (own(&key.group_id), Self::Member(id, member))
+                (to_owned_str(&key.group_id), Self::Member(id, member))
             }
             GroupRecordKey::StreamsGroupTargetAssignmentMetadata(key) => {
                 let value: Option<StreamsGroupTargetAssignmentMetadataValue> = read_value(value)?;
                 let value = value.map(|v| (v.assignment_epoch, v.assignment_timestamp));
-                (own(&key.group_id), Self::Target(value))
+                (to_owned_str(&key.group_id), Self::Target(value))
             }
             GroupRecordKey::StreamsGroupTargetAssignmentMember(key) => {
                 let value: Option<StreamsGroupTargetAssignmentMemberValue> = read_value(value)?;
@@ -189,25 +189,25 @@ impl StreamsRecord {
                     tasks.into_iter().flat_map(|t| read_tasks(&t.subtopology_id, t.partitions)).collect()
                 };
                 let value =
-                    value.map(|v| Target { active: read(v.active_tasks), standby: read(v.standby_tasks) });
-                (own(&key.group_id), Self::TargetMember(own(&key.member_id), value))
+                    value.map(|v| TargetTasks { active: read(v.active_tasks), standby: read(v.standby_tasks) });
+                (to_owned_str(&key.group_id), Self::TargetMember(to_owned_str(&key.member_id), value))
             }
             GroupRecordKey::StreamsGroupCurrentMemberAssignment(key) => {
                 let value: Option<StreamsGroupCurrentMemberAssignmentValue> = read_value(value)?;
                 let current = value.map(|v| {
-                    let held = |active, standby| Held {
+                    let assigned_tasks = |active, standby| AssignedTasks {
                         active: read_active(active, v.member_epoch),
                         standby: read_standby(standby),
                     };
                     Box::new(CurrentTasks {
                         epoch: v.member_epoch,
                         previous_epoch: v.previous_member_epoch,
-                        state: TaskState::from_value(v.state),
-                        assigned: held(v.active_tasks, v.standby_tasks),
-                        revoking: held(v.active_tasks_pending_revocation, v.standby_tasks_pending_revocation),
+                        state: StreamsMemberState::from_value(v.state),
+                        assigned: assigned_tasks(v.active_tasks, v.standby_tasks),
+                        revoking: assigned_tasks(v.active_tasks_pending_revocation, v.standby_tasks_pending_revocation),
                     })
                 });
-                (own(&key.group_id), Self::Current(own(&key.member_id), current))
+                (to_owned_str(&key.group_id), Self::Current(to_owned_str(&key.member_id), current))
             }
             _ => return None,
         })
@@ -216,7 +216,7 @@ impl StreamsRecord {
 
 /// Builds the group metadata value. It never refers to a topology description, which in Kafka
 /// requires a plugin.
-fn epoch_value(value: &GroupEpoch) -> StreamsGroupMetadataValue {
+fn epoch_value(value: &StreamsGroupMetadata) -> StreamsGroupMetadataValue {
     let configs = value
         .configs
         .iter()
@@ -224,19 +224,19 @@ fn epoch_value(value: &GroupEpoch) -> StreamsGroupMetadataValue {
     StreamsGroupMetadataValue {
         epoch: value.epoch,
         metadata_hash: value.metadata_hash,
-        validated_topology_epoch: value.validated_topology,
+        validated_topology_epoch: value.validated_topology_epoch,
         last_assignment_configs: Some(configs.collect()),
         ..StreamsGroupMetadataValue::default()
     }
 }
 
-fn read_epoch(value: StreamsGroupMetadataValue) -> GroupEpoch {
+fn read_epoch(value: StreamsGroupMetadataValue) -> StreamsGroupMetadata {
     let configs = value.last_assignment_configs.unwrap_or_default();
-    GroupEpoch {
+    StreamsGroupMetadata {
         epoch: value.epoch,
         metadata_hash: value.metadata_hash,
-        validated_topology: value.validated_topology_epoch,
-        configs: configs.iter().map(|config| (own(&config.key), own(&config.value))).collect(),
+        validated_topology_epoch: value.validated_topology_epoch,
+        configs: configs.iter().map(|config| (to_owned_str(&config.key), to_owned_str(&config.value))).collect(),
     }
 }
 
@@ -262,15 +262,15 @@ fn member_value(member: &StreamsMember) -> StreamsGroupMemberMetadataValue {
 
 fn read_member(id: StrBytes, value: StreamsGroupMemberMetadataValue) -> StreamsMember {
     StreamsMember {
-        instance_id: value.instance_id.as_ref().map(own),
-        rack_id: value.rack_id.as_ref().map(own),
-        client_id: own(&value.client_id),
-        client_host: own(&value.client_host),
+        instance_id: value.instance_id.as_ref().map(to_owned_str),
+        rack_id: value.rack_id.as_ref().map(to_owned_str),
+        client_id: to_owned_str(&value.client_id),
+        client_host: to_owned_str(&value.client_host),
         rebalance_timeout_ms: value.rebalance_timeout_ms,
         topology_epoch: value.topology_epoch,
-        process_id: own(&value.process_id),
-        endpoint: value.user_endpoint.map(|endpoint| (own(&endpoint.host), endpoint.port)),
-        tags: value.client_tags.iter().map(|tag| (own(&tag.key), own(&tag.value))).collect(),
+        process_id: to_owned_str(&value.process_id),
+        endpoint: value.user_endpoint.map(|endpoint| (to_owned_str(&endpoint.host), endpoint.port)),
+        tags: value.client_tags.iter().map(|tag| (to_owned_str(&tag.key), to_owned_str(&tag.value))).collect(),
         ..StreamsMember::new(id)
     }
 }
@@ -311,6 +311,6 @@ fn read_standby(tasks: Vec<current::TaskIds>) -> Tasks {
 
 /// Returns the tasks of a subtopology, with a copy of its id.
 pub(super) fn read_tasks(subtopology: &StrBytes, partitions: Vec<i32>) -> impl Iterator<Item = Task> + use<> {
-    let subtopology = own(subtopology);
+    let subtopology = to_owned_str(subtopology);
     partitions.into_iter().map(move |partition| (subtopology.clone(), partition))
 }

@@ -5,9 +5,9 @@ use klamm_wire::StrBytes;
 
 use super::super::LEAVE_GROUP_MEMBER_EPOCH;
 use super::group::StreamsGroup;
-use super::member::{StreamsMember, TaskState};
+use super::member::{StreamsMember, StreamsMemberState};
 use super::records::{CurrentTasks, StreamsRecord};
-use super::tasks::Held;
+use super::tasks::AssignedTasks;
 use super::topology::StreamsTopology;
 use crate::group::groups::{Group, Groups};
 
@@ -42,7 +42,7 @@ impl Groups {
             Some(_) => false,
         };
         if record.has_value() && holds_offsets_only {
-            self.insert(Group::Streams(Box::new(StreamsGroup::new(id.clone(), self.first_epoch))));
+            self.insert(Group::Streams(Box::new(StreamsGroup::new(id.clone(), self.initial_epoch))));
         }
         if let Some(group) = self.streams_mut(id) {
             group.replay(record);
@@ -58,7 +58,7 @@ impl StreamsGroup {
         match record {
             StreamsRecord::Epoch(value) => {
                 if let Some(value) = value {
-                    self.at = value;
+                    self.metadata = value;
                 }
             }
             StreamsRecord::Topology(value) => self.topology = value.map(StreamsTopology::new),
@@ -98,9 +98,9 @@ impl StreamsGroup {
                     self.update_member(StreamsMember {
                         epoch: LEAVE_GROUP_MEMBER_EPOCH,
                         previous_epoch: LEAVE_GROUP_MEMBER_EPOCH,
-                        state: TaskState::Stable,
-                        assigned: Held::default(),
-                        revoking: Held::default(),
+                        state: StreamsMemberState::Stable,
+                        assigned: AssignedTasks::default(),
+                        revoking: AssignedTasks::default(),
                         ..member
                     });
                 }

@@ -7,13 +7,13 @@ use klamm_wire::StrBytes;
 use klamm_wire::messages::streams_group_heartbeat_response::Status;
 
 use super::assignor::{self, MemberSpec, SubtopologySpec};
-use super::configure::Configured;
+use super::internal_topics::ConfiguredTopology;
 use super::group::StreamsGroup;
 use super::member::{StreamsMember, TaskOffsets};
 use super::records::StreamsRecord;
 use super::status::{ASSIGNMENT_DELAYED, status};
-use super::tasks::Target;
-use crate::group::done::Done;
+use super::tasks::TargetTasks;
+use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
@@ -23,29 +23,29 @@ use crate::group::timer::GroupTimer;
 pub(super) const NUM_STANDBY_REPLICAS: &str = "num.standby.replicas";
 
 /// The inputs for computing a group's target assignment.
-pub(super) struct Aim<'a> {
+pub(super) struct TargetAssignmentBuilder<'a> {
     pub(super) group: &'a StreamsGroup,
     /// The new group epoch.
     pub(super) epoch: i32,
     /// The topology resolved against the existing topics.
-    pub(super) configured: &'a Configured,
+    pub(super) configured: &'a ConfiguredTopology,
     /// The settings that affect the assignment.
     pub(super) configs: &'a SortedMap<StrBytes, StrBytes>,
     /// The changelog offsets reported by each member.
     pub(super) offsets: &'a SortedMap<StrBytes, TaskOffsets>,
 }
 
-impl Aim<'_> {
+impl TargetAssignmentBuilder<'_> {
     /// Computes a new target assignment if the group epoch is newer and the assignment interval has
     /// elapsed. Returns the target epoch and the target assignment of `member`, which may be new or
     /// have a new id.
-    pub(super) fn update(
+    pub(super) fn maybe_update(
         &self,
         env: &Env<'_, '_>,
         member: Option<&StreamsMember>,
         records: &mut Vec<Record>,
         statuses: &mut Vec<Status>,
-    ) -> (i32, Target) {
+    ) -> (i32, TargetTasks) {
         let Self { group, epoch, .. } = *self;
         let replaced = member
             .and_then(|member| member.instance_id.as_ref())
@@ -55,11 +55,11 @@ impl Aim<'_> {
             Some(known) if member.is_some_and(|member| member.id == *id) => known.id.clone(),
             _ => id.clone(),
         };
-        let own = member.map(|member| group.target_of(&old_id(&member.id))).unwrap_or_default();
+        let member_target = member.map(|member| group.target_of(&old_id(&member.id))).unwrap_or_default();
         if group.target.0 >= epoch {
-            return (group.target.0, own);
+            return (group.target.0, member_target);
         }
-        let interval_ms = env.of_group(
+        let interval_ms = env.group_config_or(
             group.id(),
             STREAMS_ASSIGNMENT_INTERVAL_MS,
             env.config.streams.assignment_interval_ms,
@@ -73,7 +73,7 @@ impl Aim<'_> {
                 ASSIGNMENT_DELAYED,
                 "Assignment delayed due to the configured assignment interval.",
             ));
-            return (group.target.0, own);
+            return (group.target.0, member_target);
         }
         let mut members: SortedMap<&StrBytes, &StreamsMember> = group.members().map(|m| (&m.id, m)).collect();
         if let Some(known) = replaced {
@@ -81,22 +81,22 @@ impl Aim<'_> {
         }
         members.extend(member.map(|member| (&member.id, member)));
         let mut targets = self.assign(&members);
-        let mut own = Target::default();
+        let mut member_target = TargetTasks::default();
         for id in members.into_keys() {
             let new = targets.remove(id).unwrap_or_default();
             if group.targets.get(&old_id(id)) != Some(&new) {
                 records.push(group.record(StreamsRecord::TargetMember(id.clone(), Some(new.clone()))));
             }
             if member.is_some_and(|member| member.id == *id) {
-                own = new;
+                member_target = new;
             }
         }
         records.push(group.record(StreamsRecord::Target(Some((epoch, env.wall_ms())))));
-        (epoch, own)
+        (epoch, member_target)
     }
 
     /// Runs the assignor. No tasks are assigned while topics are missing.
-    fn assign(&self, members: &SortedMap<&StrBytes, &StreamsMember>) -> SortedMap<StrBytes, Target> {
+    fn assign(&self, members: &SortedMap<&StrBytes, &StreamsMember>) -> SortedMap<StrBytes, TargetTasks> {
         let Some(subtopologies) = self.configured.ready() else { return SortedMap::new() };
         let subtopologies = subtopologies.iter().map(|(id, subtopology)| {
             let stateful = !subtopology.changelogs.is_empty();
@@ -107,7 +107,7 @@ impl Aim<'_> {
                 process: member.process_id.clone(),
                 active: member.assigned.active.keys().cloned().collect(),
                 standby: member.assigned.standby.clone(),
-                offsets: self.offsets.get(*id).map(|offsets| offsets.read.clone()).unwrap_or_default(),
+                offsets: self.offsets.get(*id).map(|offsets| offsets.positions.clone()).unwrap_or_default(),
             };
             ((*id).clone(), spec)
         });
@@ -128,16 +128,16 @@ impl Shard {
         let Some(group) = self.groups.streams(id).filter(|group| !group.is_empty()) else { return };
         // The heartbeat that creates a group does not cache the configured topology. The next
         // heartbeat does, and it also computes the assignment.
-        let Some(configured) = &group.memory.configured else { return };
-        let aim = Aim {
+        let Some(configured) = &group.transient.configured else { return };
+        let builder = TargetAssignmentBuilder {
             group,
-            epoch: group.at.epoch,
+            epoch: group.metadata.epoch,
             configured,
-            configs: &group.at.configs,
-            offsets: &group.memory.offsets,
+            configs: &group.metadata.configs,
+            offsets: &group.transient.offsets,
         };
         let mut records = Vec::new();
-        aim.update(env, None, &mut records, &mut Vec::new());
-        let _ = self.write_consumer(env, id, records, Done::Nothing, "the first members are there");
+        builder.maybe_update(env, None, &mut records, &mut Vec::new());
+        let _ = self.write_modern(env, id, records, DeferredEvent::Noop, "the first members are there");
     }
 }

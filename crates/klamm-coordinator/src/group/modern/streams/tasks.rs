@@ -14,20 +14,20 @@ pub(crate) type Tasks = SortedSet<Task>;
 
 /// A member's target assignment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Target {
+pub(crate) struct TargetTasks {
     pub(crate) active: Tasks,
     pub(crate) standby: Tasks,
 }
 
 /// The tasks assigned to a member, or pending revocation.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Held {
+pub(crate) struct AssignedTasks {
     /// The active tasks, each with its assignment epoch.
     pub(crate) active: SortedMap<Task, i32>,
     pub(crate) standby: Tasks,
 }
 
-impl Held {
+impl AssignedTasks {
     pub(crate) fn is_empty(&self) -> bool {
         self.active.is_empty() && self.standby.is_empty()
     }
@@ -35,26 +35,26 @@ impl Held {
 
 /// The tasks that a member reports as owned.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Owned {
+pub(crate) struct OwnedTasks {
     pub(crate) active: Tasks,
     pub(crate) standby: Tasks,
     pub(crate) warmup: Tasks,
 }
 
-impl Owned {
+impl OwnedTasks {
     pub(crate) fn is_empty(&self) -> bool {
         self.active.is_empty() && self.standby.is_empty() && self.warmup.is_empty()
     }
 
     /// Whether the member still owns any of these tasks.
-    pub(crate) fn has_any_of(&self, held: &Held) -> bool {
-        held.active.keys().any(|task| self.active.contains(task)) || !self.standby.is_disjoint(&held.standby)
+    pub(crate) fn contains_any(&self, assigned: &AssignedTasks) -> bool {
+        assigned.active.keys().any(|task| self.active.contains(task)) || !self.standby.is_disjoint(&assigned.standby)
     }
 
     /// Whether the member owns only tasks from this set.
-    pub(crate) fn is_within(&self, held: &Held) -> bool {
-        self.active.iter().all(|task| held.active.contains_key(task))
-            && self.standby.is_subset(&held.standby)
+    pub(crate) fn is_subset_of(&self, assigned: &AssignedTasks) -> bool {
+        self.active.iter().all(|task| assigned.active.contains_key(task))
+            && self.standby.is_subset(&assigned.standby)
             && self.warmup.is_empty()
     }
 

@@ -8,7 +8,7 @@ use klamm_wire::internal::offsets::streams_group_topology_value::{
 };
 use klamm_wire::messages::streams_group_heartbeat_request as request;
 
-use crate::copies::own;
+use crate::owned::to_owned_str;
 
 /// A set of subtopologies, each with the topics that it consumes and produces to.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,7 +38,7 @@ impl StreamsTopology {
     }
 
     /// Returns the id of the subtopology that consumes a topic.
-    pub(crate) fn reader_of(&self, topic: &StrBytes) -> Option<&StrBytes> {
+    pub(crate) fn subtopology_for_topic(&self, topic: &StrBytes) -> Option<&StrBytes> {
         // If several subtopologies consume the topic, Kafka's map keeps the last one.
         let found = self.subtopologies.iter().rev().find(|(_, subtopology)| {
             subtopology.source_topics.contains(topic)
@@ -50,11 +50,11 @@ impl StreamsTopology {
 
 /// Converts the topology in a request to a record value.
 pub(crate) fn value(topology: &request::Topology) -> StreamsGroupTopologyValue {
-    let names = |topics: &[klamm_wire::messages::TopicName]| topics.iter().map(|name| own(name)).collect();
+    let names = |topics: &[klamm_wire::messages::TopicName]| topics.iter().map(|name| to_owned_str(name)).collect();
     let subtopologies = topology.subtopologies.iter().map(|subtopology| Subtopology {
-        subtopology_id: own(&subtopology.subtopology_id),
+        subtopology_id: to_owned_str(&subtopology.subtopology_id),
         source_topics: names(&subtopology.source_topics),
-        source_topic_regex: subtopology.source_topic_regex.iter().map(own).collect(),
+        source_topic_regex: subtopology.source_topic_regex.iter().map(to_owned_str).collect(),
         state_changelog_topics: subtopology.state_changelog_topics.iter().map(topic_info).collect(),
         repartition_sink_topics: names(&subtopology.repartition_sink_topics),
         repartition_source_topics: subtopology.repartition_source_topics.iter().map(topic_info).collect(),
@@ -73,13 +73,13 @@ pub(crate) fn value(topology: &request::Topology) -> StreamsGroupTopologyValue {
 
 fn topic_info(topic: &request::TopicInfo) -> TopicInfo {
     TopicInfo {
-        name: own(&topic.name),
+        name: to_owned_str(&topic.name),
         partitions: topic.partitions,
         replication_factor: topic.replication_factor,
         topic_configs: topic
             .topic_configs
             .iter()
-            .map(|config| TopicConfig { key: own(&config.key), value: own(&config.value) })
+            .map(|config| TopicConfig { key: to_owned_str(&config.key), value: to_owned_str(&config.value) })
             .collect(),
     }
 }

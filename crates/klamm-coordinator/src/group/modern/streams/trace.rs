@@ -9,15 +9,15 @@ use super::tasks::Task;
 /// Returns the trace event for a record, if it has one.
 pub(crate) fn event(group: StrBytes, record: &StreamsRecord, cause: &'static str) -> Option<GroupEvent> {
     match record {
-        StreamsRecord::Epoch(Some(at)) => {
-            Some(GroupEvent::GroupEpochBumped { group, epoch: at.epoch, cause })
+        StreamsRecord::Epoch(Some(metadata)) => {
+            Some(GroupEvent::GroupEpochBumped { group, epoch: metadata.epoch, cause })
         }
         StreamsRecord::Target(Some((epoch, _))) => {
             Some(GroupEvent::TargetAssignmentComputed { group, epoch: *epoch })
         }
         StreamsRecord::Current(member, Some(current)) => {
             let CurrentTasks { epoch, state, assigned, revoking, .. } = &**current;
-            let given = revoking.active.keys().chain(&revoking.standby);
+            let revoked = revoking.active.keys().chain(&revoking.standby);
             Some(GroupEvent::TasksReconciled {
                 group,
                 member: member.clone(),
@@ -25,7 +25,7 @@ pub(crate) fn event(group: StrBytes, record: &StreamsRecord, cause: &'static str
                 state: state.name(),
                 active: names(assigned.active.keys()),
                 standby: names(assigned.standby.iter()),
-                revoking: names(given),
+                revoking: names(revoked),
             })
         }
         StreamsRecord::Member(member, None) => {

@@ -6,28 +6,28 @@ use klamm_wire::messages::streams_group_heartbeat_request::Topology;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-use super::super::refusal::Refusal;
+use super::super::error::ApiError;
 
 /// Validates a request.
 ///
 /// # Errors
 ///
 /// Returns Kafka's error and message for the first invalid field.
-pub(crate) fn validate(request: &StreamsGroupHeartbeatRequest) -> Result<(), Refusal> {
-    let refuse = |is_wrong: bool, text: &str| match is_wrong {
-        true => Err(Refusal::new(ErrorCode::InvalidRequest, text)),
+pub(crate) fn validate(request: &StreamsGroupHeartbeatRequest) -> Result<(), ApiError> {
+    let reject_if = |is_invalid: bool, text: &str| match is_invalid {
+        true => Err(ApiError::new(ErrorCode::InvalidRequest, text)),
         false => Ok(()),
     };
     let blank = |text: Option<&StrBytes>| text.is_some_and(|text| text.trim().is_empty());
     let mut subtopologies = request.topology.iter().flat_map(|topology| &topology.subtopologies);
-    refuse(
+    reject_if(
         subtopologies.any(|subtopology| !subtopology.source_topic_regex.is_empty()),
         "Regular expressions for source topics are not supported yet.",
     )?;
-    refuse(blank(Some(&request.member_id)), "MemberId can't be empty.")?;
-    refuse(blank(Some(&request.group_id)), "GroupId can't be empty.")?;
-    refuse(blank(request.instance_id.as_ref()), "InstanceId can't be empty.")?;
-    refuse(blank(request.rack_id.as_ref()), "RackId can't be empty.")?;
+    reject_if(blank(Some(&request.member_id)), "MemberId can't be empty.")?;
+    reject_if(blank(Some(&request.group_id)), "GroupId can't be empty.")?;
+    reject_if(blank(request.instance_id.as_ref()), "InstanceId can't be empty.")?;
+    reject_if(blank(request.rack_id.as_ref()), "RackId can't be empty.")?;
     let epoch = request.member_epoch;
     let kinds = [
         (&request.active_tasks, "ActiveTasks"),
@@ -35,28 +35,28 @@ pub(crate) fn validate(request: &StreamsGroupHeartbeatRequest) -> Result<(), Ref
         (&request.warmup_tasks, "WarmupTasks"),
     ];
     if epoch == 0 {
-        refuse(request.rebalance_timeout_ms == -1, "RebalanceTimeoutMs must be provided in first request.")?;
+        reject_if(request.rebalance_timeout_ms == -1, "RebalanceTimeoutMs must be provided in first request.")?;
         for (tasks, name) in &kinds {
-            let wrong = tasks.as_ref().is_none_or(|tasks| !tasks.is_empty());
-            refuse(wrong, &format!("{name} must be empty when (re-)joining."))?;
+            let invalid = tasks.as_ref().is_none_or(|tasks| !tasks.is_empty());
+            reject_if(invalid, &format!("{name} must be empty when (re-)joining."))?;
         }
         match &request.topology {
             Some(topology) => validate_topology(topology)?,
-            None => refuse(true, "Topology must be non-null when (re-)joining.")?,
+            None => reject_if(true, "Topology must be non-null when (re-)joining.")?,
         }
     } else if epoch == LEAVE_GROUP_STATIC_MEMBER_EPOCH {
-        refuse(request.instance_id.is_none(), "InstanceId can't be null.")?;
+        reject_if(request.instance_id.is_none(), "InstanceId can't be null.")?;
     } else if epoch < LEAVE_GROUP_STATIC_MEMBER_EPOCH {
-        refuse(true, &format!("MemberEpoch is {epoch}, but must be greater than or equal to -2."))?;
+        reject_if(true, &format!("MemberEpoch is {epoch}, but must be greater than or equal to -2."))?;
     }
-    let some = kinds.iter().filter(|(tasks, _)| tasks.is_some()).count();
-    refuse(some != 0 && some != kinds.len(), "If one task-type is non-null, all must be non-null.")?;
-    refuse(epoch != 0 && request.topology.is_some(), "Topology can only be provided when (re-)joining.")
+    let non_null = kinds.iter().filter(|(tasks, _)| tasks.is_some()).count();
+    reject_if(non_null != 0 && non_null != kinds.len(), "If one task-type is non-null, all must be non-null.")?;
+    reject_if(epoch != 0 && request.topology.is_some(), "Topology can only be provided when (re-)joining.")
 }
 
 /// Rejects changelog topics with a fixed partition count, because it is derived from the number of
 /// tasks.
-fn validate_topology(topology: &Topology) -> Result<(), Refusal> {
+fn validate_topology(topology: &Topology) -> Result<(), ApiError> {
     let mut changelogs = topology.subtopologies.iter().flat_map(|s| &s.state_changelog_topics);
     match changelogs.find(|topic| topic.partitions != 0) {
         None => Ok(()),
@@ -65,7 +65,7 @@ fn validate_topology(topology: &Topology) -> Result<(), Refusal> {
                 "Changelog topic {} must have an undefined partition count, but it is set to {}.",
                 topic.name.0, topic.partitions
             );
-            Err(Refusal::new(ErrorCode::StreamsInvalidTopology, text))
+            Err(ApiError::new(ErrorCode::StreamsInvalidTopology, text))
         }
     }
 }

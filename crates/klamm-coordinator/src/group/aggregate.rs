@@ -11,105 +11,105 @@ use klamm_wire::messages::{
     DeleteGroupsResponse, DescribeShareGroupOffsetsResponse, OffsetFetchResponse, ResponseKind,
 };
 
-use super::classic::member::Parked;
+use super::classic::member::ParkedRequest;
 
 /// The id of a partial response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct GatherId(u64);
+pub(crate) struct ResponseId(u64);
 
 #[derive(Debug, Clone)]
-enum Parts {
+enum Entries {
     Fetch(Vec<OffsetFetchResponseGroup>),
     Delete(Vec<DeletableGroupResult>),
     ShareOffsets(Vec<ShareOffsets>),
 }
 
 #[derive(Debug, Clone)]
-struct Gather {
-    asker: Parked,
-    missing: usize,
-    parts: Parts,
+struct PartialResponse {
+    requester: ParkedRequest,
+    remaining: usize,
+    entries: Entries,
 }
 
 /// The responses that are still waiting for some of their results.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Gathers {
+pub(crate) struct ResponseAggregator {
     next: u64,
-    open: SortedMap<GatherId, Gather>,
+    open: SortedMap<ResponseId, PartialResponse>,
 }
 
-impl Gathers {
+impl ResponseAggregator {
     /// Starts an OffsetFetch response with `groups` entries.
-    pub(crate) fn fetch(&mut self, ctx: &mut Ctx<'_>, asker: Parked, groups: usize) -> GatherId {
-        self.open(ctx, asker, groups, Parts::Fetch(vec![OffsetFetchResponseGroup::default(); groups]))
+    pub(crate) fn start_fetch(&mut self, ctx: &mut Ctx<'_>, requester: ParkedRequest, groups: usize) -> ResponseId {
+        self.open(ctx, requester, groups, Entries::Fetch(vec![OffsetFetchResponseGroup::default(); groups]))
     }
 
     /// Starts a DeleteGroups response with `groups` entries.
-    pub(crate) fn delete(&mut self, ctx: &mut Ctx<'_>, asker: Parked, groups: usize) -> GatherId {
-        self.open(ctx, asker, groups, Parts::Delete(vec![DeletableGroupResult::default(); groups]))
+    pub(crate) fn start_delete(&mut self, ctx: &mut Ctx<'_>, requester: ParkedRequest, groups: usize) -> ResponseId {
+        self.open(ctx, requester, groups, Entries::Delete(vec![DeletableGroupResult::default(); groups]))
     }
 
     /// Starts a DescribeShareGroupOffsets response with `groups` entries.
-    pub(crate) fn describe_share_offsets(
+    pub(crate) fn start_describe_share_offsets(
         &mut self,
         ctx: &mut Ctx<'_>,
-        asker: Parked,
+        requester: ParkedRequest,
         groups: usize,
-    ) -> GatherId {
-        self.open(ctx, asker, groups, Parts::ShareOffsets(vec![ShareOffsets::default(); groups]))
+    ) -> ResponseId {
+        self.open(ctx, requester, groups, Entries::ShareOffsets(vec![ShareOffsets::default(); groups]))
     }
 
-    fn open(&mut self, ctx: &mut Ctx<'_>, asker: Parked, missing: usize, parts: Parts) -> GatherId {
-        let id = GatherId(self.next);
+    fn open(&mut self, ctx: &mut Ctx<'_>, requester: ParkedRequest, remaining: usize, entries: Entries) -> ResponseId {
+        let id = ResponseId(self.next);
         self.next += 1;
-        self.open.insert(id, Gather { asker, missing, parts });
-        self.close_if_complete(ctx, id);
+        self.open.insert(id, PartialResponse { requester, remaining, entries });
+        self.respond_if_complete(ctx, id);
         id
     }
 
     /// Sets one entry of an OffsetFetch response. Each entry must be set exactly once.
-    pub(crate) fn fetched(
+    pub(crate) fn set_fetch_result(
         &mut self,
         ctx: &mut Ctx<'_>,
-        id: GatherId,
+        id: ResponseId,
         slot: usize,
         group: OffsetFetchResponseGroup,
     ) {
-        if let Some(Gather { parts: Parts::Fetch(groups), missing, .. }) = self.open.get_mut(&id) {
+        if let Some(PartialResponse { entries: Entries::Fetch(groups), remaining, .. }) = self.open.get_mut(&id) {
             groups[slot] = group;
-            *missing -= 1;
+            *remaining -= 1;
         }
-        self.close_if_complete(ctx, id);
+        self.respond_if_complete(ctx, id);
     }
 
     /// Sets one entry of a DeleteGroups response. Each entry must be set exactly once.
-    pub(crate) fn deleted(
+    pub(crate) fn set_delete_result(
         &mut self,
         ctx: &mut Ctx<'_>,
-        id: GatherId,
+        id: ResponseId,
         slot: usize,
         result: DeletableGroupResult,
     ) {
-        if let Some(Gather { parts: Parts::Delete(results), missing, .. }) = self.open.get_mut(&id) {
+        if let Some(PartialResponse { entries: Entries::Delete(results), remaining, .. }) = self.open.get_mut(&id) {
             results[slot] = result;
-            *missing -= 1;
+            *remaining -= 1;
         }
-        self.close_if_complete(ctx, id);
+        self.respond_if_complete(ctx, id);
     }
 
     /// Sets one entry of a DescribeShareGroupOffsets response. Each entry must be set exactly once.
-    pub(crate) fn share_offsets_described(
+    pub(crate) fn set_share_offsets_result(
         &mut self,
         ctx: &mut Ctx<'_>,
-        id: GatherId,
+        id: ResponseId,
         slot: usize,
         group: ShareOffsets,
     ) {
-        if let Some(Gather { parts: Parts::ShareOffsets(groups), missing, .. }) = self.open.get_mut(&id) {
+        if let Some(PartialResponse { entries: Entries::ShareOffsets(groups), remaining, .. }) = self.open.get_mut(&id) {
             groups[slot] = group;
-            *missing -= 1;
+            *remaining -= 1;
         }
-        self.close_if_complete(ctx, id);
+        self.respond_if_complete(ctx, id);
     }
 
     /// Returns the number of partial responses.
@@ -118,22 +118,22 @@ impl Gathers {
         self.open.len()
     }
 
-    fn close_if_complete(&mut self, ctx: &mut Ctx<'_>, id: GatherId) {
-        if self.open.get(&id).is_none_or(|gather| gather.missing > 0) {
+    fn respond_if_complete(&mut self, ctx: &mut Ctx<'_>, id: ResponseId) {
+        if self.open.get(&id).is_none_or(|partial| partial.remaining > 0) {
             return;
         }
-        let Some(gather) = self.open.remove(&id) else { return };
-        let response = match gather.parts {
-            Parts::Fetch(groups) => ResponseKind::OffsetFetch(fetch_response(groups, gather.asker.version)),
-            Parts::Delete(results) => {
+        let Some(partial) = self.open.remove(&id) else { return };
+        let response = match partial.entries {
+            Entries::Fetch(groups) => ResponseKind::OffsetFetch(fetch_response(groups, partial.requester.version)),
+            Entries::Delete(results) => {
                 ResponseKind::DeleteGroups(DeleteGroupsResponse::default().with_results(results))
             }
-            Parts::ShareOffsets(groups) => {
+            Entries::ShareOffsets(groups) => {
                 let response = DescribeShareGroupOffsetsResponse::default().with_groups(groups);
                 ResponseKind::DescribeShareGroupOffsets(response)
             }
         };
-        ctx.reply(gather.asker.to, response);
+        ctx.reply(partial.requester.to, response);
     }
 }
 

@@ -8,7 +8,7 @@ use crate::testing::s;
 use crate::transaction::TransactionTimer;
 
 #[test]
-fn a_transaction_that_is_open_for_too_long_is_aborted() {
+fn timed_out_transaction_is_aborted() {
     let mut h = Harness::new();
     let producer = h.open("id", &[0]);
     h.advance(60_000);
@@ -26,7 +26,7 @@ fn a_transaction_that_is_open_for_too_long_is_aborted() {
 }
 
 #[test]
-fn an_id_that_nobody_uses_is_forgotten() {
+fn idle_transactional_id_expires() {
     let config = [
         ("transactional.id.expiration.ms", "20000"),
         ("transaction.remove.expired.transaction.cleanup.interval.ms", "5000"),
@@ -44,30 +44,30 @@ fn an_id_that_nobody_uses_is_forgotten() {
 }
 
 #[test]
-fn a_change_has_as_long_to_be_committed_as_its_transaction_may_be_open() {
+fn write_timeout_equals_transaction_timeout() {
     let mut h = Harness::new();
-    h.broker.commits = false;
-    let patient = h.send_init("patient", 60_000);
-    let hasty = h.send_init("hasty", 5_000);
+    h.broker.auto_commit = false;
+    let long_timeout = h.send_init("patient", 60_000);
+    let short_timeout = h.send_init("hasty", 5_000);
     h.advance(4_999);
-    assert!(!h.is_answered(hasty));
+    assert!(!h.has_response(short_timeout));
     h.advance(1);
-    assert_eq!(h.initialized(hasty), Err(ErrorCode::CoordinatorNotAvailable));
-    assert!(!h.is_answered(patient));
+    assert_eq!(h.init_result(short_timeout), Err(ErrorCode::CoordinatorNotAvailable));
+    assert!(!h.has_response(long_timeout));
     h.commit_log();
-    assert!(h.initialized(patient).is_ok());
+    assert!(h.init_result(long_timeout).is_ok());
     let write_timeout = CoordinatorTimer::Transaction(TransactionTimer::WriteTimeout { partition: 0 });
     assert_eq!(h.broker.timers.deadline(&write_timeout), None);
-    h.broker.commits = true;
+    h.broker.auto_commit = true;
     assert!(h.init("hasty").is_ok(), "nothing is pending");
 }
 
 #[test]
-fn a_change_that_too_few_replicas_have_fails() {
+fn write_fails_if_isr_is_too_small() {
     let mut h = Harness::new();
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     let token = h.send_init("id", 60_000);
     h.broker.has_enough_replicas = false;
     h.commit_log();
-    assert_eq!(h.initialized(token), Err(ErrorCode::CoordinatorNotAvailable));
+    assert_eq!(h.init_result(token), Err(ErrorCode::CoordinatorNotAvailable));
 }

@@ -14,17 +14,17 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::classic::member::{Parked, Protocol};
-use super::gather::GatherId;
-use super::modern::share::asked::{Asks, ShareAsked};
-use super::modern::share::deletion::OffsetsDeletion;
+use super::classic::member::{ParkedRequest, Protocol};
+use super::aggregate::ResponseId;
+use super::modern::share::pending::{PersisterRequests, PersisterCallback};
+use super::modern::share::delete_offsets_response::PendingDeleteOffsets;
 use crate::marker::{MarkerOutcome, MarkersId};
 
 /// An action to run once the preceding writes are committed or have failed.
 #[derive(Debug, Clone)]
-pub(crate) enum Done {
+pub(crate) enum DeferredEvent {
     /// No follow-up action.
-    Nothing,
+    Noop,
     /// A JoinGroup created the group. It is removed again if its record cannot be appended.
     NewGroup { group: StrBytes },
     /// The leader's assignment: the group becomes stable and each member receives its own
@@ -41,7 +41,7 @@ pub(crate) enum Done {
     /// A Heartbeat response.
     Heartbeat { to: ReplyTo, error: ErrorCode },
     /// A LeaveGroup response.
-    Leave { asker: Parked, response: LeaveGroupResponse },
+    Leave { requester: ParkedRequest, response: LeaveGroupResponse },
     /// A ConsumerGroupHeartbeat response.
     ConsumerHeartbeat { to: ReplyTo, response: Box<ConsumerGroupHeartbeatResponse> },
     /// A ShareGroupHeartbeat response.
@@ -50,7 +50,7 @@ pub(crate) enum Done {
         response: Box<ShareGroupHeartbeatResponse>,
         group: StrBytes,
         /// The share-partitions to initialize at the share coordinator.
-        initialize: Option<Asks>,
+        initialize: Option<PersisterRequests>,
     },
     /// A StreamsGroupHeartbeat response.
     StreamsHeartbeat {
@@ -58,26 +58,26 @@ pub(crate) enum Done {
         response: Box<StreamsGroupHeartbeatResponse>,
         group: StrBytes,
         /// The internal topics that must be created.
-        missing: Vec<CreatableTopic>,
+        missing_topics: Vec<CreatableTopic>,
     },
     /// Requests to send to the share coordinator once a change to a share group is committed.
-    ShareAsk {
+    PersisterCall {
         /// The operation to resume with the results.
-        asked: ShareAsked,
+        callback: PersisterCallback,
         /// One request per share-partition.
-        asks: Asks,
+        requests: PersisterRequests,
     },
     /// A DeleteShareGroupOffsets response.
-    ShareOffsetsDeleted(OffsetsDeletion),
+    ShareOffsetsDeleted(PendingDeleteOffsets),
     /// A classic member's JoinGroup to a consumer group.
     MemberJoin(Box<MemberJoin>),
     /// A classic member's SyncGroup to a consumer group.
-    MemberSync { group: StrBytes, member: StrBytes, asker: Parked, response: Box<SyncGroupResponse> },
+    MemberSync { group: StrBytes, member: StrBytes, requester: ParkedRequest, response: Box<SyncGroupResponse> },
     /// An OffsetCommit response.
     Commit {
         to: ReplyTo,
         /// Topics that the broker rejected before they reached the coordinator.
-        refused: Vec<OffsetCommitResponseTopic>,
+        rejected: Vec<OffsetCommitResponseTopic>,
         /// The coordinator's results.
         topics: Vec<OffsetCommitResponseTopic>,
     },
@@ -94,7 +94,7 @@ pub(crate) enum Done {
     OffsetDelete { to: ReplyTo, response: OffsetDeleteResponse },
     /// One group's entry in an OffsetFetch response.
     Fetch {
-        gather: GatherId,
+        response_id: ResponseId,
         /// The index of the entry in the response.
         slot: usize,
         version: i16,
@@ -102,7 +102,7 @@ pub(crate) enum Done {
     },
     /// Some of the entries in a DeleteGroups response.
     Delete {
-        gather: GatherId,
+        response_id: ResponseId,
         /// The entries, each with its index in the response.
         results: Vec<(usize, DeletableGroupResult)>,
     },
@@ -127,7 +127,7 @@ pub(crate) struct StaticJoin {
 #[derive(Debug, Clone)]
 pub(crate) struct MemberJoin {
     pub(crate) group: StrBytes,
-    pub(crate) asker: Parked,
+    pub(crate) requester: ParkedRequest,
     pub(crate) response: JoinGroupResponse,
     /// The member's session timeout, in milliseconds.
     pub(crate) session_timeout_ms: i32,

@@ -4,7 +4,7 @@
 use klamm_node::Ctx;
 use klamm_wire::ErrorCode;
 
-use super::ask::{Answer, Ask};
+use super::request::{ShareStateResult, ShareStateRequest};
 use super::config::ShareCoordinatorConfig;
 use super::key::SharePartitionKey;
 use super::records::Change;
@@ -13,32 +13,32 @@ use super::state::{ShareState, StateBatch, UNINITIALIZED_START_OFFSET, combine};
 use crate::host::Host;
 
 /// The error code and message for a rejected request.
-pub(super) type Refusal = (ErrorCode, &'static str);
+pub(super) type ValidationError = (ErrorCode, &'static str);
 
 const NEGATIVE_PARTITION: &str = "The partition id cannot be a negative number.";
 const NEGATIVE_LEADER_EPOCH: &str = "The leader epoch cannot be a negative number.";
 const NEGATIVE_STATE_EPOCH: &str = "The state epoch cannot be a negative number.";
 const READ_UNINITIALIZED: &str = "Read operation on uninitialized share partition not allowed.";
 const WRITE_UNINITIALIZED: &str = "Write operation on uninitialized share partition not allowed.";
-const WRONG_BATCH: &str = "A state batch has an invalid offset range.";
-const UNKNOWN_PARTITION: Refusal = (ErrorCode::UnknownTopicOrPartition, crate::UNKNOWN_PARTITION);
-const FENCED_LEADER: Refusal =
+const INVALID_BATCH: &str = "A state batch has an invalid offset range.";
+const UNKNOWN_PARTITION: ValidationError = (ErrorCode::UnknownTopicOrPartition, crate::UNKNOWN_PARTITION);
+const FENCED_LEADER: ValidationError =
     (ErrorCode::FencedLeaderEpoch, "The leader epoch in the request is older than the epoch on the broker.");
-const FENCED_STATE: Refusal = (
+const FENCED_STATE: ValidationError = (
     ErrorCode::FencedStateEpoch,
     ErrorCode::FencedStateEpoch.message().expect("the error code has a default message"),
 );
 
 impl Shard {
     /// Validates a request: its fields, its leader and state epochs, and that the partition exists.
-    pub(super) fn check(&self, host: &dyn Host, key: &SharePartitionKey, ask: &Ask) -> Result<(), Refusal> {
+    pub(super) fn validate(&self, host: &dyn Host, key: &SharePartitionKey, request: &ShareStateRequest) -> Result<(), ValidationError> {
         let invalid = |message| Err((ErrorCode::InvalidRequest, message));
         if key.partition < 0 {
             return invalid(NEGATIVE_PARTITION);
         }
         let entry = self.entries.get(key);
-        match ask {
-            Ask::Initialize { state_epoch, .. } => {
+        match request {
+            ShareStateRequest::Initialize { state_epoch, .. } => {
                 if *state_epoch < 0 {
                     return invalid(NEGATIVE_STATE_EPOCH);
                 }
@@ -46,7 +46,7 @@ impl Shard {
                     return Err(FENCED_STATE);
                 }
             }
-            Ask::Read { leader_epoch } => {
+            ShareStateRequest::Read { leader_epoch } => {
                 if *leader_epoch < 0 {
                     return invalid(NEGATIVE_LEADER_EPOCH);
                 }
@@ -55,7 +55,7 @@ impl Shard {
                     return Err(FENCED_LEADER);
                 }
             }
-            Ask::Write { state_epoch, leader_epoch, batches, .. } => {
+            ShareStateRequest::Write { state_epoch, leader_epoch, batches, .. } => {
                 if *leader_epoch < 0 {
                     return invalid(NEGATIVE_LEADER_EPOCH);
                 }
@@ -71,10 +71,10 @@ impl Shard {
                 }
                 if batches.iter().any(|batch| batch.first > batch.last || batch.last == i64::MAX) {
                     // Kafka fails here with an unexpected exception.
-                    return Err((ErrorCode::UnknownServerError, WRONG_BATCH));
+                    return Err((ErrorCode::UnknownServerError, INVALID_BATCH));
                 }
             }
-            Ask::Delete | Ask::Summary => {}
+            ShareStateRequest::Delete | ShareStateRequest::Summary => {}
         }
         let topic = host.topic_name(key.topic_id).and_then(|name| host.topic(&name));
         if topic.is_none_or(|topic| topic.partitions <= key.partition) {
@@ -84,17 +84,17 @@ impl Shard {
     }
 
     /// Returns the change to write, if any, and the result for a valid request.
-    pub(super) fn decide(
+    pub(super) fn plan(
         &self,
         ctx: &Ctx<'_>,
         config: &ShareCoordinatorConfig,
         key: &SharePartitionKey,
-        ask: Ask,
-    ) -> (Option<Change>, Answer) {
+        request: ShareStateRequest,
+    ) -> (Option<Change>, ShareStateResult) {
         let entry = self.entries.get(key);
-        let ok = Answer::ok(key.partition);
-        match (ask, entry) {
-            (Ask::Initialize { state_epoch, start_offset }, _) => {
+        let ok = ShareStateResult::ok(key.partition);
+        match (request, entry) {
+            (ShareStateRequest::Initialize { state_epoch, start_offset }, _) => {
                 let now = ctx.wall.millis();
                 let state = ShareState {
                     snapshot_epoch: entry.map_or(0, |entry| entry.state.snapshot_epoch.wrapping_add(1)),
@@ -108,9 +108,9 @@ impl Shard {
                 };
                 (Some(Change::Snapshot(state)), ok)
             }
-            (Ask::Read { leader_epoch }, Some(entry)) => {
+            (ShareStateRequest::Read { leader_epoch }, Some(entry)) => {
                 let state = &entry.state;
-                let answer = Answer {
+                let result = ShareStateResult {
                     state_epoch: state.state_epoch,
                     start_offset: state.start_offset,
                     batches: state.batches.clone(),
@@ -118,14 +118,14 @@ impl Shard {
                 };
                 let change = (entry.leader_epoch != leader_epoch).then(|| {
                     let complete = state.delivery_complete_count;
-                    entry.next(ctx, config, leader_epoch, state.start_offset, complete, &[])
+                    entry.next_change(ctx, config, leader_epoch, state.start_offset, complete, &[])
                 });
-                (change, answer)
+                (change, result)
             }
-            (Ask::Write { start_offset, delivery_complete_count, batches, .. }, Some(entry)) => {
+            (ShareStateRequest::Write { start_offset, delivery_complete_count, batches, .. }, Some(entry)) => {
                 let leader_epoch = entry.state.leader_epoch;
                 (
-                    Some(entry.next(
+                    Some(entry.next_change(
                         ctx,
                         config,
                         leader_epoch,
@@ -136,27 +136,27 @@ impl Shard {
                     ok,
                 )
             }
-            (Ask::Delete, Some(_)) => (Some(Change::Tombstone), ok),
-            (Ask::Summary, Some(entry)) => {
+            (ShareStateRequest::Delete, Some(_)) => (Some(Change::Tombstone), ok),
+            (ShareStateRequest::Summary, Some(entry)) => {
                 let state = &entry.state;
-                let answer = Answer {
+                let result = ShareStateResult {
                     state_epoch: state.state_epoch,
                     leader_epoch: state.leader_epoch,
                     start_offset: state.start_offset,
                     delivery_complete_count: state.delivery_complete_count,
                     ..ok
                 };
-                (None, answer)
+                (None, result)
             }
-            (Ask::Summary, None) => (None, Answer { start_offset: UNINITIALIZED_START_OFFSET, ..ok }),
-            (Ask::Read { .. } | Ask::Write { .. } | Ask::Delete, None) => (None, ok),
+            (ShareStateRequest::Summary, None) => (None, ShareStateResult { start_offset: UNINITIALIZED_START_OFFSET, ..ok }),
+            (ShareStateRequest::Read { .. } | ShareStateRequest::Write { .. } | ShareStateRequest::Delete, None) => (None, ok),
         }
     }
 }
 
 impl Entry {
     /// Builds the next change: an update, or a snapshot after `updates_per_snapshot` updates.
-    fn next(
+    fn next_change(
         &self,
         ctx: &Ctx<'_>,
         config: &ShareCoordinatorConfig,

@@ -12,10 +12,10 @@ impl GroupCoordinator {
     /// the target assignment.
     pub fn force_rebalance(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, group: &StrBytes) {
         if let Ok((shard, mut env)) = self.shard_of(host, ctx, group)
-            && !shard.raise_epoch(&mut env, group, "forced by a fault")
-            && !shard.raise_streams_epoch(&mut env, group, "forced by a fault")
+            && !shard.bump_epoch(&mut env, group, "forced by a fault")
+            && !shard.bump_streams_epoch(&mut env, group, "forced by a fault")
         {
-            let _ = shard.rebalance_or_complete(&mut env, group, "forced by a fault");
+            let _ = shard.maybe_prepare_rebalance_or_complete_join(&mut env, group, "forced by a fault");
         }
     }
 
@@ -29,7 +29,7 @@ impl GroupCoordinator {
     ) {
         if let Ok((shard, mut env)) = self.shard_of(host, ctx, group) {
             let cause = "session ended by a fault";
-            if !shard.fence_silent(&mut env, group, member, cause) {
+            if !shard.fence_timed_out(&mut env, group, member, cause) {
                 shard.expire_member(&mut env, group, member, cause);
             }
         }

@@ -6,7 +6,7 @@ use super::harness::{Harness, t};
 use crate::host::CoordinatorEvent;
 
 #[test]
-fn a_transaction_ends_once_every_partition_has_its_marker() {
+fn transaction_completes_once_all_markers_are_written() {
     let mut h = Harness::new();
     let producer = h.init("id").unwrap();
     assert_eq!((h.state("id"), producer.1), ("Empty", 0));
@@ -15,7 +15,7 @@ fn a_transaction_ends_once_every_partition_has_its_marker() {
     let next = h.end("id", producer, true).unwrap();
     assert_eq!(next, (producer.0, 1), "each transaction has its own epoch");
     assert_eq!(h.state("id"), "PrepareCommit");
-    let marked: Vec<_> = h.asked().into_iter().map(|(_, partition)| partition).collect();
+    let marked: Vec<_> = h.markers_in_flight().into_iter().map(|(_, partition)| partition).collect();
     assert_eq!(marked, [t(0), t(2)]);
     h.write_markers();
     assert_eq!(h.state("id"), "CompleteCommit");
@@ -28,25 +28,25 @@ fn a_transaction_ends_once_every_partition_has_its_marker() {
 }
 
 #[test]
-fn clients_are_answered_once_their_change_is_committed() {
+fn response_waits_until_transition_is_committed() {
     let mut h = Harness::new();
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     let token = h.send_init("id", 60_000);
-    assert!(!h.is_answered(token));
+    assert!(!h.has_response(token));
     assert_eq!(h.init("id"), Err(ErrorCode::ConcurrentTransactions), "only one transition can be pending");
     h.commit_log();
-    let producer = h.initialized(token).unwrap();
-    h.broker.commits = true;
+    let producer = h.init_result(token).unwrap();
+    h.broker.auto_commit = true;
     assert_eq!(h.add("id", producer, &[0]), ErrorCode::None);
-    h.broker.commits = false;
+    h.broker.auto_commit = false;
     let token = h.send_end("id", producer, true);
-    assert_eq!((h.is_answered(token), h.asked().len()), (false, 0), "the decision is not committed yet");
+    assert_eq!((h.has_response(token), h.markers_in_flight().len()), (false, 0), "the decision is not committed yet");
     h.commit_log();
-    assert_eq!((h.is_answered(token), h.asked().len()), (true, 1));
+    assert_eq!((h.has_response(token), h.markers_in_flight().len()), (true, 1));
 }
 
 #[test]
-fn a_new_producer_has_the_transaction_of_the_old_one_aborted() {
+fn new_producer_aborts_open_transaction_and_fences_old_producer() {
     let mut h = Harness::new();
     let old = h.open("id", &[0]);
     assert_eq!(h.init("id"), Err(ErrorCode::ConcurrentTransactions), "the client must retry after the abort");
@@ -59,15 +59,15 @@ fn a_new_producer_has_the_transaction_of_the_old_one_aborted() {
 }
 
 #[test]
-fn a_producer_waits_until_there_are_producer_ids() {
+fn init_waits_for_producer_ids() {
     let mut h = Harness::new();
     h.broker.has_producer_ids = false;
-    let waits = h.send_init("id", 60_000);
-    assert!(!h.is_answered(waits));
+    let token = h.send_init("id", 60_000);
+    assert!(!h.has_response(token));
     h.event(CoordinatorEvent::ProducerIds { arrived: false });
-    assert_eq!(h.initialized(waits), Err(ErrorCode::CoordinatorLoadInProgress));
-    let waits = h.send_init("id", 60_000);
+    assert_eq!(h.init_result(token), Err(ErrorCode::CoordinatorLoadInProgress));
+    let token = h.send_init("id", 60_000);
     h.broker.has_producer_ids = true;
     h.event(CoordinatorEvent::ProducerIds { arrived: true });
-    assert!(h.initialized(waits).is_ok());
+    assert!(h.init_result(token).is_ok());
 }

@@ -20,27 +20,27 @@ pub(crate) fn assign(spec: &GroupSpec, assignable: &Partitions) -> Assignment {
     let topics: SortedSet<Uuid> =
         spec.members.iter().flat_map(|member| member.topics.iter().copied()).collect();
     let of_topic = |topic: &Uuid| {
-        let exists = spec.partitions.get(topic).copied().unwrap_or(0);
+        let partition_count = spec.partitions.get(topic).copied().unwrap_or(0);
         let partitions = assignable.get(topic).into_iter().flatten().copied();
         let topic = *topic;
-        partitions.filter(move |p| *p < exists).map(move |p| (topic, p))
+        partitions.filter(move |p| *p < partition_count).map(move |p| (topic, p))
     };
     if spec.homogeneous {
         let members: Vec<&StrBytes> = spec.members.iter().map(|member| &member.id).collect();
         let partitions: Vec<TopicPartitionId> = topics.iter().flat_map(of_topic).collect();
-        share_out(spec, &members, &partitions, &mut assignment);
+        assign_partitions(spec, &members, &partitions, &mut assignment);
         return assignment;
     }
     for topic in &topics {
         let subscribed = spec.members.iter().filter(|member| member.topics.contains(topic));
         let members: Vec<&StrBytes> = subscribed.map(|member| &member.id).collect();
         let partitions: Vec<TopicPartitionId> = of_topic(topic).collect();
-        share_out(spec, &members, &partitions, &mut assignment);
+        assign_partitions(spec, &members, &partitions, &mut assignment);
     }
     assignment
 }
 
-fn share_out(
+fn assign_partitions(
     spec: &GroupSpec,
     members: &[&StrBytes],
     partitions: &[TopicPartitionId],
@@ -50,25 +50,25 @@ fn share_out(
         return;
     }
     // Compute the number of members per partition and of partitions per member.
-    let sharing = members.len().div_ceil(partitions.len());
-    let total = sharing * partitions.len();
-    let share = |member: usize| {
+    let members_per_partition = members.len().div_ceil(partitions.len());
+    let total = members_per_partition * partitions.len();
+    let quota = |member: usize| {
         (total * (member + 1)).div_ceil(members.len()) - (total * member).div_ceil(members.len())
     };
     let mut readers: SortedMap<TopicPartitionId, SortedSet<usize>> =
         partitions.iter().map(|partition| (*partition, SortedSet::new())).collect();
-    let mut has: Vec<SortedSet<TopicPartitionId>> = vec![SortedSet::new(); members.len()];
+    let mut member_partitions: Vec<SortedSet<TopicPartitionId>> = vec![SortedSet::new(); members.len()];
     for (index, id) in members.iter().enumerate() {
         let Some(before) = spec.members.iter().find(|member| member.id == **id) else { continue };
-        let kept = before.before.iter().flat_map(|(topic, p)| p.iter().map(|p| (*topic, *p)));
+        let kept = before.previous.iter().flat_map(|(topic, p)| p.iter().map(|p| (*topic, *p)));
         for partition in kept {
             if let Some(readers) = readers.get_mut(&partition) {
                 readers.insert(index);
-                has[index].insert(partition);
+                member_partitions[index].insert(partition);
             }
         }
-        while has[index].len() > share(index) {
-            if let Some(partition) = has[index].pop_first()
+        while member_partitions[index].len() > quota(index) {
+            if let Some(partition) = member_partitions[index].pop_first()
                 && let Some(readers) = readers.get_mut(&partition)
             {
                 readers.remove(&index);
@@ -76,35 +76,35 @@ fn share_out(
         }
     }
     for (partition, readers) in &mut readers {
-        while readers.len() > sharing {
+        while readers.len() > members_per_partition {
             if let Some(index) = readers.pop_first() {
-                has[index].remove(partition);
+                member_partitions[index].remove(partition);
             }
         }
     }
-    let mut open: Vec<usize> = (0..members.len()).filter(|index| has[*index].len() < share(*index)).collect();
+    let mut unfilled: Vec<usize> = (0..members.len()).filter(|index| member_partitions[*index].len() < quota(*index)).collect();
     let mut next = 0;
     for (partition, readers) in &mut readers {
         let mut tried = 0;
         // A partition gets fewer members if all members below their quota already have it.
-        while readers.len() < sharing && tried < open.len() {
-            next %= open.len();
-            let index = open[next];
+        while readers.len() < members_per_partition && tried < unfilled.len() {
+            next %= unfilled.len();
+            let index = unfilled[next];
             if !readers.insert(index) {
                 tried += 1;
                 next += 1;
                 continue;
             }
             tried = 0;
-            has[index].insert(*partition);
-            if has[index].len() >= share(index) {
-                open.remove(next);
+            member_partitions[index].insert(*partition);
+            if member_partitions[index].len() >= quota(index) {
+                unfilled.remove(next);
             } else {
                 next += 1;
             }
         }
     }
-    for (index, partitions) in has.into_iter().enumerate() {
+    for (index, partitions) in member_partitions.into_iter().enumerate() {
         let Some(assigned) = assignment.get_mut(members[index]) else { continue };
         for (topic, partition) in partitions {
             assigned.entry(topic).or_default().insert(partition);
@@ -119,12 +119,12 @@ mod tests {
     use super::super::super::assignor::MemberSpec;
     use super::*;
 
-    fn member(n: usize, topics: &[u128], before: Partitions) -> MemberSpec {
+    fn member(n: usize, topics: &[u128], previous: Partitions) -> MemberSpec {
         MemberSpec {
             id: StrBytes::from_string(format!("m{n:02}")),
             instance_id: None,
             topics: topics.iter().map(|t| Uuid::from_u128(*t)).collect(),
-            before,
+            previous,
         }
     }
 
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn more_members_than_partitions_share_them() {
+    fn members_share_partitions_when_they_outnumber_them() {
         let (spec, assignable) =
             spec((0..5).map(|n| member(n, &[1], Partitions::new())).collect(), &[(1, 2)]);
         let assignment = assign(&spec, &assignable);
@@ -152,20 +152,20 @@ mod tests {
 
     proptest! {
         #[test]
-        fn everything_is_read_by_those_who_subscribe(
-            members in 1_usize..8, topics in prop::collection::vec(1_i32..6, 1..4), odd in any::<bool>(), joining in 0_usize..3,
+        fn every_partition_is_assigned_only_to_subscribers(
+            members in 1_usize..8, topics in prop::collection::vec(1_i32..6, 1..4), heterogeneous in any::<bool>(), joining in 0_usize..3,
         ) {
             let topics: Vec<(u128, i32)> = topics.into_iter().enumerate().map(|(i, p)| (i as u128 + 1, p)).collect();
             let all: Vec<u128> = topics.iter().map(|(t, _)| *t).collect();
-            let wants = |n: usize| if odd && n == 0 { &all[..1] } else { &all[..] };
+            let subscription = |n: usize| if heterogeneous && n == 0 { &all[..1] } else { &all[..] };
             let (first, assignable) =
-                spec((0..members).map(|n| member(n, wants(n), Partitions::new())).collect(), &topics);
+                spec((0..members).map(|n| member(n, subscription(n), Partitions::new())).collect(), &topics);
             let before = assign(&first, &assignable);
-            let again = (0..members + joining).map(|n| {
+            let next_members = (0..members + joining).map(|n| {
                 let id = StrBytes::from_string(format!("m{n:02}"));
-                member(n, wants(n), before.get(&id).cloned().unwrap_or_default())
+                member(n, subscription(n), before.get(&id).cloned().unwrap_or_default())
             });
-            let (second, _) = spec(again.collect(), &topics);
+            let (second, _) = spec(next_members.collect(), &topics);
             for (spec, assignment) in [(&first, &before), (&second, &assign(&second, &assignable))] {
                 let subscribed: SortedSet<Uuid> = spec.members.iter().flat_map(|m| m.topics.iter().copied()).collect();
                 for (topic, partitions) in &assignable {
@@ -179,7 +179,7 @@ mod tests {
                 }
             }
             prop_assert_eq!(assign(&first, &assignable), before.clone(), "the assignment is deterministic");
-            if !odd && joining == 0 {
+            if !heterogeneous && joining == 0 {
                 prop_assert_eq!(assign(&second, &assignable), before, "an unchanged group keeps its assignment");
             }
         }

@@ -10,7 +10,7 @@ use super::state::StateBatch;
 
 /// A request for one share-partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Ask {
+pub enum ShareStateRequest {
     /// InitializeShareGroupState.
     Initialize {
         /// The new state epoch.
@@ -45,7 +45,7 @@ pub enum Ask {
 
 /// The result for one share-partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answer {
+pub struct ShareStateResult {
     pub partition: i32,
     pub error: ErrorCode,
     pub message: Option<StrBytes>,
@@ -58,7 +58,7 @@ pub struct Answer {
     pub batches: Vec<StateBatch>,
 }
 
-impl Answer {
+impl ShareStateResult {
     pub const fn ok(partition: i32) -> Self {
         Self {
             partition,
@@ -79,55 +79,55 @@ impl Answer {
 }
 
 /// The results for one topic.
-pub type TopicAnswers = (Uuid, Vec<Answer>);
+pub type TopicResults = (Uuid, Vec<ShareStateResult>);
 /// A function that builds the response from the results for all share-partitions.
-pub type Respond = fn(Vec<TopicAnswers>) -> ResponseKind;
+pub type ResponseBuilder = fn(Vec<TopicResults>) -> ResponseKind;
 
 /// A response that is still waiting for some of its results.
 #[derive(Debug, Clone)]
-struct Gather {
+struct PartialResponse {
     to: ReplyTo,
-    respond: Respond,
+    build_response: ResponseBuilder,
     topics: Vec<(Uuid, usize)>,
-    answers: Vec<Option<Answer>>,
-    missing: usize,
+    results: Vec<Option<ShareStateResult>>,
+    remaining: usize,
 }
 
 /// The id of a [`PartialResponse`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct GatherId(u64);
+pub(crate) struct ResponseId(u64);
 
 /// The responses that are still waiting for some of their results.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Gathers {
+pub(crate) struct ResponseAggregator {
     next: u64,
-    open: SortedMap<GatherId, Gather>,
+    open: SortedMap<ResponseId, PartialResponse>,
 }
 
-impl Gathers {
+impl ResponseAggregator {
     /// Starts a response, given the number of partitions for each topic.
-    pub(crate) fn begin(&mut self, to: ReplyTo, respond: Respond, topics: Vec<(Uuid, usize)>) -> GatherId {
-        let id = GatherId(self.next);
+    pub(crate) fn start(&mut self, to: ReplyTo, build_response: ResponseBuilder, topics: Vec<(Uuid, usize)>) -> ResponseId {
+        let id = ResponseId(self.next);
         self.next += 1;
-        let missing = topics.iter().map(|(_, partitions)| partitions).sum();
-        self.open.insert(id, Gather { to, respond, topics, answers: vec![None; missing], missing });
+        let remaining = topics.iter().map(|(_, partitions)| partitions).sum();
+        self.open.insert(id, PartialResponse { to, build_response, topics, results: vec![None; remaining], remaining });
         id
     }
 
     /// Sets one result, and sends the response if it was the last.
-    pub(crate) fn answer(&mut self, ctx: &mut Ctx<'_>, id: GatherId, slot: usize, answer: Answer) {
-        let Some(gather) = self.open.get_mut(&id) else { return };
-        let Some(place) = gather.answers.get_mut(slot) else { return };
-        if place.replace(answer).is_none() {
-            gather.missing -= 1;
+    pub(crate) fn set_result(&mut self, ctx: &mut Ctx<'_>, id: ResponseId, slot: usize, result: ShareStateResult) {
+        let Some(partial) = self.open.get_mut(&id) else { return };
+        let Some(entry) = partial.results.get_mut(slot) else { return };
+        if entry.replace(result).is_none() {
+            partial.remaining -= 1;
         }
-        if gather.missing > 0 {
+        if partial.remaining > 0 {
             return;
         }
-        let Some(Gather { to, respond, topics, answers, .. }) = self.open.remove(&id) else { return };
-        let mut answers = answers.into_iter().flatten();
+        let Some(PartialResponse { to, build_response, topics, results, .. }) = self.open.remove(&id) else { return };
+        let mut results = results.into_iter().flatten();
         let topics =
-            topics.into_iter().map(|(id, partitions)| (id, answers.by_ref().take(partitions).collect()));
-        ctx.reply(to, respond(topics.collect()));
+            topics.into_iter().map(|(id, partitions)| (id, results.by_ref().take(partitions).collect()));
+        ctx.reply(to, build_response(topics.collect()));
     }
 }

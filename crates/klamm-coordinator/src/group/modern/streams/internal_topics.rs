@@ -7,31 +7,31 @@ use klamm_wire::messages::TopicName;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::super::refusal::Refusal;
+use super::super::error::ApiError;
 use super::status::{INCORRECTLY_PARTITIONED_TOPICS, MISSING_INTERNAL_TOPICS, MISSING_SOURCE_TOPICS};
 use super::topology::StreamsTopology;
 use crate::host::Host;
 
 /// A topology resolved against the existing topics.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Configured {
+pub(crate) struct ConfiguredTopology {
     /// The subtopologies by id; `None` if source topics are missing or topics are incorrectly
     /// partitioned.
     pub(crate) subtopologies: Option<SortedMap<StrBytes, ConfiguredSubtopology>>,
     /// The internal topics that must be created.
-    pub(crate) missing: Vec<CreatableTopic>,
+    pub(crate) missing_topics: Vec<CreatableTopic>,
     /// The heartbeat status code and detail, if the topology cannot run.
-    pub(crate) trouble: Option<(i8, String)>,
+    pub(crate) error_status: Option<(i8, String)>,
 }
 
-impl Configured {
+impl ConfiguredTopology {
     /// Returns the subtopologies if all topics exist.
     pub(crate) fn ready(&self) -> Option<&SortedMap<StrBytes, ConfiguredSubtopology>> {
-        self.subtopologies.as_ref().filter(|_| self.trouble.is_none())
+        self.subtopologies.as_ref().filter(|_| self.error_status.is_none())
     }
 
     fn failed(status: i8, text: String) -> Self {
-        Self { subtopologies: None, missing: Vec::new(), trouble: Some((status, text)) }
+        Self { subtopologies: None, missing_topics: Vec::new(), error_status: Some((status, text)) }
     }
 }
 
@@ -50,38 +50,38 @@ pub(crate) struct ConfiguredSubtopology {
 }
 
 /// The reason that a topology cannot be configured.
-enum Failure {
+enum ConfigurationError {
     /// The existing topics do not match the topology yet.
     Topics(i8, String),
     /// The topology is invalid.
-    Topology(Refusal),
+    Topology(ApiError),
 }
 
-type Counts = SortedMap<StrBytes, i32>;
+type PartitionCounts = SortedMap<StrBytes, i32>;
 
 /// Computes the task counts and missing internal topics of a topology.
 ///
 /// # Errors
 ///
 /// Returns an error if the topology is invalid regardless of which topics exist.
-pub(crate) fn configure(topology: &StreamsTopology, host: &dyn Host) -> Result<Configured, Refusal> {
-    let configuration = Configuration { topology, host, counts: Counts::new() };
-    match configuration.run() {
+pub(crate) fn configure(topology: &StreamsTopology, host: &dyn Host) -> Result<ConfiguredTopology, ApiError> {
+    let manager = InternalTopicManager { topology, host, counts: PartitionCounts::new() };
+    match manager.run() {
         Ok(configured) => Ok(configured),
-        Err(Failure::Topics(status, text)) => Ok(Configured::failed(status, text)),
-        Err(Failure::Topology(refusal)) => Err(refusal),
+        Err(ConfigurationError::Topics(status, text)) => Ok(ConfiguredTopology::failed(status, text)),
+        Err(ConfigurationError::Topology(api_error)) => Err(api_error),
     }
 }
 
-struct Configuration<'a> {
+struct InternalTopicManager<'a> {
     topology: &'a StreamsTopology,
     host: &'a dyn Host,
     /// The partition counts of internal topics, which may not exist yet.
-    counts: Counts,
+    counts: PartitionCounts,
 }
 
-impl Configuration<'_> {
-    fn run(mut self) -> Result<Configured, Failure> {
+impl InternalTopicManager<'_> {
+    fn run(mut self) -> Result<ConfiguredTopology, ConfigurationError> {
         self.check_sources()?;
         self.counts = self.repartition_counts()?;
         self.enforce_copartitions()?;
@@ -90,36 +90,36 @@ impl Configuration<'_> {
         for (id, subtopology) in &self.topology.subtopologies {
             subtopologies.insert(id.clone(), self.subtopology(subtopology)?);
         }
-        let missing = self.missing(&subtopologies)?;
-        let names: Vec<&StrBytes> = missing.iter().map(|topic| &topic.name.0).collect();
-        let trouble = (!names.is_empty())
+        let missing_topics = self.missing(&subtopologies)?;
+        let names: Vec<&StrBytes> = missing_topics.iter().map(|topic| &topic.name.0).collect();
+        let error_status = (!names.is_empty())
             .then(|| (MISSING_INTERNAL_TOPICS, format!("Internal topics are missing: {}", summary(&names))));
-        Ok(Configured { subtopologies: Some(subtopologies), missing, trouble })
+        Ok(ConfiguredTopology { subtopologies: Some(subtopologies), missing_topics, error_status })
     }
 
-    fn check_sources(&self) -> Result<(), Failure> {
+    fn check_sources(&self) -> Result<(), ConfigurationError> {
         let sources = self.topology.subtopologies.values().flat_map(|s| &s.source_topics);
         let missing: SortedSet<&StrBytes> = sources.filter(|name| self.host.topic(name).is_none()).collect();
         if missing.is_empty() {
             return Ok(());
         }
         let names: Vec<&StrBytes> = missing.into_iter().collect();
-        Err(Failure::Topics(MISSING_SOURCE_TOPICS, format!("Source topics {} are missing.", summary(&names))))
+        Err(ConfigurationError::Topics(MISSING_SOURCE_TOPICS, format!("Source topics {} are missing.", summary(&names))))
     }
 
     /// Returns a topic's actual partition count, or its planned count if it does not exist.
-    fn count(&self, topic: &StrBytes) -> Option<i32> {
+    fn partition_count(&self, topic: &StrBytes) -> Option<i32> {
         self.host.topic(topic).map(|topic| topic.partitions).or_else(|| self.counts.get(topic).copied())
     }
 
-    fn count_or_fail(&self, topic: &StrBytes) -> Result<i32, Failure> {
-        self.count(topic).ok_or_else(unexpected)
+    fn require_partition_count(&self, topic: &StrBytes) -> Result<i32, ConfigurationError> {
+        self.partition_count(topic).ok_or_else(unexpected)
     }
 
     /// Computes the partition counts of repartition topics. Each gets the largest count among the
     /// source topics of the subtopology that produces to it.
-    fn repartition_counts(&self) -> Result<Counts, Failure> {
-        let mut counts = Counts::new();
+    fn repartition_counts(&self) -> Result<PartitionCounts, ConfigurationError> {
+        let mut counts = PartitionCounts::new();
         for source in self.topology.subtopologies.values().flat_map(|s| &s.repartition_source_topics) {
             if source.partitions != 0 {
                 counts.insert(source.name.clone(), source.partitions);
@@ -132,10 +132,10 @@ impl Configuration<'_> {
                     if counts.contains_key(sink) {
                         continue;
                     }
-                    let inner =
+                    let internal_counts =
                         subtopology.repartition_source_topics.iter().filter_map(|t| counts.get(&t.name));
-                    let outer = subtopology.source_topics.iter().filter_map(|topic| self.count(topic));
-                    match inner.copied().chain(outer).max() {
+                    let external_counts = subtopology.source_topics.iter().filter_map(|topic| self.partition_count(topic));
+                    match internal_counts.copied().chain(external_counts).max() {
                         Some(count) => {
                             counts.insert(sink.clone(), count);
                             progress = true;
@@ -165,7 +165,7 @@ impl Configuration<'_> {
     }
 
     /// Ensures that co-partitioned topics have equal partition counts.
-    fn enforce_copartitions(&mut self) -> Result<(), Failure> {
+    fn enforce_copartitions(&mut self) -> Result<(), ConfigurationError> {
         let sources = || self.topology.subtopologies.values().flat_map(|s| &s.repartition_source_topics);
         let fixed: SortedSet<&StrBytes> = sources().filter(|t| t.partitions != 0).map(|t| &t.name).collect();
         let all: SortedSet<&StrBytes> = sources().map(|t| &t.name).collect();
@@ -196,14 +196,14 @@ impl Configuration<'_> {
         topics: &SortedSet<&StrBytes>,
         fixed: &SortedSet<&StrBytes>,
         repartition: &SortedSet<&StrBytes>,
-    ) -> Result<Counts, Failure> {
-        let mut inner = Counts::new();
-        let mut outer = Counts::new();
+    ) -> Result<PartitionCounts, ConfigurationError> {
+        let mut internal_counts = PartitionCounts::new();
+        let mut external_counts = PartitionCounts::new();
         for topic in topics {
-            let counts = if repartition.contains(topic) { &mut inner } else { &mut outer };
-            counts.insert((*topic).clone(), self.count_or_fail(topic)?);
+            let counts = if repartition.contains(topic) { &mut internal_counts } else { &mut external_counts };
+            counts.insert((*topic).clone(), self.require_partition_count(topic)?);
         }
-        let differ = |counts: &Counts| {
+        let mismatch_error = |counts: &PartitionCounts| {
             let counts: Vec<String> =
                 counts.iter().map(|(topic, count)| format!("{topic}={count}")).collect();
             incorrect(format!(
@@ -211,37 +211,37 @@ impl Configuration<'_> {
                 counts.join(", ")
             ))
         };
-        let count = if let Some(count) = outer.values().next() {
-            if outer.values().any(|other| other != count) {
-                return Err(differ(&outer));
+        let count = if let Some(count) = external_counts.values().next() {
+            if external_counts.values().any(|other| other != count) {
+                return Err(mismatch_error(&external_counts));
             }
             *count
         } else if let Some(first) = fixed.first() {
-            let count = self.count_or_fail(first)?;
+            let count = self.require_partition_count(first)?;
             for topic in fixed {
-                if self.count_or_fail(topic)? != count {
-                    return Err(differ(&inner));
+                if self.require_partition_count(topic)? != count {
+                    return Err(mismatch_error(&internal_counts));
                 }
             }
             count
         } else {
-            inner.values().copied().max().unwrap_or(0)
+            internal_counts.values().copied().max().unwrap_or(0)
         };
-        for (topic, has) in &mut inner {
-            if fixed.contains(topic) && *has != count {
+        for (topic, partitions) in &mut internal_counts {
+            if fixed.contains(topic) && *partitions != count {
                 return Err(incorrect(format!(
-                    "Number of partitions [{has}] of repartition topic [{topic}] doesn't match number of partitions \
+                    "Number of partitions [{partitions}] of repartition topic [{topic}] doesn't match number of partitions \
                      [{count}] of the source topic."
                 )));
             }
-            *has = count;
+            *partitions = count;
         }
-        Ok(inner)
+        Ok(internal_counts)
     }
 
     /// Gives each changelog topic one partition per task.
-    fn count_changelogs(&mut self) -> Result<(), Failure> {
-        let mut counts = Counts::new();
+    fn count_changelogs(&mut self) -> Result<(), ConfigurationError> {
+        let mut counts = PartitionCounts::new();
         for (id, subtopology) in &self.topology.subtopologies {
             let Some(tasks) = self.tasks(subtopology)? else {
                 return Err(invalid(format!("No source topics found for subtopology {id}")));
@@ -253,13 +253,13 @@ impl Configuration<'_> {
     }
 
     /// Returns a subtopology's task count: the largest partition count among its source topics.
-    fn tasks(&self, subtopology: &Subtopology) -> Result<Option<i32>, Failure> {
-        let inner = subtopology.repartition_source_topics.iter().map(|topic| &topic.name);
-        let counts = subtopology.source_topics.iter().chain(inner).map(|topic| self.count_or_fail(topic));
+    fn tasks(&self, subtopology: &Subtopology) -> Result<Option<i32>, ConfigurationError> {
+        let internal_counts = subtopology.repartition_source_topics.iter().map(|topic| &topic.name);
+        let counts = subtopology.source_topics.iter().chain(internal_counts).map(|topic| self.require_partition_count(topic));
         Ok(counts.collect::<Result<Vec<_>, _>>()?.into_iter().max())
     }
 
-    fn subtopology(&self, subtopology: &Subtopology) -> Result<ConfiguredSubtopology, Failure> {
+    fn subtopology(&self, subtopology: &Subtopology) -> Result<ConfiguredSubtopology, ConfigurationError> {
         let internal = |topics: &[TopicInfo]| {
             let topics = topics.iter().map(|topic| {
                 let partitions = match topic.partitions {
@@ -286,13 +286,13 @@ impl Configuration<'_> {
     fn missing(
         &self,
         subtopologies: &SortedMap<StrBytes, ConfiguredSubtopology>,
-    ) -> Result<Vec<CreatableTopic>, Failure> {
+    ) -> Result<Vec<CreatableTopic>, ConfigurationError> {
         let internal =
             subtopologies.values().flat_map(|s| s.repartition_sources.values().chain(s.changelogs.values()));
         let wanted: SortedMap<&StrBytes, &TopicInfo> = internal.map(|topic| (&topic.name, topic)).collect();
         let mut missing = Vec::new();
         for (name, topic) in wanted {
-            match self.host.topic(name).map(|there| there.partitions) {
+            match self.host.topic(name).map(|existing| existing.partitions) {
                 None => missing.push(creatable(topic)),
                 Some(found) if found == topic.partitions => {}
                 Some(found) => {
@@ -320,18 +320,18 @@ fn creatable(topic: &TopicInfo) -> CreatableTopic {
         .with_configs(configs.collect())
 }
 
-fn incorrect(text: String) -> Failure {
-    Failure::Topics(INCORRECTLY_PARTITIONED_TOPICS, text)
+fn incorrect(text: String) -> ConfigurationError {
+    ConfigurationError::Topics(INCORRECTLY_PARTITIONED_TOPICS, text)
 }
 
-fn invalid(text: impl Into<String>) -> Failure {
-    Failure::Topology(Refusal::new(ErrorCode::StreamsInvalidTopology, text))
+fn invalid(text: impl Into<String>) -> ConfigurationError {
+    ConfigurationError::Topology(ApiError::new(ErrorCode::StreamsInvalidTopology, text))
 }
 
 /// Returns the error for cases in which Kafka throws an exception that clients see only as
 /// `UNKNOWN_SERVER_ERROR`.
-fn unexpected() -> Failure {
-    Failure::Topology(ErrorCode::UnknownServerError.into())
+fn unexpected() -> ConfigurationError {
+    ConfigurationError::Topology(ErrorCode::UnknownServerError.into())
 }
 
 /// Formats the first three names and the number of remaining ones.

@@ -12,102 +12,102 @@ use klamm_wire::messages::describe_share_group_offsets_response::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::alteration::OffsetsAlteration;
-use super::deletion::OffsetsDeletion;
-use crate::group::gather::{GatherId, Gathers};
-use crate::share_coordinator::ask::{Answer, Ask};
+use super::alter_offsets_response::PendingAlterOffsets;
+use super::delete_offsets_response::PendingDeleteOffsets;
+use crate::group::aggregate::{ResponseId, ResponseAggregator};
+use crate::share_coordinator::request::{ShareStateResult, ShareStateRequest};
 use crate::share_coordinator::key::SharePartitionKey;
 
 /// Requests to the share coordinator, one per share-partition.
-pub type Asks = Vec<(SharePartitionKey, Ask)>;
+pub type PersisterRequests = Vec<(SharePartitionKey, ShareStateRequest)>;
 /// The share coordinator's results, one per share-partition.
-pub type Answers = Vec<(SharePartitionKey, Answer)>;
+pub type PersisterResults = Vec<(SharePartitionKey, ShareStateResult)>;
 
 /// An opaque handle for the operation to resume. The broker returns it with the share coordinator's
 /// results.
 #[derive(Debug, Clone)]
-pub struct ShareAsked(pub(crate) AskedFor);
+pub struct PersisterCallback(pub(crate) PersisterOperation);
 
 /// The operation behind a [`PersisterCallback`].
 #[derive(Debug, Clone)]
-pub(crate) enum AskedFor {
+pub(crate) enum PersisterOperation {
     /// Initializes the state of a group's subscribed partitions.
     Initialize(StrBytes),
     /// Deletes the state of a group that is being deleted.
-    Delete(ShareDeletion),
+    Delete(PendingGroupDeletion),
     /// Reads a group's start offsets.
-    Offsets(OffsetsAsked),
+    DescribeOffsets(PendingDescribeOffsets),
     /// Resets a group's start offsets.
-    Alter(OffsetsAlteration),
+    AlterOffsets(PendingAlterOffsets),
     /// Deletes a group's state for some topics.
-    DeleteOffsets(OffsetsDeletion),
+    DeleteOffsets(PendingDeleteOffsets),
 }
 
-impl AskedFor {
+impl PersisterOperation {
     /// Returns the group id.
     pub(crate) const fn group(&self) -> &StrBytes {
         match self {
             Self::Initialize(group) => group,
             Self::Delete(deletion) => &deletion.group,
-            Self::Offsets(asked) => &asked.group,
-            Self::Alter(alteration) => &alteration.group,
+            Self::DescribeOffsets(pending) => &pending.group,
+            Self::AlterOffsets(alteration) => &alteration.group,
             Self::DeleteOffsets(deletion) => &deletion.group,
         }
     }
 
     /// Fails the client's request, because the share coordinator was not called or this broker can
     /// no longer handle its results.
-    pub(crate) fn refused(self, gathers: &mut Gathers, ctx: &mut Ctx<'_>, error: ErrorCode) {
+    pub(crate) fn fail(self, aggregator: &mut ResponseAggregator, ctx: &mut Ctx<'_>, error: ErrorCode) {
         match self {
             // The next heartbeat of a member retries.
             Self::Initialize(_) => {}
             Self::Delete(deletion) => {
-                let (gather, slot, result) = deletion.refused(error);
-                gathers.deleted(ctx, gather, slot, result);
+                let (response_id, slot, result) = deletion.error_result(error);
+                aggregator.set_delete_result(ctx, response_id, slot, result);
             }
-            Self::Offsets(asked) => {
-                let (gather, slot) = (asked.gather, asked.slot);
-                gathers.share_offsets_described(ctx, gather, slot, asked.refused(error));
+            Self::DescribeOffsets(pending) => {
+                let (response_id, slot) = (pending.response_id, pending.slot);
+                aggregator.set_share_offsets_result(ctx, response_id, slot, pending.error_result(error));
             }
-            Self::Alter(alteration) => alteration.refused(ctx, error),
-            Self::DeleteOffsets(deletion) => deletion.refused(ctx, error),
+            Self::AlterOffsets(alteration) => alteration.fail(ctx, error),
+            Self::DeleteOffsets(deletion) => deletion.failed(ctx, error),
         }
     }
 }
 
 /// A share group's pending entry in a DeleteGroups response.
 #[derive(Debug, Clone)]
-pub(crate) struct ShareDeletion {
+pub(crate) struct PendingGroupDeletion {
     pub(crate) group: StrBytes,
-    pub(super) gather: GatherId,
+    pub(super) response_id: ResponseId,
     /// The index of the entry in the response.
     pub(super) slot: usize,
 }
 
-impl ShareDeletion {
+impl PendingGroupDeletion {
     /// Returns the entry for a group that could not be deleted.
-    pub(crate) fn refused(self, error: ErrorCode) -> (GatherId, usize, DeletableGroupResult) {
+    pub(crate) fn error_result(self, error: ErrorCode) -> (ResponseId, usize, DeletableGroupResult) {
         let result = DeletableGroupResult::default()
             .with_group_id(GroupId::from(self.group))
             .with_error_code(error.code());
-        (self.gather, self.slot, result)
+        (self.response_id, self.slot, result)
     }
 }
 
 /// A group's pending entry in a DescribeShareGroupOffsets response.
 #[derive(Debug, Clone)]
-pub struct OffsetsAsked {
+pub struct PendingDescribeOffsets {
     pub(crate) group: StrBytes,
-    pub(crate) gather: GatherId,
+    pub(crate) response_id: ResponseId,
     /// The index of the entry in the response.
     pub(crate) slot: usize,
     /// The results for topics that do not exist.
     pub(crate) unknown: Vec<TopicOffsets>,
 }
 
-impl OffsetsAsked {
+impl PendingDescribeOffsets {
     /// Returns the entry for a group whose offsets could not be read.
-    pub(crate) fn refused(self, error: ErrorCode) -> GroupOffsets {
+    pub(crate) fn error_result(self, error: ErrorCode) -> GroupOffsets {
         GroupOffsets::default().with_group_id(GroupId::from(self.group)).with_error_code(error.code())
     }
 }

@@ -11,7 +11,7 @@ use klamm_wire::messages::share_group_describe_response::DescribedGroup as Share
 use klamm_wire::messages::streams_group_describe_response::DescribedGroup as StreamsDescribed;
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::group::modern::refusal::Refusal;
+use crate::group::modern::error::ApiError;
 use crate::group::{GroupCoordinator, parked};
 use crate::host::Host;
 
@@ -19,7 +19,7 @@ impl GroupCoordinator {
     /// Handles one group of a DescribeGroups request.
     pub fn describe(&self, id: &GroupId, version: i16) -> DescribedGroup {
         match self.shards.serving(self.partition_for(id)) {
-            Ok(led) => led.state.describe(id, version),
+            Ok(owned) => owned.state.describe(id, version),
             Err(error) => DescribedGroup::default().with_group_id(id.clone()).with_error_code(error.code()),
         }
     }
@@ -27,7 +27,7 @@ impl GroupCoordinator {
     /// Handles one group of a ConsumerGroupDescribe request.
     pub fn describe_consumer(&self, host: &dyn Host, id: &GroupId) -> ConsumerDescribed {
         match self.shards.serving(self.partition_for(id)) {
-            Ok(led) => led.state.describe_consumer(host, id, self.config.consumer.default_assignor().name()),
+            Ok(owned) => owned.state.describe_consumer(host, id, self.config.consumer.default_assignor().name()),
             Err(error) => {
                 ConsumerDescribed::default().with_group_id(id.clone()).with_error_code(error.code())
             }
@@ -37,14 +37,14 @@ impl GroupCoordinator {
     /// Handles one group of a ShareGroupDescribe request.
     pub fn describe_share(&self, host: &dyn Host, id: &GroupId) -> ShareDescribed {
         match self.shards.serving(self.partition_for(id)) {
-            Ok(led) => led.state.describe_share(host, id),
+            Ok(owned) => owned.state.describe_share(host, id),
             Err(error) => {
                 // Unlike ConsumerGroupDescribe, this includes an error message
                 // (`ShareGroupDescribeRequest.getErrorDescribedGroupList`).
                 ShareDescribed::default()
                     .with_group_id(id.clone())
                     .with_error_code(error.code())
-                    .with_error_message(Refusal::from(error).told())
+                    .with_error_message(ApiError::from(error).message_or_default())
             }
         }
     }
@@ -56,7 +56,7 @@ impl GroupCoordinator {
             false => self.shards.serving(self.partition_for(id)),
         };
         match shard {
-            Ok(led) => led.state.describe_streams(id),
+            Ok(owned) => owned.state.describe_streams(id),
             Err(error) => StreamsDescribed::default().with_group_id(id.clone()).with_error_code(error.code()),
         }
     }
@@ -69,11 +69,11 @@ impl GroupCoordinator {
     /// incomplete.
     pub fn list(&self, states: &[StrBytes], types: &[StrBytes]) -> Result<Vec<ListedGroup>, ErrorCode> {
         let mut groups = Vec::new();
-        for led in self.shards.iter() {
-            if !led.log.is_serving() {
+        for owned in self.shards.iter() {
+            if !owned.log.is_serving() {
                 return Err(ErrorCode::CoordinatorLoadInProgress);
             }
-            groups.extend(led.state.list(states, types));
+            groups.extend(owned.state.list(states, types));
         }
         groups.sort_by(|a, b| a.group_id.cmp(&b.group_id));
         Ok(groups)
@@ -90,20 +90,20 @@ impl GroupCoordinator {
         let mut distinct: indexmap::IndexSet<StrBytes, std::hash::BuildHasherDefault<rustc_hash::FxHasher>> =
             indexmap::IndexSet::default();
         distinct.extend(groups.into_iter().map(|group| group.0));
-        let gather = self.gathers.delete(ctx, parked(rc), distinct.len());
+        let response_id = self.aggregator.start_delete(ctx, parked(rc), distinct.len());
         let mut by_partition: SortedMap<i32, Vec<(usize, StrBytes)>> = SortedMap::new();
         for (slot, group) in distinct.into_iter().enumerate() {
             by_partition.entry(self.partition_for(&group)).or_default().push((slot, group));
         }
         for (partition, groups) in by_partition {
             match self.serving(host, ctx, partition) {
-                Ok((shard, mut env)) => shard.delete_groups(&mut env, gather, groups),
+                Ok((shard, mut env)) => shard.delete_groups(&mut env, response_id, groups),
                 Err(error) => {
                     for (slot, group) in groups {
                         let result = DeletableGroupResult::default()
                             .with_group_id(GroupId::from(group))
                             .with_error_code(error.code());
-                        self.gathers.deleted(ctx, gather, slot, result);
+                        self.aggregator.set_delete_result(ctx, response_id, slot, result);
                     }
                 }
             }

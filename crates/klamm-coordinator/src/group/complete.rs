@@ -3,107 +3,107 @@
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{LeaveGroupResponse, OffsetDeleteResponse, ResponseKind};
 
-use super::done::Done;
+use super::deferred::DeferredEvent;
 use super::env::Env;
 use super::modern::consumer::heartbeat::error_response;
-use super::modern::share::asked::{AskedFor, ShareAsked};
+use super::modern::share::pending::{PersisterOperation, PersisterCallback};
 use super::modern::share::heartbeat::error_response as share_error_response;
 use super::modern::streams::heartbeat::error_response as streams_error_response;
 use super::reply;
 use super::shard::Shard;
-use super::write::Failure;
+use super::write::WriteFailure;
 
 impl Shard {
     /// Runs a deferred event. `result` is `Ok` if its records were committed.
-    pub(crate) fn finish(&mut self, env: &mut Env<'_, '_>, done: Done, result: Result<(), Failure>) {
+    pub(crate) fn complete_deferred(&mut self, env: &mut Env<'_, '_>, deferred: DeferredEvent, result: Result<(), WriteFailure>) {
         let failure = result.err();
         let error = failure.map(|failure| failure.error);
-        match done {
-            Done::Nothing => {}
-            Done::NewGroup { group } => {
-                if let Some(Failure { error, in_log: false }) = failure {
-                    self.forget_new_group(env, &group, error);
+        match deferred {
+            DeferredEvent::Noop => {}
+            DeferredEvent::NewGroup { group } => {
+                if let Some(WriteFailure { error, in_log: false }) = failure {
+                    self.revert_new_group(env, &group, error);
                 }
             }
-            Done::Sync { group, generation, assignments } => {
-                self.finish_sync(env, &group, generation, &assignments, error);
+            DeferredEvent::Sync { group, generation, assignments } => {
+                self.complete_sync(env, &group, generation, &assignments, error);
             }
-            Done::StaticJoin(join) => self.finish_static_join(env, *join, failure),
-            Done::Heartbeat { to, error: answer } => {
-                reply::heartbeat(env.ctx, to, error.unwrap_or(answer));
+            DeferredEvent::StaticJoin(join) => self.complete_static_join(env, *join, failure),
+            DeferredEvent::Heartbeat { to, error: response_error } => {
+                reply::heartbeat(env.ctx, to, error.unwrap_or(response_error));
             }
-            Done::ConsumerHeartbeat { to, response } => {
+            DeferredEvent::ConsumerHeartbeat { to, response } => {
                 let response = match error {
                     None => *response,
                     Some(error) => error_response(error.into()),
                 };
                 env.ctx.reply(to, ResponseKind::ConsumerGroupHeartbeat(response));
             }
-            Done::ShareHeartbeat { to, response, group, initialize } => {
+            DeferredEvent::ShareHeartbeat { to, response, group, initialize } => {
                 let response = match error {
                     None => *response,
                     Some(error) => share_error_response(error.into()),
                 };
                 env.ctx.reply(to, ResponseKind::ShareGroupHeartbeat(response));
-                if let Some(asks) = initialize.filter(|_| error.is_none()) {
-                    env.host.ask_share_coordinator(env.ctx, asks, ShareAsked(AskedFor::Initialize(group)));
+                if let Some(requests) = initialize.filter(|_| error.is_none()) {
+                    env.host.call_share_coordinator(env.ctx, requests, PersisterCallback(PersisterOperation::Initialize(group)));
                 }
             }
-            Done::StreamsHeartbeat { to, response, group, missing } => match error {
-                None => Self::finish_streams_heartbeat(env, to, *response, &group, missing),
+            DeferredEvent::StreamsHeartbeat { to, response, group, missing_topics } => match error {
+                None => Self::complete_streams_heartbeat(env, to, *response, &group, missing_topics),
                 Some(error) => {
                     let response = streams_error_response(error.into());
                     env.ctx.reply(to, ResponseKind::StreamsGroupHeartbeat(response));
                 }
             },
-            Done::ShareAsk { asked, asks } => match error {
-                None => env.host.ask_share_coordinator(env.ctx, asks, asked),
-                Some(error) => asked.0.refused(env.gathers, env.ctx, error),
+            DeferredEvent::PersisterCall { callback, requests } => match error {
+                None => env.host.call_share_coordinator(env.ctx, requests, callback),
+                Some(error) => callback.0.fail(env.aggregator, env.ctx, error),
             },
-            Done::ShareOffsetsDeleted(deletion) => match error {
+            DeferredEvent::ShareOffsetsDeleted(deletion) => match error {
                 None => deletion.reply(env.ctx),
-                Some(error) => deletion.refused(env.ctx, error),
+                Some(error) => deletion.failed(env.ctx, error),
             },
-            Done::MemberJoin(join) => self.finish_member_join(env, *join, error),
-            Done::MemberSync { group, member, asker, response } => match error {
-                None => self.finish_member_sync(env, &group, &member, asker, *response),
-                Some(error) => reply::sync_error(env.ctx, asker, error),
+            DeferredEvent::MemberJoin(join) => self.complete_member_join(env, *join, error),
+            DeferredEvent::MemberSync { group, member, requester, response } => match error {
+                None => self.complete_member_sync(env, &group, &member, requester, *response),
+                Some(error) => reply::sync_error(env.ctx, requester, error),
             },
-            Done::Leave { asker, response } => {
+            DeferredEvent::Leave { requester, response } => {
                 let response = match error {
                     None => response,
                     Some(error) => LeaveGroupResponse::default().with_error_code(error.code()),
                 };
-                reply::leave(env.ctx, asker, response);
+                reply::leave(env.ctx, requester, response);
             }
-            Done::Commit { to, refused, mut topics } => {
+            DeferredEvent::Commit { to, rejected, mut topics } => {
                 if let Some(error) = error {
                     for partition in topics.iter_mut().flat_map(|t| &mut t.partitions) {
                         partition.error_code = error.code();
                     }
                 }
-                env.ctx.reply(to, ResponseKind::OffsetCommit(reply::commit(refused, topics)));
+                env.ctx.reply(to, ResponseKind::OffsetCommit(reply::commit(rejected, topics)));
             }
-            Done::TxnCommit { to, version, mut response } => {
+            DeferredEvent::TxnCommit { to, version, mut response } => {
                 if let Some(error) = error {
                     super::offsets::txn::fail(&mut response, error);
                 }
                 super::offsets::txn::reply(env.ctx, to, version, response);
             }
-            Done::Marker { id, mut outcome } => {
+            DeferredEvent::Marker { id, mut outcome } => {
                 if let Some(failure) = failure {
                     outcome.error = super::offsets::txn::marker_error(failure);
                 }
                 env.host.marker_written(env.ctx, id, outcome);
             }
-            Done::OffsetDelete { to, response } => {
+            DeferredEvent::OffsetDelete { to, response } => {
                 let response = match error {
                     None => response,
                     Some(error) => OffsetDeleteResponse::default().with_error_code(error.code()),
                 };
                 env.ctx.reply(to, ResponseKind::OffsetDelete(response));
             }
-            Done::Fetch { gather, slot, version, mut group } => {
+            DeferredEvent::Fetch { response_id, slot, version, mut group } => {
                 if let Some(error) = error {
                     // Consumers older than 3.9 do not retry COORDINATOR_NOT_AVAILABLE here.
                     let error = match error {
@@ -112,14 +112,14 @@ impl Shard {
                     };
                     reply::fail_fetch(&mut group, version, error);
                 }
-                env.gathers.fetched(env.ctx, gather, slot, group);
+                env.aggregator.set_fetch_result(env.ctx, response_id, slot, group);
             }
-            Done::Delete { gather, results } => {
+            DeferredEvent::Delete { response_id, results } => {
                 for (slot, mut result) in results {
                     if let Some(error) = error {
                         result.error_code = error.code();
                     }
-                    env.gathers.deleted(env.ctx, gather, slot, result);
+                    env.aggregator.set_delete_result(env.ctx, response_id, slot, result);
                 }
             }
         }

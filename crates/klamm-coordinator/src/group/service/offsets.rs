@@ -16,12 +16,12 @@ impl GroupCoordinator {
         ctx: &mut Ctx<'_>,
         rc: &RequestContext,
         request: OffsetCommitRequest,
-        refused: Vec<OffsetCommitResponseTopic>,
+        rejected: Vec<OffsetCommitResponseTopic>,
     ) {
         match self.shard_of(host, ctx, &request.group_id) {
-            Ok((shard, mut env)) => shard.commit(&mut env, rc, request, refused),
+            Ok((shard, mut env)) => shard.commit(&mut env, rc, request, rejected),
             Err(error) => {
-                let response = reply::commit(refused, commit::commit_error(&request, error));
+                let response = reply::commit(rejected, commit::commit_error(&request, error));
                 ctx.reply(rc.reply_to, ResponseKind::OffsetCommit(response));
             }
         }
@@ -36,14 +36,14 @@ impl GroupCoordinator {
         require_stable: bool,
         groups: Vec<GroupFetch>,
     ) {
-        let gather = self.gathers.fetch(ctx, parked(rc), groups.len());
+        let response_id = self.aggregator.start_fetch(ctx, parked(rc), groups.len());
         for (slot, fetch) in groups.into_iter().enumerate() {
             match self.shard_of(host, ctx, &fetch.group) {
                 Ok((shard, mut env)) => {
-                    shard.fetch_offsets(&mut env, gather, slot, rc.api_version, require_stable, fetch)
+                    shard.fetch_offsets(&mut env, response_id, slot, rc.api_version, require_stable, fetch)
                 }
                 Err(error) => {
-                    self.gathers.fetched(ctx, gather, slot, fetch.error(rc.api_version, error));
+                    self.aggregator.set_fetch_result(ctx, response_id, slot, fetch.error(rc.api_version, error));
                 }
             }
         }
@@ -58,7 +58,7 @@ impl GroupCoordinator {
         request: OffsetDeleteRequest,
         response: OffsetDeleteResponse,
     ) {
-        match self.shard_of_named(host, ctx, &request.group_id) {
+        match self.shard_of_valid_group(host, ctx, &request.group_id) {
             Ok((shard, mut env)) => shard.delete_offsets(&mut env, rc, request, response),
             Err(error) => {
                 let response = OffsetDeleteResponse::default().with_error_code(error.code());

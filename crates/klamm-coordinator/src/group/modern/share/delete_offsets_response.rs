@@ -6,54 +6,54 @@ use klamm_wire::messages::delete_share_group_offsets_response::DeleteShareGroupO
 use klamm_wire::messages::{DeleteShareGroupOffsetsResponse, ResponseKind, TopicName};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use super::super::refusal::Refusal;
-use crate::share_coordinator::ask::Answer;
+use super::super::error::ApiError;
+use crate::share_coordinator::request::ShareStateResult;
 use crate::share_coordinator::key::SharePartitionKey;
 
 /// A DeleteShareGroupOffsets request that is waiting for the share coordinator.
 #[derive(Debug, Clone)]
-pub(crate) struct OffsetsDeletion {
+pub(crate) struct PendingDeleteOffsets {
     pub(crate) group: StrBytes,
     pub(super) to: ReplyTo,
     /// The topics whose state is being deleted.
     pub(super) topics: SortedMap<Uuid, StrBytes>,
     /// The results for topics that were rejected or could not be deleted.
-    pub(super) refused: Vec<DeletedTopic>,
+    pub(super) failed: Vec<DeletedTopic>,
 }
 
-impl OffsetsDeletion {
+impl PendingDeleteOffsets {
     /// Responds with a top-level error.
-    pub(crate) fn refused(self, ctx: &mut Ctx<'_>, error: ErrorCode) {
-        refuse(ctx, self.to, error.into());
+    pub(crate) fn failed(self, ctx: &mut Ctx<'_>, error: ErrorCode) {
+        reply_error(ctx, self.to, error.into());
     }
 
     /// Moves the topics that the share coordinator failed to delete to the error results.
-    pub(super) fn note(&mut self, answers: &[(SharePartitionKey, Answer)]) {
-        for (key, answer) in answers.iter().filter(|(_, answer)| answer.error != ErrorCode::None) {
+    pub(super) fn record_errors(&mut self, results: &[(SharePartitionKey, ShareStateResult)]) {
+        for (key, result) in results.iter().filter(|(_, result)| result.error != ErrorCode::None) {
             if let Some(name) = self.topics.remove(&key.topic_id) {
-                let message = answer.error.message().map(StrBytes::from_static_str);
-                self.refused.push(topic(name, key.topic_id, answer.error, message));
+                let message = result.error.message().map(StrBytes::from_static_str);
+                self.failed.push(topic(name, key.topic_id, result.error, message));
             }
         }
     }
 
     /// Builds the response, with the deleted topics first.
-    fn answer(self) -> (ReplyTo, DeleteShareGroupOffsetsResponse) {
-        let forgotten = self.topics.into_iter().map(|(id, name)| topic(name, id, ErrorCode::None, None));
-        let topics = forgotten.chain(self.refused).collect();
+    fn into_response(self) -> (ReplyTo, DeleteShareGroupOffsetsResponse) {
+        let deleted = self.topics.into_iter().map(|(id, name)| topic(name, id, ErrorCode::None, None));
+        let topics = deleted.chain(self.failed).collect();
         (self.to, DeleteShareGroupOffsetsResponse::default().with_responses(topics))
     }
 
     /// Handles the share coordinator's results when this broker is no longer the group's
     /// coordinator.
-    pub(crate) fn abandoned(mut self, ctx: &mut Ctx<'_>, answers: &[(SharePartitionKey, Answer)]) {
-        self.note(answers);
-        if self.topics.is_empty() { self.reply(ctx) } else { self.refused(ctx, ErrorCode::NotCoordinator) }
+    pub(crate) fn complete_after_resignation(mut self, ctx: &mut Ctx<'_>, results: &[(SharePartitionKey, ShareStateResult)]) {
+        self.record_errors(results);
+        if self.topics.is_empty() { self.reply(ctx) } else { self.failed(ctx, ErrorCode::NotCoordinator) }
     }
 
     /// Sends the response.
     pub(crate) fn reply(self, ctx: &mut Ctx<'_>) {
-        let (to, response) = self.answer();
+        let (to, response) = self.into_response();
         ctx.reply(to, ResponseKind::DeleteShareGroupOffsets(response));
     }
 }
@@ -68,9 +68,9 @@ pub(super) fn topic(name: StrBytes, id: Uuid, error: ErrorCode, message: Option<
 }
 
 /// Sends a response with a top-level error.
-pub(super) fn refuse(ctx: &mut Ctx<'_>, to: ReplyTo, refusal: Refusal) {
+pub(super) fn reply_error(ctx: &mut Ctx<'_>, to: ReplyTo, api_error: ApiError) {
     let response = DeleteShareGroupOffsetsResponse::default()
-        .with_error_code(refusal.error.code())
-        .with_error_message(refusal.told());
+        .with_error_code(api_error.error.code())
+        .with_error_message(api_error.message_or_default());
     ctx.reply(to, ResponseKind::DeleteShareGroupOffsets(response));
 }

@@ -8,7 +8,7 @@ use klamm_wire::messages::{
 
 use crate::group::GroupCoordinator;
 use crate::group::modern::consumer::heartbeat;
-use crate::group::modern::refusal::Refusal;
+use crate::group::modern::error::ApiError;
 use crate::group::modern::share::heartbeat as share_heartbeat;
 use crate::group::modern::streams::{heartbeat as streams_heartbeat, validate as streams_validate};
 use crate::host::Host;
@@ -23,13 +23,13 @@ impl GroupCoordinator {
         request: ConsumerGroupHeartbeatRequest,
     ) {
         let shard = match heartbeat::validate(&self.config, &request, rc.api_version) {
-            Ok(()) => self.shard_of(host, ctx, &request.group_id).map_err(Refusal::from),
-            Err(refusal) => Err(refusal),
+            Ok(()) => self.shard_of(host, ctx, &request.group_id).map_err(ApiError::from),
+            Err(api_error) => Err(api_error),
         };
         match shard {
             Ok((shard, mut env)) => shard.consumer_heartbeat(&mut env, rc, request),
-            Err(refusal) => {
-                let response = heartbeat::error_response(refusal);
+            Err(api_error) => {
+                let response = heartbeat::error_response(api_error);
                 ctx.reply(rc.reply_to, ResponseKind::ConsumerGroupHeartbeat(response));
             }
         }
@@ -44,13 +44,13 @@ impl GroupCoordinator {
         request: ShareGroupHeartbeatRequest,
     ) {
         let shard = match share_heartbeat::validate(&request) {
-            Ok(()) => self.shard_of(host, ctx, &request.group_id).map_err(Refusal::from),
-            Err(refusal) => Err(refusal),
+            Ok(()) => self.shard_of(host, ctx, &request.group_id).map_err(ApiError::from),
+            Err(api_error) => Err(api_error),
         };
         match shard {
             Ok((shard, mut env)) => shard.share_heartbeat(&mut env, rc, request),
-            Err(refusal) => {
-                let response = share_heartbeat::error_response(refusal);
+            Err(api_error) => {
+                let response = share_heartbeat::error_response(api_error);
                 ctx.reply(rc.reply_to, ResponseKind::ShareGroupHeartbeat(response));
             }
         }
@@ -65,13 +65,13 @@ impl GroupCoordinator {
         request: StreamsGroupHeartbeatRequest,
     ) {
         let shard = match streams_validate::validate(&request) {
-            Ok(()) => self.shard_of(host, ctx, &request.group_id).map_err(Refusal::from),
-            Err(refusal) => Err(refusal),
+            Ok(()) => self.shard_of(host, ctx, &request.group_id).map_err(ApiError::from),
+            Err(api_error) => Err(api_error),
         };
         match shard {
             Ok((shard, mut env)) => shard.streams_heartbeat(&mut env, rc, request),
-            Err(refusal) => {
-                let response = streams_heartbeat::error_response(refusal);
+            Err(api_error) => {
+                let response = streams_heartbeat::error_response(api_error);
                 ctx.reply(rc.reply_to, ResponseKind::StreamsGroupHeartbeat(response));
             }
         }

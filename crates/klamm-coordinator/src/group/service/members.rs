@@ -6,7 +6,7 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::group::classic::join::Join;
+use crate::group::classic::join::JoinParams;
 use crate::group::{GroupCoordinator, parked, reply};
 use crate::host::Host;
 
@@ -31,7 +31,7 @@ impl GroupCoordinator {
             return reply::join_error(ctx, parked(rc), request.member_id, error);
         }
         match self.shard_of(host, ctx, &request.group_id) {
-            Ok((shard, mut env)) => shard.join(&mut env, Join::new(rc, request)),
+            Ok((shard, mut env)) => shard.join(&mut env, JoinParams::new(rc, request)),
             Err(error) => reply::join_error(ctx, parked(rc), StrBytes::default(), error),
         }
     }
@@ -85,7 +85,7 @@ impl GroupCoordinator {
         rc: &RequestContext,
         request: LeaveGroupRequest,
     ) {
-        match self.shard_of_named(host, ctx, &request.group_id) {
+        match self.shard_of_valid_group(host, ctx, &request.group_id) {
             Ok((shard, mut env)) => shard.leave(&mut env, rc, request),
             Err(error) => {
                 let response = LeaveGroupResponse::default().with_error_code(error.code());

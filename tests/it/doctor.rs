@@ -11,7 +11,7 @@ mod transactions;
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm_doctor::{Finding, Level, Observed, Thresholds, Wishes, findings, look, score};
+use klamm_doctor::{Finding, Level, Observed, Thresholds, CollectOptions, findings, collect, score};
 use klamm_tests::{PATIENCE, wait_until};
 
 /// Returns a builder for a cluster with no findings.
@@ -27,8 +27,8 @@ fn limits() -> Thresholds {
 /// Inspects the cluster, sampling its groups for the duration `watch`.
 fn seen(bootstrap: &str, watch: Duration) -> Observed {
     let wishes =
-        Wishes { watch, patience: PATIENCE, transaction: Duration::from_secs(60), ..Wishes::default() };
-    look(bootstrap, &wishes).unwrap()
+        CollectOptions { sample_duration: watch, timeout: PATIENCE, max_transaction_age: Duration::from_secs(60), ..CollectOptions::default() };
+    collect(bootstrap, &wishes).unwrap()
 }
 
 /// Returns the findings of a single inspection.

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-pub(crate) use klamm_doctor::client::{ClientSecurityConfig, Cluster, Connection, Position, Topic, check};
+pub(crate) use klamm_doctor::client::{ClientSecurityConfig, Cluster, Connection, OffsetSpec, Topic, check_error};
 
 use crate::errors::UsageError;
 
@@ -22,7 +22,7 @@ pub(crate) struct Bootstrap {
 impl Bootstrap {
     pub(crate) fn connect(&self) -> anyhow::Result<Cluster> {
         let (servers, security) = self.resolve()?;
-        Cluster::enter(&servers, security)
+        Cluster::connect_with(&servers, security)
     }
 
     /// Returns the bootstrap servers and the security settings.

@@ -12,7 +12,7 @@ use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::{ErrorCode, Record};
 
-use crate::client::{Bootstrap, Cluster, Position, Topic, check};
+use crate::client::{Bootstrap, Cluster, OffsetSpec, Topic, check_error};
 use crate::errors::UsageError;
 use crate::record::to_json;
 
@@ -78,7 +78,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         return Err(UsageError(format!("topic {name} has no partition {partition}")).into());
     }
     consumer.seek(&arguments.from)?;
-    let ends = if arguments.exit { Some(consumer.offsets(Position::Latest)?) } else { None };
+    let ends = if arguments.exit { Some(consumer.offsets(OffsetSpec::Latest)?) } else { None };
     while consumer.remaining > 0 && !ends.as_ref().is_some_and(|ends| consumer.has_reached(ends)) {
         consumer.poll()?;
     }
@@ -104,14 +104,14 @@ impl Consumer {
         Ok(())
     }
 
-    fn offsets(&mut self, position: Position) -> anyhow::Result<BTreeMap<i32, i64>> {
+    fn offsets(&mut self, position: OffsetSpec) -> anyhow::Result<BTreeMap<i32, i64>> {
         self.cluster.offsets(&self.name, &self.topic.partitions, position)
     }
 
     fn seek(&mut self, from: &str) -> anyhow::Result<()> {
         self.positions = match from {
-            "earliest" => self.offsets(Position::Earliest)?,
-            "latest" => self.offsets(Position::Latest)?,
+            "earliest" => self.offsets(OffsetSpec::Earliest)?,
+            "latest" => self.offsets(OffsetSpec::Latest)?,
             offset => {
                 let Ok(offset) = offset.parse::<i64>() else {
                     let message = format!(
@@ -139,7 +139,7 @@ impl Consumer {
                 .with_partition(partition.index)
                 .with_fetch_offset(position)
                 .with_partition_max_bytes(1 << 20);
-            by_leader.entry(partition.led_by(&self.name)?).or_default().push(fetch_partition);
+            by_leader.entry(partition.require_leader(&self.name)?).or_default().push(fetch_partition);
         }
         // With several leaders, a long poll on one would delay the others.
         let wait = if by_leader.len() == 1 { 1_000 } else { 100 };
@@ -155,8 +155,8 @@ impl Consumer {
                         .with_topic(TopicName(StrBytes::from_string(self.name.clone())))
                         .with_partitions(partitions),
                 ]);
-            let response = self.cluster.broker(leader)?.ask(12, &request)?;
-            check(response.error_code, None)?;
+            let response = self.cluster.broker(leader)?.send(12, &request)?;
+            check_error(response.error_code, None)?;
             for partition in response.responses.into_iter().flat_map(|topic| topic.partitions) {
                 leader_changed |= self.handle_partition(partition)?;
             }
@@ -182,7 +182,7 @@ impl Consumer {
                 let position = self.positions.get(&index).copied().unwrap_or(0);
                 bail!("offset {position} is out of range for {}-{index}", self.name);
             }
-            _ => check(data.error_code, None)
+            _ => check_error(data.error_code, None)
                 .with_context(|| format!("cannot fetch from {}-{index}", self.name))?,
         }
         for batch in BatchIter::new(data.records.unwrap_or_default()) {

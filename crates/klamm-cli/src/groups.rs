@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use clap::{Args, Subcommand};
 use kafka_protocol::protocol::StrBytes;
-use klamm_doctor::look::assigned;
+use klamm_doctor::collect::assigned_partitions;
 use klamm_wire::messages::consumer_group_describe_response::DescribedGroup as ConsumerGroup;
 use klamm_wire::messages::describe_groups_response::DescribedGroup;
 use klamm_wire::messages::{
@@ -13,7 +13,7 @@ use klamm_wire::messages::{
 };
 use serde_json::json;
 
-use crate::client::{Bootstrap, Cluster, Connection, Position, check};
+use crate::client::{Bootstrap, Cluster, Connection, OffsetSpec, check_error};
 use crate::errors::for_each_reporting;
 use crate::output::{self, Table};
 
@@ -63,8 +63,8 @@ fn list(cluster: &mut Cluster) -> anyhow::Result<Table> {
     let mut groups = Vec::new();
     for broker in cluster.broker_ids()? {
         // Version 5 added the group type. With older versions, every group is a classic group.
-        let response = cluster.broker(broker)?.ask(5, &ListGroupsRequest::default())?;
-        check(response.error_code, None)?;
+        let response = cluster.broker(broker)?.send(5, &ListGroupsRequest::default())?;
+        check_error(response.error_code, None)?;
         groups.extend(response.groups.into_iter().map(|group| (group, broker)));
     }
     groups.sort_by(|(a, _), (b, _)| a.group_id.cmp(&b.group_id));
@@ -86,11 +86,11 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
     let coordinator = cluster.coordinator(name)?;
     let id = GroupId(StrBytes::from_string(name.to_owned()));
     let request = DescribeGroupsRequest::default().with_groups(vec![id.clone()]);
-    let described = cluster.broker(coordinator)?.ask(5, &request)?.groups.into_iter().next();
+    let described = cluster.broker(coordinator)?.send(5, &request)?.groups.into_iter().next();
     let Some(group) = described else {
         anyhow::bail!("the coordinator's response does not contain group {name}")
     };
-    check(group.error_code, group.error_message.as_deref())?;
+    check_error(group.error_code, group.error_message.as_deref())?;
     // DescribeGroups reports a non-classic group as `Dead`.
     let consumer = match group.group_state.as_str() {
         "Dead" => describe_consumer(cluster.broker(coordinator)?, &id)?,
@@ -100,8 +100,8 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
         anyhow::bail!("no classic or consumer group named {name}");
     }
     let request = OffsetFetchRequest::default().with_group_id(id).with_topics(None);
-    let committed = cluster.broker(coordinator)?.ask(7, &request)?;
-    check(committed.error_code, None)?;
+    let committed = cluster.broker(coordinator)?.send(7, &request)?;
+    check_error(committed.error_code, None)?;
     let (kind, state, members, mut owners) = match &consumer {
         None => ("classic", &group.group_state, group.members.len(), owners(&group)),
         Some(group) => ("consumer", &group.group_state, group.members.len(), consumer_owners(group)),
@@ -111,7 +111,7 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
         let topic_name = topic.name.to_string();
         let mut partitions = cluster.topic(&topic_name, false).map(|topic| topic.partitions).unwrap_or_default();
         partitions.retain(|partition| partition.leader >= 0);
-        let ends = cluster.offsets(&topic_name, &partitions, Position::Latest).unwrap_or_default();
+        let ends = cluster.offsets(&topic_name, &partitions, OffsetSpec::Latest).unwrap_or_default();
         for partition in topic.partitions {
             let index = partition.partition_index;
             let owner = owners.remove(&(topic_name.clone(), index));
@@ -163,7 +163,7 @@ fn describe_consumer(broker: &mut Connection, id: &GroupId) -> anyhow::Result<Op
         return Ok(None);
     }
     let request = ConsumerGroupDescribeRequest::default().with_group_ids(vec![id.clone()]);
-    let described = broker.ask(0, &request)?.groups.into_iter().next();
+    let described = broker.send(0, &request)?.groups.into_iter().next();
     Ok(described.filter(|group| group.error_code == 0))
 }
 
@@ -187,7 +187,7 @@ fn owners(group: &DescribedGroup) -> BTreeMap<(String, i32), String> {
     let mut owners = BTreeMap::new();
     for member in &group.members {
         let label = format!("{} {}", member.client_id, member.client_host);
-        for partition in assigned(&member.member_assignment) {
+        for partition in assigned_partitions(&member.member_assignment) {
             owners.insert((partition.topic, partition.index), label.clone());
         }
     }
@@ -198,6 +198,6 @@ fn delete(cluster: &mut Cluster, group: &str) -> anyhow::Result<()> {
     let coordinator = cluster.coordinator(group)?;
     let id = GroupId(StrBytes::from_string(group.to_owned()));
     let request = DeleteGroupsRequest::default().with_groups_names(vec![id]);
-    let results = cluster.broker(coordinator)?.ask(2, &request)?.results;
-    results.iter().try_for_each(|result| check(result.error_code, None))
+    let results = cluster.broker(coordinator)?.send(2, &request)?.results;
+    results.iter().try_for_each(|result| check_error(result.error_code, None))
 }

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use anyhow::{bail, ensure};
 use clap::Args;
-use klamm_doctor::observed::{Group, Observed, PartitionId, Place};
-use klamm_doctor::{Wishes, look_at_groups};
+use klamm_doctor::observed::{Group, Observed, PartitionId, GroupPosition};
+use klamm_doctor::{CollectOptions, collect_groups};
 use serde_json::{Value, json};
 
 use crate::client::Bootstrap;
@@ -62,14 +62,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     ensure!(!arguments.timeout.is_zero(), "--timeout must be greater than 0s");
     let filter = arguments.topic.iter().map(|text| TopicFilter::parse(text)).collect::<Result<Vec<_>, _>>()?;
     let (servers, security) = arguments.bootstrap.resolve()?;
-    let options = Wishes {
-        access: security,
-        patience: arguments.timeout,
-        watch: arguments.watched,
+    let options = CollectOptions {
+        security,
+        timeout: arguments.timeout,
+        sample_duration: arguments.watched,
         groups: arguments.group.iter().cloned().collect(),
-        ..Wishes::default()
+        ..CollectOptions::default()
     };
-    let mut observed = look_at_groups(&servers, &options)?;
+    let mut observed = collect_groups(&servers, &options)?;
     for broker in &observed.brokers {
         if let Some(reason) = &broker.unreachable {
             eprintln!(
@@ -79,7 +79,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         }
     }
     for gap in &observed.gaps {
-        eprintln!("klamm: not inspected: {}: {}", gap.what, gap.why);
+        eprintln!("klamm: not inspected: {}: {}", gap.what, gap.reason);
     }
     ensure_exist(&observed, &options.groups, &filter)?;
     if !filter.is_empty() {
@@ -87,7 +87,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
             group.positions.retain(|partition, _| filter.iter().any(|filter| filter.matches(partition)));
         }
     }
-    let mut groups: Vec<_> = observed.groups_now().iter().collect();
+    let mut groups: Vec<_> = observed.latest_groups().iter().collect();
     groups.retain(|group| filter.is_empty() || !group.positions.is_empty());
     groups.sort_by_key(|group| std::cmp::Reverse(group.lag()));
     if arguments.json {
@@ -104,7 +104,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
 /// Checks that the groups, topics and partitions named on the command line exist.
 fn ensure_exist(observed: &Observed, groups: &BTreeSet<String>, topics: &[TopicFilter]) -> anyhow::Result<()> {
     for name in groups {
-        ensure!(observed.groups_now().iter().any(|group| group.name == *name), "group {name} does not exist");
+        ensure!(observed.latest_groups().iter().any(|group| group.name == *name), "group {name} does not exist");
     }
     for filter in topics {
         let topic = observed.topics.iter().find(|topic| topic.name == filter.topic);
@@ -146,7 +146,7 @@ fn overview(observed: &Observed, groups: &[&Group]) -> Table {
 }
 
 fn partitions(observed: &Observed, groups: &[&Group]) -> Table {
-    let row = |group: &Group, partition: &PartitionId, position: &Place| {
+    let row = |group: &Group, partition: &PartitionId, position: &GroupPosition| {
         vec![
             output::sanitize(&group.name).into(),
             partition.topic.as_str().into(),
@@ -166,7 +166,7 @@ fn partitions(observed: &Observed, groups: &[&Group]) -> Table {
 }
 
 fn object(observed: &Observed, group: &Group) -> Value {
-    let partition = |(partition, position): (&PartitionId, &Place)| {
+    let partition = |(partition, position): (&PartitionId, &GroupPosition)| {
         json!({
             "topic": partition.topic, "partition": partition.index, "committed": position.committed, "end": position.end,
             "lag": position.lag, "growth": growth(observed, group, Some(partition)), "member": position.member,

@@ -9,7 +9,7 @@ use klamm_wire::messages::metadata_response::MetadataResponseTopic;
 use klamm_wire::messages::{BrokerId, CreateTopicsRequest, DeleteTopicsRequest, TopicName};
 use serde_json::{Value, json};
 
-use crate::client::{Bootstrap, Cluster, Position, check};
+use crate::client::{Bootstrap, Cluster, OffsetSpec, check_error};
 use crate::errors::{UsageError, for_each_reporting};
 use crate::output::{self, Table};
 
@@ -97,11 +97,11 @@ fn describe(cluster: &mut Cluster, names: Vec<String>, rows: &mut Vec<Vec<Value>
     topics.sort_by(|a, b| a.name.cmp(&b.name));
     for_each_reporting(topics, |topic| {
         let name = name(&topic);
-        check(topic.error_code, None).map_err(|error| error.context(format!("topic {name}")))?;
+        check_error(topic.error_code, None).map_err(|error| error.context(format!("topic {name}")))?;
         let known = cluster.topic(&name, false)?.partitions;
         let with_leader: Vec<_> = known.into_iter().filter(|partition| partition.leader >= 0).collect();
-        let starts = cluster.offsets(&name, &with_leader, Position::Earliest)?;
-        let ends = cluster.offsets(&name, &with_leader, Position::Latest)?;
+        let starts = cluster.offsets(&name, &with_leader, OffsetSpec::Earliest)?;
+        let ends = cluster.offsets(&name, &with_leader, OffsetSpec::Latest)?;
         let mut partitions = topic.partitions;
         partitions.sort_by_key(|partition| partition.partition_index);
         for partition in partitions {
@@ -145,11 +145,11 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
     let topics = read.collect::<Result<Vec<_>, _>>()?;
     let names: Vec<_> = topics.iter().map(|topic| topic.name.clone()).collect();
     let request = CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(30_000);
-    let mut results = cluster.ask(7, &request)?.topics;
+    let mut results = cluster.send(7, &request)?.topics;
     results.sort_by_key(|topic| names.iter().position(|requested| *requested == topic.name));
     for_each_reporting(results, |topic| {
         let (name, partitions, replicas) = (topic.name.0, topic.num_partitions, topic.replication_factor);
-        check(topic.error_code, topic.error_message.as_deref())
+        check_error(topic.error_code, topic.error_message.as_deref())
             .map_err(|error| error.context(format!("topic {name}")))?;
         output::line(&if json {
             json!({ "topic": name.as_str(), "partitions": partitions, "replicas": replicas }).to_string()
@@ -162,13 +162,13 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
 fn delete(cluster: &mut Cluster, names: Vec<String>, json: bool) -> anyhow::Result<()> {
     let requested = names.iter().map(|name| TopicName(StrBytes::from_string(name.clone()))).collect();
     let request = DeleteTopicsRequest::default().with_topic_names(requested).with_timeout_ms(30_000);
-    let mut results = cluster.ask(5, &request)?.responses;
+    let mut results = cluster.send(5, &request)?.responses;
     let name =
         |topic: &DeletableTopicResult| topic.name.as_ref().map_or("", |name| name.0.as_str()).to_owned();
     // Kafka returns the results in random order.
     results.sort_by_key(|topic| names.iter().position(|requested| *requested == name(topic)));
     for_each_reporting(results, |topic| {
-        let result = check(topic.error_code, topic.error_message.as_deref());
+        let result = check_error(topic.error_code, topic.error_message.as_deref());
         output::report_deletion("topic", &name(&topic), result, json)
     })
 }

@@ -6,7 +6,7 @@
 
 pub mod client;
 pub mod findings;
-pub mod look;
+pub mod collect;
 pub mod observed;
 mod report;
 pub mod score;
@@ -14,7 +14,7 @@ mod shell;
 pub mod thresholds;
 
 pub use findings::{Finding, Severity, findings};
-pub use look::{Wishes, look, look_at_groups};
+pub use collect::{CollectOptions, collect, collect_groups};
 pub use observed::Observed;
 pub use report::report;
 pub use score::{Level, Score, score};

@@ -13,11 +13,11 @@ pub struct Observed {
     /// The brokers in the cluster metadata, sorted by id.
     pub brokers: Vec<Broker>,
     /// Brokers that have replicas or are registered, but are not live.
-    pub absent: BTreeSet<i32>,
+    pub offline_brokers: BTreeSet<i32>,
     /// All topics, sorted by name, with internal topics last.
     pub topics: Vec<Topic>,
     /// The group samples, oldest first.
-    pub groups: Vec<GroupsLook>,
+    pub groups: Vec<GroupsSample>,
     /// Long-running and hanging transactions.
     pub transactions: Vec<Transaction>,
     pub quorum: Quorum,
@@ -27,25 +27,25 @@ pub struct Observed {
 
 impl Observed {
     /// Returns the groups of the latest sample.
-    pub fn groups_now(&self) -> &[Group] {
-        self.groups.last().map_or(&[], |look| &look.groups)
+    pub fn latest_groups(&self) -> &[Group] {
+        self.groups.last().map_or(&[], |sample| &sample.groups)
     }
 
     /// Returns a group's lag growth in records per second, in total or for one partition. Returns
     /// `None` if the group was sampled only once.
     pub fn growth(&self, group: &Group, partition: Option<&PartitionId>) -> Option<f64> {
         let last = self.groups.last()?;
-        let (first, then) = self
+        let (first, earlier) = self
             .groups
             .iter()
-            .find_map(|look| Some((look, look.groups.iter().find(|then| then.name == group.name)?)))?;
+            .find_map(|sample| Some((sample, sample.groups.iter().find(|earlier| earlier.name == group.name)?)))?;
         let lag = |group: &Group| match partition {
             Some(partition) => group.positions.get(partition)?.lag,
             None => group.lag(),
         };
-        let seconds = last.after.saturating_sub(first.after).as_secs_f64();
+        let seconds = last.elapsed.saturating_sub(first.elapsed).as_secs_f64();
         (seconds > 0.0).then_some(())?;
-        Some((lag(group)? - lag(then)?) as f64 / seconds)
+        Some((lag(group)? - lag(earlier)?) as f64 / seconds)
     }
 
     /// Returns every partition with its topic.
@@ -58,7 +58,7 @@ impl Observed {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Gap {
     pub what: String,
-    pub why: String,
+    pub reason: String,
 }
 
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -118,7 +118,7 @@ pub struct Partition {
 
 impl Partition {
     /// Returns the ISR size that `acks=all` requires. Kafka caps it at the number of replicas.
-    pub fn needed(&self, topic: &Topic) -> usize {
+    pub fn effective_min_isr(&self, topic: &Topic) -> usize {
         topic.min_isr.unwrap_or(1).min(self.replicas.len())
     }
 }
@@ -138,9 +138,9 @@ impl Display for PartitionId {
 
 /// A sample of all groups.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub struct GroupsLook {
+pub struct GroupsSample {
     /// The time since the first sample.
-    pub after: Duration,
+    pub elapsed: Duration,
     /// Sorted by name.
     pub groups: Vec<Group>,
 }
@@ -160,7 +160,7 @@ pub struct Group {
     /// A value that changes with every completed rebalance.
     pub generation: u64,
     /// The group's position in each partition that is assigned or has a committed offset.
-    pub positions: BTreeMap<PartitionId, Place>,
+    pub positions: BTreeMap<PartitionId, GroupPosition>,
 }
 
 impl Group {
@@ -180,7 +180,7 @@ impl Group {
 
 /// A group's position in a partition.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Place {
+pub struct GroupPosition {
     /// The committed offset, which is the next offset to consume.
     pub committed: Option<i64>,
     /// The partition's end offset.
@@ -195,7 +195,7 @@ pub struct Place {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Transaction {
     /// A transaction known to its coordinator that has been open for longer than the threshold.
-    Long {
+    LongRunning {
         /// The transactional id.
         id: String,
         /// Kafka's name for the transaction state.
@@ -224,9 +224,9 @@ pub enum Quorum {
     #[default]
     Unknown,
     /// The broker could not reach a controller. Contains the error.
-    Silent(String),
+    Unavailable(String),
     /// The quorum responded.
-    Seen {
+    Available {
         leader: i32,
         /// Sorted by id.
         voters: Vec<Voter>,
@@ -238,9 +238,9 @@ pub enum Quorum {
 pub struct Voter {
     pub id: i32,
     /// The lag in metadata records.
-    pub behind: i64,
+    pub lag_records: i64,
     /// The last caught-up timestamp, in milliseconds since the Unix epoch.
     pub caught_up: Option<i64>,
     /// The time from `caught_up` to the leader's own timestamp, in milliseconds.
-    pub late: Option<i64>,
+    pub lag_ms: Option<i64>,
 }

@@ -33,11 +33,11 @@ pub struct Score {
     pub points: u32,
     pub level: Level,
     /// The points deducted for each area.
-    pub lost: BTreeMap<Area, u32>,
+    pub deducted: BTreeMap<Area, u32>,
 }
 
 /// Returns the points deducted for a finding.
-const fn cost(severity: Severity) -> u32 {
+const fn penalty(severity: Severity) -> u32 {
     match severity {
         Severity::Critical => 40,
         Severity::Warning => 10,
@@ -47,14 +47,14 @@ const fn cost(severity: Severity) -> u32 {
 
 /// Computes the score from the findings.
 pub fn score(findings: &[Finding]) -> Score {
-    let mut lost: BTreeMap<Area, u32> = Area::ALL.into_iter().map(|area| (area, 0)).collect();
+    let mut deducted: BTreeMap<Area, u32> = Area::ALL.into_iter().map(|area| (area, 0)).collect();
     for finding in findings {
-        *lost.entry(finding.area).or_default() += cost(finding.severity);
+        *deducted.entry(finding.area).or_default() += penalty(finding.severity);
     }
     let level = match findings.iter().map(|finding| finding.severity).min() {
         Some(Severity::Critical) => Level::Failing,
         Some(Severity::Warning) => Level::AtRisk,
         Some(Severity::Notice) | None => Level::Healthy,
     };
-    Score { points: 100_u32.saturating_sub(lost.values().sum()), level, lost }
+    Score { points: 100_u32.saturating_sub(deducted.values().sum()), level, deducted }
 }

@@ -5,29 +5,29 @@ use std::fmt::{Display, Write as _};
 
 /// A builder for the command line of one of Kafka's tools.
 #[derive(Debug, Clone)]
-pub(crate) struct Tool {
+pub(crate) struct ToolCommand {
     text: String,
 }
 
-impl Tool {
+impl ToolCommand {
     /// Starts the command for a tool such as `kafka-topics`.
     pub(crate) fn new(name: &str, bootstrap: &str) -> Self {
-        Self { text: format!("{name}.sh") }.with("--bootstrap-server", bootstrap)
+        Self { text: format!("{name}.sh") }.option("--bootstrap-server", bootstrap)
     }
 
     /// Starts the command for a tool that takes a subcommand before its options.
-    pub(crate) fn verb(name: &str, verb: &str, bootstrap: &str) -> Self {
-        Self { text: format!("{name}.sh {verb}") }.with("--bootstrap-server", bootstrap)
+    pub(crate) fn with_subcommand(name: &str, subcommand: &str, bootstrap: &str) -> Self {
+        Self { text: format!("{name}.sh {subcommand}") }.option("--bootstrap-server", bootstrap)
     }
 
     /// Appends arguments without quoting them. They must not contain untrusted input.
-    pub(crate) fn words(mut self, words: &str) -> Self {
-        let _ = write!(self.text, " {words}");
+    pub(crate) fn raw_args(mut self, raw_args: &str) -> Self {
+        let _ = write!(self.text, " {raw_args}");
         self
     }
 
     /// Appends an option and its quoted value.
-    pub(crate) fn with(mut self, option: &str, value: impl Display) -> Self {
+    pub(crate) fn option(mut self, option: &str, value: impl Display) -> Self {
         let _ = write!(self.text, " {option} {}", quote(&value.to_string()));
         self
     }
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bash_reads_back_what_was_quoted() {
+    fn quoted_arguments_round_trip_through_bash() {
         let names =
             ["orders", "", "a b", "it's", "$(touch x)`id`", "a\nb\x1b[31m", "'\\\n", "ü\u{85}f", "*;&|"];
         for name in names {

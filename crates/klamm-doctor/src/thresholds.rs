@@ -82,16 +82,16 @@ impl Thresholds {
         let mut thresholds = Self::default();
         for node in document.nodes() {
             let name = node.name().value();
-            let wrong = |what: String| Err(format!("line {}: {what}", line(node.name().span().offset())));
+            let error_for = |what: String| Err(format!("line {}: {what}", line(node.name().span().offset())));
             let Some(field) = thresholds.field(name) else {
-                return wrong(format!("unknown threshold {name:?}; expected one of {}", NAMES.join(", ")));
+                return error_for(format!("unknown threshold {name:?}; expected one of {}", NAMES.join(", ")));
             };
             let value = match node.entries() {
                 [entry] if entry.name().is_none() => entry.value().as_integer(),
                 _ => None,
             };
             let Some(value) = value.and_then(|value| u64::try_from(value).ok()) else {
-                return wrong(format!("{name} requires one non-negative integer, such as {name} {field}"));
+                return error_for(format!("{name} requires one non-negative integer, such as {name} {field}"));
             };
             *field = value;
         }
@@ -99,8 +99,8 @@ impl Thresholds {
     }
 
     /// Returns whether any broker's leader count is far above the mean.
-    pub(crate) fn is_leader_skewed(&self, led: impl Iterator<Item = i64>) -> bool {
-        is_skewed(led, self.leader_skew_percent, self.leader_skew_partitions as f64)
+    pub(crate) fn is_leader_skewed(&self, leader_counts: impl Iterator<Item = i64>) -> bool {
+        is_skewed(leader_counts, self.leader_skew_percent, self.leader_skew_partitions as f64)
     }
 
     /// Returns whether any of the sizes, in bytes, is far above the mean.
@@ -112,8 +112,8 @@ impl Thresholds {
 fn is_skewed(values: impl Iterator<Item = i64>, percent: u64, above: f64) -> bool {
     let values: Vec<f64> = values.map(|value| value as f64).collect();
     let mean = values.iter().sum::<f64>() / values.len().max(1) as f64;
-    let most = values.iter().copied().fold(0.0, f64::max);
-    most - mean > above && most > mean * (1.0 + percent as f64 / 100.0)
+    let max = values.iter().copied().fold(0.0, f64::max);
+    max - mean > above && max > mean * (1.0 + percent as f64 / 100.0)
 }
 
 #[cfg(test)]
@@ -121,37 +121,37 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_changes_what_it_names() {
+    fn file_overrides_only_the_named_thresholds() {
         let read = Thresholds::parse("// ours\nlag-records 5\n\ndisk-percent 80\n").unwrap();
         assert_eq!(read, Thresholds { lag_records: 5, disk_percent: 80, ..Thresholds::default() });
         assert_eq!(Thresholds::parse("").unwrap(), Thresholds::default());
     }
 
     #[test]
-    fn what_is_wrong_is_told_with_its_line() {
-        let wrong = |text: &str| Thresholds::parse(text).unwrap_err();
+    fn parse_errors_report_the_line() {
+        let error_for = |text: &str| Thresholds::parse(text).unwrap_err();
         assert!(
-            wrong("lag-records 5\nlag 7")
+            error_for("lag-records 5\nlag 7")
                 .starts_with("line 2: unknown threshold \"lag\"; expected one of lag-rec")
         );
         for value in ["", "-1", "many", "1 2", "at=1", "1.5", "99999999999999999999999"] {
-            let said = wrong(&format!("\n\nlag-records {value}"));
+            let message = error_for(&format!("\n\nlag-records {value}"));
             assert!(
-                said.starts_with("line 3: lag-records requires one non-negative integer"),
-                "{value}: {said}"
+                message.starts_with("line 3: lag-records requires one non-negative integer"),
+                "{value}: {message}"
             );
         }
-        assert!(wrong("lag-records 5\n)").starts_with("line 2: "), "{}", wrong("lag-records 5\n)"));
-        assert!(wrong(&"a {".repeat(10_000)).starts_with("line 1: blocks are not allowed"));
-        assert!(wrong(&"a\n".repeat(1 << 16)).starts_with("not a thresholds file: larger than"));
+        assert!(error_for("lag-records 5\n)").starts_with("line 2: "), "{}", error_for("lag-records 5\n)"));
+        assert!(error_for(&"a {".repeat(10_000)).starts_with("line 1: blocks are not allowed"));
+        assert!(error_for(&"a\n".repeat(1 << 16)).starts_with("not a thresholds file: larger than"));
     }
 
     #[test]
-    fn little_is_never_skewed() {
-        let limits = Thresholds { leader_skew_partitions: 2, ..Thresholds::default() };
-        assert!(!limits.is_leader_skewed([1, 0, 0].into_iter()));
-        assert!(!limits.is_leader_skewed([12, 10, 9].into_iter()));
-        assert!(limits.is_leader_skewed([12, 3, 3].into_iter()));
-        assert!(!limits.is_leader_skewed(std::iter::empty()));
+    fn small_differences_are_not_skew() {
+        let thresholds = Thresholds { leader_skew_partitions: 2, ..Thresholds::default() };
+        assert!(!thresholds.is_leader_skewed([1, 0, 0].into_iter()));
+        assert!(!thresholds.is_leader_skewed([12, 10, 9].into_iter()));
+        assert!(thresholds.is_leader_skewed([12, 3, 3].into_iter()));
+        assert!(!thresholds.is_leader_skewed(std::iter::empty()));
     }
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm_doctor::{Severity, Thresholds, Wishes, findings, look};
+use klamm_doctor::{Severity, Thresholds, CollectOptions, findings, collect};
 use klamm_tests::serve::Serve;
 
 use super::{find, find_with, healthy, kinds, limits, names, wrong};
@@ -85,8 +85,8 @@ fn controllers_that_do_not_keep_up_or_do_not_answer() {
     assert_eq!(names(&late), [format!("controller {cut_off}")]);
 
     (100..103).for_each(|id| cluster.controller(id).unwrap().crash().unwrap());
-    let wishes = Wishes { watch: Duration::ZERO, patience: Duration::from_secs(1), ..Wishes::default() };
-    let seen = look(&cluster.bootstrap_servers(), &wishes).unwrap();
+    let wishes = CollectOptions { sample_duration: Duration::ZERO, timeout: Duration::from_secs(1), ..CollectOptions::default() };
+    let seen = collect(&cluster.bootstrap_servers(), &wishes).unwrap();
     assert_eq!(findings(&seen, &limits())[0].kind, "no-controller", "{seen:?}");
 }
 

@@ -1,7 +1,7 @@
 //! Minimal clients: producers, and group members that send only the requests a test calls for.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
-use klamm_doctor::client::{Cluster, check};
+use klamm_doctor::client::{Cluster, check_error};
 use klamm_tests::{PATIENCE, wait_until};
 use klamm_wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
 use klamm_wire::messages::join_group_request::JoinGroupRequestProtocol;
@@ -48,8 +48,8 @@ fn send(
         .with_transactional_id(id)
         .with_topic_data(vec![data]);
     // Up to version 11, Produce does not implicitly add the partition to the transaction.
-    let answer = cluster.broker(leader)?.ask(11, &request)?;
-    check(answer.responses[0].partition_responses[0].error_code, None)
+    let answer = cluster.broker(leader)?.send(11, &request)?;
+    check_error(answer.responses[0].partition_responses[0].error_code, None)
 }
 
 /// A member of a classic group that is assigned every partition of a topic.
@@ -69,7 +69,7 @@ impl Member {
         // FindCoordinator may return a coordinator that is still loading.
         let joined = wait_until(PATIENCE, || {
             let coordinator = cluster.coordinator(group).ok()?;
-            let joined = cluster.broker(coordinator).unwrap().ask(3, &join(&name)).unwrap();
+            let joined = cluster.broker(coordinator).unwrap().send(3, &join(&name)).unwrap();
             (joined.error_code == 0).then_some((coordinator, joined))
         });
         let ((coordinator, joined), group) = (joined.unwrap(), name);
@@ -81,8 +81,8 @@ impl Member {
             .with_generation_id(joined.generation_id)
             .with_member_id(joined.member_id.clone())
             .with_assignments(vec![mine]);
-        let synced = cluster.broker(coordinator).unwrap().ask(3, &request).unwrap();
-        check(synced.error_code, None).unwrap();
+        let synced = cluster.broker(coordinator).unwrap().send(3, &request).unwrap();
+        check_error(synced.error_code, None).unwrap();
         Self { cluster, coordinator, group, id: joined.member_id, generation: joined.generation_id }
     }
 
@@ -97,7 +97,7 @@ impl Member {
         std::thread::spawn(move || {
             let mut cluster = Cluster::connect(&bootstrap).unwrap();
             // Ignore the response, which arrives only when the other member times out.
-            let _ = cluster.broker(coordinator).unwrap().ask(3, &join(&group));
+            let _ = cluster.broker(coordinator).unwrap().send(3, &join(&group));
         })
     }
 }
@@ -153,7 +153,7 @@ fn commit(
         .with_member_id(member.clone())
         .with_generation_id_or_member_epoch(generation)
         .with_topics(vec![topic]);
-    let answer = cluster.broker(coordinator).unwrap().ask(8, &request).unwrap();
+    let answer = cluster.broker(coordinator).unwrap().send(8, &request).unwrap();
     answer.topics[0].partitions[0].error_code
 }
 
@@ -173,7 +173,7 @@ pub(super) fn begin_transaction(bootstrap: &str, id: &str, topic: &str, manners:
         .with_transactional_id(Some(transactional_id.clone()))
         .with_transaction_timeout_ms(900_000);
     let producer = wait_until(PATIENCE, || {
-        let answer = cluster.broker(coordinator).unwrap().ask(4, &request).unwrap();
+        let answer = cluster.broker(coordinator).unwrap().send(4, &request).unwrap();
         (answer.error_code == 0).then_some(answer)
     });
     let producer = producer.unwrap();
@@ -185,8 +185,8 @@ pub(super) fn begin_transaction(bootstrap: &str, id: &str, topic: &str, manners:
             .with_v3_and_below_producer_id(producer.producer_id)
             .with_v3_and_below_producer_epoch(producer.producer_epoch)
             .with_v3_and_below_topics(vec![topic]);
-        let answer = cluster.broker(coordinator).unwrap().ask(3, &request).unwrap();
-        check(answer.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code, None)
+        let answer = cluster.broker(coordinator).unwrap().send(3, &request).unwrap();
+        check_error(answer.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code, None)
             .unwrap();
     }
     let mut batch =
@@ -198,7 +198,7 @@ pub(super) fn begin_transaction(bootstrap: &str, id: &str, topic: &str, manners:
 fn transaction_coordinator(cluster: &mut Cluster, id: &str) -> i32 {
     let request = klamm_wire::messages::FindCoordinatorRequest::default().with_key(text(id)).with_key_type(1);
     let found = wait_until(PATIENCE, || {
-        let answer = cluster.ask(3, &request).unwrap();
+        let answer = cluster.send(3, &request).unwrap();
         (answer.error_code == 0).then_some(answer.node_id.0)
     });
     found.unwrap()

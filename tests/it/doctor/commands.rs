@@ -183,11 +183,11 @@ fn a_broker_is_started_or_forgotten() {
     cluster.broker(2).unwrap().restart().unwrap();
     let lost = find(&cluster, "no-leader");
     assert_eq!((&lost.commands[..], &lost.subjects[0].name[..]), (&[start.to_owned()][..], "two-0"));
-    shell.run(&lost.otherwise.unwrap().command);
+    shell.run(&lost.fallback.unwrap().command);
     gone(&cluster, "no-leader", &limits());
 
     let away = find(&cluster, "broker-away");
-    shell.run(&away.otherwise.unwrap().command);
+    shell.run(&away.fallback.unwrap().command);
     gone(&cluster, "broker-away", &limits());
 }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_doctor::client::Cluster;
-use klamm_doctor::{findings, look_at_groups};
+use klamm_doctor::{findings, collect_groups};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use klamm_tests::{PATIENCE, toolchain, wait_until};
 use klamm_wire::messages::create_topics_request::CreatableTopic;
@@ -18,7 +18,7 @@ fn create(bootstrap: &str, name: &str, replicas: i16) {
         .with_num_partitions(3)
         .with_replication_factor(replicas);
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
-    let answer = Cluster::connect(bootstrap).unwrap().ask(7, &request).unwrap();
+    let answer = Cluster::connect(bootstrap).unwrap().send(7, &request).unwrap();
     assert_eq!(answer.topics[0].error_code, 0, "{answer:?}");
 }
 
@@ -53,8 +53,8 @@ fn a_healthy_kafka_and_one_that_is_not() {
     });
     assert!(found.is_some(), "{last:?}");
     assert_eq!(names(&last[1]), ["alone"]);
-    let groups = look_at_groups(at, &klamm_doctor::Wishes { watch: Duration::ZERO, ..Default::default() });
-    let lags: Vec<_> = groups.unwrap().groups_now().iter().map(|group| group.lag()).collect();
+    let groups = collect_groups(at, &klamm_doctor::CollectOptions { sample_duration: Duration::ZERO, ..Default::default() });
+    let lags: Vec<_> = groups.unwrap().latest_groups().iter().map(|group| group.lag()).collect();
     assert_eq!(lags, [Some(1), Some(6)]);
 }
 

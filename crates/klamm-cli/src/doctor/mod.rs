@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
-use klamm_doctor::{Finding, Level, Observed, Score, Thresholds, Wishes, findings, look, report, score};
+use klamm_doctor::{Finding, Level, Observed, Score, Thresholds, CollectOptions, findings, collect, report, score};
 use klamm_scenario::syntax;
 
 use crate::client::Bootstrap;
@@ -61,8 +61,8 @@ struct Diagnosis {
 }
 
 impl Diagnosis {
-    fn collect(bootstrap: &str, options: &Wishes, thresholds: &Thresholds) -> anyhow::Result<Self> {
-        let observed = look(bootstrap, options)?;
+    fn collect(bootstrap: &str, options: &CollectOptions, thresholds: &Thresholds) -> anyhow::Result<Self> {
+        let observed = collect(bootstrap, options)?;
         let findings = findings(&observed, thresholds);
         let score = score(&findings);
         Ok(Self { observed, findings, score })
@@ -90,12 +90,12 @@ fn diagnose(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         anyhow::bail!("--timeout must be greater than 0s");
     }
     let (bootstrap, security) = arguments.bootstrap.resolve()?;
-    let options = Wishes {
-        access: security,
-        patience: arguments.timeout,
-        watch: arguments.watched,
-        transaction: Duration::from_secs(thresholds.transaction_seconds),
-        ..Wishes::default()
+    let options = CollectOptions {
+        security,
+        timeout: arguments.timeout,
+        sample_duration: arguments.watched,
+        max_transaction_age: Duration::from_secs(thresholds.transaction_seconds),
+        ..CollectOptions::default()
     };
     let first = Diagnosis::collect(&bootstrap, &options, &thresholds)?;
     if arguments.watch {

@@ -24,7 +24,7 @@ pub(super) fn report(diagnosis: &Diagnosis, is_terminal: bool) -> String {
         Level::Failing => Some(Severity::Critical),
     };
     let mut text = paint.bold(worst, &format!("{}, {} of 100", score.level, score.points));
-    let lost = score.lost.iter().filter(|(_, lost)| **lost > 0);
+    let lost = score.deducted.iter().filter(|(_, lost)| **lost > 0);
     let lost: Vec<_> = lost.map(|(area, lost)| format!("{area} -{lost}")).collect();
     if !lost.is_empty() {
         let _ = write!(text, " ({})", lost.join(", "));
@@ -33,7 +33,7 @@ pub(super) fn report(diagnosis: &Diagnosis, is_terminal: bool) -> String {
     let counts =
         [("brokers", observed.brokers.len()), ("topics", observed.topics.len()), ("partitions", partitions)];
     let counts = counts.map(|(things, number)| format!("{things} {number}")).join(", ");
-    let _ = writeln!(text, "\n{counts}, groups {}", observed.groups_now().len());
+    let _ = writeln!(text, "\n{counts}, groups {}", observed.latest_groups().len());
     for finding in &diagnosis.findings {
         text.push('\n');
         write_finding(&mut text, finding, paint);
@@ -55,12 +55,12 @@ fn write_finding(text: &mut String, finding: &Finding, paint: Paint) {
     if let Some(more @ 1..) = finding.subjects.len().checked_sub(MAX_SUBJECTS) {
         let _ = writeln!(text, "  and {more} more (use --json to list all)");
     }
-    write_wrapped(text, finding.meaning);
+    write_wrapped(text, finding.impact);
     write_wrapped(text, &finding.advice);
     for command in &finding.commands {
         let _ = writeln!(text, "  $ {command}");
     }
-    if let Some(alternative) = &finding.otherwise {
+    if let Some(alternative) = &finding.fallback {
         write_wrapped(text, &format!("{}:", alternative.when));
         let _ = writeln!(text, "  $ {}", alternative.command);
     }
@@ -70,7 +70,7 @@ fn write_finding(text: &mut String, finding: &Finding, paint: Paint) {
 fn write_gaps(text: &mut String, gaps: &[Gap]) {
     let mut reasons: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for gap in gaps {
-        reasons.entry(&gap.why).or_default().push(&gap.what);
+        reasons.entry(&gap.reason).or_default().push(&gap.what);
     }
     if !reasons.is_empty() {
         text.push_str("\nNot inspected:\n");

@@ -12,7 +12,7 @@ use klamm_wire::messages::{ProduceRequest, TopicName};
 use klamm_wire::{BatchBuilder, Compression};
 
 use self::format::Format;
-use crate::client::{Bootstrap, Cluster, Topic, check};
+use crate::client::{Bootstrap, Cluster, Topic, check_error};
 use crate::errors::UsageError;
 use crate::lines::Lines;
 use crate::output;
@@ -208,9 +208,9 @@ impl Producer {
             .with_topic_data(vec![topic]);
         let candidate = self.topic.partitions.iter().find(|candidate| candidate.index == partition);
         let leader = candidate.map_or(-1, |candidate| candidate.leader);
-        let response = self.cluster.broker(leader)?.ask(9, &request)?;
+        let response = self.cluster.broker(leader)?.send(9, &request)?;
         for partition in response.responses.into_iter().flat_map(|topic| topic.partition_responses) {
-            check(partition.error_code, partition.error_message.as_deref())?;
+            check_error(partition.error_code, partition.error_message.as_deref())?;
         }
         Ok(())
     }

@@ -35,7 +35,7 @@ fn allow_reading_topics(at: &str, admin: &str) {
         .with_operation(3)
         .with_permission_type(3);
     let request = CreateAclsRequest::default().with_creations(vec![acl]);
-    let response = Cluster::enter(at, security).unwrap().ask(3, &request).unwrap();
+    let response = Cluster::connect_with(at, security).unwrap().send(3, &request).unwrap();
     assert_eq!(response.results[0].error_code, 0, "{response:?}");
 }
 

@@ -160,7 +160,7 @@ fn client_reauthenticates_before_session_expires() {
     ]);
     let files = ConfigFiles::new();
     let security = ClientSecurityConfig::read(Path::new(&files.java("alice", "SCRAM-SHA-512", "secret"))).unwrap();
-    let mut cluster = Cluster::enter(served.bootstrap(), security).unwrap();
+    let mut cluster = Cluster::connect_with(served.bootstrap(), security).unwrap();
     let started_at = Instant::now();
     while started_at.elapsed() < Duration::from_secs(4) {
         cluster.metadata(None, false).unwrap();

@@ -10,7 +10,7 @@ use klamm_wire::messages::{
     BrokerId, FindCoordinatorRequest, ListOffsetsRequest, MetadataRequest, MetadataResponse, TopicName,
 };
 
-use super::{ClientSecurityConfig, Connection, Timeouts, check};
+use super::{ClientSecurityConfig, Connection, Timeouts, check_error};
 
 /// A topic's partitions from a Metadata response, sorted by index.
 #[derive(Debug, Clone)]
@@ -32,7 +32,7 @@ impl Partition {
     /// # Errors
     ///
     /// Returns an error if the partition has no leader.
-    pub fn led_by(&self, topic: &str) -> anyhow::Result<i32> {
+    pub fn require_leader(&self, topic: &str) -> anyhow::Result<i32> {
         ensure!(self.leader >= 0, "{topic}-{} has no leader; run `klamm doctor` for details", self.index);
         Ok(self.leader)
     }
@@ -41,7 +41,7 @@ impl Partition {
 /// The special timestamps of ListOffsets.
 #[derive(Debug, Clone, Copy)]
 #[repr(i64)]
-pub enum Position {
+pub enum OffsetSpec {
     /// The end of the log.
     Latest = -1,
     /// The log start offset.
@@ -51,8 +51,8 @@ pub enum Position {
 /// A client for a cluster, bootstrapped from any of its brokers.
 #[derive(Debug)]
 pub struct Cluster {
-    access: ClientSecurityConfig,
-    seed: Connection,
+    security: ClientSecurityConfig,
+    bootstrap_connection: Connection,
     brokers: BTreeMap<i32, String>,
     connections: BTreeMap<i32, Connection>,
 }
@@ -64,7 +64,7 @@ impl Cluster {
     ///
     /// If no broker is reachable, returns the error of [`Connection::open`] for the first one.
     pub fn connect(bootstrap: &str) -> anyhow::Result<Self> {
-        Self::enter(bootstrap, ClientSecurityConfig::default())
+        Self::connect_with(bootstrap, ClientSecurityConfig::default())
     }
 
     /// Connects to the first reachable broker of a comma-separated list. `security` applies to this
@@ -73,9 +73,9 @@ impl Cluster {
     /// # Errors
     ///
     /// If no broker is reachable, returns the error of [`Connection::open`] for the first one.
-    pub fn enter(bootstrap: &str, access: ClientSecurityConfig) -> anyhow::Result<Self> {
-        let seed = Connection::open_any(bootstrap, &access, Timeouts::default())?;
-        Ok(Self { access, seed, brokers: BTreeMap::new(), connections: BTreeMap::new() })
+    pub fn connect_with(bootstrap: &str, security: ClientSecurityConfig) -> anyhow::Result<Self> {
+        let bootstrap_connection = Connection::open_any(bootstrap, &security, Timeouts::default())?;
+        Ok(Self { security, bootstrap_connection, brokers: BTreeMap::new(), connections: BTreeMap::new() })
     }
 
     /// Sends a request to the bootstrap broker.
@@ -83,8 +83,8 @@ impl Cluster {
     /// # Errors
     ///
     /// See [`Connection::send`].
-    pub fn ask<R: Request>(&mut self, newest: i16, request: &R) -> anyhow::Result<R::Response> {
-        self.seed.ask(newest, request)
+    pub fn send<R: Request>(&mut self, max_version: i16, request: &R) -> anyhow::Result<R::Response> {
+        self.bootstrap_connection.send(max_version, request)
     }
 
     /// Returns the connection to a broker, opening it if needed.
@@ -101,7 +101,7 @@ impl Cluster {
         match self.connections.entry(id) {
             std::collections::btree_map::Entry::Occupied(entry) => Ok(entry.into_mut()),
             std::collections::btree_map::Entry::Vacant(entry) => {
-                Ok(entry.insert(Connection::open(address, &self.access, Timeouts::default())?))
+                Ok(entry.insert(Connection::open(address, &self.security, Timeouts::default())?))
             }
         }
     }
@@ -139,7 +139,7 @@ impl Cluster {
             names.into_iter().map(named).collect()
         });
         let request = MetadataRequest::default().with_topics(topics).with_allow_auto_topic_creation(create);
-        let response = self.seed.ask(12, &request)?;
+        let response = self.bootstrap_connection.send(12, &request)?;
         self.brokers = response
             .brokers
             .iter()
@@ -170,16 +170,16 @@ impl Cluster {
                 })
                 .collect();
             partitions.sort_by_key(|partition| partition.index);
-            let leaders = !partitions.is_empty() && partitions.iter().all(|partition| partition.leader >= 0);
+            let has_leaders = !partitions.is_empty() && partitions.iter().all(|partition| partition.leader >= 0);
             let settled = match topic.error_code {
-                0 => leaders,
+                0 => has_leaders,
                 // UNKNOWN_TOPIC_OR_PARTITION, LEADER_NOT_AVAILABLE
                 3 => !create,
                 5 => false,
                 _ => true,
             };
             if settled || attempt == 50 {
-                check(topic.error_code, None).with_context(|| format!("topic {name}"))?;
+                check_error(topic.error_code, None).with_context(|| format!("topic {name}"))?;
                 return Ok(Topic { partitions });
             }
             std::thread::sleep(std::time::Duration::from_millis(20));
@@ -197,15 +197,15 @@ impl Cluster {
         &mut self,
         name: &str,
         partitions: &[Partition],
-        position: Position,
+        position: OffsetSpec,
     ) -> anyhow::Result<BTreeMap<i32, i64>> {
         let mut offsets = BTreeMap::new();
         let mut by_leader: BTreeMap<i32, Vec<ListOffsetsPartition>> = BTreeMap::new();
         for partition in partitions {
-            let asked = ListOffsetsPartition::default()
+            let query = ListOffsetsPartition::default()
                 .with_partition_index(partition.index)
                 .with_timestamp(position as i64);
-            by_leader.entry(partition.led_by(name)?).or_default().push(asked);
+            by_leader.entry(partition.require_leader(name)?).or_default().push(query);
         }
         for (leader, partitions) in by_leader {
             let topic = ListOffsetsTopic::default()
@@ -213,9 +213,9 @@ impl Cluster {
                 .with_partitions(partitions);
             let request =
                 ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
-            let response = self.broker(leader)?.ask(7, &request)?;
+            let response = self.broker(leader)?.send(7, &request)?;
             for partition in response.topics.into_iter().flat_map(|topic| topic.partitions) {
-                check(partition.error_code, None).with_context(|| {
+                check_error(partition.error_code, None).with_context(|| {
                     format!("cannot list the offset of {name}-{}", partition.partition_index)
                 })?;
                 offsets.insert(partition.partition_index, partition.offset);
@@ -234,10 +234,10 @@ impl Cluster {
         // `__consumer_offsets`.
         for attempt in 0.. {
             let key = StrBytes::from_string(group.to_owned());
-            let response = self.seed.ask(3, &FindCoordinatorRequest::default().with_key(key))?;
+            let response = self.bootstrap_connection.send(3, &FindCoordinatorRequest::default().with_key(key))?;
             // COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE
             if !matches!(response.error_code, 14 | 15) || attempt == 50 {
-                check(response.error_code, response.error_message.as_deref())
+                check_error(response.error_code, response.error_message.as_deref())
                     .with_context(|| format!("cannot find the coordinator of group {group}"))?;
                 return Ok(response.node_id.0);
             }

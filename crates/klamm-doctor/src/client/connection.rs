@@ -12,9 +12,9 @@ use klamm_wire::messages::{ApiKey, ApiVersionsRequest, RequestHeader, ResponseHe
 #[derive(Debug)]
 pub struct Connection {
     address: String,
-    access: ClientSecurityConfig,
+    security: ClientSecurityConfig,
     channel: Channel,
-    patience: Timeouts,
+    timeouts: Timeouts,
     versions: BTreeMap<i16, (i16, i16)>,
     correlation_id: i32,
     /// Whether the connection is unusable, because the next frame may be the response to an earlier
@@ -29,22 +29,22 @@ impl Connection {
     ///
     /// Returns an error if the connection or authentication fails or times out, or if the peer is
     /// not a Kafka broker.
-    pub fn open(address: &str, access: &ClientSecurityConfig, patience: Timeouts) -> anyhow::Result<Self> {
+    pub fn open(address: &str, security: &ClientSecurityConfig, timeouts: Timeouts) -> anyhow::Result<Self> {
         let mut connection = Self {
             address: address.to_owned(),
-            access: access.clone(),
-            channel: Channel::open(address, access, patience)?,
-            patience,
+            security: security.clone(),
+            channel: Channel::open(address, security, timeouts)?,
+            timeouts,
             versions: BTreeMap::new(),
             correlation_id: 0,
             is_broken: false,
         };
-        let served = connection
+        let api_versions = connection
             .round_trip(0, &ApiVersionsRequest::default())
             .with_context(|| format!("{address} did not respond like a Kafka broker"))?;
-        super::check(served.error_code, None)?;
+        super::check_error(api_versions.error_code, None)?;
         connection.versions =
-            served.api_keys.iter().map(|api| (api.api_key, (api.min_version, api.max_version))).collect();
+            api_versions.api_keys.iter().map(|api| (api.api_key, (api.min_version, api.max_version))).collect();
         Ok(connection)
     }
 
@@ -53,10 +53,10 @@ impl Connection {
     /// # Errors
     ///
     /// If no broker is reachable, returns the error of [`open`](Self::open) for the first one.
-    pub fn open_any(addresses: &str, access: &ClientSecurityConfig, patience: Timeouts) -> anyhow::Result<Self> {
+    pub fn open_any(addresses: &str, security: &ClientSecurityConfig, timeouts: Timeouts) -> anyhow::Result<Self> {
         let mut failure = None;
         for address in addresses.split(',').map(str::trim).filter(|address| !address.is_empty()) {
-            match Self::open(address, access, patience) {
+            match Self::open(address, security, timeouts) {
                 Ok(connection) => return Ok(connection),
                 Err(error) => failure = failure.or(Some(error)),
             }
@@ -69,9 +69,9 @@ impl Connection {
     /// # Errors
     ///
     /// See [`open`](Self::open).
-    pub fn mend(&mut self) -> anyhow::Result<()> {
+    pub fn reconnect_if_broken(&mut self) -> anyhow::Result<()> {
         if self.is_broken {
-            *self = Self::open(&self.address, &self.access, self.patience)?;
+            *self = Self::open(&self.address, &self.security, self.timeouts)?;
         }
         Ok(())
     }
@@ -82,8 +82,8 @@ impl Connection {
     ///
     /// Returns an error if there is no such version, the request times out, or the response cannot
     /// be decoded.
-    pub fn ask<R: Request>(&mut self, newest: i16, request: &R) -> anyhow::Result<R::Response> {
-        let version = self.version::<R>(newest)?;
+    pub fn send<R: Request>(&mut self, max_version: i16, request: &R) -> anyhow::Result<R::Response> {
+        let version = self.version::<R>(max_version)?;
         self.round_trip(version, request)
     }
 
@@ -92,18 +92,18 @@ impl Connection {
     /// # Errors
     ///
     /// Returns an error if the broker and this client have no version in common.
-    pub fn version<R: Request>(&self, newest: i16) -> anyhow::Result<i16> {
+    pub fn version<R: Request>(&self, max_version: i16) -> anyhow::Result<i16> {
         let name = ApiKey::try_from(R::KEY).map_or_else(|()| R::KEY.to_string(), |key| format!("{key:?}"));
         let Some(&(min, max)) = self.versions.get(&R::KEY) else {
             bail!("the broker does not support {name}");
         };
-        let ours = R::VERSIONS;
-        let version = max.min(newest).min(ours.max);
+        let supported = R::VERSIONS;
+        let version = max.min(max_version).min(supported.max);
         ensure!(
-            version >= min && version >= ours.min,
+            version >= min && version >= supported.min,
             "the broker supports {name} versions {min} to {max}, but this client supports {} to \
-             {newest}",
-            ours.min
+             {max_version}",
+            supported.min
         );
         Ok(version)
     }
@@ -136,11 +136,11 @@ impl Connection {
     /// Adds the likely cause if the broker closed the connection instead of responding.
     fn explain(&self, failure: ConnectionError) -> anyhow::Error {
         match (failure, self.correlation_id) {
-            (ConnectionError::Closed, 1) if self.access.credentials().is_none() => {
+            (ConnectionError::Closed, 1) if self.security.credentials().is_none() => {
                 anyhow!("the broker closed the connection: it requires TLS, or is older than Kafka 0.10")
             }
-            (ConnectionError::Closed, 2) if self.access.credentials().is_none() => {
-                match Channel::diagnose_close(&self.address, &self.access, self.patience) {
+            (ConnectionError::Closed, 2) if self.security.credentials().is_none() => {
+                match Channel::diagnose_close(&self.address, &self.security, self.timeouts) {
                     ConnectionError::Closed => anyhow!(
                         "the broker closed the connection on the first request: it may require SASL \
                          authentication"

@@ -4,7 +4,7 @@
 mod cluster;
 mod connection;
 
-pub use cluster::{Cluster, Partition, Position, Topic};
+pub use cluster::{Cluster, Partition, OffsetSpec, Topic};
 pub use connection::Connection;
 pub use klamm_access::{ClientSecurityConfig, SecurityConfigError, Timeouts};
 
@@ -16,7 +16,7 @@ use klamm_wire::ErrorCode;
 ///
 /// Unless the code is `NONE`, returns Kafka's name for it, with the broker's message if there is
 /// one.
-pub fn check(code: i16, message: Option<&str>) -> anyhow::Result<()> {
+pub fn check_error(code: i16, message: Option<&str>) -> anyhow::Result<()> {
     match (ErrorCode::from_code(code), message.filter(|message| !message.is_empty())) {
         (Some(ErrorCode::None), _) => Ok(()),
         (Some(code), Some(message)) => anyhow::bail!("{message} ({code})"),

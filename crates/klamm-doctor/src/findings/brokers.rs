@@ -1,18 +1,18 @@
 //! Findings about unreachable or offline brokers.
 
-use super::placement::place_anew;
-use super::{Area, Case, Finding, Otherwise, Severity, Subject, count, list};
+use super::reassignment::reassignment_commands;
+use super::{Area, RuleContext, Finding, Fallback, Severity, Subject, count, list};
 use crate::observed::Topic;
-use crate::shell::Tool;
+use crate::shell::ToolCommand;
 
 /// Detects the most common problem: clients can reach the bootstrap broker, but not the advertised
 /// addresses.
-pub(super) fn unreachable(case: Case<'_>) -> Option<Finding> {
+pub(super) fn unreachable(context: RuleContext<'_>) -> Option<Finding> {
     let subject = |broker: &crate::observed::Broker| {
-        let why = broker.unreachable.as_ref()?;
-        Some(Subject::new(format!("broker {}", broker.id), format!("{}: {why}", broker.address)))
+        let reason = broker.unreachable.as_ref()?;
+        Some(Subject::new(format!("broker {}", broker.id), format!("{}: {reason}", broker.address)))
     };
-    let subjects: Vec<_> = case.seen.brokers.iter().filter_map(subject).collect();
+    let subjects: Vec<_> = context.observed.brokers.iter().filter_map(subject).collect();
     if subjects.is_empty() {
         return None;
     }
@@ -21,7 +21,7 @@ pub(super) fn unreachable(case: Case<'_>) -> Option<Finding> {
         severity: Severity::Critical,
         area: Area::Brokers,
         title: format!("{} unreachable at the advertised address", count(subjects.len(), "broker")),
-        meaning: "After bootstrapping, clients connect to each broker's advertised address. Partitions led \
+        impact: "After bootstrapping, clients connect to each broker's advertised address. Partitions led \
              by these brokers cannot be read or written from this host.",
         since: None,
         subjects,
@@ -29,20 +29,20 @@ pub(super) fn unreachable(case: Case<'_>) -> Option<Finding> {
              can reach, and restart the broker. If the address is correct, check whether the broker is \
              hung or a firewall blocks the connection."
             .to_owned(),
-        commands: vec![START.to_owned()],
-        otherwise: None,
+        commands: vec![START_BROKER.to_owned()],
+        fallback: None,
     })
 }
 
 /// The command that starts a broker. Run it on the broker's host, in the Kafka installation
 /// directory.
-pub(super) const START: &str = "bin/kafka-server-start.sh -daemon config/server.properties";
+pub(super) const START_BROKER: &str = "bin/kafka-server-start.sh -daemon config/server.properties";
 
-pub(super) fn absent(case: Case<'_>) -> Option<Finding> {
-    let absent = &case.seen.absent;
-    let gone = absent.first()?;
-    let held = |id: &i32| {
-        let partitions = case.seen.partitions().filter(|(_, partition)| partition.replicas.contains(id));
+pub(super) fn offline(context: RuleContext<'_>) -> Option<Finding> {
+    let offline = &context.observed.offline_brokers;
+    let first_offline = offline.first()?;
+    let affected = |id: &i32| {
+        let partitions = context.observed.partitions().filter(|(_, partition)| partition.replicas.contains(id));
         Subject::new(format!("broker {id}"), count(partitions.count(), "replica"))
     };
     Some(Finding {
@@ -51,42 +51,42 @@ pub(super) fn absent(case: Case<'_>) -> Option<Finding> {
         area: Area::Brokers,
         title: format!(
             "{} offline",
-            match absent.len() {
-                1 => format!("Broker {gone} is"),
-                _ => format!("Brokers {} are", list(absent)),
+            match offline.len() {
+                1 => format!("Broker {first_offline} is"),
+                _ => format!("Brokers {} are", list(offline)),
             }
         ),
-        meaning: "The broker has stopped, or its heartbeats no longer reach the controller. Its replicas \
+        impact: "The broker has stopped, or its heartbeats no longer reach the controller. Its replicas \
              are falling behind.",
         since: None,
-        subjects: absent.iter().map(held).collect(),
+        subjects: offline.iter().map(affected).collect(),
         advice: "Start the broker on its host. If the host is permanently lost, start a replacement with \
              the same node.id."
             .to_owned(),
-        commands: vec![START.to_owned()],
-        otherwise: do_without(case),
+        commands: vec![START_BROKER.to_owned()],
+        fallback: decommission(context),
     })
 }
 
 /// Returns the commands that move replicas off the offline brokers and unregister them, if enough
 /// brokers remain.
-fn do_without(case: Case<'_>) -> Option<Otherwise> {
-    let absent = &case.seen.absent;
-    let is_held = |topic: &&Topic| {
-        topic.partitions.iter().any(|partition| partition.replicas.iter().any(|id| absent.contains(id)))
+fn decommission(context: RuleContext<'_>) -> Option<Fallback> {
+    let offline = &context.observed.offline_brokers;
+    let is_affected = |topic: &&Topic| {
+        topic.partitions.iter().any(|partition| partition.replicas.iter().any(|id| offline.contains(id)))
     };
-    let held: Vec<_> = case.seen.topics.iter().filter(is_held).collect();
-    let replicas = held.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.replicas.len());
-    if replicas.max().unwrap_or(0) > case.seen.brokers.len() {
+    let affected: Vec<_> = context.observed.topics.iter().filter(is_affected).collect();
+    let replicas = affected.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.replicas.len());
+    if replicas.max().unwrap_or(0) > context.observed.brokers.len() {
         return None;
     }
     let mut commands = Vec::new();
-    if !held.is_empty() {
-        commands.extend(place_anew(case, held.into_iter()));
+    if !affected.is_empty() {
+        commands.extend(reassignment_commands(context, affected.into_iter()));
     }
-    let unregister = |id| Tool::verb("kafka-cluster", "unregister", &case.seen.bootstrap).with("--id", id);
-    commands.extend(absent.iter().map(|id| unregister(id).text()));
-    Some(Otherwise {
+    let unregister = |id| ToolCommand::with_subcommand("kafka-cluster", "unregister", &context.observed.bootstrap).option("--id", id);
+    commands.extend(offline.iter().map(|id| unregister(id).text()));
+    Some(Fallback {
         when: "If the broker will not return, reassign its replicas and unregister it".to_owned(),
         command: commands.join(" && "),
     })

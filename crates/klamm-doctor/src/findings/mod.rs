@@ -6,14 +6,14 @@ mod controllers;
 mod durability;
 mod groups;
 mod partitions;
-mod placement;
+mod reassignment;
 mod storage;
 mod transactions;
 
 use std::fmt::{self, Display};
 
 use crate::observed::Observed;
-use crate::shell::Tool;
+use crate::shell::ToolCommand;
 use crate::thresholds::Thresholds;
 
 /// The severity of a finding, most severe first.
@@ -94,7 +94,7 @@ pub struct Finding {
     /// A one-line summary.
     pub title: String,
     /// The effect on the cluster's users.
-    pub meaning: &'static str,
+    pub impact: &'static str,
     /// The start of the problem in milliseconds since the Unix epoch, if the cluster reports it.
     pub since: Option<i64>,
     /// The affected objects.
@@ -104,12 +104,12 @@ pub struct Finding {
     /// Shell commands that use Kafka's tools to fix or investigate the problem.
     pub commands: Vec<String>,
     /// A fallback, for when the recommended fix is not possible.
-    pub otherwise: Option<Otherwise>,
+    pub fallback: Option<Fallback>,
 }
 
 /// A fallback fix that has a cost.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Otherwise {
+pub struct Fallback {
     /// A sentence that explains when to use it and what it costs.
     pub when: String,
     pub command: String,
@@ -130,39 +130,39 @@ impl Subject {
 
 /// The input of a rule.
 #[derive(Clone, Copy)]
-struct Case<'a> {
-    seen: &'a Observed,
-    limits: &'a Thresholds,
+struct RuleContext<'a> {
+    observed: &'a Observed,
+    thresholds: &'a Thresholds,
 }
 
-impl Case<'_> {
+impl RuleContext<'_> {
     /// Starts a command line for one of Kafka's tools, aimed at this cluster.
-    fn tool(&self, name: &str) -> Tool {
-        Tool::new(name, &self.seen.bootstrap)
+    fn tool(&self, name: &str) -> ToolCommand {
+        ToolCommand::new(name, &self.observed.bootstrap)
     }
 }
 
 /// All rules. Findings of equal severity are reported in this order.
-const RULES: &[fn(Case<'_>) -> Option<Finding>] = &[
+const RULES: &[fn(RuleContext<'_>) -> Option<Finding>] = &[
     brokers::unreachable,
     partitions::without_leader,
-    partitions::below_minimum,
-    controllers::silent,
+    partitions::under_min_isr,
+    controllers::unavailable,
     storage::failed,
     transactions::hanging,
-    brokers::absent,
+    brokers::offline,
     partitions::under_replicated,
     durability::one_replica,
-    durability::all_needed,
-    controllers::late,
+    durability::min_isr_too_high,
+    controllers::lagging,
     storage::nearly_full,
-    groups::behind,
-    groups::standing_still,
+    groups::lagging,
+    groups::stalled,
     groups::rebalancing,
     groups::abandoned,
-    transactions::long,
-    partitions::unpreferred,
-    durability::one_is_enough,
+    transactions::long_running,
+    partitions::non_preferred_leader,
+    durability::min_isr_too_low,
     durability::one_broker,
     groups::empty,
     balance::leaders,
@@ -171,22 +171,22 @@ const RULES: &[fn(Case<'_>) -> Option<Finding>] = &[
 ];
 
 /// Returns all findings for a cluster, most severe first.
-pub fn findings(seen: &Observed, limits: &Thresholds) -> Vec<Finding> {
-    let case = Case { seen, limits };
-    let mut findings: Vec<_> = RULES.iter().filter_map(|rule| rule(case)).collect();
+pub fn findings(observed: &Observed, thresholds: &Thresholds) -> Vec<Finding> {
+    let context = RuleContext { observed, thresholds };
+    let mut findings: Vec<_> = RULES.iter().filter_map(|rule| rule(context)).collect();
     findings.sort_by_key(|finding| finding.severity);
     findings
 }
 
 /// Formats a count, as in `1 group` or `3 groups`.
-fn count(number: usize, thing: &str) -> String {
-    if number == 1 { format!("1 {thing}") } else { format!("{number} {thing}s") }
+fn count(number: usize, item: &str) -> String {
+    if number == 1 { format!("1 {item}") } else { format!("{number} {item}s") }
 }
 
 /// Formats a list, as in `1, 2 and 3`.
-fn list(things: impl IntoIterator<Item = impl Display>) -> String {
-    let things: Vec<_> = things.into_iter().map(|thing| thing.to_string()).collect();
-    match things.split_last() {
+fn list(items: impl IntoIterator<Item = impl Display>) -> String {
+    let items: Vec<_> = items.into_iter().map(|item| item.to_string()).collect();
+    match items.split_last() {
         Some((last, rest)) if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
         Some((last, _)) => last.clone(),
         None => "none".to_owned(),

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use super::brokers::START;
-use super::{Area, Case, Finding, Otherwise, Severity, Subject, count, list};
+use super::brokers::START_BROKER;
+use super::{Area, RuleContext, Finding, Fallback, Severity, Subject, count, list};
 use crate::observed::{Partition, PartitionId, Topic};
 
 fn id(topic: &Topic, partition: &Partition) -> PartitionId {
@@ -25,29 +25,29 @@ fn missing<'a>(partitions: impl Iterator<Item = &'a Partition>) -> BTreeSet<i32>
     partitions.flat_map(missing).collect()
 }
 
-pub(super) fn without_leader(case: Case<'_>) -> Option<Finding> {
+pub(super) fn without_leader(context: RuleContext<'_>) -> Option<Finding> {
     let partitions: Vec<_> =
-        case.seen.partitions().filter(|(_, partition)| partition.leader.is_none()).collect();
+        context.observed.partitions().filter(|(_, partition)| partition.leader.is_none()).collect();
     partitions.first()?;
     // If the eligible leader replicas are unknown, any replica may have all the records.
-    let last = |partition: &'_ Partition| match &partition.eligible[..] {
+    let candidates = |partition: &'_ Partition| match &partition.eligible[..] {
         [] => partition.replicas.clone(),
         eligible => eligible.to_vec(),
     };
     let subject = |(topic, partition): &(&Topic, &Partition)| {
-        Subject::new(id(topic, partition), format!("waiting for broker {}", either(last(partition))))
+        Subject::new(id(topic, partition), format!("waiting for broker {}", either(candidates(partition))))
     };
-    let wanted: BTreeSet<i32> = partitions.iter().flat_map(|(_, partition)| last(partition)).collect();
+    let needed_brokers: BTreeSet<i32> = partitions.iter().flat_map(|(_, partition)| candidates(partition)).collect();
     // An unclean election needs a second replica.
     let other = partitions.iter().find(|(_, partition)| partition.replicas.len() > 1);
-    let force = |(topic, partition): &(&Topic, &Partition)| Otherwise {
+    let unclean_election = |(topic, partition): &(&Topic, &Partition)| Fallback {
         when: "Only if the broker is permanently lost, run an unclean leader election, which loses records"
             .to_owned(),
-        command: case
+        command: context
             .tool("kafka-leader-election")
-            .words("--election-type unclean")
-            .with("--topic", &topic.name)
-            .with("--partition", partition.index)
+            .raw_args("--election-type unclean")
+            .option("--topic", &topic.name)
+            .option("--partition", partition.index)
             .text(),
     };
     Some(Finding {
@@ -55,51 +55,51 @@ pub(super) fn without_leader(case: Case<'_>) -> Option<Finding> {
         severity: Severity::Critical,
         area: Area::Partitions,
         title: format!("{} without a leader", count(partitions.len(), "partition")),
-        meaning: "These partitions are offline: clients cannot produce to them or consume from them.",
+        impact: "These partitions are offline: clients cannot produce to them or consume from them.",
         since: None,
         subjects: partitions.iter().map(subject).collect(),
-        advice: format!("Start broker {} on its host: it has all acknowledged records.", list(wanted)),
-        commands: vec![START.to_owned()],
-        otherwise: other.map(force),
+        advice: format!("Start broker {} on its host: it has all acknowledged records.", list(needed_brokers)),
+        commands: vec![START_BROKER.to_owned()],
+        fallback: other.map(unclean_election),
     })
 }
 
 /// Returns the advice and commands for out-of-sync replicas.
-fn catch_up(case: Case<'_>, partitions: &[(&Topic, &Partition)]) -> (String, Vec<String>) {
+fn catch_up(context: RuleContext<'_>, partitions: &[(&Topic, &Partition)]) -> (String, Vec<String>) {
     let missing = missing(partitions.iter().map(|(_, partition)| *partition));
-    let (away, slow): (Vec<i32>, Vec<i32>) =
-        missing.into_iter().partition(|id| case.seen.absent.contains(id));
+    let (offline, lagging): (Vec<i32>, Vec<i32>) =
+        missing.into_iter().partition(|id| context.observed.offline_brokers.contains(id));
     let mut advice = Vec::new();
     let mut commands = Vec::new();
-    if !away.is_empty() {
-        advice.push(format!("Start broker {} on its host.", list(away)));
-        commands.push(START.to_owned());
+    if !offline.is_empty() {
+        advice.push(format!("Start broker {} on its host.", list(offline)));
+        commands.push(START_BROKER.to_owned());
     }
-    if !slow.is_empty() {
+    if !lagging.is_empty() {
         advice.push(format!(
             "Broker {} is running but lagging: check its log, disks and network, and restart it if \
              its replica fetchers have stopped.",
-            list(slow)
+            list(lagging)
         ));
-        commands.push(case.tool("kafka-topics").words("--describe --under-replicated-partitions").text());
+        commands.push(context.tool("kafka-topics").raw_args("--describe --under-replicated-partitions").text());
     }
     (advice.join(" "), commands)
 }
 
-fn in_sync((topic, partition): &(&Topic, &Partition)) -> Subject {
+fn isr_subject((topic, partition): &(&Topic, &Partition)) -> Subject {
     let (isr, missing) = (list(&partition.isr), list(missing(std::iter::once(*partition))));
     Subject::new(id(topic, partition), format!("ISR: {isr}; out of sync: {missing}"))
 }
 
-pub(super) fn below_minimum(case: Case<'_>) -> Option<Finding> {
+pub(super) fn under_min_isr(context: RuleContext<'_>) -> Option<Finding> {
     let below = |(topic, partition): &(&Topic, &Partition)| {
-        partition.leader.is_some() && partition.isr.len() < partition.needed(topic)
+        partition.leader.is_some() && partition.isr.len() < partition.effective_min_isr(topic)
     };
-    let partitions: Vec<_> = case.seen.partitions().filter(below).collect();
+    let partitions: Vec<_> = context.observed.partitions().filter(below).collect();
     if partitions.is_empty() {
         return None;
     }
-    let (advice, commands) = catch_up(case, &partitions);
+    let (advice, commands) = catch_up(context, &partitions);
     Some(Finding {
         kind: "below-min-isr",
         severity: Severity::Critical,
@@ -108,71 +108,71 @@ pub(super) fn below_minimum(case: Case<'_>) -> Option<Finding> {
             "{} with fewer in-sync replicas than min.insync.replicas",
             count(partitions.len(), "partition")
         ),
-        meaning: "Writes with acks=all are rejected with NOT_ENOUGH_REPLICAS.",
+        impact: "Writes with acks=all are rejected with NOT_ENOUGH_REPLICAS.",
         since: None,
-        subjects: partitions.iter().map(in_sync).collect(),
+        subjects: partitions.iter().map(isr_subject).collect(),
         advice,
         commands,
-        otherwise: None,
+        fallback: None,
     })
 }
 
-pub(super) fn under_replicated(case: Case<'_>) -> Option<Finding> {
+pub(super) fn under_replicated(context: RuleContext<'_>) -> Option<Finding> {
     let under = |(topic, partition): &(&Topic, &Partition)| {
         partition.leader.is_some()
             && partition.isr.len() < partition.replicas.len()
-            && partition.isr.len() >= partition.needed(topic)
+            && partition.isr.len() >= partition.effective_min_isr(topic)
     };
-    let partitions: Vec<_> = case.seen.partitions().filter(under).collect();
+    let partitions: Vec<_> = context.observed.partitions().filter(under).collect();
     if partitions.is_empty() {
         return None;
     }
-    let (advice, commands) = catch_up(case, &partitions);
+    let (advice, commands) = catch_up(context, &partitions);
     Some(Finding {
         kind: "under-replicated",
         severity: Severity::Warning,
         area: Area::Partitions,
         title: count(partitions.len(), "under-replicated partition"),
-        meaning: "These partitions have fewer copies than they should. Another failure may block producers \
+        impact: "These partitions have fewer copies than they should. Another failure may block producers \
              or lose data.",
         since: None,
-        subjects: partitions.iter().map(in_sync).collect(),
+        subjects: partitions.iter().map(isr_subject).collect(),
         advice,
         commands,
-        otherwise: None,
+        fallback: None,
     })
 }
 
-pub(super) fn unpreferred(case: Case<'_>) -> Option<Finding> {
-    let unpreferred = |(_, partition): &(&Topic, &Partition)| {
+pub(super) fn non_preferred_leader(context: RuleContext<'_>) -> Option<Finding> {
+    let non_preferred_leader = |(_, partition): &(&Topic, &Partition)| {
         let preferred = partition.replicas.first();
         // An out-of-sync preferred replica cannot lead, and is reported by another finding.
         partition.leader.is_some()
             && partition.leader.as_ref() != preferred
             && preferred.is_some_and(|preferred| partition.isr.contains(preferred))
     };
-    let partitions: Vec<_> = case.seen.partitions().filter(unpreferred).collect();
+    let partitions: Vec<_> = context.observed.partitions().filter(non_preferred_leader).collect();
     let (topic, first) = partitions.first()?;
     let subject = |(topic, partition): &(&Topic, &Partition)| {
         let (leader, preferred) = (partition.leader.unwrap_or(-1), partition.replicas[0]);
         Subject::new(id(topic, partition), format!("led by {leader} instead of {preferred}"))
     };
-    let elect = case.tool("kafka-leader-election").words("--election-type preferred");
+    let elect = context.tool("kafka-leader-election").raw_args("--election-type preferred");
     let elect = match partitions.len() {
-        1 => elect.with("--topic", &topic.name).with("--partition", first.index),
-        _ => elect.words("--all-topic-partitions"),
+        1 => elect.option("--topic", &topic.name).option("--partition", first.index),
+        _ => elect.raw_args("--all-topic-partitions"),
     };
     Some(Finding {
         kind: "unpreferred-leader",
         severity: Severity::Notice,
         area: Area::Partitions,
         title: format!("{} not led by the preferred replica", count(partitions.len(), "partition")),
-        meaning: "Leadership is unbalanced. Kafka moves it back to the preferred replicas every few \
+        impact: "Leadership is unbalanced. Kafka moves it back to the preferred replicas every few \
              minutes, unless auto.leader.rebalance.enable is false.",
         since: None,
         subjects: partitions.iter().map(subject).collect(),
         advice: "Wait, or run a preferred leader election now.".to_owned(),
         commands: vec![elect.text()],
-        otherwise: None,
+        fallback: None,
     })
 }

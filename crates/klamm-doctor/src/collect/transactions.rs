@@ -10,38 +10,38 @@ use klamm_wire::messages::{
     DescribeProducersRequest, DescribeTransactionsRequest, ListTransactionsRequest, ProducerId, TopicName,
 };
 
-use super::rights::{lacking_on_topics, lacks, sees_transactions};
-use super::{Desk, Node};
-use crate::client::{Connection, check};
+use super::authorization::{check_topic_authorization, missing_permission, can_describe_all_transactions};
+use super::{Collector, Node};
+use crate::client::{Connection, check_error};
 use crate::observed::{Gap, PartitionId, Transaction};
 
 /// The internal topic in which coordinators store transaction state.
-const TRANSACTIONS: &str = "__transaction_state";
+const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
 /// The states of a transaction that has not completed.
-const OPEN: [&str; 3] = ["Ongoing", "PrepareCommit", "PrepareAbort"];
+const OPEN_STATES: [&str; 3] = ["Ongoing", "PrepareCommit", "PrepareAbort"];
 /// Maximum number of partitions per request.
-const BATCH: usize = 1_000;
+const BATCH_SIZE: usize = 1_000;
 
 /// An open transaction in a partition: the partition, the producer id and the start offset.
-type Place = (PartitionId, i64, i64);
+type OpenTransaction = (PartitionId, i64, i64);
 
-impl Desk {
+impl Collector {
     /// Collects transactions that have been open for longer than `max_age`, and hanging
     /// transactions.
-    pub(super) fn look_at_transactions(&mut self, long: Duration) {
-        if !self.seen.topics.iter().any(|topic| topic.name == TRANSACTIONS) {
+    pub(super) fn collect_transactions(&mut self, max_age: Duration) {
+        if !self.observed.topics.iter().any(|topic| topic.name == TRANSACTION_STATE_TOPIC) {
             return;
         }
-        let filter = i64::try_from(long.as_millis()).unwrap_or(i64::MAX);
-        let told = self.everywhere(|node| listed(node, &[], filter));
-        let open = self.taken(told).0;
-        self.seen.transactions.extend(open.into_iter().map(|told| Transaction::Long {
-            id: told.transactional_id.to_string(),
-            state: told.transaction_state.to_string(),
-            since: (told.transaction_start_time_ms > 0).then_some(told.transaction_start_time_ms),
-            partitions: partitions(&told).collect(),
+        let filter = i64::try_from(max_age.as_millis()).unwrap_or(i64::MAX);
+        let reported = self.on_all_brokers(|node| listed(node, &[], filter));
+        let open = self.merge_results(reported).0;
+        self.observed.transactions.extend(open.into_iter().map(|reported| Transaction::LongRunning {
+            id: reported.transactional_id.to_string(),
+            state: reported.transaction_state.to_string(),
+            since: (reported.transaction_start_time_ms > 0).then_some(reported.transaction_start_time_ms),
+            partitions: partitions(&reported).collect(),
         }));
-        self.look_for_hanging();
+        self.find_hanging();
     }
 
     /// Finds hanging transactions.
@@ -49,38 +49,38 @@ impl Desk {
     /// A transaction that is open in a partition both before and after querying the coordinators
     /// was also open in between. If no coordinator lists that partition for it, its marker will
     /// never be written.
-    fn look_for_hanging(&mut self) {
+    fn find_hanging(&mut self) {
         let before = self.open_in_logs();
         if before.is_empty() {
             return;
         }
         let what = "hanging transactions".to_owned();
-        let why = match self.seed.mend().and_then(|()| sees_transactions(&mut self.seed)) {
+        let reason = match self.bootstrap_connection.reconnect_if_broken().and_then(|()| can_describe_all_transactions(&mut self.bootstrap_connection)) {
             Ok(true) => None,
-            Ok(false) => Some(lacks("Describe", "all transactional ids")),
+            Ok(false) => Some(missing_permission("Describe", "all transactional ids")),
             Err(error) => Some(format!("{error:#}")),
         };
-        if let Some(why) = why {
-            return self.seen.gaps.push(Gap { what, why });
+        if let Some(reason) = reason {
+            return self.observed.gaps.push(Gap { what, reason });
         }
         let producers: BTreeSet<i64> = before.keys().map(|(_, producer, _)| *producer).collect();
         let producers: Vec<i64> = producers.into_iter().collect();
-        let told = self.everywhere(|node| listed(node, &producers, -1));
-        let (known, is_complete) = self.taken(told);
+        let reported = self.on_all_brokers(|node| listed(node, &producers, -1));
+        let (known, is_complete) = self.merge_results(reported);
         // A coordinator that did not respond may know all of them.
-        if !is_complete || self.seen.brokers.iter().any(|broker| broker.unreachable.is_some()) {
+        if !is_complete || self.observed.brokers.iter().any(|broker| broker.unreachable.is_some()) {
             return;
         }
         let known: BTreeSet<(PartitionId, i64)> = known
             .iter()
-            .flat_map(|told| partitions(told).map(|partition| (partition, told.producer_id.0)))
+            .flat_map(|reported| partitions(reported).map(|partition| (partition, reported.producer_id.0)))
             .collect();
         let after = self.open_in_logs();
         for ((partition, producer, start_offset), last) in before {
             let id = (partition.clone(), producer);
             if !known.contains(&id) && after.contains_key(&(partition.clone(), producer, start_offset)) {
                 let since = (last > 0).then_some(last);
-                self.seen.transactions.push(Transaction::Hanging {
+                self.observed.transactions.push(Transaction::Hanging {
                     partition,
                     producer,
                     start_offset,
@@ -92,37 +92,37 @@ impl Desk {
 
     /// Returns every transaction that is open in a partition, with the timestamp of its last
     /// record.
-    fn open_in_logs(&mut self) -> BTreeMap<Place, i64> {
-        let mut led: BTreeMap<i32, Vec<PartitionId>> = BTreeMap::new();
+    fn open_in_logs(&mut self) -> BTreeMap<OpenTransaction, i64> {
+        let mut by_leader: BTreeMap<i32, Vec<PartitionId>> = BTreeMap::new();
         for (partition, leader) in self.leaders() {
-            led.entry(leader).or_default().push(partition);
+            by_leader.entry(leader).or_default().push(partition);
         }
-        let told = self.everywhere(|node| {
+        let reported = self.on_all_brokers(|node| {
             let (mut open, mut errors) = (BTreeMap::new(), BTreeMap::new());
-            let mut batches = led.get(&node.id).map_or(&[][..], Vec::as_slice).chunks(BATCH);
-            let asked = batches
-                .try_for_each(|batch| open_in(&mut node.connection, batch, &mut open, &mut errors))
-                .and_then(|()| lacking_on_topics("Read", errors.into_values()));
-            (open, asked.map_err(|error| node.gap("producers", &error)))
+            let mut batches = by_leader.get(&node.id).map_or(&[][..], Vec::as_slice).chunks(BATCH_SIZE);
+            let result = batches
+                .try_for_each(|batch| describe_producers(&mut node.connection, batch, &mut open, &mut errors))
+                .and_then(|()| check_topic_authorization("Read", errors.into_values()));
+            (open, result.map_err(|error| node.gap("producers", &error)))
         });
         let mut open = BTreeMap::new();
-        for (of_one, asked) in told {
-            open.extend(of_one);
-            self.seen.gaps.extend(asked.err());
+        for (broker_open, result) in reported {
+            open.extend(broker_open);
+            self.observed.gaps.extend(result.err());
         }
         open
     }
 
     /// Merges the coordinators' results and records the gaps. Also returns whether every
     /// coordinator responded.
-    fn taken(&mut self, told: Vec<Result<Vec<TransactionState>, Gap>>) -> (Vec<TransactionState>, bool) {
+    fn merge_results(&mut self, reported: Vec<Result<Vec<TransactionState>, Gap>>) -> (Vec<TransactionState>, bool) {
         let (mut all, mut is_complete) = (Vec::new(), true);
-        for told in told {
-            match told {
-                Ok(told) => all.extend(told),
+        for reported in reported {
+            match reported {
+                Ok(reported) => all.extend(reported),
                 Err(gap) => {
                     is_complete = false;
-                    self.seen.gaps.push(gap);
+                    self.observed.gaps.push(gap);
                 }
             }
         }
@@ -132,49 +132,49 @@ impl Desk {
 
 /// Returns the open transactions that a broker coordinates and that are older than `max_age`
 /// milliseconds. An empty `producers` matches all producers.
-fn listed(node: &mut Node, producers: &[i64], long: i64) -> Result<Vec<TransactionState>, Gap> {
-    describe(&mut node.connection, producers, long).map_err(|error| node.gap("transactions", &error))
+fn listed(node: &mut Node, producers: &[i64], max_age: i64) -> Result<Vec<TransactionState>, Gap> {
+    describe(&mut node.connection, producers, max_age).map_err(|error| node.gap("transactions", &error))
 }
 
 fn describe(
     connection: &mut Connection,
     producers: &[i64],
-    long: i64,
+    max_age: i64,
 ) -> anyhow::Result<Vec<TransactionState>> {
     // Since version 1, the coordinator filters by duration using its own clock.
     let by_coordinator = connection.version::<ListTransactionsRequest>(1)? >= 1;
     let request = ListTransactionsRequest::default()
-        .with_state_filters(OPEN.map(StrBytes::from_static_str).to_vec())
+        .with_state_filters(OPEN_STATES.map(StrBytes::from_static_str).to_vec())
         .with_producer_id_filters(producers.iter().map(|id| ProducerId(*id)).collect())
-        .with_duration_filter(if by_coordinator { long } else { -1 });
-    let listed = connection.ask(1, &request)?;
-    check(listed.error_code, None)?;
+        .with_duration_filter(if by_coordinator { max_age } else { -1 });
+    let listed = connection.send(1, &request)?;
+    check_error(listed.error_code, None)?;
     if listed.transaction_states.is_empty() {
         return Ok(Vec::new());
     }
     let ids = listed.transaction_states.into_iter().map(|listed| listed.transactional_id).collect();
-    let described = connection.ask(0, &DescribeTransactionsRequest::default().with_transactional_ids(ids))?;
+    let described = connection.send(0, &DescribeTransactionsRequest::default().with_transactional_ids(ids))?;
     let mut open = described.transaction_states;
-    open.retain(|told| told.error_code == 0 && OPEN.contains(&told.transaction_state.as_str()));
-    if !by_coordinator && long >= 0 {
+    open.retain(|reported| reported.error_code == 0 && OPEN_STATES.contains(&reported.transaction_state.as_str()));
+    if !by_coordinator && max_age >= 0 {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
         let now = i64::try_from(now).unwrap_or(i64::MAX);
-        open.retain(|told| now.saturating_sub(told.transaction_start_time_ms) > long);
+        open.retain(|reported| now.saturating_sub(reported.transaction_start_time_ms) > max_age);
     }
     Ok(open)
 }
 
-fn partitions(told: &TransactionState) -> impl Iterator<Item = PartitionId> {
-    told.topics.iter().flat_map(|topic| {
+fn partitions(reported: &TransactionState) -> impl Iterator<Item = PartitionId> {
+    reported.topics.iter().flat_map(|topic| {
         let id = |index: &i32| PartitionId { topic: topic.topic.to_string(), index: *index };
         topic.partitions.iter().map(id)
     })
 }
 
-fn open_in(
+fn describe_producers(
     connection: &mut Connection,
     partitions: &[PartitionId],
-    open: &mut BTreeMap<Place, i64>,
+    open: &mut BTreeMap<OpenTransaction, i64>,
     errors: &mut BTreeMap<String, i16>,
 ) -> anyhow::Result<()> {
     let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
@@ -187,14 +187,14 @@ fn open_in(
             .with_partition_indexes(indexes)
     };
     let request = DescribeProducersRequest::default().with_topics(topics.into_iter().map(topic).collect());
-    for topic in connection.ask(0, &request)?.topics {
+    for topic in connection.send(0, &request)?.topics {
         for partition in topic.partitions {
             errors.insert(topic.name.to_string(), partition.error_code);
             for producer in partition.active_producers {
                 if producer.current_txn_start_offset >= 0 {
                     let id = PartitionId { topic: topic.name.to_string(), index: partition.partition_index };
-                    let place = (id, producer.producer_id.0, producer.current_txn_start_offset);
-                    open.insert(place, producer.last_timestamp);
+                    let key = (id, producer.producer_id.0, producer.current_txn_start_offset);
+                    open.insert(key, producer.last_timestamp);
                 }
             }
         }

@@ -15,63 +15,63 @@ use klamm_wire::messages::{
     ShareGroupDescribeRequest, TopicName,
 };
 
-use super::{Desk, Node};
-use crate::client::{Connection, Position, check};
-use crate::observed::{Gap, Group, GroupsLook, PartitionId};
+use super::{Collector, Node};
+use crate::client::{Connection, OffsetSpec, check_error};
+use crate::observed::{Gap, Group, GroupsSample, PartitionId};
 
 /// Maximum number of groups per request.
-const BATCH: usize = 200;
+const BATCH_SIZE: usize = 200;
 
-impl Desk {
+impl Collector {
     /// Takes one sample of the groups in `only`, or of all groups if it is empty.
-    pub(super) fn take_groups(&mut self, after: Duration, only: &BTreeSet<String>) {
-        let told = self.everywhere(|node| coordinated(node, only));
+    pub(super) fn sample_groups(&mut self, elapsed: Duration, only: &BTreeSet<String>) {
+        let reported = self.on_all_brokers(|node| coordinated_groups(node, only));
         let mut groups = Vec::new();
-        for (of_one, gaps) in told {
-            groups.extend(of_one);
-            self.seen.gaps.extend(gaps);
+        for (broker_groups, gaps) in reported {
+            groups.extend(broker_groups);
+            self.observed.gaps.extend(gaps);
         }
         groups.sort_by(|a: &Group, b| a.name.cmp(&b.name));
         // A group that is moving between coordinators may be reported by both.
         groups.dedup_by(|a, b| a.name == b.name);
-        self.measure(&mut groups);
-        self.seen.groups.push(GroupsLook { after, groups });
+        self.compute_lag(&mut groups);
+        self.observed.groups.push(GroupsSample { elapsed, groups });
     }
 
     /// Fetches the end offsets of the groups' partitions and computes the lag.
-    fn measure(&mut self, groups: &mut [Group]) {
+    fn compute_lag(&mut self, groups: &mut [Group]) {
         let leaders = self.leaders();
         let mut wanted: BTreeMap<i32, BTreeMap<String, BTreeSet<i32>>> = BTreeMap::new();
-        let unmeasured = groups.iter().flat_map(|group| &group.positions).filter(|(_, place)| {
+        let unmeasured = groups.iter().flat_map(|group| &group.positions).filter(|(_, position)| {
             // The coordinator reports the lag of a share group.
-            place.lag.is_none()
+            position.lag.is_none()
         });
         for (partition, _) in unmeasured {
             let Some(leader) = leaders.get(partition) else { continue };
             let topics = wanted.entry(*leader).or_default();
             topics.entry(partition.topic.clone()).or_default().insert(partition.index);
         }
-        let told = self.everywhere(|node| {
+        let reported = self.on_all_brokers(|node| {
             let Some(wanted) = wanted.get(&node.id) else { return Ok(Vec::new()) };
             ends(&mut node.connection, wanted).map_err(|error| node.gap("end offsets", &error))
         });
         let mut ends = BTreeMap::new();
-        for told in told {
-            match told {
-                Ok(told) => ends.extend(told),
-                Err(gap) => self.seen.gaps.push(gap),
+        for reported in reported {
+            match reported {
+                Ok(reported) => ends.extend(reported),
+                Err(gap) => self.observed.gaps.push(gap),
             }
         }
-        for (partition, place) in groups.iter_mut().flat_map(|group| &mut group.positions) {
-            place.end = place.end.or_else(|| ends.get(partition).copied());
-            let lag = place.end.zip(place.committed).map(|(end, committed)| (end - committed).max(0));
-            place.lag = place.lag.or(lag);
+        for (partition, position) in groups.iter_mut().flat_map(|group| &mut group.positions) {
+            position.end = position.end.or_else(|| ends.get(partition).copied());
+            let lag = position.end.zip(position.committed).map(|(end, committed)| (end - committed).max(0));
+            position.lag = position.lag.or(lag);
         }
     }
 }
 
 /// Returns the groups that a broker coordinates.
-fn coordinated(node: &mut Node, only: &BTreeSet<String>) -> (Vec<Group>, Vec<Gap>) {
+fn coordinated_groups(node: &mut Node, only: &BTreeSet<String>) -> (Vec<Group>, Vec<Gap>) {
     let mut groups = match listed(node) {
         Ok(groups) => groups,
         Err(error) => return (Vec::new(), vec![node.gap("groups", &error)]),
@@ -79,14 +79,14 @@ fn coordinated(node: &mut Node, only: &BTreeSet<String>) -> (Vec<Group>, Vec<Gap
     groups.retain(|name, _| only.is_empty() || only.contains(name));
     let mut gaps = Vec::new();
     for (kind, describe) in [
-        ("classic", classic as fn(&mut Connection, &[GroupId], &mut Groups) -> anyhow::Result<()>),
+        ("classic", describe_classic as fn(&mut Connection, &[GroupId], &mut Groups) -> anyhow::Result<()>),
         ("consumer", consumer),
-        ("share", share),
+        ("share", describe_share),
     ] {
         let ids = |group: &&Group| group.kind == kind;
         let ids: Vec<_> = groups.values().filter(ids).map(|group| id(&group.name)).collect();
         let described =
-            ids.chunks(BATCH).try_for_each(|ids| describe(&mut node.connection, ids, &mut groups));
+            ids.chunks(BATCH_SIZE).try_for_each(|ids| describe(&mut node.connection, ids, &mut groups));
         if let Err(error) = described {
             gaps.push(node.gap(&format!("members of {kind} groups"), &error));
         }
@@ -108,9 +108,9 @@ fn id(name: &str) -> GroupId {
 fn listed(node: &mut Node) -> anyhow::Result<Groups> {
     // Version 4 added the state, and version 5 the type. With older versions, every group is a
     // classic group.
-    let answer = node.connection.ask(5, &ListGroupsRequest::default())?;
-    check(answer.error_code, None)?;
-    let groups = answer.groups.into_iter().map(|listed| {
+    let response = node.connection.send(5, &ListGroupsRequest::default())?;
+    check_error(response.error_code, None)?;
+    let groups = response.groups.into_iter().map(|listed| {
         let kind = if listed.group_type.is_empty() { "classic" } else { listed.group_type.as_str() };
         let group = Group {
             name: listed.group_id.to_string(),
@@ -125,25 +125,25 @@ fn listed(node: &mut Node) -> anyhow::Result<Groups> {
 }
 
 /// Records that `partitions` are assigned to a member.
-fn assign(group: &mut Group, partitions: impl IntoIterator<Item = PartitionId>, who: &str) {
+fn assign(group: &mut Group, partitions: impl IntoIterator<Item = PartitionId>, client: &str) {
     for partition in partitions {
-        group.positions.entry(partition).or_default().member = Some(who.to_owned());
+        group.positions.entry(partition).or_default().member = Some(client.to_owned());
     }
 }
 
-fn classic(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) -> anyhow::Result<()> {
-    let answer = connection.ask(6, &DescribeGroupsRequest::default().with_groups(ids.to_vec()))?;
-    for told in answer.groups.into_iter().filter(|told| told.error_code == 0) {
-        let Some(group) = groups.get_mut(told.group_id.as_str()) else { continue };
-        group.state = told.group_state.to_string();
+fn describe_classic(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) -> anyhow::Result<()> {
+    let response = connection.send(6, &DescribeGroupsRequest::default().with_groups(ids.to_vec()))?;
+    for reported in response.groups.into_iter().filter(|reported| reported.error_code == 0) {
+        let Some(group) = groups.get_mut(reported.group_id.as_str()) else { continue };
+        group.state = reported.group_state.to_string();
         // DescribeGroups does not report the generation id, so use a hash of the assignments to
         // detect rebalances.
         let mut generation = DefaultHasher::new();
-        for member in told.members {
-            let who = format!("{} {}", member.client_id, member.client_host);
+        for member in reported.members {
+            let client = format!("{} {}", member.client_id, member.client_host);
             (&member.member_id[..], &member.member_assignment[..]).hash(&mut generation);
-            assign(group, assigned(&member.member_assignment), &who);
-            group.members.insert(member.member_id.to_string(), who);
+            assign(group, assigned_partitions(&member.member_assignment), &client);
+            group.members.insert(member.member_id.to_string(), client);
         }
         group.generation = generation.finish();
     }
@@ -152,7 +152,7 @@ fn classic(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) ->
 
 /// Decodes the partitions of a classic-protocol assignment. Returns none if it is not in the
 /// consumer protocol's format.
-pub fn assigned(assignment: &Bytes) -> Vec<PartitionId> {
+pub fn assigned_partitions(assignment: &Bytes) -> Vec<PartitionId> {
     let mut bytes = assignment.clone();
     if bytes.remaining() < 2 {
         return Vec::new();
@@ -172,7 +172,7 @@ pub fn assigned(assignment: &Bytes) -> Vec<PartitionId> {
 macro_rules! described {
     ($name:ident, $request:ident) => {
         fn $name(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) -> anyhow::Result<()> {
-            let answer = connection.ask(1, &$request::default().with_group_ids(ids.to_vec()))?;
+            let answer = connection.send(1, &$request::default().with_group_ids(ids.to_vec()))?;
             for told in answer.groups.into_iter().filter(|told| told.error_code == 0) {
                 let Some(group) = groups.get_mut(told.group_id.as_str()) else { continue };
                 group.state = told.group_state.to_string();
@@ -196,28 +196,28 @@ described!(consumer, ConsumerGroupDescribeRequest);
 described!(share_members, ShareGroupDescribeRequest);
 
 /// Describes share groups. They have their own offsets API, which also reports the lag.
-fn share(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) -> anyhow::Result<()> {
+fn describe_share(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) -> anyhow::Result<()> {
     share_members(connection, ids, groups)?;
     let group = |id: &GroupId| {
         DescribeShareGroupOffsetsRequestGroup::default().with_group_id(id.clone()).with_topics(None)
     };
     let request = DescribeShareGroupOffsetsRequest::default().with_groups(ids.iter().map(group).collect());
-    for told in connection.ask(1, &request)?.groups {
-        let Some(group) = groups.get_mut(told.group_id.as_str()) else { continue };
-        for topic in told.topics {
+    for reported in connection.send(1, &request)?.groups {
+        let Some(group) = groups.get_mut(reported.group_id.as_str()) else { continue };
+        for topic in reported.topics {
             for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
                 let id =
                     PartitionId { topic: topic.topic_name.to_string(), index: partition.partition_index };
-                let place = group.positions.entry(id).or_default();
-                place.committed = known(partition.start_offset);
-                place.lag = known(partition.lag);
+                let position = group.positions.entry(id).or_default();
+                position.committed = non_negative(partition.start_offset);
+                position.lag = non_negative(partition.lag);
             }
         }
     }
     Ok(())
 }
 
-fn known(offset: i64) -> Option<i64> {
+fn non_negative(offset: i64) -> Option<i64> {
     (offset >= 0).then_some(offset)
 }
 
@@ -226,7 +226,7 @@ fn known(offset: i64) -> Option<i64> {
 fn committed(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) -> anyhow::Result<()> {
     let mut commit = |group: &str, topic: &TopicName, index: i32, offset: i64| {
         let Some(group) = groups.get_mut(group) else { return };
-        let Some(offset) = known(offset) else { return };
+        let Some(offset) = non_negative(offset) else { return };
         let partition = PartitionId { topic: topic.to_string(), index };
         group.positions.entry(partition).or_default().committed = Some(offset);
     };
@@ -234,7 +234,7 @@ fn committed(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) 
     if connection.version::<OffsetFetchRequest>(9)? < 8 {
         for id in ids {
             let request = OffsetFetchRequest::default().with_group_id(id.clone()).with_topics(None);
-            for topic in connection.ask(7, &request)?.topics {
+            for topic in connection.send(7, &request)?.topics {
                 for partition in topic.partitions {
                     commit(id.as_str(), &topic.name, partition.partition_index, partition.committed_offset);
                 }
@@ -242,11 +242,11 @@ fn committed(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) 
         }
         return Ok(());
     }
-    for ids in ids.chunks(BATCH) {
+    for ids in ids.chunks(BATCH_SIZE) {
         let group =
             |id: &GroupId| OffsetFetchRequestGroup::default().with_group_id(id.clone()).with_topics(None);
         let request = OffsetFetchRequest::default().with_groups(ids.iter().map(group).collect());
-        for group in connection.ask(9, &request)?.groups {
+        for group in connection.send(9, &request)?.groups {
             for topic in group.topics {
                 for partition in topic.partitions {
                     let (index, offset) = (partition.partition_index, partition.committed_offset);
@@ -266,7 +266,7 @@ fn ends(
         let partition = |index: &i32| {
             ListOffsetsPartition::default()
                 .with_partition_index(*index)
-                .with_timestamp(Position::Latest as i64)
+                .with_timestamp(OffsetSpec::Latest as i64)
         };
         ListOffsetsTopic::default()
             .with_name(TopicName(StrBytes::from_string(name.clone())))
@@ -275,9 +275,9 @@ fn ends(
     let request = ListOffsetsRequest::default()
         .with_replica_id(BrokerId(-1))
         .with_topics(wanted.iter().map(topic).collect());
-    let answer = connection.ask(7, &request)?;
+    let response = connection.send(7, &request)?;
     let mut ends = Vec::new();
-    for topic in answer.topics {
+    for topic in response.topics {
         for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
             let id = PartitionId { topic: topic.name.to_string(), index: partition.partition_index };
             ends.push((id, partition.offset));

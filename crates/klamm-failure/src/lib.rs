@@ -2,55 +2,55 @@
 //! message, and the file's location. The crate that owns the cluster provides the content.
 
 mod name;
-mod said;
+mod panic_hook;
 
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 use self::name::Name;
-pub use self::said::last as last_panic;
+pub use self::panic_hook::last as last_panic;
 
 /// The environment variable that enables or disables reports. It overrides [`CI`].
-const WISH: &str = "KLAMM_REPORT";
+const REPORT_VAR: &str = "KLAMM_REPORT";
 /// The environment variable that CI systems set. It enables reports, because a failure there is
 /// hard to reproduce.
 const CI: &str = "CI";
 /// The environment variable that sets the report directory.
-const FOLDER: &str = "KLAMM_REPORT_DIR";
+const REPORT_DIR_VAR: &str = "KLAMM_REPORT_DIR";
 
 /// The report to write for a cluster if its test fails.
 #[derive(Debug)]
 pub struct Report {
-    test: String,
+    test_name: String,
     name: Name,
 }
 
 /// Returns `true` if reports are enabled. An explicit setting takes precedence over the
 /// environment.
-pub fn is_wanted(said: Option<bool>) -> bool {
+pub fn is_enabled(explicit: Option<bool>) -> bool {
     let variable = |name| env::var_os(name).map(|value| value.to_string_lossy().into_owned());
-    decide(said, variable(WISH).as_deref(), variable(CI).as_deref())
+    decide(explicit, variable(REPORT_VAR).as_deref(), variable(CI).as_deref())
 }
 
-fn decide(said: Option<bool>, wish: Option<&str>, ci: Option<&str>) -> bool {
+fn decide(explicit: Option<bool>, report_var: Option<&str>, ci: Option<&str>) -> bool {
     let is_on = |value: &str| !matches!(value, "0" | "false");
     let set = |value: Option<&str>| value.filter(|value| !value.is_empty()).map(is_on);
-    said.or_else(|| set(wish)).or_else(|| set(ci)).unwrap_or(false)
+    explicit.or_else(|| set(report_var)).or_else(|| set(ci)).unwrap_or(false)
 }
 
 impl Report {
     /// Creates the report for a cluster started by the current thread's test. From now on,
     /// [`last_panic`] returns the message of each thread's latest panic.
-    pub fn of_this_test() -> Self {
-        said::listen();
+    pub fn for_current_test() -> Self {
+        panic_hook::install();
         let thread = std::thread::current();
-        let test = thread.name().unwrap_or("cluster").to_owned();
-        Self { name: Name::take(&test), test }
+        let test_name = thread.name().unwrap_or("cluster").to_owned();
+        Self { name: Name::reserve(&test_name), test_name }
     }
 
     /// Returns the test's name.
-    pub fn test(&self) -> &str {
-        &self.test
+    pub fn test_name(&self) -> &str {
+        &self.test_name
     }
 
     /// Writes a report file with the given extension and returns its absolute path. An earlier
@@ -59,24 +59,24 @@ impl Report {
     /// # Errors
     ///
     /// Returns an error that includes the path if the file cannot be written.
-    pub fn file(&self, ending: &str, bytes: &[u8]) -> io::Result<PathBuf> {
-        let folder = env::var_os(FOLDER).filter(|folder| !folder.is_empty());
-        let folder = folder.map_or_else(|| PathBuf::from("klamm-report"), PathBuf::from);
-        let file = folder.join(format!("{}.{ending}", self.name.as_str()));
-        let named = |error: io::Error| io::Error::other(format!("cannot write {}: {error}", file.display()));
-        replace(&folder, &file, bytes).map_err(named)?;
+    pub fn write_file(&self, extension: &str, bytes: &[u8]) -> io::Result<PathBuf> {
+        let dir = env::var_os(REPORT_DIR_VAR).filter(|dir| !dir.is_empty());
+        let dir = dir.map_or_else(|| PathBuf::from("klamm-report"), PathBuf::from);
+        let file = dir.join(format!("{}.{extension}", self.name.as_str()));
+        let with_path = |error: io::Error| io::Error::other(format!("cannot write {}: {error}", file.display()));
+        write_atomically(&dir, &file, bytes).map_err(with_path)?;
         std::path::absolute(&file)
     }
 }
 
 /// Writes a file atomically, so that concurrent writers or a kill never leave a partial file.
-fn replace(folder: &Path, file: &Path, bytes: &[u8]) -> io::Result<()> {
-    fs::create_dir_all(folder)?;
-    let part = file.with_added_extension(format!("{}.part", std::process::id()));
-    let written = fs::write(&part, bytes).and_then(|()| fs::rename(&part, file));
+fn write_atomically(dir: &Path, file: &Path, bytes: &[u8]) -> io::Result<()> {
+    fs::create_dir_all(dir)?;
+    let temp_file = file.with_added_extension(format!("{}.part", std::process::id()));
+    let written = fs::write(&temp_file, bytes).and_then(|()| fs::rename(&temp_file, file));
     if written.is_err() {
         // If the temporary file cannot be removed, it was never created.
-        let _ = fs::remove_file(&part);
+        let _ = fs::remove_file(&temp_file);
     }
     written
 }
@@ -86,8 +86,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_author_decides_before_the_environment() {
-        for (said, wish, ci, is_wanted) in [
+    fn explicit_setting_overrides_environment() {
+        for (explicit, report_var, ci, is_enabled) in [
             (None, None, None, false),
             (None, None, Some("true"), true),
             (None, None, Some("false"), false),
@@ -98,7 +98,7 @@ mod tests {
             (Some(false), Some("1"), Some("1"), false),
             (Some(true), Some("0"), None, true),
         ] {
-            assert_eq!(decide(said, wish, ci), is_wanted, "{said:?} {wish:?} {ci:?}");
+            assert_eq!(decide(explicit, report_var, ci), is_enabled, "{explicit:?} {report_var:?} {ci:?}");
         }
     }
 }

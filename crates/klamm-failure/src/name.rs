@@ -3,7 +3,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The maximum name length in bytes. File systems allow 255, including the extension.
-const LONGEST: usize = 200;
+const MAX_NAME_LEN: usize = 200;
 
 /// The names in use by this process's live clusters.
 static TAKEN: Mutex<Vec<String>> = Mutex::new(Vec::new());
@@ -20,8 +20,8 @@ pub(super) struct Name(String);
 impl Name {
     /// Reserves a name based on the test's name. If the test has several clusters, all but the
     /// first get a numeric suffix.
-    pub(super) fn take(test: &str) -> Self {
-        let name = safe(test);
+    pub(super) fn reserve(test: &str) -> Self {
+        let name = sanitize(test);
         let mut taken = taken();
         let (mut free, mut number) = (name.clone(), 1_u32);
         while taken.contains(&free) {
@@ -45,12 +45,12 @@ impl Drop for Name {
 
 /// Converts a test's name to one that all file systems and CI artifact stores accept:
 /// `orders::survive` becomes `orders-survive`.
-fn safe(test: &str) -> String {
-    let is_word = |letter: char| letter.is_alphanumeric() || letter == '_';
-    let words: Vec<_> = test.split(|letter| !is_word(letter)).filter(|word| !word.is_empty()).collect();
+fn sanitize(test: &str) -> String {
+    let is_word = |character: char| character.is_alphanumeric() || character == '_';
+    let words: Vec<_> = test.split(|character| !is_word(character)).filter(|word| !word.is_empty()).collect();
     let name = words.join("-");
     // Truncate at the front, because the end of the name identifies the test.
-    let from = (name.len().saturating_sub(LONGEST)..).find(|at| name.is_char_boundary(*at)).unwrap_or(0);
+    let from = (name.len().saturating_sub(MAX_NAME_LEN)..).find(|at| name.is_char_boundary(*at)).unwrap_or(0);
     if name.is_empty() { "cluster".to_owned() } else { name[from..].to_owned() }
 }
 
@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_can_have_the_name_of_any_test() {
+    fn test_names_are_sanitized_for_file_systems() {
         for (test, file) in [
             ("orders::survive::case_1", "orders-survive-case_1"),
             ("../../etc/passwd", "etc-passwd"),
@@ -67,17 +67,17 @@ mod tests {
             ("größe", "größe"),
             ("::", "cluster"),
         ] {
-            assert_eq!(safe(test), file);
+            assert_eq!(sanitize(test), file);
         }
-        let long = safe(&"ö".repeat(1_000));
-        assert!(long.len() <= LONGEST && long.ends_with("ö"), "{long}");
+        let long = sanitize(&"ö".repeat(1_000));
+        assert!(long.len() <= MAX_NAME_LEN && long.ends_with("ö"), "{long}");
     }
 
     #[test]
-    fn each_cluster_of_a_test_has_a_name_of_its_own() {
-        let [first, second] = [Name::take("a::test"), Name::take("a::test")];
+    fn each_cluster_of_a_test_gets_a_unique_name() {
+        let [first, second] = [Name::reserve("a::test"), Name::reserve("a::test")];
         assert_eq!((first.as_str(), second.as_str()), ("a-test", "a-test-2"));
         drop(first);
-        assert_eq!(Name::take("a::test").as_str(), "a-test");
+        assert_eq!(Name::reserve("a::test").as_str(), "a-test");
     }
 }

@@ -271,7 +271,7 @@ impl Builder {
 
     /// Creates the report for the current thread's test, if reports are enabled.
     fn report_of_this_test(&self) -> Option<Report> {
-        (!self.is_proxy && klamm_failure::is_wanted(self.report)).then(Report::of_this_test)
+        (!self.is_proxy && klamm_failure::is_enabled(self.report)).then(Report::for_current_test)
     }
 
     /// Starts the klamm process and creates the remaining topics.

@@ -28,8 +28,8 @@ pub(crate) fn leave(api: &Api, report: Option<&Report>, said: Option<String>) {
 fn save(api: &Api, report: &Report, said: Option<String>) -> Result<String, String> {
     let said = said.map(|said| said.chars().take(LONGEST).collect::<String>());
     let said = said.map_or(JsonValue::Null, JsonValue::from);
-    let about = object([("name", report.test().to_owned().into()), ("said", said)]);
-    let file = |ending, bytes: &[u8]| report.file(ending, bytes).map_err(|error| error.to_string());
+    let about = object([("name", report.test_name().to_owned().into()), ("said", said)]);
+    let file = |ending, bytes: &[u8]| report.write_file(ending, bytes).map_err(|error| error.to_string());
     match api.send("/v1/report", about) {
         Ok(page) => {
             let file = file("html", &page)?;

@@ -19,7 +19,7 @@ pub(crate) struct Report(klamm_failure::Report);
 impl Report {
     /// Creates the report for a cluster started by the current thread's test.
     pub(crate) fn for_current_test() -> Self {
-        Self(klamm_failure::Report::of_this_test())
+        Self(klamm_failure::Report::for_current_test())
     }
 
     /// Writes the report and prints its path. Errors are only printed, so that they do not hide the
@@ -38,17 +38,17 @@ impl Report {
         let recording = match server.recording() {
             Ok(recording) => recording,
             Err(reason) => {
-                let file = self.0.file("html", self.render_text_report(server, failure_message, reason).as_bytes())?;
+                let file = self.0.write_file("html", self.render_text_report(server, failure_message, reason).as_bytes())?;
                 return Ok(format!("the cluster's final state was written to {}", file.display()));
             }
         };
-        match klamm_page::page(&Start::Recorded { name: self.0.test(), recording: &recording, said: failure_message }) {
+        match klamm_page::page(&Start::Recorded { name: self.0.test_name(), recording: &recording, said: failure_message }) {
             Ok(page) => {
-                let file = self.0.file("html", page.as_bytes())?;
+                let file = self.0.write_file("html", page.as_bytes())?;
                 Ok(format!("the cluster report was written to {}; open it in a browser", file.display()))
             }
             Err(missing) => {
-                let file = self.0.file("klamm", &recording)?;
+                let file = self.0.write_file("klamm", &recording)?;
                 let reason = match missing {
                     Missing::NotInside => String::new(),
                     _ => format!(" ({missing})"),
@@ -82,7 +82,7 @@ impl Report {
             ("Why this report has no replay", &reason),
         ];
         let sections: Vec<_> = sections.into_iter().filter(|(_, text)| !text.is_empty()).collect();
-        klamm_page::plain(self.0.test(), &sections)
+        klamm_page::plain(self.0.test_name(), &sections)
     }
 }
 

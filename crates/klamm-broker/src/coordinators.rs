@@ -11,7 +11,7 @@ use klamm_coordinator::marker::{MarkerOutcome, MarkersId};
 use klamm_coordinator::share_coordinator::ShareCoordinator;
 use klamm_coordinator::transaction::TransactionCoordinator;
 use klamm_coordinator::{CoordinatorEvent, Host};
-use klamm_log::AppendAs;
+use klamm_log::AppendOptions;
 use klamm_metadata::features::TRANSACTION_VERSION;
 use klamm_metadata::{AclOperation, Authorizer, ConfigResource};
 use klamm_node::config::BrokerConfig;
@@ -74,7 +74,7 @@ impl Host for BrokerHost<'_> {
         ctx: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
-        append_as: AppendAs,
+        append_as: AppendOptions,
     ) -> Result<InternalAppend, ErrorCode> {
         self.replica_manager.append_internal_as(self.services, ctx, partition, batch, append_as)
     }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use klamm_log::{AppendOrigin, Disk, LogConfig, LogError, LogManager, LogManagerSettings, carry_log};
+use klamm_log::{AppendOrigin, Disk, LogConfig, LogError, LogManager, LogManagerSettings, copy_log};
 use klamm_metadata::{METADATA_TOPIC, MetadataImage, MetadataPublisher, QuorumImage, SnapshotId};
 use klamm_node::NodeId;
 use klamm_sorted::SortedMap;
@@ -229,7 +229,7 @@ impl Handover {
             let done = match disks.get(&self.source) {
                 Some(from) if !self.voters_unchanged => {
                     let extra_files = [(QUORUM_STATE, state.clone())];
-                    carry_log(from.as_ref(), disk.as_mut(), LOG_DIR, (METADATA_TOPIC, 0), &extra_files)
+                    copy_log(from.as_ref(), disk.as_mut(), LOG_DIR, (METADATA_TOPIC, 0), &extra_files)
                 }
                 _ => disk.write_file(&path, &state).map_err(LogError::from),
             };

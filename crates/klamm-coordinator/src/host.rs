@@ -3,7 +3,7 @@
 //! The broker implements [`Host`]. Tests implement it with an in-memory log, to run a coordinator
 //! without a broker.
 
-use klamm_log::AppendAs;
+use klamm_log::AppendOptions;
 use klamm_node::config::BrokerConfig;
 use klamm_node::{Ctx, NodeId, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
@@ -58,7 +58,7 @@ pub trait Host {
         ctx: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
-        append_as: AppendAs,
+        append_as: AppendOptions,
     ) -> Result<InternalAppend, ErrorCode>;
 
     /// Whether a breakpoint pauses a newly elected coordinator before it loads the partition.

@@ -1,6 +1,6 @@
 //! Transaction markers, which end a producer's transaction in one partition.
 
-use klamm_log::{AppendAs, AppendOrigin};
+use klamm_log::{AppendOptions, AppendOrigin};
 use klamm_node::{Ctx, TopicPartition, TransactionEvent};
 use klamm_wire::record::control::EndTxnMarker;
 use klamm_wire::{ErrorCode, RecordBatch};
@@ -28,8 +28,8 @@ impl TxnEnd {
     }
 
     /// Returns the control batch and the options for appending it.
-    pub fn batch(&self, wall_ms: i64) -> (RecordBatch, AppendAs) {
-        let append_as = AppendAs { transaction_version: self.version, ..AppendOrigin::Coordinator.into() };
+    pub fn batch(&self, wall_ms: i64) -> (RecordBatch, AppendOptions) {
+        let append_as = AppendOptions { transaction_version: self.version, ..AppendOrigin::Coordinator.into() };
         (self.marker.batch(self.producer_id, self.producer_epoch, wall_ms), append_as)
     }
 

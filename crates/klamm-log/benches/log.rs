@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use klamm_log::{
-    AppendOrigin, Disk, FetchIsolation, FileDisk, Log, LogConfig, LogLimits, MemoryDisk, OpenLog,
+    AppendOrigin, Disk, FetchIsolation, FileDisk, Log, LogConfig, LogLimits, MemoryDisk, LogOpenOptions,
 };
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::record::inspect::{InspectedBatch, inspect_batches};
@@ -28,7 +28,7 @@ fn batch(records: usize, size: usize, producer: Option<i32>) -> InspectedBatch {
 
 fn open(disk: &mut dyn Disk) -> Log {
     let config = Arc::new(LogConfig::default());
-    Log::open(disk, "logs/t-0", config, LogLimits::default(), OpenLog::default(), NOW).unwrap()
+    Log::open(disk, "logs/t-0", config, LogLimits::default(), LogOpenOptions::default(), NOW).unwrap()
 }
 
 fn measure(name: &str, rounds: u32, mut step: impl FnMut(u32)) {
@@ -100,7 +100,7 @@ fn main() {
         opened += 1;
         let dir = format!("logs/topic-{opened}");
         let config = Arc::new(LogConfig::default());
-        black_box(Log::open(&mut disk, &dir, config, LogLimits::default(), OpenLog::default(), NOW).unwrap());
+        black_box(Log::open(&mut disk, &dir, config, LogLimits::default(), LogOpenOptions::default(), NOW).unwrap());
     });
     std::fs::remove_dir_all(dir).unwrap();
 }

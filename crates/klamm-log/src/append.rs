@@ -10,8 +10,8 @@ use smallvec::SmallVec;
 use crate::disk::Disk;
 use crate::error::{AppendError, LogError};
 use crate::log::{Log, LogAppendInfo};
-use crate::origin::{AppendAs, AppendOrigin};
-use crate::producer_state::{CompletedTxn, Prepared, ProducerBatch, VerificationGuard};
+use crate::origin::{AppendOptions, AppendOrigin};
+use crate::producer_state::{CompletedTxn, ProducerUpdate, ProducerBatch, VerificationGuard};
 use crate::segment::AppendedBatch;
 use crate::validate::validate;
 
@@ -27,10 +27,10 @@ impl Log {
         batches: &[InspectedBatch],
         leader_epoch: i32,
         now_ms: i64,
-        how: impl Into<AppendAs>,
+        options: impl Into<AppendOptions>,
     ) -> Result<LogAppendInfo, AppendError> {
-        let how = how.into();
-        let origin = how.origin;
+        let options = options.into();
+        let origin = options.origin;
         let mut info = LogAppendInfo {
             first_offset: self.log_end_offset,
             last_offset: self.log_end_offset - 1,
@@ -43,7 +43,7 @@ impl Log {
         };
         let mut chunks: SmallVec<[Bytes; 2]> = SmallVec::new();
         let mut appended: SmallVec<[AppendedBatch; 1]> = SmallVec::new();
-        let mut prepared: SmallVec<[Prepared; 1]> = SmallVec::new();
+        let mut prepared: SmallVec<[ProducerUpdate; 1]> = SmallVec::new();
         for inspected in batches {
             let batch = validate(&self.config, &self.dir, inspected, now_ms, origin)?;
             let header = BatchHeader { base_offset: info.last_offset + 1, ..batch.header };
@@ -53,18 +53,18 @@ impl Log {
             if header.has_producer_id() {
                 let batch = producer_batch(&header, || read_marker(&batch));
                 if origin == AppendOrigin::Client
-                    && let Some(earlier) = self.producers.duplicate_of(&batch)
+                    && let Some(original) = self.producers.duplicate_of(&batch)
                 {
-                    info.first_offset = earlier.first_offset();
-                    info.last_offset = earlier.last_offset;
-                    info.log_append_time = earlier.timestamp;
+                    info.first_offset = original.first_offset();
+                    info.last_offset = original.last_offset;
+                    info.log_append_time = original.timestamp;
                     return Ok(LogAppendInfo { bytes: 0, records: 0, duplicate: true, ..info });
                 }
                 if matches!(origin, AppendOrigin::Client | AppendOrigin::Coordinator) {
                     let enabled = self.limits.transaction_verification;
-                    self.producers.check_verified(&batch, how.guard, enabled)?;
+                    self.producers.check_verified(&batch, options.guard, enabled)?;
                 }
-                prepared.push(self.producers.prepare(&batch, how, &prepared)?);
+                prepared.push(self.producers.prepare(&batch, options, &prepared)?);
             }
             info.last_offset = header.last_offset();
             info.max_timestamp = info.max_timestamp.max(header.max_timestamp);
@@ -73,7 +73,7 @@ impl Log {
                 info.log_append_time = header.max_timestamp;
             }
             let stored = self.active().size();
-            chunks.extend(self.pages.stamp(&batch, header.base_offset, leader_epoch, stored));
+            chunks.extend(self.arena.stamp(&batch, header.base_offset, leader_epoch, stored));
             appended.push(appended_batch(&header));
         }
         if appended.is_empty() {
@@ -136,7 +136,7 @@ impl Log {
     pub(crate) fn after_append(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), LogError> {
         self.producers.set_map_end_offset(self.log_end_offset);
         self.refresh_first_unstable_offset();
-        self.assert_sound();
+        self.assert_invariants();
         if self.log_end_offset - self.recovery_point >= self.config.flush_messages {
             self.flush(disk, now_ms)?;
         }

@@ -71,11 +71,11 @@ fn push_number(text: &mut String, number: i64) {
 pub(crate) fn read_offsets(disk: &dyn Disk, path: &str) -> Result<Offsets, LogError> {
     let mut offsets = Offsets::new();
     for line in read_lines(disk, path)?.unwrap_or_default() {
-        let mut words = line.split_whitespace();
+        let mut fields = line.split_whitespace();
         let entry = (|| {
-            let topic = words.next()?.to_owned();
-            let partition = words.next()?.parse().ok()?;
-            Some(((topic, partition), words.next()?.parse().ok()?))
+            let topic = fields.next()?.to_owned();
+            let partition = fields.next()?.parse().ok()?;
+            Some(((topic, partition), fields.next()?.parse().ok()?))
         })();
         let Some((key, offset)) = entry else {
             return Err(corrupt(path, format!("malformed line {line:?}")));
@@ -188,7 +188,7 @@ mod tests {
     use crate::disk::MemoryDisk;
 
     #[test]
-    fn ids_in_kafkas_text_form() {
+    fn uuid_round_trips_in_kafka_base64_format() {
         let id = Uuid::from_u128(0x0123_4567_89ab_cdef_fedc_ba98_7654_3210);
         assert_eq!(encode_uuid(id), "ASNFZ4mrze_-3LqYdlQyEA");
         assert_eq!(decode_uuid("ASNFZ4mrze_-3LqYdlQyEA"), Some(id));
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_checkpoint_comes_back_and_a_short_one_is_refused() {
+    fn checkpoint_round_trips_and_truncated_file_is_rejected() {
         let mut disk = MemoryDisk::new();
         let offsets = Offsets::from([(("a".to_owned(), 0), 7), (("b.c-d".to_owned(), 12), 0)]);
         write_offsets(&mut disk, "d/x", &offsets).unwrap();

@@ -49,12 +49,12 @@ pub fn closed_logs(disk: &dyn Disk, dir: &str) -> Result<Vec<ClosedLog>, LogErro
 /// # Errors
 ///
 /// Returns an error if a disk fails.
-pub fn carry_log(
+pub fn copy_log(
     from: &dyn Disk,
     to: &mut dyn Disk,
     dir: &str,
     (topic, partition): (&str, i32),
-    beside: &[(&str, Vec<u8>)],
+    overrides: &[(&str, Vec<u8>)],
 ) -> Result<(), LogError> {
     let log = names::partition_dir(dir, topic, partition);
     // `LogManager::open` removes directories with these names.
@@ -65,13 +65,13 @@ pub fn carry_log(
     to.create_dir(&copy)?;
     for entry in from.list(&log)? {
         let name = entry.name;
-        if entry.is_dir || !is_carried(&name) || beside.iter().any(|(other, _)| *other == name) {
+        if entry.is_dir || !should_copy(&name) || overrides.iter().any(|(other, _)| *other == name) {
             continue;
         }
         let contents = from.read_file(&names::in_dir(&log, &name))?.unwrap_or_default();
         write(to, &names::in_dir(&copy, &name), contents)?;
     }
-    for (name, contents) in beside {
+    for (name, contents) in overrides {
         write(to, &names::in_dir(&copy, name), contents.clone())?;
     }
     // These files describe the old log.
@@ -90,7 +90,7 @@ pub fn carry_log(
 
 /// Returns whether a file is copied. Indexes are skipped because they are rebuilt, as are leftovers
 /// of interrupted writes.
-fn is_carried(name: &str) -> bool {
+fn should_copy(name: &str) -> bool {
     ![names::INDEX, names::TIME_INDEX, names::DELETED, ".part", ".tmp"]
         .iter()
         .any(|suffix| name.ends_with(suffix))
@@ -137,10 +137,10 @@ mod tests {
     }
 
     #[test]
-    fn a_carried_log_takes_the_place_of_the_old_one() {
+    fn copied_log_replaces_existing_log() {
         let (from, mut to) = (disk(5), disk(2));
         for _ in 0..2 {
-            carry_log(&from, &mut to, "d", ("t", 0), &[("note", b"new".to_vec())]).unwrap();
+            copy_log(&from, &mut to, "d", ("t", 0), &[("note", b"new".to_vec())]).unwrap();
         }
         assert_eq!(to.read_file("d/t-0/note").unwrap().unwrap(), b"new");
         let (manager, mut logs) = open(&mut to);

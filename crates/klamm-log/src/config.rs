@@ -75,7 +75,7 @@ pub struct LogConfig {
 
 const HOUR_MS: i64 = 60 * 60 * 1000;
 /// The maximum array size in Kafka's broker, in bytes.
-const LARGEST_ARRAY: u32 = i32::MAX as u32 - 8;
+const MAX_ARRAY_SIZE: u32 = i32::MAX as u32 - 8;
 
 impl Default for LogConfig {
     fn default() -> Self {
@@ -88,7 +88,7 @@ impl Default for LogConfig {
             flush_ms: i64::MAX,
             retention_bytes: -1,
             retention_ms: 7 * 24 * HOUR_MS,
-            max_decompressed_message_bytes: LARGEST_ARRAY,
+            max_decompressed_message_bytes: MAX_ARRAY_SIZE,
             max_message_bytes: 1024 * 1024 + 12,
             index_interval_bytes: 4096,
             file_delete_delay_ms: 60_000,
@@ -122,14 +122,14 @@ pub struct ConfigError {
 }
 
 /// Parses typed values from a configuration map. Errors include the key.
-struct Source<'a>(&'a SortedMap<String, String>);
+struct ConfigReader<'a>(&'a SortedMap<String, String>);
 
-impl Source<'_> {
+impl ConfigReader<'_> {
     fn error(key: &str, value: &str, message: String) -> ConfigError {
         ConfigError { key: key.into(), value: value.into(), message }
     }
 
-    fn number<T>(&self, key: &str, default: T, least: T, most: T) -> Result<T, ConfigError>
+    fn number<T>(&self, key: &str, default: T, min: T, max: T) -> Result<T, ConfigError>
     where
         T: std::str::FromStr + PartialOrd + std::fmt::Display,
     {
@@ -137,22 +137,22 @@ impl Source<'_> {
         let Ok(value) = text.trim().parse::<T>() else {
             return Err(Self::error(key, text, "Not a number in range".into()));
         };
-        if value < least {
-            return Err(Self::error(key, text, format!("Value must be at least {least}")));
+        if value < min {
+            return Err(Self::error(key, text, format!("Value must be at least {min}")));
         }
-        if value > most {
-            return Err(Self::error(key, text, format!("Value must be no more than {most}")));
+        if value > max {
+            return Err(Self::error(key, text, format!("Value must be no more than {max}")));
         }
         Ok(value)
     }
 
-    fn long(&self, key: &str, default: i64, least: i64) -> Result<i64, ConfigError> {
-        self.number(key, default, least, i64::MAX)
+    fn long(&self, key: &str, default: i64, min: i64) -> Result<i64, ConfigError> {
+        self.number(key, default, min, i64::MAX)
     }
 
     /// Parses a non-negative Java `int`.
-    fn size(&self, key: &str, default: u32, least: u32) -> Result<u32, ConfigError> {
-        self.number(key, default, least, i32::MAX as u32)
+    fn size(&self, key: &str, default: u32, min: u32) -> Result<u32, ConfigError> {
+        self.number(key, default, min, i32::MAX as u32)
     }
 
     fn boolean(&self, key: &str, default: bool) -> Result<bool, ConfigError> {
@@ -183,8 +183,8 @@ impl Source<'_> {
             "lz4" => (Compression::Lz4, Some(lz4)),
             "zstd" => (Compression::Zstd, Some(zstd)),
             _ => {
-                let why = "String must be one of: uncompressed, zstd, lz4, snappy, gzip, producer";
-                return Err(Self::error(key, text, why.into()));
+                let reason = "String must be one of: uncompressed, zstd, lz4, snappy, gzip, producer";
+                return Err(Self::error(key, text, reason.into()));
             }
         };
         Ok(Some(Codec { compression, level }))
@@ -205,10 +205,10 @@ impl Source<'_> {
         let key = "cleanup.policy";
         let Some(policies) = self.list(key) else { return Ok((false, true)) };
         let has = |name: &str| policies.iter().any(|p| p.eq_ignore_ascii_case(name));
-        if let Some(odd) =
+        if let Some(unknown) =
             policies.iter().find(|p| !["compact", "delete"].contains(&p.to_ascii_lowercase().as_str()))
         {
-            return Err(Self::error(key, odd, "String must be one of: compact, delete".into()));
+            return Err(Self::error(key, unknown, "String must be one of: compact, delete".into()));
         }
         Ok((has("compact"), has("delete")))
     }
@@ -218,18 +218,18 @@ impl LogConfig {
     /// Returns the codec to recompress a client's batch with, or `None` if the batch can be stored
     /// unchanged.
     pub fn codec_for(&self, header: &BatchHeader) -> Option<Codec> {
-        let came = header.compression();
-        let stays = |codec: &Codec| {
-            came == Some(codec.compression) || (came == Some(Compression::None) && header.is_control())
+        let current = header.compression();
+        let is_unchanged = |codec: &Codec| {
+            current == Some(codec.compression) || (current == Some(Compression::None) && header.is_control())
         };
-        self.compression.filter(|codec| !stays(codec))
+        self.compression.filter(|codec| !is_unchanged(codec))
     }
 
     /// Parses topic-level configuration. Missing keys get Kafka's defaults, and keys that do not
     /// apply to a log are ignored.
     pub fn from_map(map: &SortedMap<String, String>) -> Result<Self, ConfigError> {
         let d = Self::default();
-        let s = Source(map);
+        let s = ConfigReader(map);
         let (compact, delete) = s.cleanup_policy()?;
         let segment_bytes = s.size("segment.bytes", d.segment_bytes, 1024 * 1024)?;
         let config = Self {
@@ -245,7 +245,7 @@ impl LogConfig {
                 "max.decompressed.message.bytes",
                 d.max_decompressed_message_bytes,
                 1,
-                LARGEST_ARRAY,
+                MAX_ARRAY_SIZE,
             )?,
             max_message_bytes: s.size("max.message.bytes", d.max_message_bytes, 0)?,
             index_interval_bytes: s.size("index.interval.bytes", d.index_interval_bytes, 0)?,

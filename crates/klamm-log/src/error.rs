@@ -33,7 +33,7 @@ impl LogError {
 /// A validation error for one batch or record of a Produce request (`ProduceResponse.RecordError`,
 /// version 8 and later).
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RecordIssue {
+pub struct RecordError {
     /// The index of the record among the partition's records in the request.
     pub batch_index: i32,
     pub message: String,
@@ -48,7 +48,7 @@ pub struct AppendError {
     /// The `error_message` for the response.
     pub message: String,
     /// The invalid records, if known.
-    pub record_issues: Vec<RecordIssue>,
+    pub record_errors: Vec<RecordError>,
     /// The underlying storage failure, if any. If set, the log directory should go offline.
     pub storage: Option<Box<LogError>>,
 }
@@ -56,7 +56,7 @@ pub struct AppendError {
 impl AppendError {
     /// Creates an error that has no record errors and no storage failure.
     pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
-        Self { code, message: message.into(), record_issues: Vec::new(), storage: None }
+        Self { code, message: message.into(), record_errors: Vec::new(), storage: None }
     }
 }
 

@@ -30,7 +30,7 @@ impl Log {
         }
         let size = self.size();
         let too_large = u64::try_from(self.config.retention_bytes)
-            .is_ok_and(|most| size >= most && size - most >= segment.size());
+            .is_ok_and(|limit| size >= limit && size - limit >= segment.size());
         if too_large {
             return Some(i64::MIN);
         }
@@ -47,9 +47,9 @@ impl Log {
         let closed = &self.segments[..self.segments.len() - 1];
         let lag = self.config.min_compaction_lag_ms.max(0);
         let old_enough = closed.iter().map(|segment| segment.largest_timestamp().saturating_add(lag));
-        let most = self.config.max_compaction_lag_ms.max(0);
+        let limit = self.config.max_compaction_lag_ms.max(0);
         let overdue = closed.iter().filter_map(Segment::first_batch_timestamp);
-        let overdue = overdue.map(|first| first.saturating_add(most).saturating_add(1));
+        let overdue = overdue.map(|first| first.saturating_add(limit).saturating_add(1));
         old_enough.chain(overdue).filter(|at| *at > now_ms).min()
     }
 }

@@ -7,7 +7,7 @@ use crate::log::Log;
 
 impl Log {
     /// Panics in debug builds if the log's offsets or segments are inconsistent.
-    pub(crate) fn assert_sound(&self) {
+    pub(crate) fn assert_invariants(&self) {
         let (start, end, high_watermark) = (self.log_start_offset, self.log_end_offset, self.high_watermark);
         debug_assert!(
             start <= high_watermark && high_watermark <= end,

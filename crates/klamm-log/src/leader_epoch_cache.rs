@@ -56,21 +56,21 @@ impl LeaderEpochCache {
             self.entries.pop();
         }
         self.entries.push(EpochEntry { epoch, start_offset });
-        self.assert_growing();
+        self.assert_increasing();
         true
     }
 
     /// Panics in debug builds if epochs or start offsets are not strictly increasing. Every change
     /// affects one end of the cache, so only the two ends are checked.
-    fn assert_growing(&self) {
-        let grows = |pair: &[EpochEntry]| match pair {
+    fn assert_increasing(&self) {
+        let is_increasing = |pair: &[EpochEntry]| match pair {
             [before, after] => before.epoch < after.epoch && before.start_offset < after.start_offset,
             _ => true,
         };
         let entries = &self.entries;
         debug_assert!(
-            grows(entries.get(..2).unwrap_or_default())
-                && grows(entries.len().checked_sub(2).map_or(&[], |at| &entries[at..])),
+            is_increasing(entries.get(..2).unwrap_or_default())
+                && is_increasing(entries.len().checked_sub(2).map_or(&[], |at| &entries[at..])),
             "leader epochs and start offsets must be strictly increasing: {entries:?}"
         );
     }
@@ -133,7 +133,7 @@ impl LeaderEpochCache {
         }
         self.entries.drain(..containing);
         self.entries[0].start_offset = start_offset;
-        self.assert_growing();
+        self.assert_increasing();
         true
     }
 

@@ -14,7 +14,7 @@ use crate::disk::{Disk, FlushId};
 use crate::error::LogError;
 use crate::index::AbortedTxn;
 use crate::leader_epoch_cache::{EpochEndOffset, LeaderEpochCache};
-use crate::pages::Pages;
+use crate::arena::BatchArena;
 use crate::producer_state::{ActiveProducer, ProducerState};
 use crate::segment::{Segment, SegmentInfo};
 
@@ -64,7 +64,7 @@ pub struct FetchData {
     pub aborted_transactions: Vec<AbortedTxn>,
     /// Whether nothing was read because the first batch exceeds the requested size
     /// (`FetchDataInfo.firstEntryIncomplete`).
-    pub is_too_long: bool,
+    pub first_entry_incomplete: bool,
 }
 
 /// A snapshot of a log's offsets.
@@ -133,7 +133,7 @@ pub struct Log {
     pub(crate) cleaning: Option<Box<CleaningJob>>,
     pub(crate) verify_crcs: bool,
     /// The arena for batches appended as leader.
-    pub(crate) pages: Pages,
+    pub(crate) arena: BatchArena,
 }
 
 /// Fsyncs in progress, and the offset up to which the log is durable once they complete.
@@ -180,7 +180,7 @@ impl Log {
 
     /// Copies the state that is not derived from records from `other`, which this log is about to
     /// replace.
-    pub fn adopt(&mut self, other: &Self) {
+    pub fn copy_state_from(&mut self, other: &Self) {
         self.cleaner_checkpoint = other.cleaner_checkpoint;
         self.limits = other.limits;
         self.verify_crcs = other.verify_crcs;
@@ -188,7 +188,7 @@ impl Log {
     }
 
     /// Closes the log's files without flushing. The log must not be used afterwards.
-    pub fn give_up(&mut self, disk: &mut dyn Disk) {
+    pub fn close_without_flush(&mut self, disk: &mut dyn Disk) {
         let _ = self.abort_cleaning(disk);
         for segment in &self.segments {
             segment.close(disk);
@@ -251,9 +251,9 @@ impl Log {
     pub fn update_high_watermark(&mut self, offset: i64) -> i64 {
         self.high_watermark =
             offset.clamp(self.log_start_offset, self.log_end_offset.max(self.log_start_offset));
-        self.producers.forget_decided_below(self.high_watermark);
+        self.producers.remove_unreplicated_transactions(self.high_watermark);
         self.refresh_first_unstable_offset();
-        self.assert_sound();
+        self.assert_invariants();
         self.high_watermark
     }
 
@@ -348,8 +348,8 @@ impl Log {
 }
 
 pub(crate) fn roll_jitter_ms(config: &LogConfig, seed: u64, dir: &str, base_offset: i64) -> i64 {
-    let most = config.segment_jitter_ms.min(config.segment_ms);
-    if most <= 0 {
+    let max_jitter = config.segment_jitter_ms.min(config.segment_ms);
+    if max_jitter <= 0 {
         return 0;
     }
     // Hash the directory, offset and seed with FNV-1a, so that the jitter differs between segments
@@ -357,5 +357,5 @@ pub(crate) fn roll_jitter_ms(config: &LogConfig, seed: u64, dir: &str, base_offs
     let bytes = dir.bytes().chain(base_offset.to_be_bytes()).chain(seed.to_be_bytes());
     let hash =
         bytes.fold(0xcbf2_9ce4_8422_2325_u64, |h, b| (h ^ u64::from(b)).wrapping_mul(0x0000_0100_0000_01b3));
-    (hash % most as u64) as i64
+    (hash % max_jitter as u64) as i64
 }

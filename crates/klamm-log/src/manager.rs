@@ -14,7 +14,7 @@ use crate::disk::{Disk, FlushOutcome};
 use crate::error::LogError;
 use crate::log::{Log, LogLimits};
 use crate::names;
-use crate::recovery::OpenLog;
+use crate::recovery::LogOpenOptions;
 
 pub(crate) const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
 const META_PROPERTIES: &str = "meta.properties";
@@ -96,7 +96,7 @@ pub struct LogManager {
     /// Directories of deleted logs that await removal: the deletion time and the path.
     deletions: VecDeque<(i64, String)>,
     /// A counter for unique directory names.
-    named: u64,
+    unique_id_counter: u64,
     cleaner_offsets: Offsets,
     /// A hash of the state last written to `recovery-point-offset-checkpoint` and
     /// `log-start-offset-checkpoint`.
@@ -120,16 +120,16 @@ impl LogManager {
             clean_shutdown: false,
             previous_broker_epoch: None,
             deletions: VecDeque::new(),
-            named: 0,
+            unique_id_counter: 0,
             cleaner_offsets: Offsets::new(),
             checkpointed: None,
         };
-        let mark = manager.path(CLEAN_SHUTDOWN);
-        if let Some(bytes) = disk.read_file(&mark)? {
+        let marker_path = manager.path(CLEAN_SHUTDOWN);
+        if let Some(bytes) = disk.read_file(&marker_path)? {
             manager.clean_shutdown = true;
-            manager.previous_broker_epoch = broker_epoch_in(&bytes);
+            manager.previous_broker_epoch = parse_broker_epoch(&bytes);
             // From here until the next `close`, a shutdown counts as unclean.
-            disk.delete(&mark)?;
+            disk.delete(&marker_path)?;
         }
         let logs = manager.load_logs(disk, now_ms, config)?;
         Ok((manager, logs))
@@ -169,7 +169,7 @@ impl LogManager {
                 true => 0,
                 false => offsets.get(&key).copied().unwrap_or(0),
             };
-            let options = OpenLog {
+            let options = LogOpenOptions {
                 clean_shutdown: self.clean_shutdown,
                 recovery_point: at(&recovery_points),
                 log_start_offset: at(&log_starts),
@@ -239,7 +239,7 @@ impl LogManager {
         if is_new {
             return Log::create(disk, dir.into(), config, self.settings.limits, now_ms);
         }
-        Log::open(disk, &dir, config, self.settings.limits, OpenLog::default(), now_ms)
+        Log::open(disk, &dir, config, self.settings.limits, LogOpenOptions::default(), now_ms)
     }
 
     /// Creates a future log for a partition whose current log is in another directory.
@@ -256,13 +256,13 @@ impl LogManager {
         config: Arc<LogConfig>,
         now_ms: i64,
     ) -> Result<Log, LogError> {
-        let unique = self.unique(now_ms);
+        let unique = self.next_unique_id(now_ms);
         let dir = self.path(&names::future_dir(topic, partition, &unique));
         disk.create_dir(&dir)?;
         if let Some(id) = topic_id {
             checkpoint::write_topic_id(disk, &dir, id)?;
         }
-        Log::open(disk, &dir, config, self.settings.limits, OpenLog::default(), now_ms)
+        Log::open(disk, &dir, config, self.settings.limits, LogOpenOptions::default(), now_ms)
     }
 
     /// Promotes a future log to the partition's current log by renaming its directory.
@@ -285,15 +285,15 @@ impl LogManager {
 
     /// Returns a unique id for a directory name. Kafka uses a random UUID, but only uniqueness
     /// matters.
-    fn unique(&mut self, now_ms: i64) -> String {
-        self.named += 1;
-        format!("{now_ms:016x}{:016x}", self.named)
+    fn next_unique_id(&mut self, now_ms: i64) -> String {
+        self.unique_id_counter += 1;
+        format!("{now_ms:016x}{:016x}", self.unique_id_counter)
     }
 
     /// Deletes a log. Its directory is renamed with the `-delete` suffix immediately, and removed
     /// by [`on_time`](Self::on_time) after the deletion delay.
     pub fn delete_log(&mut self, disk: &mut dyn Disk, log: Log, now_ms: i64) -> Result<(), LogError> {
-        let to = self.put_away(disk, log, now_ms, names::DELETE_DIR)?;
+        let to = self.close_and_rename(disk, log, now_ms, names::DELETE_DIR)?;
         self.deletions.push_back((now_ms, to));
         Ok(())
     }
@@ -305,12 +305,12 @@ impl LogManager {
     /// # Errors
     ///
     /// Returns an error if the disk fails.
-    pub fn set_aside(&mut self, disk: &mut dyn Disk, log: Log, now_ms: i64) -> Result<String, LogError> {
-        self.put_away(disk, log, now_ms, names::STRAY_DIR)
+    pub fn mark_stray(&mut self, disk: &mut dyn Disk, log: Log, now_ms: i64) -> Result<String, LogError> {
+        self.close_and_rename(disk, log, now_ms, names::STRAY_DIR)
     }
 
     /// Closes a log and renames its directory to a unique name that ends with `suffix`.
-    fn put_away(
+    fn close_and_rename(
         &mut self,
         disk: &mut dyn Disk,
         mut log: Log,
@@ -324,14 +324,14 @@ impl LogManager {
         if let Some(key) = log.topic_partition() {
             self.cleaner_offsets.remove(&key);
         }
-        let unique = self.unique(now_ms);
+        let unique = self.next_unique_id(now_ms);
         let base = log.dir.rsplit('/').next().unwrap_or_default();
         // File names are limited to 255 bytes.
-        let room = 255 - unique.len() - suffix.len() - 1;
+        let max_len = 255 - unique.len() - suffix.len() - 1;
         let to = match names::topic_partition_of(base) {
             Some((topic, partition)) => {
                 let index = format!("-{partition}");
-                let topic = &topic[..topic.floor_char_boundary(room - index.len())];
+                let topic = &topic[..topic.floor_char_boundary(max_len - index.len())];
                 self.path(&format!("{topic}{index}.{unique}{suffix}"))
             }
             None => self.path(&format!("{base}.{unique}{suffix}")),
@@ -379,7 +379,7 @@ impl LogManager {
         let mut log_starts = Offsets::new();
         let mut hasher = FxHasher::default();
         for log in logs {
-            note_checkpointed(log, &mut hasher);
+            hash_checkpointed_state(log, &mut hasher);
             let Some(key) = log.topic_partition() else { continue };
             if log.log_start_offset > log.segments[0].base_offset {
                 log_starts.insert(key.clone(), log.log_start_offset);
@@ -396,7 +396,7 @@ impl LogManager {
     /// for these logs.
     pub fn is_checkpointed<'a>(&self, logs: impl Iterator<Item = &'a Log>) -> bool {
         let mut hasher = FxHasher::default();
-        logs.for_each(|log| note_checkpointed(log, &mut hasher));
+        logs.for_each(|log| hash_checkpointed_state(log, &mut hasher));
         self.checkpointed == Some(hasher.finish())
     }
 
@@ -457,7 +457,7 @@ impl LogManager {
 
 /// Parses the broker epoch from `.kafka_cleanshutdown`, a flat JSON object written by Kafka or
 /// [`LogManager::close`].
-fn broker_epoch_in(bytes: &[u8]) -> Option<i64> {
+fn parse_broker_epoch(bytes: &[u8]) -> Option<i64> {
     let text = std::str::from_utf8(bytes).ok()?;
     let (_, rest) = text.split_once("\"brokerEpoch\"")?;
     let number = rest.trim_start().strip_prefix(':')?.trim_start();
@@ -466,7 +466,7 @@ fn broker_epoch_in(bytes: &[u8]) -> Option<i64> {
 }
 
 /// Hashes the checkpointed state of a log.
-fn note_checkpointed(log: &Log, hasher: &mut FxHasher) {
+fn hash_checkpointed_state(log: &Log, hasher: &mut FxHasher) {
     hasher.write(log.dir.as_bytes());
     hasher.write_i64(log.recovery_point);
     hasher.write_i64(log.log_start_offset.max(log.segments[0].base_offset));

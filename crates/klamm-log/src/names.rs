@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_as_the_formatter_has_them() {
+    fn decimal_matches_std_formatting() {
         for number in [0, 7, 10, 42, -1, 1_000_000, i64::MAX, i64::MIN] {
             assert_eq!(decimal(number, &mut [0; 20]), number.to_string());
         }

@@ -18,7 +18,7 @@ pub enum AppendOrigin {
 
 /// The origin of an append and its transaction context. Can be converted from an [`AppendOrigin`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct AppendAs {
+pub struct AppendOptions {
     pub origin: AppendOrigin,
     /// Proof that the partition was added to the transaction.
     pub guard: Option<VerificationGuard>,
@@ -27,7 +27,7 @@ pub struct AppendAs {
     pub transaction_version: i16,
 }
 
-impl From<AppendOrigin> for AppendAs {
+impl From<AppendOrigin> for AppendOptions {
     fn from(origin: AppendOrigin) -> Self {
         Self { origin, guard: None, transaction_version: 0 }
     }

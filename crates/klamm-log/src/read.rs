@@ -37,7 +37,7 @@ impl Log {
         isolation: FetchIsolation,
         min_one_batch: bool,
     ) -> Result<FetchData, ReadError> {
-        self.read_until(disk, offset, max_bytes, isolation, min_one_batch, LastBatch::Cut)
+        self.read_until(disk, offset, max_bytes, isolation, min_one_batch, LastBatch::Partial)
     }
 
     fn read_until(
@@ -70,13 +70,13 @@ impl Log {
             let limit = if whole { segment.size() } else { segment.position_of(disk, upper)? };
             if let Some(read) = segment.read(disk, offset, max_bytes, limit, min_one_batch, last)? {
                 let mut data = FetchData { records: read.records, size: read.size, ..FetchData::default() };
-                data.is_too_long = data.size == 0 && max_bytes > 0;
-                if isolation == FetchIsolation::TxnCommitted && !data.is_too_long {
+                data.first_entry_incomplete = data.size == 0 && max_bytes > 0;
+                if isolation == FetchIsolation::TxnCommitted && !data.first_entry_incomplete {
                     // The bound comes from the index, not from the batches
                     // (`LocalLog.addAbortedTransactions`). A consumer ignores aborted transactions
                     // for batches that it did not receive.
                     let end = read.position + read.size as u64;
-                    let bound = segment.offset_index.lookup_behind(disk, end)?.unwrap_or_else(|| {
+                    let bound = segment.offset_index.fetch_upper_bound_offset(disk, end)?.unwrap_or_else(|| {
                         self.segments.get(at + 1).map_or(self.log_end_offset, |next| next.base_offset)
                     });
                     data.aborted_transactions = self.aborted_transactions(disk, offset, bound)?;

@@ -14,14 +14,14 @@ use crate::leader_epoch_cache::LeaderEpochCache;
 use crate::log::{Log, LogLimits, roll_jitter_ms};
 use crate::names;
 use crate::origin::AppendOrigin;
-use crate::pages::Pages;
+use crate::arena::BatchArena;
 use crate::producer_state::{CompletedTxn, ProducerState, read_snapshot};
 use crate::read::read_batch;
 use crate::segment::Segment;
 
 /// The checkpointed state of a log, and whether the last shutdown was clean.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct OpenLog {
+pub struct LogOpenOptions {
     /// Whether the last shutdown was clean. If so, recovery is skipped.
     pub clean_shutdown: bool,
     /// The offset below which everything was flushed.
@@ -45,7 +45,7 @@ impl Log {
         dir: &str,
         config: Arc<LogConfig>,
         limits: LogLimits,
-        options: OpenLog,
+        options: LogOpenOptions,
         now_ms: i64,
     ) -> Result<Self, LogError> {
         disk.create_dir(dir)?;
@@ -62,7 +62,7 @@ impl Log {
         limits: LogLimits,
         now_ms: i64,
     ) -> Result<Self, LogError> {
-        let mut log = Self::empty(dir, config, limits, OpenLog::default(), now_ms);
+        let mut log = Self::empty(dir, config, limits, LogOpenOptions::default(), now_ms);
         let jitter = roll_jitter_ms(&log.config, limits.seed, &log.dir, 0);
         // Allocate for one segment only, because many logs never roll.
         log.segments = vec![Segment::create(disk, &log.dir, 0, &log.config, jitter, now_ms)?];
@@ -73,7 +73,7 @@ impl Log {
         dir: Arc<str>,
         config: Arc<LogConfig>,
         limits: LogLimits,
-        options: OpenLog,
+        options: LogOpenOptions,
         now_ms: i64,
     ) -> Self {
         Self {
@@ -95,11 +95,11 @@ impl Log {
             cleaner_checkpoint: options.cleaner_offset,
             cleaning: None,
             verify_crcs: false,
-            pages: Pages::default(),
+            arena: BatchArena::default(),
         }
     }
 
-    fn load(&mut self, disk: &mut dyn Disk, options: OpenLog, now_ms: i64) -> Result<(), LogError> {
+    fn load(&mut self, disk: &mut dyn Disk, options: LogOpenOptions, now_ms: i64) -> Result<(), LogError> {
         let fresh = disk.list(&self.dir)?.iter().all(|entry| !entry.name.ends_with(names::LOG));
         self.leader_epochs = match checkpoint::read_epochs(disk, &self.dir) {
             // The epochs can be recovered from the batches.
@@ -121,8 +121,8 @@ impl Log {
             None => options.log_start_offset,
         };
         if end < options.log_start_offset {
-            let gone = std::mem::take(&mut self.segments);
-            self.delete_segments_later(disk, &gone, now_ms)?;
+            let removed = std::mem::take(&mut self.segments);
+            self.delete_segments_later(disk, &removed, now_ms)?;
             self.remove_snapshots(disk, |_| true)?;
             self.leader_epochs.clear();
             end = options.log_start_offset;
@@ -247,16 +247,16 @@ impl Log {
     ) -> Result<(), LogError> {
         let first = self.floor_segment(self.recovery_point).unwrap_or(0);
         for at in first..self.segments.len() {
-            let cut = self.recover_segment(disk, at, now_ms)?;
+            let truncated_bytes = self.recover_segment(disk, at, now_ms)?;
             // After a power loss the end of a segment can be missing even though the next segment
             // exists. Compaction also leaves such gaps.
-            let hole = match self.segments.get(at + 1) {
+            let has_gap = match self.segments.get(at + 1) {
                 Some(next) if !may_be_compacted => self.segments[at].next_offset(disk)? != next.base_offset,
                 _ => false,
             };
-            if cut > 0 || hole {
-                let gone = self.segments.split_off(at + 1);
-                self.delete_segments_later(disk, &gone, now_ms)?;
+            if truncated_bytes > 0 || has_gap {
+                let removed = self.segments.split_off(at + 1);
+                self.delete_segments_later(disk, &removed, now_ms)?;
                 break;
             }
         }
@@ -275,7 +275,7 @@ impl Log {
         // Read through a clone that keeps the full file size. The segment itself counts only the
         // valid batches.
         let whole = self.segments[at].clone();
-        self.segments[at].begin_recovery(disk)?;
+        self.segments[at].start_recovery(disk)?;
         let mut position = 0;
         let mut next_offset = base;
         while position < size
@@ -286,7 +286,7 @@ impl Log {
             if header.magic != 2 || !follows || !batch.crc_holds() || !whole.can_hold(header.last_offset()) {
                 break;
             }
-            self.segments[at].recovered(disk, &header, self.config.index_interval_bytes)?;
+            self.segments[at].on_batch_recovered(disk, &header, self.config.index_interval_bytes)?;
             if self.leader_epochs.latest_epoch().is_none_or(|epoch| header.partition_leader_epoch > epoch) {
                 self.leader_epochs.assign(header.partition_leader_epoch, header.base_offset);
             }
@@ -295,9 +295,9 @@ impl Log {
             next_offset = header.next_offset();
             self.producers.set_map_end_offset(next_offset);
         }
-        let cut = self.segments[at].end_recovery(disk)?;
+        let truncated_bytes = self.segments[at].finish_recovery(disk)?;
         self.take_snapshot(disk)?;
-        Ok(cut)
+        Ok(truncated_bytes)
     }
 
     /// Applies a batch to the producer state while rebuilding the segment's transaction index.
@@ -307,7 +307,7 @@ impl Log {
         at: usize,
         batch: &RecordBatch,
     ) -> Result<(), LogError> {
-        if let Some(txn) = take_in_quietly(&mut self.producers, batch) {
+        if let Some(txn) = replay_producer_batch(&mut self.producers, batch) {
             if let Some(aborted) = self.producers.aborted(&txn) {
                 self.segments[at].append_aborted(disk, &self.dir, &aborted)?;
             }
@@ -343,15 +343,15 @@ impl Log {
             }
             return Ok(());
         }
-        let had_none = self.producers.is_empty() && self.producers.map_end_offset() >= last_offset;
+        let was_empty = self.producers.is_empty() && self.producers.map_end_offset() >= last_offset;
         let start = self.log_start_offset;
         self.remove_snapshots(disk, |offset| offset > last_offset || offset <= start)?;
         if self.producers.map_end_offset() == last_offset {
-            self.producers.forget_decided_below(start);
+            self.producers.remove_unreplicated_transactions(start);
         } else {
             self.load_snapshot(disk, now_ms)?;
         }
-        if last_offset > self.producers.map_end_offset() && !had_none {
+        if last_offset > self.producers.map_end_offset() && !was_empty {
             let from = self.floor_segment(self.producers.map_end_offset()).unwrap_or(0);
             for at in from..self.segments.len() {
                 let segment = &self.segments[at];
@@ -363,7 +363,7 @@ impl Log {
                 if bases.contains(&segment.base_offset) {
                     self.take_snapshot(disk)?;
                 }
-                self.take_in_segment(disk, at, first, last_offset)?;
+                self.load_producers_from_segment(disk, at, first, last_offset)?;
             }
         }
         self.producers.set_map_end_offset(last_offset);
@@ -388,7 +388,7 @@ impl Log {
     }
 
     /// Applies one segment's batches at offsets `from..to` to the producer state.
-    fn take_in_segment(&mut self, disk: &dyn Disk, at: usize, from: i64, to: i64) -> Result<(), LogError> {
+    fn load_producers_from_segment(&mut self, disk: &dyn Disk, at: usize, from: i64, to: i64) -> Result<(), LogError> {
         let segment = &self.segments[at];
         let Some(first) = segment.find(disk, from)? else { return Ok(()) };
         let mut batches = Vec::new();
@@ -401,7 +401,7 @@ impl Log {
         for (position, header) in batches {
             let txn = if header.is_control() {
                 let Some(batch) = read_batch(disk, &self.segments[at], position)? else { continue };
-                take_in_quietly(&mut self.producers, &batch)
+                replay_producer_batch(&mut self.producers, &batch)
             } else {
                 let batch = producer_batch(&header, || None);
                 let prepared = self.producers.prepare(&batch, AppendOrigin::Replication.into(), &[]);
@@ -417,7 +417,7 @@ impl Log {
 
 /// Applies a batch that is already in the log to the producer state, without validation. Returns
 /// the transaction that the batch ends, which stays open until the caller completes it.
-fn take_in_quietly(producers: &mut ProducerState, batch: &RecordBatch) -> Option<CompletedTxn> {
+fn replay_producer_batch(producers: &mut ProducerState, batch: &RecordBatch) -> Option<CompletedTxn> {
     if !batch.header.has_producer_id() {
         return None;
     }

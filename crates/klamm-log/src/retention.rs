@@ -43,15 +43,15 @@ impl Log {
         if !self.config.delete {
             return Ok(deleted);
         }
-        let (size, most) = (self.size(), self.config.retention_bytes);
-        if let Ok(most) = u64::try_from(most) {
-            let mut excess = size.saturating_sub(most);
+        let (size, max_bytes) = (self.size(), self.config.retention_bytes);
+        if let Ok(max_bytes) = u64::try_from(max_bytes) {
+            let mut excess = size.saturating_sub(max_bytes);
             deleted.by_size = self.delete_while(disk, now_ms, |segment, _| {
-                let gone = size >= most && excess >= segment.size();
-                if gone {
+                let should_delete = size >= max_bytes && excess >= segment.size();
+                if should_delete {
                     excess -= segment.size();
                 }
-                gone
+                should_delete
             })?;
         }
         let retention = self.config.retention_ms;
@@ -69,14 +69,14 @@ impl Log {
         &mut self,
         disk: &mut dyn Disk,
         now_ms: i64,
-        mut gone: impl FnMut(&Segment, Option<i64>) -> bool,
+        mut should_delete: impl FnMut(&Segment, Option<i64>) -> bool,
     ) -> Result<usize, LogError> {
         let mut count = 0;
         for (at, segment) in self.segments.iter().enumerate() {
             let next = self.segments.get(at + 1).map(|s| s.base_offset);
             let committed = self.high_watermark >= next.unwrap_or(self.log_end_offset);
             let last_and_empty = next.is_none() && segment.size() == 0;
-            if !committed || last_and_empty || !gone(segment, next) {
+            if !committed || last_and_empty || !should_delete(segment, next) {
                 break;
             }
             count += 1;

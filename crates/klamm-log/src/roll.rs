@@ -64,12 +64,12 @@ impl Log {
     pub(crate) fn remove_snapshots(
         &mut self,
         disk: &mut dyn Disk,
-        gone: impl Fn(i64) -> bool,
+        should_remove: impl Fn(i64) -> bool,
     ) -> Result<(), DiskError> {
-        for offset in self.snapshots.iter().copied().filter(|o| gone(*o)) {
+        for offset in self.snapshots.iter().copied().filter(|o| should_remove(*o)) {
             disk.delete(&names::file(&self.dir, offset, names::SNAPSHOT))?;
         }
-        self.snapshots.retain(|offset| !gone(*offset));
+        self.snapshots.retain(|offset| !should_remove(*offset));
         Ok(())
     }
 
@@ -107,8 +107,8 @@ impl Log {
 
     /// Handles the outcome of an fsync. Returns `false` if this log did not request it.
     pub fn on_flushed(&mut self, outcome: &FlushOutcome, now_ms: i64) -> bool {
-        let asked = self.flushes.iter_mut().find(|flush| flush.waiting.contains(&outcome.id));
-        let Some(flush) = asked else { return self.on_cleaning_flushed(outcome) };
+        let requested = self.flushes.iter_mut().find(|flush| flush.waiting.contains(&outcome.id));
+        let Some(flush) = requested else { return self.on_cleaning_flushed(outcome) };
         if outcome.result.is_err() {
             // The recovery point does not advance until the flush is requested again.
             self.flushes.retain(|flush| !flush.waiting.contains(&outcome.id));

@@ -11,12 +11,12 @@ use klamm_wire::record::batch::HEADER_LEN;
 
 use crate::config::LogConfig;
 use crate::disk::{Disk, DiskError, FileId, FileKind};
-use crate::index::{AbortedTxn, OffsetIndex, TimeIndex, TransactionIndex, is_relative};
+use crate::index::{AbortedTxn, OffsetIndex, TimeIndex, TransactionIndex, fits_relative_offset};
 use crate::names;
 
 /// The number of recent batches whose positions are cached, so that reads near the end of the log
 /// need no index lookup.
-const RECENT: usize = 32;
+const RECENT_BATCHES: usize = 32;
 /// The header prefix needed to find where a batch ends: base offset, length, leader epoch, magic,
 /// CRC, attributes and last offset delta.
 const SPAN_LEN: usize = 27;
@@ -130,8 +130,8 @@ impl Segment {
         }
         let max_bytes = config.segment_index_bytes;
         let indexes = (
-            OffsetIndex::unmade(dir.clone(), base_offset, max_bytes),
-            TimeIndex::unmade(dir.clone(), base_offset, max_bytes),
+            OffsetIndex::new_lazy(dir.clone(), base_offset, max_bytes),
+            TimeIndex::new_lazy(dir.clone(), base_offset, max_bytes),
             TransactionIndex::default(),
         );
         let mut segment = Self::empty(base_offset, log, indexes, roll_jitter_ms, now_ms);
@@ -204,7 +204,7 @@ impl Segment {
     }
 
     pub(crate) const fn can_hold(&self, offset: i64) -> bool {
-        is_relative(offset, self.base_offset)
+        fits_relative_offset(offset, self.base_offset)
     }
 
     /// Returns whether a new segment must be rolled before appending `size` bytes with the given
@@ -217,12 +217,12 @@ impl Segment {
         max_timestamp: i64,
         now_ms: i64,
     ) -> bool {
-        let waited = match self.first_batch_timestamp {
+        let age = match self.first_batch_timestamp {
             Some(first) if first >= 0 => max_timestamp.saturating_sub(first),
             _ => now_ms.saturating_sub(self.created_ms),
         };
         self.size + size > u64::from(config.segment_bytes)
-            || (self.size > 0 && waited > config.max_segment_ms() - self.roll_jitter_ms)
+            || (self.size > 0 && age > config.max_segment_ms() - self.roll_jitter_ms)
             || self.offset_index.is_full()
             || self.time_index.is_full()
             || !self.can_hold(last_offset)
@@ -240,13 +240,13 @@ impl Segment {
         disk.append(self.log, chunks)?;
         self.modified_ms = now_ms;
         for batch in batches {
-            self.note(disk, batch, index_interval_bytes)?;
+            self.index_batch(disk, batch, index_interval_bytes)?;
         }
         Ok(())
     }
 
     /// Adds the next batch to the indexes.
-    fn note(&mut self, disk: &mut dyn Disk, batch: AppendedBatch, interval: u32) -> Result<(), DiskError> {
+    fn index_batch(&mut self, disk: &mut dyn Disk, batch: AppendedBatch, interval: u32) -> Result<(), DiskError> {
         debug_assert!(
             self.can_hold(batch.last_offset),
             "segment {}: offset {} cannot be stored relative to the base offset",
@@ -271,7 +271,7 @@ impl Segment {
             self.time_index.maybe_append(disk, self.max_timestamp.0, self.max_timestamp.1, false)?;
             self.bytes_since_index_entry = 0;
         }
-        if self.recent.len() == RECENT {
+        if self.recent.len() == RECENT_BATCHES {
             self.recent.pop_front();
         }
         self.recent.push_back((batch.last_offset, self.size));
@@ -321,7 +321,7 @@ impl Segment {
 
     /// Returns the first batch whose last offset is `>= offset`.
     pub(crate) fn find(&self, disk: &dyn Disk, offset: i64) -> Result<Option<BatchSpan>, DiskError> {
-        if let Some(at) = self.among_recent(offset) {
+        if let Some(at) = self.find_in_recent(offset) {
             return match self.recent.get(at) {
                 Some((_, position)) => self.span_at(disk, *position),
                 None => Ok(None),
@@ -340,14 +340,14 @@ impl Segment {
 
     /// Returns the index in `recent` of the first batch whose last offset is `>= offset`, or `None`
     /// if that may be an older batch. Most reads are near the end of the log.
-    fn among_recent(&self, offset: i64) -> Option<usize> {
+    fn find_in_recent(&self, offset: i64) -> Option<usize> {
         self.recent.iter().rposition(|(last, _)| *last < offset).map(|before| before + 1)
     }
 
     /// Returns the start and end position of the first batch whose last offset is `>= offset`.
     /// Recent batches need no disk read.
     fn extent(&self, disk: &dyn Disk, offset: i64) -> Result<Option<(u64, u64)>, DiskError> {
-        let Some(at) = self.among_recent(offset) else {
+        let Some(at) = self.find_in_recent(offset) else {
             return Ok(self.find(disk, offset)?.map(|span| (span.position, span.end())));
         };
         let end = self.recent.get(at + 1).map_or(self.size, |(_, next)| *next);
@@ -399,7 +399,7 @@ impl Segment {
         if first_end <= limit {
             let end = match last {
                 LastBatch::Whole => self.boundary(disk, first_end, limit)?,
-                LastBatch::Cut => limit,
+                LastBatch::Partial => limit,
             };
             read.size = (end - position) as usize;
             disk.read(self.log, position, read.size, &mut read.records)?;
@@ -480,7 +480,7 @@ impl Segment {
         self.time_index.maybe_append(disk, self.max_timestamp.0, self.max_timestamp.1, true)?;
         // Create the index files even if empty, or the segment would look corrupt when it is
         // loaded.
-        for index in [self.offset_index.make(disk)?, self.time_index.make(disk)?] {
+        for index in [self.offset_index.ensure_file(disk)?, self.time_index.ensure_file(disk)?] {
             disk.seal(index)?;
         }
         if std::mem::take(&mut self.preallocated) {
@@ -499,7 +499,7 @@ impl Segment {
 
     /// Clears the indexes, so that [`on_batch_recovered`](Self::on_batch_recovered) can rebuild
     /// them.
-    pub(crate) fn begin_recovery(&mut self, disk: &mut dyn Disk) -> Result<(), DiskError> {
+    pub(crate) fn start_recovery(&mut self, disk: &mut dyn Disk) -> Result<(), DiskError> {
         self.offset_index.reset(disk)?;
         self.time_index.reset(disk)?;
         self.txn_index.reset(disk)?;
@@ -512,7 +512,7 @@ impl Segment {
     }
 
     /// Indexes a batch that recovery has validated.
-    pub(crate) fn recovered(
+    pub(crate) fn on_batch_recovered(
         &mut self,
         disk: &mut dyn Disk,
         header: &BatchHeader,
@@ -523,16 +523,16 @@ impl Segment {
             max_timestamp: header.max_timestamp,
             size: header.size() as u32,
         };
-        self.note(disk, batch, interval)
+        self.index_batch(disk, batch, interval)
     }
 
     /// Finishes recovery by truncating the file after the last valid batch. Returns the number of
     /// bytes removed.
-    pub(crate) fn end_recovery(&mut self, disk: &mut dyn Disk) -> Result<u64, DiskError> {
-        let cut = disk.len(self.log) - self.size;
+    pub(crate) fn finish_recovery(&mut self, disk: &mut dyn Disk) -> Result<u64, DiskError> {
+        let truncated_bytes = disk.len(self.log) - self.size;
         disk.truncate(self.log, self.size)?;
         self.time_index.maybe_append(disk, self.max_timestamp.0, self.max_timestamp.1, true)?;
-        Ok(cut)
+        Ok(truncated_bytes)
     }
 
     /// Returns the segment's existing files.
@@ -578,7 +578,7 @@ pub(crate) enum LastBatch {
     /// Return only whole batches, so omit it.
     Whole,
     /// Return the part that fits (`LogSegment.read`).
-    Cut,
+    Partial,
 }
 
 /// The result of reading from a segment.

@@ -28,8 +28,8 @@ impl Log {
             return Ok(true);
         }
         let keep = self.segments.partition_point(|s| s.base_offset <= offset);
-        let gone = self.segments.split_off(keep);
-        self.delete_segments_later(disk, &gone, now_ms)?;
+        let removed = self.segments.split_off(keep);
+        self.delete_segments_later(disk, &removed, now_ms)?;
         self.active_mut().truncate_to(disk, offset, now_ms)?;
         self.set_end(offset);
         if self.leader_epochs.truncate_from_end(offset) {
@@ -51,8 +51,8 @@ impl Log {
         now_ms: i64,
     ) -> Result<(), LogError> {
         self.abort_cleaning(disk)?;
-        let gone = std::mem::take(&mut self.segments);
-        self.delete_segments_later(disk, &gone, now_ms)?;
+        let removed = std::mem::take(&mut self.segments);
+        self.delete_segments_later(disk, &removed, now_ms)?;
         self.remove_snapshots(disk, |_| true)?;
         let jitter = self.roll_jitter_ms(new_offset);
         self.segments.push(Segment::open(disk, &self.dir, new_offset, "", &self.config, jitter, now_ms)?);
@@ -97,12 +97,12 @@ impl Log {
         if self.leader_epochs.truncate_from_start(offset) {
             self.write_epochs(disk)?;
         }
-        self.producers.forget_decided_below(offset);
+        self.producers.remove_unreplicated_transactions(offset);
         if self.producers.map_end_offset() < offset {
             self.producers.set_map_end_offset(offset);
         }
         self.refresh_first_unstable_offset();
-        self.assert_sound();
+        self.assert_invariants();
         Ok(true)
     }
 }

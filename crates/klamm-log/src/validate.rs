@@ -11,15 +11,15 @@ use klamm_wire::record::recode::recode;
 use klamm_wire::{BatchHeader, ErrorCode};
 
 use crate::config::{LogConfig, TimestampType};
-use crate::error::{AppendError, RecordIssue};
+use crate::error::{AppendError, RecordError};
 use crate::origin::AppendOrigin;
 use crate::read::{check_size, timestamp_of};
 
 /// The maximum number of bytes of a batch to scan for invalid records. A batch can decompress to
 /// 1,000 times its size, and the scan blocks all other requests.
-const READ_AGAIN: usize = 1 << 20;
+const MAX_RESCAN_BYTES: usize = 1 << 20;
 /// The maximum number of invalid records to report.
-const NAMED: usize = 1_000;
+const MAX_RECORD_ERRORS: usize = 1_000;
 
 /// Validates a batch for the log at `dir` and returns it as it will be stored, except for the base
 /// offset and leader epoch.
@@ -42,7 +42,7 @@ pub(crate) fn validate<'a>(
         .map_err(|error| AppendError::new(error.code(), error.to_string()))?;
     check_records(config, dir, batch, facts, now_ms)?;
     let append_time = config.message_timestamp_type == TimestampType::LogAppendTime;
-    let batch = maybe_recode(config, inspected)?;
+    let batch = maybe_recompress(config, inspected)?;
     let max_timestamp = if append_time { now_ms } else { facts.max_timestamp };
     if (append_time, max_timestamp) == (batch.header.is_log_append_time(), batch.header.max_timestamp) {
         return Ok(batch);
@@ -80,7 +80,7 @@ fn check_client(header: &BatchHeader) -> Result<(), AppendError> {
 }
 
 /// The rules for record timestamps.
-struct Timestamps {
+struct TimestampRules {
     /// Whether the topic uses `LogAppendTime`.
     append_time: bool,
     /// Whether the batch has the `LogAppendTime` attribute.
@@ -90,7 +90,7 @@ struct Timestamps {
     after_max_ms: i64,
 }
 
-impl Timestamps {
+impl TimestampRules {
     fn new(config: &LogConfig, header: &BatchHeader, now_ms: i64) -> Self {
         Self {
             append_time: config.message_timestamp_type == TimestampType::LogAppendTime,
@@ -102,7 +102,7 @@ impl Timestamps {
     }
 
     /// Returns whether a record can have this timestamp. -1 means no timestamp.
-    const fn allow(&self, timestamp: i64) -> bool {
+    const fn allows(&self, timestamp: i64) -> bool {
         if self.append_time || timestamp == -1 {
             !self.claims_append_time
         } else {
@@ -114,7 +114,7 @@ impl Timestamps {
     }
 
     /// Returns the error message for an invalid timestamp.
-    fn fault(&self, offset: i32, timestamp: i64) -> String {
+    fn error_message(&self, offset: i32, timestamp: i64) -> String {
         if self.append_time || timestamp == -1 {
             return "Producer should not set timestamp type to LogAppendTime.".to_owned();
         }
@@ -136,43 +136,43 @@ fn check_records(
     facts: &BatchFacts,
     now_ms: i64,
 ) -> Result<(), AppendError> {
-    let times = Timestamps::new(config, &batch.header, now_ms);
+    let times = TimestampRules::new(config, &batch.header, now_ms);
     let largest = if facts.max_timestamp == -1 { facts.min_timestamp } else { facts.max_timestamp };
-    let in_time = times.allow(largest) && (facts.min_timestamp == -1 || times.allow(facts.min_timestamp));
-    if in_time && !(config.compact && facts.null_keys > 0) {
+    let timestamps_valid = times.allows(largest) && (facts.min_timestamp == -1 || times.allows(facts.min_timestamp));
+    if timestamps_valid && !(config.compact && facts.null_keys > 0) {
         return Ok(());
     }
     // The last component of the directory is the partition name that Kafka prints.
     let partition = dir.rsplit('/').next().unwrap_or_default();
-    let (mut issues, mut bad_time, mut read) = (Vec::new(), false, 0);
-    for (batch_index, record) in (0..).zip(&batch.first_records(READ_AGAIN)) {
+    let (mut errors, mut has_invalid_timestamp, mut read) = (Vec::new(), false, 0);
+    for (batch_index, record) in (0..).zip(&batch.first_records(MAX_RESCAN_BYTES)) {
         let Ok(record) = record else { break };
         read += 1;
         let timestamp = timestamp_of(&batch.header, &record);
         let message = if config.compact && record.key.is_none() {
             format!("Compacted topic cannot accept message without key in topic partition {partition}")
-        } else if !times.allow(timestamp) {
-            bad_time = true;
-            times.fault(batch_index, timestamp)
+        } else if !times.allows(timestamp) {
+            has_invalid_timestamp = true;
+            times.error_message(batch_index, timestamp)
         } else {
             continue;
         };
-        if issues.len() < NAMED {
-            issues.push(RecordIssue { batch_index, message });
+        if errors.len() < MAX_RECORD_ERRORS {
+            errors.push(RecordError { batch_index, message });
         }
     }
     // If the scan stopped early, the invalid timestamp may be in one of the remaining records.
-    let error = if bad_time || (!in_time && read < batch.header.records_count) {
+    let error = if has_invalid_timestamp || (!timestamps_valid && read < batch.header.records_count) {
         let message = "One or more records have been rejected due to invalid timestamp";
         AppendError::new(ErrorCode::InvalidTimestamp, message)
     } else {
-        AppendError::new(ErrorCode::InvalidRecord, no_keys(&issues, facts.null_keys))
+        AppendError::new(ErrorCode::InvalidRecord, missing_keys_message(&errors, facts.null_keys))
     };
-    Err(AppendError { record_issues: issues, ..error })
+    Err(AppendError { record_errors: errors, ..error })
 }
 
-fn no_keys(issues: &[RecordIssue], count: i32) -> String {
-    let first: Vec<String> = issues
+fn missing_keys_message(errors: &[RecordError], count: i32) -> String {
+    let first: Vec<String> = errors
         .iter()
         .take(3)
         .map(|i| format!("RecordError(batchIndex={}, message='{}')", i.batch_index, i.message))
@@ -184,14 +184,14 @@ fn no_keys(issues: &[RecordIssue], count: i32) -> String {
     )
 }
 
-fn maybe_recode<'a>(
+fn maybe_recompress<'a>(
     config: &LogConfig,
     inspected: &'a InspectedBatch,
 ) -> Result<Cow<'a, RecordBatch>, AppendError> {
-    let InspectedBatch { batch, recoded, .. } = inspected;
+    let InspectedBatch { batch, recoded: recompressed, .. } = inspected;
     let Some(codec) = config.codec_for(&batch.header) else { return Ok(Cow::Borrowed(batch)) };
-    let batch = match recoded {
-        Some(recoded) if recoded.codec == codec => recoded.batch.clone(),
+    let batch = match recompressed {
+        Some(recompressed) if recompressed.codec == codec => recompressed.batch.clone(),
         // The batch has not been recompressed for this topic yet, or the topic's configuration has
         // changed since.
         _ => recode(batch, codec, DECOMPRESSED_LIMIT),

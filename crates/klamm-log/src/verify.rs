@@ -10,14 +10,14 @@ impl Log {
     /// non-increasing offsets, index entries that match no batch, and inconsistent log offsets.
     /// This is a superset of the checks of `kafka-dump-log --deep-iteration --verify-index-only`.
     pub fn verify(&self, disk: &dyn Disk) -> Result<Vec<String>, LogError> {
-        let mut faults = Vec::new();
+        let mut problems = Vec::new();
         let offsets = self.offsets();
         if offsets.log_start_offset > offsets.high_watermark
             || offsets.last_stable_offset > offsets.high_watermark
             || offsets.high_watermark > offsets.log_end_offset
             || self.recovery_point > offsets.log_end_offset
         {
-            faults.push(format!(
+            problems.push(format!(
                 "offsets are out of order: {offsets:?}, recovery point {}",
                 self.recovery_point
             ));
@@ -27,10 +27,10 @@ impl Log {
         for segment in &self.segments {
             let base = segment.base_offset;
             if !segment.indexes_are_sane(disk)? {
-                faults.push(format!("segment {base}: an index failed its sanity check"));
+                problems.push(format!("segment {base}: an index failed its sanity check"));
             }
             if base < next_offset {
-                faults.push(format!(
+                problems.push(format!(
                     "segment {base}: base offset is below the expected next offset {next_offset}"
                 ));
             }
@@ -40,10 +40,10 @@ impl Log {
             while let Some(batch) = read_batch(disk, segment, position)? {
                 let header = batch.header;
                 if !batch.crc_holds() {
-                    faults.push(format!("segment {base}: CRC mismatch in the batch at position {position}"));
+                    problems.push(format!("segment {base}: CRC mismatch in the batch at position {position}"));
                 }
                 if header.base_offset < next_offset.max(base) {
-                    faults.push(format!(
+                    problems.push(format!(
                         "segment {base}: batch offset {} is below the expected next offset \
                          {next_offset}",
                         header.base_offset
@@ -51,7 +51,7 @@ impl Log {
                 }
                 if header.partition_leader_epoch < epoch {
                     let now = header.partition_leader_epoch;
-                    faults.push(format!("segment {base}: leader epoch decreases from {epoch} to {now}"));
+                    problems.push(format!("segment {base}: leader epoch decreases from {epoch} to {now}"));
                 }
                 epoch = header.partition_leader_epoch;
                 next_offset = header.next_offset();
@@ -61,14 +61,14 @@ impl Log {
                 position += header.size() as u64;
             }
             if position != segment.size() {
-                faults.push(format!(
+                problems.push(format!(
                     "segment {base}: only {position} of {} bytes are valid batches",
                     segment.size()
                 ));
             }
             for (offset, at) in segment.offset_index.all(disk)? {
                 if spans.binary_search(&(offset, u64::from(at))).is_err() {
-                    faults.push(format!(
+                    problems.push(format!(
                         "segment {base}: offset index entry {offset} -> {at} matches no batch"
                     ));
                 }
@@ -76,7 +76,7 @@ impl Log {
             for (timestamp, offset) in segment.time_index.all(disk)? {
                 let at = times.binary_search_by_key(&offset, |(last, _)| *last);
                 if at.map(|at| times[at].1) != Ok(timestamp) {
-                    faults.push(format!(
+                    problems.push(format!(
                         "segment {base}: time index entry {timestamp} -> {offset} does not match the \
                          log"
                     ));
@@ -84,7 +84,7 @@ impl Log {
             }
         }
         if next_offset > offsets.log_end_offset {
-            faults.push(format!(
+            problems.push(format!(
                 "the last record has offset {}, but the log end offset is {}",
                 next_offset - 1,
                 offsets.log_end_offset
@@ -92,8 +92,8 @@ impl Log {
         }
         let epochs = self.leader_epochs.entries();
         if epochs.windows(2).any(|w| w[0].epoch >= w[1].epoch || w[0].start_offset >= w[1].start_offset) {
-            faults.push(format!("leader epochs are not strictly increasing: {epochs:?}"));
+            problems.push(format!("leader epochs are not strictly increasing: {epochs:?}"));
         }
-        Ok(faults)
+        Ok(problems)
     }
 }

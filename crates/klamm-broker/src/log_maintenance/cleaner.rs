@@ -88,7 +88,7 @@ impl LogMaintenance {
         }
         let (_, slot) = filthiest?;
         let partition = replica_manager.replicas.get_mut(slot)?;
-        partition.log.begin_cleaning(settings, now).then(|| (slot, partition.name.clone()))
+        partition.log.start_cleaning(settings, now).then(|| (slot, partition.name.clone()))
     }
 
     /// Compacts the next chunk of a log. Returns `false` if the compaction has ended.
@@ -161,7 +161,7 @@ impl LogMaintenance {
         if partition.future.is_some() {
             return;
         }
-        if partition.log.is_cleaning() || partition.log.begin_cleaning(&settings, now) {
+        if partition.log.is_cleaning() || partition.log.start_cleaning(&settings, now) {
             while self.clean_chunk(replica_manager, services, ctx, slot, u64::MAX) {
                 let partition = replica_manager.replicas.get(slot);
                 if !partition.is_some_and(|partition| partition.log.is_cleaning_flushed()) {

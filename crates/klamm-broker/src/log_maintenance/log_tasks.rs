@@ -150,7 +150,7 @@ impl LogMaintenance {
     ) {
         services.storage.disk.complete_flush(outcome);
         let now = ctx.wall.millis();
-        let flushed_dir = if outcome.id == FlushId::BEHIND {
+        let flushed_dir = if outcome.id == FlushId::WRITE_BEHIND {
             outcome.result.as_ref().err().and_then(|error| services.storage.dirs.dir_of_path(&error.path))
         } else if services.controller_link.metadata.log_mut().on_flushed(outcome, now) {
             Some(Dir::METADATA)

@@ -120,7 +120,7 @@ impl ReplicaManager {
         if delete {
             self.delete_log(services, ctx, future.dir, future.log);
         } else {
-            future.log.give_up(&mut *services.storage.disk);
+            future.log.close_without_flush(&mut *services.storage.disk);
         }
     }
 
@@ -243,7 +243,7 @@ impl ReplicaManager {
             .promote_log(&mut *services.storage.disk, &mut log, &name.topic, name.partition)
             .map_err(|error| (to, error))?;
         let Some(partition) = self.replicas.get_mut(slot) else { return Ok(()) };
-        log.adopt(&partition.log);
+        log.copy_state_from(&partition.log);
         let old = std::mem::replace(&mut partition.log, log);
         let from = std::mem::replace(&mut partition.dir, to);
         self.replicas.checkpoint_due = true;

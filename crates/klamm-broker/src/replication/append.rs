@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use klamm_coordinator::host::InternalAppend;
-use klamm_log::{AppendAs, AppendError, AppendOrigin, LogAppendInfo, ReadError, VerificationGuard};
+use klamm_log::{AppendOptions, AppendError, AppendOrigin, LogAppendInfo, ReadError, VerificationGuard};
 use klamm_node::{Ctx, TopicPartition};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::record::inspect::{BatchFacts, InspectedBatch};
@@ -44,7 +44,7 @@ impl ReplicaManager {
         ctx: &mut Ctx<'_>,
         slot: Slot,
         batches: &[InspectedBatch],
-        append_as: impl Into<AppendAs>,
+        append_as: impl Into<AppendOptions>,
         acks_all: bool,
     ) -> Result<LogAppendInfo, AppendError> {
         let env = LeaderEnv::new(&services.config, &services.controller_link, ctx);
@@ -98,7 +98,7 @@ impl ReplicaManager {
         ctx: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
-        append_as: AppendAs,
+        append_as: AppendOptions,
     ) -> Result<InternalAppend, ErrorCode> {
         let slot = self.local_partition(services, partition)?;
         // This broker built the batch, so it does not need to be inspected.

@@ -175,7 +175,7 @@ impl ReplicaManager {
     /// (`LogManager.isStrayReplica`).
     fn rename_stray_log(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, name: &TopicPartition, dir: Dir, log: Log) {
         let Some(manager) = services.storage.dirs.manager_mut(dir) else { return };
-        match manager.set_aside(&mut *services.storage.disk, log, ctx.wall.millis()) {
+        match manager.mark_stray(&mut *services.storage.disk, log, ctx.wall.millis()) {
             Ok(to) => {
                 ctx.trace(TraceKind::LogSetAside { partition: name.clone(), directory: format!("/{to}") })
             }

@@ -264,7 +264,7 @@ impl ReplicaManager {
             pass.read += info.data.size;
         }
         // Kafka omits the aborted transactions if the batch is too large for the response.
-        let includes_aborted = params.isolation == FetchIsolation::TxnCommitted && !info.data.is_too_long;
+        let includes_aborted = params.isolation == FetchIsolation::TxnCommitted && !info.data.first_entry_incomplete;
         let aborted = includes_aborted.then(|| {
             let aborted = info.data.aborted_transactions.iter();
             aborted

@@ -1,6 +1,6 @@
 //! Tracks the loaded, written and committed offsets of one partition of a coordinator's topic.
 
-use klamm_log::AppendAs;
+use klamm_log::AppendOptions;
 use klamm_node::{Ctx, Timestamp, TopicPartition};
 use klamm_wire::{ErrorCode, RecordBatch};
 
@@ -129,7 +129,7 @@ impl<W> StateLog<W> {
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
         batch: RecordBatch,
-        append_as: AppendAs,
+        append_as: AppendOptions,
     ) -> Result<InternalAppend, ErrorCode> {
         let append = host.append_as(ctx, &self.name(), batch, append_as)?;
         Ok(self.appended(append))

@@ -1,6 +1,6 @@
 //! A fake broker for coordinator tests, with one in-memory log, a timer table and topic metadata.
 
-use klamm_log::AppendAs;
+use klamm_log::AppendOptions;
 use klamm_node::config::BrokerConfig;
 use klamm_node::{Ctx, NodeId, TimerTable, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
@@ -207,7 +207,7 @@ impl Host for FakeBroker {
         ctx: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
-        _: AppendAs,
+        _: AppendOptions,
     ) -> Result<InternalAppend, ErrorCode> {
         self.append(ctx, partition, batch)
     }

@@ -9,13 +9,13 @@ use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::record::record::Record;
 use smallvec::SmallVec;
 
-use super::offset_map::{AT_ONCE, Key, OffsetMap};
+use super::offset_map::{LOOKUP_BATCH_SIZE, Key, OffsetMap};
 use crate::config::LogConfig;
 use crate::producer_state::ProducerEntry;
 use crate::read::check_size;
 
 /// The record filter of one compaction.
-pub(super) struct Filter<'a> {
+pub(super) struct RecordFilter<'a> {
     pub(super) config: &'a LogConfig,
     pub(super) map: &'a OffsetMap,
     pub(super) now_ms: i64,
@@ -26,20 +26,20 @@ pub(super) struct Filter<'a> {
 }
 
 /// The record fields that determine whether a record is retained.
-struct Seen {
+struct RecordInfo {
     offset: i64,
     key: Option<Key>,
     is_tombstone: bool,
 }
 
-impl Seen {
+impl RecordInfo {
     fn of(header: &BatchHeader, record: &Record<'_>) -> Self {
         let offset = header.base_offset.saturating_add(record.offset_delta.into());
         Self { offset, key: record.key.map(Key::of), is_tombstone: record.value.is_none() }
     }
 }
 
-impl Filter<'_> {
+impl RecordFilter<'_> {
     /// Returns the retained part of a batch, or `None` if nothing is retained. `discard` is set if
     /// the batch's transaction was aborted, or if the batch is a marker whose transaction has no
     /// batches left.
@@ -68,14 +68,14 @@ impl Filter<'_> {
         let (mut count, mut tombstones) = (0, false);
         let mut unread = records.iter().peekable();
         while unread.peek().is_some() {
-            let mut read = SmallVec::<[_; AT_ONCE]>::new();
-            for record in unread.by_ref().take(AT_ONCE) {
+            let mut read = SmallVec::<[_; LOOKUP_BATCH_SIZE]>::new();
+            for record in unread.by_ref().take(LOOKUP_BATCH_SIZE) {
                 let record = record.map_err(|error| error.to_string())?;
                 check_size(self.config, &header, record.size).map_err(|error| error.to_string())?;
-                read.push(Seen::of(&header, &record));
+                read.push(RecordInfo::of(&header, &record));
             }
             for record in &read {
-                let keeps = header.is_control() || self.keeps(&header, record);
+                let keeps = header.is_control() || self.should_retain_record(&header, record);
                 count += usize::from(keeps);
                 tombstones |= keeps && record.is_tombstone;
                 self.kept.push(keeps);
@@ -101,14 +101,14 @@ impl Filter<'_> {
         builder.build().map(Some).map_err(|error| error.to_string())
     }
 
-    fn keeps(&self, header: &BatchHeader, record: &Seen) -> bool {
+    fn should_retain_record(&self, header: &BatchHeader, record: &RecordInfo) -> bool {
         if record.offset > self.map.latest_offset() {
             return true;
         }
         let Some(key) = record.key else { return false };
         let is_last = record.offset >= self.map.get(key);
-        let tombstone_stays = header.delete_horizon_ms().is_none_or(|at| self.now_ms < at);
-        is_last && (!record.is_tombstone || tombstone_stays)
+        let retain_tombstone = header.delete_horizon_ms().is_none_or(|at| self.now_ms < at);
+        is_last && (!record.is_tombstone || retain_tombstone)
     }
 
     fn is_last_of_producer(&self, header: &BatchHeader) -> bool {

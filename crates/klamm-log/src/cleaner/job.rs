@@ -17,29 +17,29 @@ pub(crate) struct CleaningJob {
     pub(super) now_ms: i64,
     pub(super) map: OffsetMap,
     pub(super) transactions: CleanedTransactions,
-    pub(super) stage: Stage,
+    pub(super) phase: CleaningPhase,
     pub(super) report: CleanReport,
     /// Scratch buffer for the record filter.
     pub(super) kept: Vec<bool>,
 }
 
 #[derive(Debug, Clone)]
-pub(super) enum Stage {
+pub(super) enum CleaningPhase {
     /// Building the offset map. The next batch is in the segment with this index, at this position.
-    Map {
-        at: usize,
+    BuildOffsetMap {
+        segment_index: usize,
         position: u64,
     },
     /// Between two groups of segments. The next group starts at the segment with index `first`.
-    Next {
+    NextGroup {
         first: usize,
     },
     /// Rewriting a group of `count` segments starting at index `first`. The next batch is in the
     /// segment at `segment_index`, at `position`.
-    Group {
+    CleanGroup {
         first: usize,
         count: usize,
-        at: usize,
+        segment_index: usize,
         position: u64,
         cleaned: Box<Segment>,
     },
@@ -70,12 +70,12 @@ impl Budget {
 impl CleaningJob {
     /// Returns whether the job is waiting for fsyncs.
     pub(super) fn is_flushing(&self) -> bool {
-        matches!(&self.stage, Stage::Flush { waiting, .. } if !waiting.is_empty())
+        matches!(&self.phase, CleaningPhase::Flush { waiting, .. } if !waiting.is_empty())
     }
 
     /// Records a completed fsync. Returns `false` if it does not belong to this job.
-    pub(super) fn note_flushed(&mut self, id: FlushId) -> bool {
-        let Stage::Flush { waiting, .. } = &mut self.stage else { return false };
+    pub(super) fn on_flushed(&mut self, id: FlushId) -> bool {
+        let CleaningPhase::Flush { waiting, .. } = &mut self.phase else { return false };
         let before = waiting.len();
         waiting.retain(|pending| *pending != id);
         waiting.len() < before

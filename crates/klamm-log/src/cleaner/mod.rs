@@ -5,7 +5,7 @@
 //! incrementally ([`Log::continue_cleaning`](crate::Log::continue_cleaning)). `cleanable` decides
 //! when to compact, `run` does the work, and `job` holds the state between increments.
 
-mod due;
+mod cleanable;
 mod filter;
 mod hash;
 pub(crate) mod job;

@@ -10,7 +10,7 @@ const ENTRY_BYTES: usize = 24;
 
 /// The number of keys to hash before looking them up. The map is larger than the CPU caches, and
 /// back-to-back lookups overlap their cache misses.
-pub(super) const AT_ONCE: usize = 64;
+pub(super) const LOOKUP_BATCH_SIZE: usize = 64;
 
 /// The hash of a record key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -26,7 +26,7 @@ impl Key {
 #[derive(Debug, Clone)]
 pub(super) struct OffsetMap {
     offsets: FxHashMap<Key, i64>,
-    most: usize,
+    max_entries: usize,
     latest_offset: i64,
 }
 
@@ -35,15 +35,15 @@ impl OffsetMap {
     /// least one key, so that every compaction makes progress.
     pub(super) fn new(bytes: u64, load_factor: f64, latest_offset: i64) -> Self {
         let slots = usize::try_from(bytes).unwrap_or(usize::MAX) / ENTRY_BYTES;
-        let most = ((slots as f64 * load_factor) as usize).max(1);
-        Self { offsets: FxHashMap::default(), most, latest_offset }
+        let max_entries = ((slots as f64 * load_factor) as usize).max(1);
+        Self { offsets: FxHashMap::default(), max_entries, latest_offset }
     }
 
     /// Records `offset` as the latest offset of `key`. Returns `false` if the map is full. A full
     /// map rejects even keys that it already contains; everything above its latest offset is left
     /// for the next compaction.
     pub(super) fn put(&mut self, key: Key, offset: i64) -> bool {
-        if self.offsets.len() >= self.most {
+        if self.offsets.len() >= self.max_entries {
             return false;
         }
         self.offsets.insert(key, offset);
@@ -71,7 +71,7 @@ mod tests {
     use super::{Key, OffsetMap};
 
     #[test]
-    fn a_map_holds_as_many_keys_as_fit_and_then_nothing_more() {
+    fn full_map_rejects_further_puts() {
         let mut map = OffsetMap::new(10 * 24, 0.9, -1);
         for n in 0..9_u8 {
             assert!(map.put(Key::of(&[n]), n.into()));
@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_map_without_room_takes_one_key() {
+    fn zero_capacity_map_accepts_one_key() {
         let mut map = OffsetMap::new(0, 0.9, 4);
         assert!(map.put(Key::of(b"key"), 5));
         assert!(!map.put(Key::of(b"other"), 6));

@@ -8,9 +8,9 @@ use klamm_wire::record::batch::RecordBatch;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use smallvec::SmallVec;
 
-use super::filter::Filter;
-use super::job::{Budget, CleaningJob, Stage};
-use super::offset_map::{AT_ONCE, Key, OffsetMap};
+use super::filter::RecordFilter;
+use super::job::{Budget, CleaningJob, CleaningPhase};
+use super::offset_map::{LOOKUP_BATCH_SIZE, Key, OffsetMap};
 use super::transactions::CleanedTransactions;
 use super::{CleanReport, CleanerSettings};
 use crate::append::appended_batch;
@@ -21,10 +21,10 @@ use crate::names;
 use crate::read::{check_size, read_batch};
 use crate::segment::Segment;
 
-fn unreadable(log: &Log, offset: i64, what: &str) -> LogError {
+fn unreadable_batch_error(log: &Log, offset: i64, reason: &str) -> LogError {
     LogError::Corrupt {
         path: log.dir.to_string(),
-        message: format!("cannot compact the batch at {offset}: {what}"),
+        message: format!("cannot compact the batch at {offset}: {reason}"),
     }
 }
 
@@ -40,8 +40,8 @@ impl Log {
     /// directory goes offline.
     pub(crate) fn on_cleaning_flushed(&mut self, outcome: &FlushOutcome) -> bool {
         match &mut self.cleaning {
-            Some(job) if outcome.result.is_ok() => job.note_flushed(outcome.id),
-            Some(job) => matches!(&job.stage, Stage::Flush { waiting, .. } if waiting.contains(&outcome.id)),
+            Some(job) if outcome.result.is_ok() => job.on_flushed(outcome.id),
+            Some(job) => matches!(&job.phase, CleaningPhase::Flush { waiting, .. } if waiting.contains(&outcome.id)),
             None => false,
         }
     }
@@ -53,7 +53,7 @@ impl Log {
 
     /// Starts a compaction, even if none is due. Returns `false` if there is nothing to compact or
     /// a compaction is already in progress.
-    pub fn begin_cleaning(&mut self, settings: &CleanerSettings, now_ms: i64) -> bool {
+    pub fn start_cleaning(&mut self, settings: &CleanerSettings, now_ms: i64) -> bool {
         let Some(cleanable) = self.cleanable(now_ms) else { return false };
         let (start, limit) = (cleanable.first_dirty_offset, cleanable.first_uncleanable_offset);
         if limit <= start {
@@ -65,7 +65,7 @@ impl Log {
             now_ms,
             map: OffsetMap::new(settings.dedupe_buffer_bytes, settings.load_factor, start - 1),
             transactions: CleanedTransactions::default(),
-            stage: Stage::Map { at: self.floor_segment(start).unwrap_or(0), position: u64::MAX },
+            phase: CleaningPhase::BuildOffsetMap { segment_index: self.floor_segment(start).unwrap_or(0), position: u64::MAX },
             report: CleanReport { start_offset: start, ..CleanReport::default() },
             kept: Vec::new(),
         }));
@@ -76,7 +76,7 @@ impl Log {
     /// written is deleted.
     pub fn abort_cleaning(&mut self, disk: &mut dyn Disk) -> Result<(), LogError> {
         let Some(job) = self.cleaning.take() else { return Ok(()) };
-        if let Stage::Group { cleaned, .. } | Stage::Flush { cleaned, .. } = job.stage {
+        if let CleaningPhase::CleanGroup { cleaned, .. } | CleaningPhase::Flush { cleaned, .. } = job.phase {
             cleaned.close(disk);
             for kind in names::SEGMENT_FILES {
                 let path = format!("{}{}", names::file(&self.dir, cleaned.base_offset, kind), names::CLEANED);
@@ -104,14 +104,14 @@ impl Log {
         let Some(mut job) = self.cleaning.take() else { return Ok(None) };
         let mut budget = Budget(max_bytes.max(1));
         let mut outcome = Ok(());
-        while outcome.is_ok() && !budget.is_spent() && !job.is_flushing() && !matches!(job.stage, Stage::Done)
+        while outcome.is_ok() && !budget.is_spent() && !job.is_flushing() && !matches!(job.phase, CleaningPhase::Done)
         {
-            outcome = match job.stage {
-                Stage::Map { .. } => self.map_keys(disk, &mut job, &mut budget),
-                Stage::Next { .. } => self.begin_group(disk, &mut job),
-                Stage::Group { .. } => self.write_group(disk, &mut job, &mut budget),
-                Stage::Flush { .. } => self.replace_group(disk, &mut job, now_ms),
-                Stage::Done => Ok(()),
+            outcome = match job.phase {
+                CleaningPhase::BuildOffsetMap { .. } => self.build_offset_map(disk, &mut job, &mut budget),
+                CleaningPhase::NextGroup { .. } => self.start_group(disk, &mut job),
+                CleaningPhase::CleanGroup { .. } => self.write_group(disk, &mut job, &mut budget),
+                CleaningPhase::Flush { .. } => self.replace_group(disk, &mut job, now_ms),
+                CleaningPhase::Done => Ok(()),
             };
         }
         if let Err(error) = outcome {
@@ -119,7 +119,7 @@ impl Log {
             let _ = self.abort_cleaning(disk);
             return Err(error);
         }
-        if !matches!(job.stage, Stage::Done) {
+        if !matches!(job.phase, CleaningPhase::Done) {
             self.cleaning = Some(job);
             return Ok(None);
         }
@@ -140,7 +140,7 @@ impl Log {
         settings: &CleanerSettings,
         now_ms: i64,
     ) -> Result<CleanReport, LogError> {
-        self.begin_cleaning(settings, now_ms);
+        self.start_cleaning(settings, now_ms);
         while self.is_cleaning() {
             if let Some(report) = self.continue_cleaning(disk, u64::MAX, now_ms)? {
                 return Ok(report);
@@ -157,15 +157,15 @@ impl Log {
 
     /// Adds the keys of the dirty range to the offset map, until the map is full or the budget is
     /// spent.
-    fn map_keys(&self, disk: &dyn Disk, job: &mut CleaningJob, budget: &mut Budget) -> Result<(), LogError> {
-        let Stage::Map { at, position } = &mut job.stage else { return Ok(()) };
-        let segment = &self.segments[*at];
-        let next = self.segments.get(*at + 1).map_or(job.limit, |next| next.base_offset.min(job.limit));
+    fn build_offset_map(&self, disk: &dyn Disk, job: &mut CleaningJob, budget: &mut Budget) -> Result<(), LogError> {
+        let CleaningPhase::BuildOffsetMap { segment_index, position } = &mut job.phase else { return Ok(()) };
+        let segment = &self.segments[*segment_index];
+        let next = self.segments.get(*segment_index + 1).map_or(job.limit, |next| next.base_offset.min(job.limit));
         if *position == u64::MAX {
             if segment.base_offset >= job.limit {
                 job.report.end_offset = job.map.latest_offset() + 1;
                 job.transactions = CleanedTransactions::default();
-                job.stage = Stage::Next { first: 0 };
+                job.phase = CleaningPhase::NextGroup { first: 0 };
                 return Ok(());
             }
             *position = u64::from(segment.offset_index.lookup(disk, job.start)?);
@@ -179,16 +179,16 @@ impl Log {
             *position += batch.size() as u64;
             budget.spend(batch.size());
             let header = &batch.header;
-            let counts = if header.is_control() {
+            let should_map = if header.is_control() {
                 job.transactions.on_marker(&batch);
                 false
             } else {
                 !job.transactions.on_batch(header)
             };
-            if counts && !self.add_keys(&mut job.map, &batch, job.start)? {
+            if should_map && !self.add_keys(&mut job.map, &batch, job.start)? {
                 job.report.end_offset = job.map.latest_offset() + 1;
                 job.transactions = CleanedTransactions::default();
-                job.stage = Stage::Next { first: 0 };
+                job.phase = CleaningPhase::NextGroup { first: 0 };
                 return Ok(());
             }
             job.map.set_latest_offset(header.last_offset());
@@ -197,7 +197,7 @@ impl Log {
             }
         }
         job.map.set_latest_offset(next - 1);
-        job.stage = Stage::Map { at: *at + 1, position: u64::MAX };
+        job.phase = CleaningPhase::BuildOffsetMap { segment_index: *segment_index + 1, position: u64::MAX };
         Ok(())
     }
 
@@ -205,26 +205,26 @@ impl Log {
     fn add_keys(&self, map: &mut OffsetMap, batch: &RecordBatch, start: i64) -> Result<bool, LogError> {
         let base = batch.header.base_offset;
         let records =
-            batch.records(DECOMPRESSED_LIMIT).map_err(|e| unreadable(self, base, &e.to_string()))?;
-        let mut keys = SmallVec::<[_; AT_ONCE]>::new();
+            batch.records(DECOMPRESSED_LIMIT).map_err(|e| unreadable_batch_error(self, base, &e.to_string()))?;
+        let mut keys = SmallVec::<[_; LOOKUP_BATCH_SIZE]>::new();
         for record in records.iter() {
-            let record = record.map_err(|e| unreadable(self, base, &e.to_string()))?;
+            let record = record.map_err(|e| unreadable_batch_error(self, base, &e.to_string()))?;
             check_size(&self.config, &batch.header, record.size)
-                .map_err(|e| unreadable(self, base, &e.to_string()))?;
+                .map_err(|e| unreadable_batch_error(self, base, &e.to_string()))?;
             let offset = base.saturating_add(record.offset_delta.into());
             keys.extend(record.key.filter(|_| offset >= start).map(|key| (Key::of(key), offset)));
-            if keys.len() == AT_ONCE && !keys.drain(..).all(|(key, offset)| map.put(key, offset)) {
+            if keys.len() == LOOKUP_BATCH_SIZE && !keys.drain(..).all(|(key, offset)| map.put(key, offset)) {
                 return Ok(false);
             }
         }
         Ok(keys.into_iter().all(|(key, offset)| map.put(key, offset)))
     }
 
-    fn begin_group(&self, disk: &mut dyn Disk, job: &mut CleaningJob) -> Result<(), LogError> {
-        let Stage::Next { first } = job.stage else { return Ok(()) };
+    fn start_group(&self, disk: &mut dyn Disk, job: &mut CleaningJob) -> Result<(), LogError> {
+        let CleaningPhase::NextGroup { first } = job.phase else { return Ok(()) };
         let end = job.report.end_offset.min(job.limit);
         if self.segments.get(first).is_none_or(|s| s.base_offset >= end) {
-            job.stage = Stage::Done;
+            job.phase = CleaningPhase::Done;
             return Ok(());
         }
         let base = self.segments[first].base_offset;
@@ -234,16 +234,16 @@ impl Log {
         }
         let jitter = self.roll_jitter_ms(base);
         let cleaned = Segment::open(disk, &self.dir, base, names::CLEANED, &self.config, jitter, job.now_ms)?;
-        let count = self.group_from(first, end, job.limit);
-        job.stage = Stage::Group { first, count, at: first, position: 0, cleaned: Box::new(cleaned) };
+        let count = self.group_size(first, end, job.limit);
+        job.phase = CleaningPhase::CleanGroup { first, count, segment_index: first, position: 0, cleaned: Box::new(cleaned) };
         Ok(())
     }
 
     /// Returns the number of segments, starting at `first`, that fit in one segment
     /// (`Cleaner.groupSegmentsBySize`).
-    fn group_from(&self, first: usize, end: i64, limit: i64) -> usize {
+    fn group_size(&self, first: usize, end: i64, limit: i64) -> usize {
         let base = self.segments[first].base_offset;
-        let most_index = u64::from(self.config.segment_index_bytes);
+        let max_index_bytes = u64::from(self.config.segment_index_bytes);
         let (mut size, mut offsets, mut times, mut count) = (0, 0, 0, 0);
         for (at, segment) in
             self.segments.iter().enumerate().skip(first).take_while(|(_, s)| s.base_offset < end)
@@ -253,8 +253,8 @@ impl Log {
             times += segment.time_index.size_bytes();
             let last = self.segments.get(at + 1).map_or(limit, |next| next.base_offset.min(limit)) - 1;
             let fits = size <= u64::from(self.config.segment_bytes)
-                && offsets <= most_index
-                && times <= most_index
+                && offsets <= max_index_bytes
+                && times <= max_index_bytes
                 && (segment.size() == 0 || last - base <= i64::from(i32::MAX));
             if count > 0 && !fits {
                 break;
@@ -272,9 +272,9 @@ impl Log {
         job: &mut CleaningJob,
         budget: &mut Budget,
     ) -> Result<(), LogError> {
-        let Stage::Group { first, count, at, position, cleaned } = &mut job.stage else { return Ok(()) };
+        let CleaningPhase::CleanGroup { first, count, segment_index, position, cleaned } = &mut job.phase else { return Ok(()) };
         let (first, count) = (*first, *count);
-        let mut filter = Filter {
+        let mut filter = RecordFilter {
             config: &self.config,
             map: &job.map,
             now_ms: job.now_ms,
@@ -282,10 +282,10 @@ impl Log {
             producers: self.producers.producers(),
             kept: &mut job.kept,
         };
-        while *at < first + count {
-            let source = &self.segments[*at];
+        while *segment_index < first + count {
+            let source = &self.segments[*segment_index];
             if *position == 0 {
-                let next = self.segments.get(*at + 1).map_or(self.log_end_offset, |next| next.base_offset);
+                let next = self.segments.get(*segment_index + 1).map_or(self.log_end_offset, |next| next.base_offset);
                 job.transactions.add(self.aborted_transactions(disk, source.base_offset, next)?);
             }
             while let Some(batch) = read_batch(disk, source, *position)? {
@@ -305,14 +305,14 @@ impl Log {
                     cleaned.txn_index.append(disk, &format!("{file}{}", names::CLEANED), &aborted)?;
                 }
                 let base = batch.header.base_offset;
-                let kept = filter.filter(batch, discard).map_err(|e| unreadable(self, base, &e))?;
+                let kept = filter.filter(batch, discard).map_err(|e| unreadable_batch_error(self, base, &e))?;
                 let Some(kept) = kept else { continue };
-                let note = appended_batch(&kept.header);
+                let appended = appended_batch(&kept.header);
                 job.report.bytes_after += kept.size() as u64;
                 let interval = self.config.index_interval_bytes;
-                cleaned.append(disk, &[kept.head, kept.body], std::iter::once(note), interval, job.now_ms)?;
+                cleaned.append(disk, &[kept.head, kept.body], std::iter::once(appended), interval, job.now_ms)?;
             }
-            *at += 1;
+            *segment_index += 1;
             *position = 0;
         }
         cleaned.seal(disk)?;
@@ -322,8 +322,8 @@ impl Log {
                 waiting.push(id);
             }
         }
-        if let Stage::Group { cleaned, .. } = std::mem::replace(&mut job.stage, Stage::Done) {
-            job.stage = Stage::Flush { first, count, cleaned, waiting };
+        if let CleaningPhase::CleanGroup { cleaned, .. } = std::mem::replace(&mut job.phase, CleaningPhase::Done) {
+            job.phase = CleaningPhase::Flush { first, count, cleaned, waiting };
         }
         Ok(())
     }
@@ -335,13 +335,13 @@ impl Log {
         job: &mut CleaningJob,
         now_ms: i64,
     ) -> Result<(), LogError> {
-        let Stage::Flush { first, count, cleaned, .. } = &mut job.stage else { return Ok(()) };
+        let CleaningPhase::Flush { first, count, cleaned, .. } = &mut job.phase else { return Ok(()) };
         let (first, count) = (*first, *count);
         // Keep the original modification time, so that compaction does not extend retention.
         cleaned.set_modified_ms(self.segments[first + count - 1].modified_ms());
         cleaned.rename(disk, &self.dir, names::CLEANED, names::SWAP)?;
-        let Stage::Flush { cleaned, .. } =
-            std::mem::replace(&mut job.stage, Stage::Next { first: first + 1 })
+        let CleaningPhase::Flush { cleaned, .. } =
+            std::mem::replace(&mut job.phase, CleaningPhase::NextGroup { first: first + 1 })
         else {
             return Ok(());
         };

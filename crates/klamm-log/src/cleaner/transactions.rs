@@ -14,7 +14,7 @@ use crate::index::AbortedTxn;
 pub(super) struct CleanedTransactions {
     /// Aborted transactions that the pass has not reached yet, keyed by first offset and producer
     /// id.
-    ahead: SortedMap<(i64, i64), AbortedTxn>,
+    upcoming_aborted: SortedMap<(i64, i64), AbortedTxn>,
     /// Ongoing aborted transactions by producer id, each with whether one of its batches has been
     /// seen.
     aborted: SortedMap<i64, (AbortedTxn, bool)>,
@@ -24,11 +24,11 @@ pub(super) struct CleanedTransactions {
 
 impl CleanedTransactions {
     pub(super) fn add(&mut self, aborted: Vec<AbortedTxn>) {
-        self.ahead.extend(aborted.into_iter().map(|txn| ((txn.first_offset, txn.producer_id), txn)));
+        self.upcoming_aborted.extend(aborted.into_iter().map(|txn| ((txn.first_offset, txn.producer_id), txn)));
     }
 
-    fn begin_up_to(&mut self, offset: i64) {
-        while let Some(entry) = self.ahead.first_entry()
+    fn consume_aborted_up_to(&mut self, offset: i64) {
+        while let Some(entry) = self.upcoming_aborted.first_entry()
             && entry.key().0 <= offset
         {
             let txn = entry.remove();
@@ -38,7 +38,7 @@ impl CleanedTransactions {
 
     /// Processes a data batch. Returns `true` if its transaction was aborted.
     pub(super) fn on_batch(&mut self, header: &BatchHeader) -> bool {
-        self.begin_up_to(header.last_offset());
+        self.consume_aborted_up_to(header.last_offset());
         if !header.is_transactional() {
             return false;
         }
@@ -53,7 +53,7 @@ impl CleanedTransactions {
     /// Processes a control batch. Returns whether the marker can be discarded, and the aborted
     /// transaction that it ends if the log still has a batch of that transaction.
     pub(super) fn on_marker(&mut self, batch: &RecordBatch) -> (bool, Option<AbortedTxn>) {
-        self.begin_up_to(batch.header.last_offset());
+        self.consume_aborted_up_to(batch.header.last_offset());
         let producer = batch.header.producer_id;
         let Ok(records) = batch.records(DECOMPRESSED_LIMIT) else { return (false, None) };
         let Some(record) = records.iter().next() else { return (true, None) };

@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_holds_what_a_vector_holds() {
+    fn blocks_behave_like_vec() {
         for len in [0, 1, BLOCK - 1, BLOCK, BLOCK + 1, 3 * BLOCK, 3 * BLOCK + 7] {
             let (mut blocks, mut vector) = (Blocks::default(), Vec::new());
             for item in 0..len {

@@ -21,30 +21,30 @@ pub struct MemoryDisk {
     paths: Paths<u32>,
     used: u64,
     /// The pending flushes, if flush completion is driven externally.
-    deferred: Option<Deferred>,
+    deferred: Option<DeferredFlushes>,
 }
 
 /// Flushes that complete only when [`Disk::complete_flush`] is called.
 #[derive(Debug, Clone, Default)]
-struct Deferred {
+struct DeferredFlushes {
     next: u64,
     /// The id of the first flush that has not been returned as a job.
-    handed_out: u64,
-    waiting: SortedMap<FlushId, Waiting>,
+    next_undispatched: u64,
+    pending: SortedMap<FlushId, PendingFlush>,
 }
 
 /// The data that a pending flush makes durable.
 #[derive(Debug, Clone)]
-enum Waiting {
+enum PendingFlush {
     File(FileId, u64),
     Replacement { path: String, contents: Vec<u8> },
 }
 
-impl Deferred {
-    fn ask(&mut self, waiting: Waiting) -> FlushState {
+impl DeferredFlushes {
+    fn request(&mut self, pending: PendingFlush) -> FlushState {
         let flush = FlushId(self.next);
         self.next += 1;
-        self.waiting.insert(flush, waiting);
+        self.pending.insert(flush, pending);
         FlushState::Pending(flush)
     }
 }
@@ -100,7 +100,7 @@ impl MemoryDisk {
     /// Creates an empty disk whose flushes complete only when their outcome is reported, like those
     /// of the file disk. Used to replay a recording made on a file disk.
     pub fn with_deferred_flush() -> Self {
-        Self { deferred: Some(Deferred::default()), ..Self::default() }
+        Self { deferred: Some(DeferredFlushes::default()), ..Self::default() }
     }
 
     fn file(&self, id: FileId) -> Result<&File, DiskError> {
@@ -222,8 +222,8 @@ impl Disk for MemoryDisk {
         let file = self.file_mut(file)?;
         let before = file.len();
         file.truncate(len);
-        let gone = before - file.len();
-        self.used -= gone;
+        let removed = before - file.len();
+        self.used -= removed;
         Ok(())
     }
 
@@ -231,7 +231,7 @@ impl Disk for MemoryDisk {
         let file = self.file(id)?;
         let (len, flushed) = (file.len(), file.flushed);
         match &mut self.deferred {
-            Some(deferred) if flushed < len => Ok(deferred.ask(Waiting::File(id, len))),
+            Some(deferred) if flushed < len => Ok(deferred.request(PendingFlush::File(id, len))),
             _ => {
                 self.flush(id)?;
                 Ok(FlushState::Done)
@@ -241,24 +241,24 @@ impl Disk for MemoryDisk {
 
     fn take_flush_jobs(&mut self) -> Vec<FlushJob> {
         let Some(deferred) = &mut self.deferred else { return Vec::new() };
-        let first = std::mem::replace(&mut deferred.handed_out, deferred.next);
-        let waiting = deferred.waiting.range(FlushId(first)..);
-        waiting.map(|(id, _)| FlushJob::new(*id, || Ok(()))).collect()
+        let first = std::mem::replace(&mut deferred.next_undispatched, deferred.next);
+        let pending = deferred.pending.range(FlushId(first)..);
+        pending.map(|(id, _)| FlushJob::new(*id, || Ok(()))).collect()
     }
 
     fn complete_flush(&mut self, outcome: &FlushOutcome) {
         let Some(deferred) = &mut self.deferred else { return };
-        let waiting = deferred.waiting.remove(&outcome.id);
+        let pending = deferred.pending.remove(&outcome.id);
         if outcome.result.is_err() {
             return;
         }
-        match waiting {
-            Some(Waiting::File(id, len)) => {
+        match pending {
+            Some(PendingFlush::File(id, len)) => {
                 if let Ok(file) = self.file_mut(id) {
                     file.flushed = file.flushed.max(len.min(file.len()));
                 }
             }
-            Some(Waiting::Replacement { path, contents }) => {
+            Some(PendingFlush::Replacement { path, contents }) => {
                 // Writing to the memory disk cannot fail.
                 let _ = self.write_file(&path, &contents);
             }
@@ -281,7 +281,7 @@ impl Disk for MemoryDisk {
     }
 
     fn create_dir(&mut self, dir: &str) -> Result<bool, DiskError> {
-        Ok(self.paths.make_dir(dir))
+        Ok(self.paths.create_dir(dir))
     }
 
     fn remove_dir(&mut self, dir: &str) -> Result<(), DiskError> {
@@ -335,7 +335,7 @@ impl Disk for MemoryDisk {
     fn replace_file(&mut self, path: &str, contents: &[u8]) -> Result<FlushState, DiskError> {
         if let Some(deferred) = &mut self.deferred {
             return Ok(
-                deferred.ask(Waiting::Replacement { path: path.to_owned(), contents: contents.to_vec() })
+                deferred.request(PendingFlush::Replacement { path: path.to_owned(), contents: contents.to_vec() })
             );
         }
         self.write_file(path, contents)?;
@@ -347,7 +347,7 @@ impl Disk for MemoryDisk {
     }
 
     fn corrupt(&mut self, path: &str, position: u64, mask: u8) -> Result<(), DiskError> {
-        let missing = |what| DiskError::new(DiskErrorKind::NotFound, path, what);
+        let missing = |message| DiskError::new(DiskErrorKind::NotFound, path, message);
         let slot = *self.paths.get(path).ok_or_else(|| missing("no such file".to_owned()))?;
         let file = self.file_mut(FileId(slot))?;
         if position >= file.len() {
@@ -365,7 +365,7 @@ impl Disk for MemoryDisk {
 
     fn crash(&mut self) {
         if let Some(deferred) = &mut self.deferred {
-            deferred.waiting.clear();
+            deferred.pending.clear();
         }
     }
 

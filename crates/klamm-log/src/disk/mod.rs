@@ -27,7 +27,7 @@ pub struct FlushId(pub u64);
 impl FlushId {
     /// The id of a write-behind job. Such a job is not a flush: it performs the disk's deferred
     /// writes and directory creations. If it fails, the error contains the path.
-    pub const BEHIND: Self = Self(u64::MAX);
+    pub const WRITE_BEHIND: Self = Self(u64::MAX);
 }
 
 /// The access pattern of a file, which determines how a disk stores it.
@@ -80,7 +80,7 @@ impl FlushJob {
     /// Creates a write-behind job that writes appended data, including `bytes` bytes of records. It
     /// has the reserved write-behind id, and only a failure needs to be reported.
     pub fn writing(bytes: u64, run: impl FnOnce() -> Result<(), DiskError> + Send + 'static) -> Self {
-        Self { writes: Some(bytes), ..Self::new(FlushId::BEHIND, run) }
+        Self { writes: Some(bytes), ..Self::new(FlushId::WRITE_BEHIND, run) }
     }
 
     /// Runs the job. This blocks, so call it on a blocking thread and without the world's lock.

@@ -18,7 +18,7 @@ pub(super) struct Paths<T> {
 #[derive(Debug, Clone)]
 struct Dir<T> {
     /// Whether the directory was created explicitly, rather than implied by a file's path.
-    made: bool,
+    created: bool,
     /// The number of direct subdirectories. Listing them is rare and scans all directories, which
     /// avoids sorting when thousands of partitions are created.
     dirs: u32,
@@ -28,7 +28,7 @@ struct Dir<T> {
 
 impl<T> Default for Dir<T> {
     fn default() -> Self {
-        Self { made: false, dirs: 0, files: Vec::new() }
+        Self { created: false, dirs: 0, files: Vec::new() }
     }
 }
 
@@ -101,18 +101,18 @@ impl<T> Paths<T> {
     }
 
     /// Creates a directory and its parents. Returns `false` if it was already created.
-    pub(super) fn make_dir(&mut self, path: &str) -> bool {
+    pub(super) fn create_dir(&mut self, path: &str) -> bool {
         if path == "." || path.is_empty() || self.has_dir(path) {
             return false;
         }
-        self.dir(path).made = true;
-        self.make_dir(split(path).0);
+        self.dir(path).created = true;
+        self.create_dir(split(path).0);
         true
     }
 
     /// Returns whether a directory was created explicitly.
     pub(super) fn has_dir(&self, path: &str) -> bool {
-        self.dirs.get(path).is_some_and(|dir| dir.made)
+        self.dirs.get(path).is_some_and(|dir| dir.created)
     }
 
     /// Lists a directory's entries, sorted by name.
@@ -122,8 +122,8 @@ impl<T> Paths<T> {
         let files =
             dir.files.iter().map(|(name, _)| DirEntry { name: name.as_str().to_owned(), is_dir: false });
         let mut entries: Vec<_> = files.collect();
-        let made = self.dirs_in(path).into_iter().filter(|dir| self.has_dir(dir));
-        entries.extend(made.map(|dir| DirEntry { name: split(&dir).1.to_owned(), is_dir: true }));
+        let created = self.dirs_in(path).into_iter().filter(|dir| self.has_dir(dir));
+        entries.extend(created.map(|dir| DirEntry { name: split(&dir).1.to_owned(), is_dir: true }));
         entries.sort();
         entries
     }
@@ -144,7 +144,7 @@ impl<T> Paths<T> {
         let (mut files, mut dirs) = (Vec::new(), Vec::new());
         self.take_dir(from, &mut files, &mut dirs);
         for dir in dirs {
-            self.dir(&format!("{to}{}", &dir[from.len()..])).made = true;
+            self.dir(&format!("{to}{}", &dir[from.len()..])).created = true;
         }
         for (path, file) in files {
             self.insert(&format!("{to}{}", &path[from.len()..]), file);
@@ -188,18 +188,18 @@ impl<T> Paths<T> {
 
     /// Removes a directory recursively. Collects its files with their paths, and the paths of the
     /// explicitly created directories.
-    fn take_dir(&mut self, path: &str, files: &mut Vec<(String, T)>, made: &mut Vec<Box<str>>) {
-        let below = self.dirs_in(path);
+    fn take_dir(&mut self, path: &str, files: &mut Vec<(String, T)>, created: &mut Vec<Box<str>>) {
+        let children = self.dirs_in(path);
         let Some(dir) = self.dirs.remove(path) else { return };
-        if let Some(above) = self.dirs.get_mut(split(path).0) {
-            above.dirs -= 1;
+        if let Some(parent) = self.dirs.get_mut(split(path).0) {
+            parent.dirs -= 1;
         }
         files.extend(dir.files.into_iter().map(|(name, file)| (format!("{path}/{}", name.as_str()), file)));
-        for path in below {
-            self.take_dir(&path, files, made);
+        for path in children {
+            self.take_dir(&path, files, created);
         }
-        if dir.made {
-            made.push(path.into());
+        if dir.created {
+            created.push(path.into());
         }
     }
 }
@@ -215,7 +215,7 @@ mod tests {
     enum Step {
         Insert(String),
         Remove(String),
-        MakeDir(String),
+        CreateDir(String),
         RemoveDir(String),
         RenameDir(String, String),
     }
@@ -231,7 +231,7 @@ mod tests {
         prop_oneof![
             file().prop_map(Step::Insert),
             file().prop_map(Step::Remove),
-            path().prop_map(Step::MakeDir),
+            path().prop_map(Step::CreateDir),
             path().prop_map(Step::RemoveDir),
             (path(), path()).prop_map(|(from, to)| Step::RenameDir(from, to)),
         ]
@@ -244,7 +244,7 @@ mod tests {
     proptest! {
         /// The model is a map of full paths and a set of directories.
         #[test]
-        fn paths_are_as_a_map_of_them(steps in prop::collection::vec(step(), 1..40)) {
+        fn paths_match_flat_map_model(steps in prop::collection::vec(step(), 1..40)) {
             let mut paths = Paths::default();
             let (mut files, mut dirs) = (SortedMap::new(), SortedSet::new());
             for (n, step) in steps.into_iter().enumerate() {
@@ -253,8 +253,8 @@ mod tests {
                         prop_assert_eq!(paths.insert(&path, n), files.insert(path, n));
                     }
                     Step::Remove(path) => prop_assert_eq!(paths.remove(&path), files.remove(&path)),
-                    Step::MakeDir(path) => {
-                        prop_assert_eq!(paths.make_dir(&path), !dirs.contains(&path));
+                    Step::CreateDir(path) => {
+                        prop_assert_eq!(paths.create_dir(&path), !dirs.contains(&path));
                         let ends = path.match_indices('/').map(|(at, _)| at).chain([path.len()]);
                         dirs.extend(ends.map(|end| path[..end].to_owned()));
                     }
@@ -269,7 +269,7 @@ mod tests {
                     // missing parent.
                     Step::RenameDir(from, to)
                         if from == to
-                            || to.rsplit_once('/').is_some_and(|(above, _)| !dirs.contains(above))
+                            || to.rsplit_once('/').is_some_and(|(parent, _)| !dirs.contains(parent))
                             || is_under(&to, &from)
                             || dirs.contains(&to)
                             || files.keys().any(|path| is_under(path, &to)) => {}

@@ -8,13 +8,13 @@ use super::blocks::Blocks;
 
 /// A read of more than this many slices that are on average smaller than [`SMALL_SLICE_BYTES`] is
 /// copied into one buffer, because passing a small slice costs more than copying it.
-const MANY: usize = 8;
+const COALESCE_ABOVE_SLICES: usize = 8;
 /// Less than half the size of a batch with one 1 KiB record.
-const SMALL: usize = 384;
+const SMALL_SLICE_BYTES: usize = 384;
 
 /// The number of slices after the last read to scan linearly before falling back to a search. This
 /// covers a header, a body and the next header.
-const NEAR: usize = 4;
+const LINEAR_SCAN_CHUNKS: usize = 4;
 
 /// A sequence of slices. Appending retains a slice, and reading shares it.
 #[derive(Debug, Clone, Default)]
@@ -47,12 +47,12 @@ impl Rope {
 
     /// Returns the index of the chunk that contains `position`, which must be less than the length.
     fn chunk_at(&self, position: u64) -> usize {
-        let ends_behind = |at: usize| self.chunks.get(at + 1).is_none_or(|next| next.start > position);
+        let ends_after_position = |at: usize| self.chunks.get(at + 1).is_none_or(|next| next.start > position);
         let near = self.last_read.get();
         let at = match (self.chunks.last(), self.chunks.get(near)) {
             (Some(last), _) if position >= last.start => self.chunks.len() - 1,
-            (_, Some(chunk)) if chunk.start <= position && ends_behind(near + NEAR) => {
-                (near..).find(|at| ends_behind(*at)).unwrap_or(near)
+            (_, Some(chunk)) if chunk.start <= position && ends_after_position(near + LINEAR_SCAN_CHUNKS) => {
+                (near..).find(|at| ends_after_position(*at)).unwrap_or(near)
             }
             _ => self.search(position),
         };
@@ -141,7 +141,7 @@ pub(super) fn share<'a>(
     out: &mut Vec<Bytes>,
 ) {
     let (count, mut left) = (slices.len(), len);
-    if count > MANY && left / count < SMALL {
+    if count > COALESCE_ABOVE_SLICES && left / count < SMALL_SLICE_BYTES {
         let mut joined = Vec::with_capacity(left);
         for slice in slices {
             let bytes = &slice[skip..];
@@ -164,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_byte_is_found_from_wherever_the_last_reader_was() {
+    fn read_is_correct_for_any_last_read_position() {
         for count in [1, 2, 3, 4, 5, 8, 13, 40] {
             let mut rope = Rope::default();
             for chunk in 0..count {

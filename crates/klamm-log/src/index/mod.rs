@@ -15,7 +15,7 @@ pub(crate) use transaction::TransactionIndex;
 
 /// Returns whether `offset - base_offset` fits in an index entry, which stores a non-negative
 /// `i32`.
-pub(crate) const fn is_relative(offset: i64, base_offset: i64) -> bool {
+pub(crate) const fn fits_relative_offset(offset: i64, base_offset: i64) -> bool {
     match offset.checked_sub(base_offset) {
         Some(relative) => relative >= 0 && relative <= i32::MAX as i64,
         None => false,

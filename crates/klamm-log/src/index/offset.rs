@@ -15,7 +15,7 @@ struct OffsetPosition {
 }
 
 impl Entry for OffsetPosition {
-    const FILE: &str = names::INDEX;
+    const FILE_SUFFIX: &str = names::INDEX;
     type Bytes = [u8; 8];
 
     fn read(bytes: &[u8; 8], base_offset: i64) -> Self {
@@ -48,13 +48,13 @@ impl OffsetIndex {
 
     /// Creates an empty index whose file is created with the first entry. The file must not already
     /// exist in `dir`.
-    pub(crate) const fn unmade(dir: Arc<str>, base: i64, max_bytes: u32) -> Self {
-        Self { entries: SparseIndex::unmade(dir, base, max_bytes) }
+    pub(crate) const fn new_lazy(dir: Arc<str>, base: i64, max_bytes: u32) -> Self {
+        Self { entries: SparseIndex::new_lazy(dir, base, max_bytes) }
     }
 
     /// Returns the file, creating it if needed.
-    pub(crate) fn make(&mut self, disk: &mut dyn Disk) -> Result<FileId, DiskError> {
-        self.entries.make(disk)
+    pub(crate) fn ensure_file(&mut self, disk: &mut dyn Disk) -> Result<FileId, DiskError> {
+        self.entries.ensure_file(disk)
     }
 
     /// Returns the file, if it has been created.
@@ -67,7 +67,7 @@ impl OffsetIndex {
     }
 
     pub(crate) const fn is_full(&self) -> bool {
-        self.entries.room() == 0
+        self.entries.remaining_entries() == 0
     }
 
     pub(crate) const fn set_max_bytes(&mut self, max_bytes: u32) {
@@ -118,7 +118,7 @@ impl OffsetIndex {
 
     /// Returns the first indexed offset whose batch starts at or after `position`
     /// (`OffsetIndex.fetchUpperBoundOffset`).
-    pub(crate) fn lookup_behind(&self, disk: &dyn Disk, position: u64) -> Result<Option<i64>, DiskError> {
+    pub(crate) fn fetch_upper_bound_offset(&self, disk: &dyn Disk, position: u64) -> Result<Option<i64>, DiskError> {
         let found = self.entries.first_not_where(disk, |entry| u64::from(entry.position) < position)?;
         Ok(found.map(|entry| entry.offset))
     }

@@ -9,7 +9,7 @@ use crate::names;
 /// An index entry. Its offset is stored relative to the segment's base offset.
 pub(super) trait Entry: Copy {
     /// The file name suffix of this index type.
-    const FILE: &str;
+    const FILE_SUFFIX: &str;
 
     /// The serialized entry.
     type Bytes: AsRef<[u8]> + for<'a> TryFrom<&'a [u8]>;
@@ -25,7 +25,7 @@ pub(super) trait Entry: Copy {
 /// An index file and its last entry.
 #[derive(Debug, Clone)]
 pub(super) struct SparseIndex<E> {
-    place: Place,
+    location: IndexLocation,
     base_offset: i64,
     entries: usize,
     max_entries: usize,
@@ -34,19 +34,19 @@ pub(super) struct SparseIndex<E> {
 
 /// The location of an index.
 #[derive(Debug, Clone)]
-enum Place {
+enum IndexLocation {
     File(FileId),
     /// The index is empty and has no file yet. The first entry creates one in this directory.
-    Unmade(Arc<str>),
+    NotCreated(Arc<str>),
 }
 
 impl<E: Entry> SparseIndex<E> {
     /// Creates an empty index whose file is created with the first entry or by
     /// [`ensure_file`](Self::ensure_file). Until then, the file must not exist and the directory
     /// must not be renamed.
-    pub(super) const fn unmade(dir: Arc<str>, base_offset: i64, max_bytes: u32) -> Self {
+    pub(super) const fn new_lazy(dir: Arc<str>, base_offset: i64, max_bytes: u32) -> Self {
         let max_entries = max_bytes as usize / E::SIZE;
-        Self { place: Place::Unmade(dir), base_offset, entries: 0, max_entries, last: None }
+        Self { location: IndexLocation::NotCreated(dir), base_offset, entries: 0, max_entries, last: None }
     }
 
     pub(super) fn open(
@@ -58,19 +58,19 @@ impl<E: Entry> SparseIndex<E> {
         let max_entries = max_bytes as usize / E::SIZE;
         let file = disk.open(path, FileKind::Index)?;
         let entries = disk.len(file) as usize / E::SIZE;
-        let mut index = Self { place: Place::File(file), base_offset, entries, max_entries, last: None };
+        let mut index = Self { location: IndexLocation::File(file), base_offset, entries, max_entries, last: None };
         index.refresh(disk)?;
         Ok(index)
     }
 
     /// Returns the file, creating it if needed.
-    pub(super) fn make(&mut self, disk: &mut dyn Disk) -> Result<FileId, DiskError> {
-        match &self.place {
-            Place::File(file) => Ok(*file),
-            Place::Unmade(dir) => {
-                let path = names::file(dir, self.base_offset, E::FILE);
+    pub(super) fn ensure_file(&mut self, disk: &mut dyn Disk) -> Result<FileId, DiskError> {
+        match &self.location {
+            IndexLocation::File(file) => Ok(*file),
+            IndexLocation::NotCreated(dir) => {
+                let path = names::file(dir, self.base_offset, E::FILE_SUFFIX);
                 let file = disk.open(&path, FileKind::Index)?;
-                self.place = Place::File(file);
+                self.location = IndexLocation::File(file);
                 Ok(file)
             }
         }
@@ -78,9 +78,9 @@ impl<E: Entry> SparseIndex<E> {
 
     /// Returns the file, if it has been created.
     pub(super) const fn file(&self) -> Option<FileId> {
-        match self.place {
-            Place::File(file) => Some(file),
-            Place::Unmade(_) => None,
+        match self.location {
+            IndexLocation::File(file) => Some(file),
+            IndexLocation::NotCreated(_) => None,
         }
     }
 
@@ -97,7 +97,7 @@ impl<E: Entry> SparseIndex<E> {
     }
 
     /// Returns the number of entries that can still be added.
-    pub(super) const fn room(&self) -> usize {
+    pub(super) const fn remaining_entries(&self) -> usize {
         self.max_entries.saturating_sub(self.entries)
     }
 
@@ -169,7 +169,7 @@ impl<E: Entry> SparseIndex<E> {
 
     /// Adds an entry. The caller must keep the entries sorted.
     pub(super) fn append(&mut self, disk: &mut dyn Disk, entry: E) -> Result<(), DiskError> {
-        let file = self.make(disk)?;
+        let file = self.ensure_file(disk)?;
         disk.append_bytes(file, entry.write(self.base_offset).as_ref())?;
         self.entries += 1;
         self.last = Some(entry);

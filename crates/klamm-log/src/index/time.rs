@@ -14,7 +14,7 @@ struct TimestampOffset {
 }
 
 impl Entry for TimestampOffset {
-    const FILE: &str = names::TIME_INDEX;
+    const FILE_SUFFIX: &str = names::TIME_INDEX;
     type Bytes = [u8; 12];
 
     fn read(bytes: &[u8; 12], base_offset: i64) -> Self {
@@ -50,13 +50,13 @@ impl TimeIndex {
 
     /// Creates an empty index whose file is created with the first entry. The file must not already
     /// exist in `dir`.
-    pub(crate) const fn unmade(dir: Arc<str>, base: i64, max_bytes: u32) -> Self {
-        Self { entries: SparseIndex::unmade(dir, base, max_bytes) }
+    pub(crate) const fn new_lazy(dir: Arc<str>, base: i64, max_bytes: u32) -> Self {
+        Self { entries: SparseIndex::new_lazy(dir, base, max_bytes) }
     }
 
     /// Returns the file, creating it if needed.
-    pub(crate) fn make(&mut self, disk: &mut dyn Disk) -> Result<FileId, DiskError> {
-        self.entries.make(disk)
+    pub(crate) fn ensure_file(&mut self, disk: &mut dyn Disk) -> Result<FileId, DiskError> {
+        self.entries.ensure_file(disk)
     }
 
     /// Returns the file, if it has been created.
@@ -71,7 +71,7 @@ impl TimeIndex {
     /// Returns whether the index is full. One slot is reserved for the entry added when the segment
     /// is rolled.
     pub(crate) const fn is_full(&self) -> bool {
-        self.entries.room() <= 1
+        self.entries.remaining_entries() <= 1
     }
 
     pub(crate) const fn set_max_bytes(&mut self, max_bytes: u32) {
@@ -96,7 +96,7 @@ impl TimeIndex {
         offset: i64,
         last_of_segment: bool,
     ) -> Result<(), DiskError> {
-        let has_room = if last_of_segment { self.entries.room() > 0 } else { !self.is_full() };
+        let has_room = if last_of_segment { self.entries.remaining_entries() > 0 } else { !self.is_full() };
         let last = self.last();
         if !has_room || timestamp <= last.0 || offset < last.1 {
             return Ok(());

@@ -18,7 +18,7 @@ pub struct AbortedTxn {
 }
 
 /// The entry size in bytes.
-const ENTRY: usize = 34;
+const ENTRY_SIZE: usize = 34;
 
 /// The transaction index of one segment: the transactions whose abort marker is in that segment.
 /// Most segments have none, and then have no index file.
@@ -48,7 +48,7 @@ impl TransactionIndex {
             Some(file) => file,
             None => *self.file.insert(disk.open(path, FileKind::Plain)?),
         };
-        let mut entry = [0; ENTRY];
+        let mut entry = [0; ENTRY_SIZE];
         let fields = [txn.producer_id, txn.first_offset, txn.last_offset, txn.last_stable_offset];
         for (slot, field) in entry[2..].chunks_exact_mut(8).zip(fields) {
             slot.copy_from_slice(&field.to_be_bytes());
@@ -65,7 +65,7 @@ impl TransactionIndex {
             Some(file) => disk.contents(file)?,
             None => &[],
         };
-        Ok(bytes.chunks_exact(ENTRY).map(|mut entry| {
+        Ok(bytes.chunks_exact(ENTRY_SIZE).map(|mut entry| {
             entry.advance(2);
             AbortedTxn {
                 producer_id: entry.get_i64(),
@@ -100,7 +100,7 @@ impl TransactionIndex {
     pub(crate) fn truncate_to(&mut self, disk: &mut dyn Disk, offset: i64) -> Result<(), DiskError> {
         let Some(file) = self.file else { return Ok(()) };
         let keep = self.all(disk)?.take_while(|txn| txn.last_offset < offset).count();
-        disk.truncate(file, (keep * ENTRY) as u64)
+        disk.truncate(file, (keep * ENTRY_SIZE) as u64)
     }
 
     pub(crate) fn reset(&mut self, disk: &mut dyn Disk) -> Result<(), DiskError> {
@@ -109,7 +109,7 @@ impl TransactionIndex {
 
     /// Returns whether all entries are complete and no marker is below the segment's base offset.
     pub(crate) fn is_sane(&self, disk: &dyn Disk, base_offset: i64) -> Result<bool, DiskError> {
-        let whole = self.file.is_none_or(|file| disk.len(file) % ENTRY as u64 == 0);
+        let whole = self.file.is_none_or(|file| disk.len(file) % ENTRY_SIZE as u64 == 0);
         Ok(whole && self.all(disk)?.all(|txn| txn.last_offset >= base_offset))
     }
 }

@@ -3,7 +3,7 @@
 use klamm_wire::record::control::EndTxnMarker;
 
 /// The number of batches retained per producer. A client has at most this many requests in flight.
-const BATCHES: usize = 5;
+const NUM_BATCHES_TO_RETAIN: usize = 5;
 
 /// The fields of a batch that the producer state needs.
 #[derive(Debug, Clone, Copy)]
@@ -50,7 +50,7 @@ pub(crate) struct ProducerEntry {
     pub(crate) coordinator_epoch: i32,
     pub(crate) last_timestamp: i64,
     pub(crate) current_txn_first_offset: Option<i64>,
-    batches: [BatchMetadata; BATCHES],
+    batches: [BatchMetadata; NUM_BATCHES_TO_RETAIN],
     count: u8,
 }
 
@@ -61,7 +61,7 @@ impl Default for ProducerEntry {
             coordinator_epoch: -1,
             last_timestamp: -1,
             current_txn_first_offset: None,
-            batches: [BatchMetadata::default(); BATCHES],
+            batches: [BatchMetadata::default(); NUM_BATCHES_TO_RETAIN],
             count: 0,
         }
     }
@@ -103,7 +103,7 @@ impl ProducerEntry {
 
     pub(crate) fn add_metadata(&mut self, producer_epoch: i16, batch: BatchMetadata) {
         self.set_epoch(producer_epoch);
-        if usize::from(self.count) == BATCHES {
+        if usize::from(self.count) == NUM_BATCHES_TO_RETAIN {
             self.batches.copy_within(1.., 0);
             self.count -= 1;
         }

@@ -18,7 +18,7 @@ pub use verification::VerificationGuard;
 
 use crate::error::AppendError;
 use crate::index::AbortedTxn;
-use crate::origin::{AppendAs, AppendOrigin};
+use crate::origin::{AppendOptions, AppendOrigin};
 use verification::{VerificationEntry, Verifications};
 
 /// A producer's state as reported by DescribeProducers.
@@ -86,7 +86,7 @@ impl ProducerState {
     }
 
     pub(crate) fn active(&self) -> Vec<ActiveProducer> {
-        let show = |(id, entry): (&i64, &ProducerEntry)| ActiveProducer {
+        let describe = |(id, entry): (&i64, &ProducerEntry)| ActiveProducer {
             producer_id: *id,
             producer_epoch: entry.producer_epoch,
             last_sequence: entry.last_sequence(),
@@ -94,7 +94,7 @@ impl ProducerState {
             coordinator_epoch: entry.coordinator_epoch,
             current_txn_start_offset: entry.current_txn_first_offset,
         };
-        self.producers.iter().map(show).collect()
+        self.producers.iter().map(describe).collect()
     }
 
     /// Returns the first offset of the earliest transaction that is open or whose marker is not
@@ -136,7 +136,7 @@ impl ProducerState {
         if self.has_ongoing_transaction(producer_id, epoch) {
             return Ok(None);
         }
-        Ok(Some(self.verifications.ask(producer_id, sequence, epoch, bumps_epoch, now_ms)))
+        Ok(Some(self.verifications.get_or_start(producer_id, sequence, epoch, bumps_epoch, now_ms)))
     }
 
     /// Checks that transactional records are allowed to start a transaction on this partition
@@ -151,7 +151,7 @@ impl ProducerState {
             return Ok(());
         }
         self.check_stale_epoch(batch.producer_id, batch.producer_epoch)?;
-        if is_enabled && batch.marker.is_none() && !self.verifications.holds(batch.producer_id, guard) {
+        if is_enabled && batch.marker.is_none() && !self.verifications.is_current_guard(batch.producer_id, guard) {
             let message = "Record was not part of an ongoing transaction";
             return Err(AppendError::new(ErrorCode::InvalidTxnState, message));
         }
@@ -176,25 +176,25 @@ impl ProducerState {
     pub(crate) fn prepare(
         &self,
         batch: &ProducerBatch,
-        how: AppendAs,
-        earlier: &[Prepared],
-    ) -> Result<Prepared, AppendError> {
-        let origin = how.origin;
+        options: AppendOptions,
+        earlier: &[ProducerUpdate],
+    ) -> Result<ProducerUpdate, AppendError> {
+        let origin = options.origin;
         let current = self.producers.get(&batch.producer_id);
         let pending = earlier.iter().rev().find(|p| p.producer_id == batch.producer_id).map(|p| &p.entry);
         let mut entry = pending.or(current).cloned().unwrap_or_default();
         let is_known = current.is_some_and(|c| c.producer_epoch >= 0);
-        let mut prepared = Prepared {
+        let mut prepared = ProducerUpdate {
             producer_id: batch.producer_id,
             entry: ProducerEntry::default(),
             started: None,
             completed: None,
-            settles: batch.is_transactional.then_some((batch.producer_epoch, batch.marker.is_some())),
+            clears_verification: batch.is_transactional.then_some((batch.producer_epoch, batch.marker.is_some())),
         };
         match batch.marker {
             Some(None) => {}
             Some(Some(marker)) => {
-                check_marker_epoch(&entry, batch, how)?;
+                check_marker_epoch(&entry, batch, options)?;
                 check_coordinator(&entry, batch, marker, origin)?;
                 prepared.completed = entry.current_txn_first_offset.map(|first_offset| CompletedTxn {
                     producer_id: batch.producer_id,
@@ -236,10 +236,10 @@ impl ProducerState {
 
     /// Applies an update returned by [`prepare`](Self::prepare). A transaction ended by the update
     /// stays open until [`complete`](Self::complete) is called.
-    pub(crate) fn commit(&mut self, prepared: Prepared) -> Option<CompletedTxn> {
-        let Prepared { producer_id, entry, started, completed, settles } = prepared;
-        if let Some((epoch, is_marker)) = settles {
-            self.verifications.settle(producer_id, epoch, is_marker);
+    pub(crate) fn commit(&mut self, prepared: ProducerUpdate) -> Option<CompletedTxn> {
+        let ProducerUpdate { producer_id, entry, started, completed, clears_verification } = prepared;
+        if let Some((epoch, is_marker)) = clears_verification {
+            self.verifications.clear_after_append(producer_id, epoch, is_marker);
         }
         if let Some(first_offset) = started {
             self.ongoing.insert(first_offset, Txn { producer_id, last_offset: None });
@@ -281,7 +281,7 @@ impl ProducerState {
 
     /// Removes completed transactions whose marker is below `offset`, which is the high watermark
     /// or the log start offset.
-    pub(crate) fn forget_decided_below(&mut self, offset: i64) {
+    pub(crate) fn remove_unreplicated_transactions(&mut self, offset: i64) {
         if !self.unreplicated.is_empty() {
             self.unreplicated.retain(|_, txn| txn.last_offset.is_none_or(|last| last >= offset));
         }
@@ -295,9 +295,9 @@ impl ProducerState {
 
     /// Returns the next time at which [`expire`](Self::expire) removes an entry, in milliseconds.
     pub(crate) fn next_expiry_ms(&self, expiration_ms: i64) -> Option<i64> {
-        let silent = self.producers.values().filter(|entry| entry.current_txn_first_offset.is_none());
-        let silent = silent.map(|entry| entry.last_timestamp).min();
-        let oldest = [silent, self.verifications.oldest_ms()].into_iter().flatten().min();
+        let idle = self.producers.values().filter(|entry| entry.current_txn_first_offset.is_none());
+        let idle = idle.map(|entry| entry.last_timestamp).min();
+        let oldest = [idle, self.verifications.oldest_ms()].into_iter().flatten().min();
         oldest.map(|at| at.saturating_add(expiration_ms))
     }
 
@@ -336,7 +336,7 @@ impl ProducerState {
 
 /// The pending update to a producer's state for a validated batch.
 #[derive(Debug, Clone)]
-pub(crate) struct Prepared {
+pub(crate) struct ProducerUpdate {
     producer_id: i64,
     entry: ProducerEntry,
     /// The first offset of the transaction that the batch starts.
@@ -344,7 +344,7 @@ pub(crate) struct Prepared {
     /// The transaction that the batch's marker ends.
     completed: Option<CompletedTxn>,
     /// For a transactional batch, its producer epoch and whether it is a marker.
-    settles: Option<(i16, bool)>,
+    clears_verification: Option<(i16, bool)>,
 }
 
 fn check_epoch(
@@ -374,24 +374,24 @@ const VERSION_UNKNOWN: i16 = -1;
 fn check_marker_epoch(
     entry: &ProducerEntry,
     batch: &ProducerBatch,
-    how: AppendAs,
+    options: AppendOptions,
 ) -> Result<(), AppendError> {
-    if how.transaction_version == VERSION_UNKNOWN && how.origin != AppendOrigin::Replication {
+    if options.transaction_version == VERSION_UNKNOWN && options.origin != AppendOrigin::Replication {
         let message = format!("a marker of producer {} without its transaction.version", batch.producer_id);
         return Err(AppendError::new(ErrorCode::UnknownServerError, message));
     }
     let (marker, current) = (batch.producer_epoch, entry.producer_epoch);
-    let is_again = entry.current_txn_first_offset.is_none() || marker == i16::MAX;
-    if how.transaction_version < 2 || how.origin == AppendOrigin::Replication || marker != current || is_again
+    let is_retry = entry.current_txn_first_offset.is_none() || marker == i16::MAX;
+    if options.transaction_version < 2 || options.origin == AppendOrigin::Replication || marker != current || is_retry
     {
-        return check_epoch(entry, batch, how.origin);
+        return check_epoch(entry, batch, options.origin);
     }
     Err(AppendError::new(
         ErrorCode::InvalidProducerEpoch,
         format!(
             "Epoch of producer {} at offset {} is {marker}, which is not above the last seen epoch {current}, though a marker of \
              transaction.version {} must be",
-            batch.producer_id, batch.first_offset, how.transaction_version
+            batch.producer_id, batch.first_offset, options.transaction_version
         ),
     ))
 }

@@ -8,12 +8,12 @@ use super::{BatchMetadata, ProducerEntry, ProducerState};
 
 const VERSION: i16 = 1;
 /// The position of the first byte covered by the CRC.
-const ENTRIES_AT: usize = 6;
-const ENTRY: usize = 46;
+const ENTRIES_OFFSET: usize = 6;
+const ENTRY_SIZE: usize = 46;
 
 pub(crate) fn write_snapshot(state: &ProducerState) -> Vec<u8> {
     let producers = state.producers();
-    let mut out = Vec::with_capacity(ENTRIES_AT + 4 + producers.len() * ENTRY);
+    let mut out = Vec::with_capacity(ENTRIES_OFFSET + 4 + producers.len() * ENTRY_SIZE);
     out.put_i16(VERSION);
     out.put_u32(0);
     out.put_i32(producers.len() as i32);
@@ -28,21 +28,21 @@ pub(crate) fn write_snapshot(state: &ProducerState) -> Vec<u8> {
         out.put_i32(entry.coordinator_epoch);
         out.put_i64(entry.current_txn_first_offset.unwrap_or(-1));
     }
-    let crc = crc32c(&out[ENTRIES_AT..]);
-    out[2..ENTRIES_AT].copy_from_slice(&crc.to_be_bytes());
+    let crc = crc32c(&out[ENTRIES_OFFSET..]);
+    out[2..ENTRIES_OFFSET].copy_from_slice(&crc.to_be_bytes());
     out
 }
 
 /// Parses a snapshot. Returns `None` if it is malformed or its CRC does not match.
 pub(crate) fn read_snapshot(mut bytes: &[u8]) -> Option<Vec<(i64, ProducerEntry)>> {
-    if bytes.len() < ENTRIES_AT + 4 || bytes.get_i16() != VERSION {
+    if bytes.len() < ENTRIES_OFFSET + 4 || bytes.get_i16() != VERSION {
         return None;
     }
     if bytes.get_u32() != crc32c(bytes) {
         return None;
     }
     let count = usize::try_from(bytes.get_i32()).ok()?;
-    if bytes.len() != count.checked_mul(ENTRY)? {
+    if bytes.len() != count.checked_mul(ENTRY_SIZE)? {
         return None;
     }
     let mut entries = Vec::with_capacity(count);

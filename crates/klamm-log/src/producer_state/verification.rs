@@ -38,7 +38,7 @@ impl Verifications {
 
     /// Returns the guard of the producer's pending verification, starting a new verification if
     /// there is none.
-    pub(crate) fn ask(
+    pub(crate) fn get_or_start(
         &mut self,
         producer_id: i64,
         sequence: i32,
@@ -62,16 +62,16 @@ impl Verifications {
     }
 
     /// Returns whether `guard` belongs to the producer's pending verification.
-    pub(crate) fn holds(&self, producer_id: i64, guard: Option<VerificationGuard>) -> bool {
+    pub(crate) fn is_current_guard(&self, producer_id: i64, guard: Option<VerificationGuard>) -> bool {
         guard.is_some() && self.entries.get(&producer_id).map(|entry| entry.guard) == guard
     }
 
     /// Clears the verification after a transactional batch was appended, because the transaction
     /// has now started or ended. A marker does not clear the verification of the next transaction,
     /// which has its own epoch.
-    pub(crate) fn settle(&mut self, producer_id: i64, epoch: i16, is_marker: bool) {
-        let is_of_next = |entry: &VerificationEntry| entry.bumps_epoch && is_marker && entry.epoch == epoch;
-        if self.entries.get(&producer_id).is_some_and(|entry| !is_of_next(entry)) {
+    pub(crate) fn clear_after_append(&mut self, producer_id: i64, epoch: i16, is_marker: bool) {
+        let is_for_next_transaction = |entry: &VerificationEntry| entry.bumps_epoch && is_marker && entry.epoch == epoch;
+        if self.entries.get(&producer_id).is_some_and(|entry| !is_for_next_transaction(entry)) {
             self.entries.remove(&producer_id);
         }
     }

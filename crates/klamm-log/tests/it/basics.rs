@@ -5,7 +5,7 @@ use klamm_log::{AppendOrigin, Disk, FetchIsolation, MemoryDisk, special_timestam
 use crate::support::*;
 
 #[test]
-fn records_come_back_with_offsets_and_epoch() {
+fn read_returns_records_with_offsets_and_leader_epoch() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[]));
     assert_eq!(append(&mut log, &mut disk, &["a", "b"]), 0);
@@ -21,7 +21,7 @@ fn records_come_back_with_offsets_and_epoch() {
 }
 
 #[test]
-fn a_consumer_sees_nothing_above_the_high_watermark() {
+fn consumer_read_stops_at_high_watermark() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[]));
     append(&mut log, &mut disk, &["a", "b"]);
@@ -39,7 +39,7 @@ fn a_consumer_sees_nothing_above_the_high_watermark() {
 }
 
 #[test]
-fn a_follower_holds_the_leaders_bytes() {
+fn follower_stores_same_bytes_as_leader() {
     let (mut leader_disk, mut disk) = (MemoryDisk::new(), MemoryDisk::new());
     let mut leader = open(&mut leader_disk, config(&[]));
     let mut follower = open(&mut disk, config(&[]));
@@ -62,7 +62,7 @@ fn a_follower_holds_the_leaders_bytes() {
 }
 
 #[test]
-fn offsets_by_time() {
+fn offsets_are_found_by_timestamp() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[("internal.segment.bytes", "200")]));
     for (t, v) in [(10, "a"), (20, "b"), (30, "c"), (25, "d"), (40, "e")] {

@@ -1,7 +1,7 @@
 //! Compaction retains the latest value of each key.
 
 use klamm_log::disk::{DiskErrorKind, FlushOutcome};
-use klamm_log::{AppendOrigin, CleanerSettings, Disk, DiskError, FileDisk, Log, MemoryDisk, OpenLog};
+use klamm_log::{AppendOrigin, CleanerSettings, Disk, DiskError, FileDisk, Log, MemoryDisk, LogOpenOptions};
 use klamm_sorted::SortedMap;
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::builder::BatchBuilder;
@@ -15,7 +15,7 @@ const DAY: i64 = 86_400_000;
 type Write = (u8, Option<u8>);
 
 /// Returns the (offset, key, value) of every record.
-fn rows(log: &Log, disk: &dyn Disk) -> Vec<(i64, String, Option<String>)> {
+fn read_records(log: &Log, disk: &dyn Disk) -> Vec<(i64, String, Option<String>)> {
     let mut out = Vec::new();
     let mut offset = log.log_start_offset();
     while offset < log.log_end_offset() {
@@ -37,15 +37,15 @@ fn rows(log: &Log, disk: &dyn Disk) -> Vec<(i64, String, Option<String>)> {
     out
 }
 
-fn table(rows: &[(i64, String, Option<String>)]) -> SortedMap<String, (i64, String)> {
-    let mut table = SortedMap::new();
-    for (offset, key, value) in rows {
+fn latest_by_key(read_records: &[(i64, String, Option<String>)]) -> SortedMap<String, (i64, String)> {
+    let mut latest_by_key = SortedMap::new();
+    for (offset, key, value) in read_records {
         match value {
-            Some(value) => table.insert(key.clone(), (*offset, value.clone())),
-            None => table.remove(key),
+            Some(value) => latest_by_key.insert(key.clone(), (*offset, value.clone())),
+            None => latest_by_key.remove(key),
         };
     }
-    table
+    latest_by_key
 }
 
 fn write(log: &mut Log, disk: &mut dyn Disk, batch: &[Write], codec: Compression, now: i64) {
@@ -68,7 +68,7 @@ fn compacted() -> std::sync::Arc<klamm_log::LogConfig> {
     ])
 }
 
-fn check(disk: &mut dyn Disk, batches: &[Vec<Write>], codec: Compression, memory: u64, piece: u64) {
+fn check(disk: &mut dyn Disk, batches: &[Vec<Write>], codec: Compression, memory: u64, increment_bytes: u64) {
     let settings = CleanerSettings { dedupe_buffer_bytes: memory, ..CleanerSettings::default() };
     let mut log = open(disk, compacted());
     let mut now = NOW;
@@ -78,24 +78,24 @@ fn check(disk: &mut dyn Disk, batches: &[Vec<Write>], codec: Compression, memory
             continue;
         }
         now += DAY / 2;
-        let before = rows(&log, disk);
+        let before = read_records(&log, disk);
         let end = log.log_end_offset();
         let cleanable = log.cleanable(now);
-        let report = clean_in_pieces(&mut log, disk, &settings, now, piece);
+        let report = clean_incrementally(&mut log, disk, &settings, now, increment_bytes);
         if let Some(part) = cleanable.filter(|part| part.first_dirty_offset < part.first_uncleanable_offset) {
             assert!(report.end_offset > part.first_dirty_offset, "every compaction must make progress");
         }
-        let after = rows(&log, disk);
+        let after = read_records(&log, disk);
         assert!(after.iter().all(|row| before.contains(row)), "compaction must not add records");
         assert!(after.is_sorted_by(|a, b| a.0 < b.0));
-        assert_eq!(table(&after), table(&before));
+        assert_eq!(latest_by_key(&after), latest_by_key(&before));
         assert_eq!(log.log_end_offset(), end);
         assert_eq!(log.verify(disk).unwrap(), Vec::<String>::new());
     }
-    let before = rows(&log, disk);
+    let before = read_records(&log, disk);
     disk.crash();
-    let log = open_with(disk, compacted(), OpenLog { high_watermark: i64::MAX, ..OpenLog::default() });
-    assert_eq!(rows(&log, disk), before);
+    let log = open_with(disk, compacted(), LogOpenOptions { high_watermark: i64::MAX, ..LogOpenOptions::default() });
+    assert_eq!(read_records(&log, disk), before);
 }
 
 fn batches() -> impl Strategy<Value = (Vec<Vec<Write>>, usize, u64, u64)> {
@@ -107,9 +107,9 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 60, ..ProptestConfig::default() })]
 
     #[test]
-    fn each_keys_last_value_stays((batches, codec, memory, piece) in batches()) {
+    fn compaction_retains_latest_value_of_each_key((batches, codec, memory, increment_bytes) in batches()) {
         let codec = [Compression::None, Compression::Gzip, Compression::Lz4][codec];
-        check(&mut MemoryDisk::new(), &batches, codec, memory, piece);
+        check(&mut MemoryDisk::new(), &batches, codec, memory, increment_bytes);
     }
 }
 
@@ -118,20 +118,20 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 6, ..ProptestConfig::default() })]
 
     #[test]
-    fn each_keys_last_value_stays_in_files((batches, _, memory, piece) in batches()) {
+    fn compaction_retains_latest_value_of_each_key_on_file_disk((batches, _, memory, increment_bytes) in batches()) {
         let dir = tempfile::tempdir().unwrap();
-        check(&mut FileDisk::open(dir.path()).unwrap(), &batches, Compression::None, memory, piece);
+        check(&mut FileDisk::open(dir.path()).unwrap(), &batches, Compression::None, memory, increment_bytes);
     }
 }
 
 #[test]
-fn a_tombstone_stays_for_a_day_after_it_was_first_compacted() {
+fn tombstone_is_retained_for_delete_retention_ms_after_first_compaction() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, compacted());
     write(&mut log, &mut disk, &[(1, Some(1))], Compression::None, NOW);
     write(&mut log, &mut disk, &[(1, None)], Compression::None, NOW);
     let tombstones = |log: &Log, disk: &MemoryDisk| {
-        rows(log, disk).into_iter().filter(|r| r.1 == "key 1").collect::<Vec<_>>()
+        read_records(log, disk).into_iter().filter(|r| r.1 == "key 1").collect::<Vec<_>>()
     };
     let clean_at = |log: &mut Log, disk: &mut MemoryDisk, now: i64| {
         write(log, disk, &[(2, Some(2))], Compression::None, now);
@@ -147,7 +147,7 @@ fn a_tombstone_stays_for_a_day_after_it_was_first_compacted() {
 }
 
 #[test]
-fn a_log_is_due_when_half_of_it_is_dirty() {
+fn compaction_is_due_above_min_dirty_ratio() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[("cleanup.policy", "compact")]));
     assert_eq!(log.cleanable(NOW), None);
@@ -161,7 +161,7 @@ fn a_log_is_due_when_half_of_it_is_dirty() {
 
 /// A segment partly deleted by DeleteRecords counts as both clean and dirty (`LogToClean`).
 #[test]
-fn a_segment_that_is_deleted_in_part_counts_as_clean_too() {
+fn partly_deleted_segment_counts_as_clean_and_dirty() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[("cleanup.policy", "compact")]));
     for _ in 0..2 {
@@ -178,21 +178,21 @@ fn a_segment_that_is_deleted_in_part_counts_as_clean_too() {
 }
 
 #[test]
-fn a_log_is_in_use_while_it_is_compacted() {
+fn log_accepts_appends_during_compaction() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, compacted());
     for n in 0..40 {
         write(&mut log, &mut disk, &[(n % 3, Some(n)), (n % 5, None)], Compression::None, NOW);
     }
-    let before = table(&rows(&log, &disk));
-    assert!(log.begin_cleaning(&CleanerSettings::default(), NOW));
-    assert!(!log.begin_cleaning(&CleanerSettings::default(), NOW), "only one compaction can run at a time");
+    let before = latest_by_key(&read_records(&log, &disk));
+    assert!(log.start_cleaning(&CleanerSettings::default(), NOW));
+    assert!(!log.start_cleaning(&CleanerSettings::default(), NOW), "only one compaction can run at a time");
     assert_eq!(log.cleanable(NOW), None);
-    let (mut pieces, mut writes) = (0, 0);
+    let (mut increments, mut writes) = (0, 0);
     let report = loop {
-        pieces += 1;
-        if pieces % 10 == 0 {
-            write(&mut log, &mut disk, &[(9, Some(pieces))], Compression::None, NOW);
+        increments += 1;
+        if increments % 10 == 0 {
+            write(&mut log, &mut disk, &[(9, Some(increments))], Compression::None, NOW);
             writes += 1;
         }
         assert_eq!(
@@ -204,24 +204,24 @@ fn a_log_is_in_use_while_it_is_compacted() {
             break report;
         }
     };
-    assert!(pieces > 60 && writes > 6, "each increment reads one batch, and there are two passes");
+    assert!(increments > 60 && writes > 6, "each increment reads one batch, and there are two passes");
     assert!(report.bytes_after < report.bytes_before && report.end_offset <= 80);
-    let mut after = table(&rows(&log, &disk));
+    let mut after = latest_by_key(&read_records(&log, &disk));
     after.remove("key 9").unwrap();
     assert_eq!(after, before);
     assert_eq!(log.verify(&disk).unwrap(), Vec::<String>::new());
 }
 
 #[test]
-fn truncation_ends_a_compaction() {
+fn truncation_aborts_compaction() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, compacted());
     for n in 0..40 {
         write(&mut log, &mut disk, &[(n % 3, Some(n))], Compression::None, NOW);
     }
-    for pieces in [1, 20, 36] {
-        assert!(log.begin_cleaning(&CleanerSettings::default(), NOW));
-        for _ in 0..pieces {
+    for increments in [1, 20, 36] {
+        assert!(log.start_cleaning(&CleanerSettings::default(), NOW));
+        for _ in 0..increments {
             assert_eq!(log.continue_cleaning(&mut disk, 1, NOW).unwrap(), None);
         }
         let end = log.log_end_offset() - 1;
@@ -234,22 +234,22 @@ fn truncation_ends_a_compaction() {
 }
 
 #[test]
-fn a_compacted_segment_takes_its_place_once_it_is_durable() {
+fn cleaned_segment_replaces_sources_only_once_durable() {
     let mut disk = MemoryDisk::with_deferred_flush();
     let mut log = open(&mut disk, compacted());
     for n in 0..40 {
         write(&mut log, &mut disk, &[(n % 3, Some(n))], Compression::None, NOW);
     }
     run_flushes(&mut log, &mut disk, NOW);
-    assert!(log.begin_cleaning(&CleanerSettings::default(), NOW));
+    assert!(log.start_cleaning(&CleanerSettings::default(), NOW));
     assert!(log.is_cleaning_flushed(), "nothing has been written yet");
     // Segments with no retained records need no fsync, so this call removes them.
     assert_eq!(log.continue_cleaning(&mut disk, u64::MAX, NOW).unwrap(), None);
-    let before = rows(&log, &disk);
+    let before = read_records(&log, &disk);
     for _ in 0..3 {
         assert_eq!(log.continue_cleaning(&mut disk, u64::MAX, NOW).unwrap(), None);
         assert!(!log.is_cleaning_flushed());
-        assert_eq!(rows(&log, &disk), before, "reads still see the original segments");
+        assert_eq!(read_records(&log, &disk), before, "reads still see the original segments");
     }
     write(&mut log, &mut disk, &[(9, Some(9))], Compression::None, NOW);
     let report = loop {
@@ -259,26 +259,26 @@ fn a_compacted_segment_takes_its_place_once_it_is_durable() {
         }
     };
     assert!(report.bytes_after < report.bytes_before);
-    let after = rows(&log, &disk);
+    let after = read_records(&log, &disk);
     assert!(after.len() < before.len(), "{after:?}");
     assert_eq!(after.last(), Some(&(40, "key 9".to_owned(), Some("value 9".to_owned()))));
     disk.power_loss(&mut |_, _| 0);
-    let log = open_with(&mut disk, compacted(), OpenLog::default());
+    let log = open_with(&mut disk, compacted(), LogOpenOptions::default());
     assert_eq!(log.verify(&disk).unwrap(), Vec::<String>::new());
-    assert_eq!(rows(&log, &disk)[..2], after[..2], "the compacted segment survives a power loss");
+    assert_eq!(read_records(&log, &disk)[..2], after[..2], "the compacted segment survives a power loss");
 }
 
 #[test]
-fn an_fsync_that_fails_ends_no_compaction() {
+fn compaction_does_not_complete_after_failed_fsync() {
     let mut disk = MemoryDisk::with_deferred_flush();
     let mut log = open(&mut disk, compacted());
     for n in 0..40 {
         write(&mut log, &mut disk, &[(n % 3, Some(n))], Compression::None, NOW);
     }
     run_flushes(&mut log, &mut disk, NOW);
-    assert!(log.begin_cleaning(&CleanerSettings::default(), NOW));
+    assert!(log.start_cleaning(&CleanerSettings::default(), NOW));
     assert_eq!(log.continue_cleaning(&mut disk, u64::MAX, NOW).unwrap(), None);
-    let before = rows(&log, &disk);
+    let before = read_records(&log, &disk);
     let jobs: Vec<_> = disk.take_flush_jobs().into_iter().map(|job| job.run()).collect();
     assert!(!jobs.is_empty());
     for done in jobs {
@@ -291,12 +291,12 @@ fn an_fsync_that_fails_ends_no_compaction() {
         );
     }
     assert_eq!(log.continue_cleaning(&mut disk, u64::MAX, NOW).unwrap(), None);
-    assert_eq!(rows(&log, &disk), before);
+    assert_eq!(read_records(&log, &disk), before);
 }
 
 /// A batch that loses no records is copied byte for byte.
 #[test]
-fn a_batch_that_keeps_all_of_its_records_is_copied_as_it_is() {
+fn fully_retained_batch_is_copied_unchanged() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, compacted());
     for n in 0..12_u8 {

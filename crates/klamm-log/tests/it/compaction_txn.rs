@@ -1,7 +1,7 @@
 //! Compaction of a log with transactions: a `read_committed` consumer sees the same latest values
 //! before and after.
 
-use klamm_log::{AppendOrigin, CleanerSettings, FetchIsolation, Log, MemoryDisk, OpenLog};
+use klamm_log::{AppendOrigin, CleanerSettings, FetchIsolation, Log, MemoryDisk, LogOpenOptions};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::builder::BatchBuilder;
@@ -31,24 +31,24 @@ fn step() -> impl Strategy<Value = Step> {
 
 /// Returns the latest value of each key as seen by a consumer with `isolation.level=read_committed`
 /// (`CompletedFetch`).
-fn table(log: &Log, disk: &MemoryDisk) -> SortedMap<String, String> {
-    let mut table = SortedMap::new();
+fn read_committed_values(log: &Log, disk: &MemoryDisk) -> SortedMap<String, String> {
+    let mut read_committed_values = SortedMap::new();
     let mut offset = log.log_start_offset();
     while offset < log.last_stable_offset() {
         let data = log.read(disk, offset, 400, FetchIsolation::TxnCommitted, true).unwrap();
         if data.size == 0 {
             break;
         }
-        let mut ahead: Vec<_> =
+        let mut upcoming: Vec<_> =
             data.aborted_transactions.iter().map(|t| (t.first_offset, t.producer_id)).collect();
-        ahead.sort_unstable();
-        let mut ahead = ahead.into_iter().peekable();
+        upcoming.sort_unstable();
+        let mut upcoming = upcoming.into_iter().peekable();
         let mut aborted = SortedSet::new();
         for batch in BatchIter::new(join(&data.records)) {
             let batch = batch.unwrap();
             let header = batch.header;
             offset = header.next_offset();
-            while let Some((_, producer)) = ahead.next_if(|(first, _)| *first <= header.last_offset()) {
+            while let Some((_, producer)) = upcoming.next_if(|(first, _)| *first <= header.last_offset()) {
                 aborted.insert(producer);
             }
             for record in &batch.records(1 << 20).unwrap() {
@@ -61,14 +61,14 @@ fn table(log: &Log, disk: &MemoryDisk) -> SortedMap<String, String> {
                     let text = |b: &[u8]| String::from_utf8(b.to_vec()).unwrap();
                     let key = text(record.key.unwrap());
                     match record.value {
-                        Some(value) => table.insert(key, text(value)),
-                        None => table.remove(&key),
+                        Some(value) => read_committed_values.insert(key, text(value)),
+                        None => read_committed_values.remove(&key),
                     };
                 }
             }
         }
     }
-    table
+    read_committed_values
 }
 
 fn check(steps: &[Step]) {
@@ -106,10 +106,10 @@ fn check(steps: &[Step]) {
             }
             Step::Clean { days } => {
                 now += i64::from(*days) * DAY;
-                let before = table(&log, &disk);
+                let before = read_committed_values(&log, &disk);
                 let aborted = log.aborted_transactions(&disk, 0, i64::MAX).unwrap();
-                clean_in_pieces(&mut log, &mut disk, &CleanerSettings::default(), now, 300);
-                assert_eq!(table(&log, &disk), before);
+                clean_incrementally(&mut log, &mut disk, &CleanerSettings::default(), now, 300);
+                assert_eq!(read_committed_values(&log, &disk), before);
                 let left = log.aborted_transactions(&disk, 0, i64::MAX).unwrap();
                 assert!(left.iter().all(|txn| aborted.contains(txn)));
             }
@@ -122,23 +122,23 @@ fn check(steps: &[Step]) {
     let sequences = |log: &Log| {
         log.active_producers().iter().map(|p| (p.producer_id, p.last_sequence)).collect::<Vec<_>>()
     };
-    let (known, stable, seen) = (sequences(&log), log.last_stable_offset(), table(&log, &disk));
-    let options = OpenLog { high_watermark: i64::MAX, cleaner_offset: Some(0), ..OpenLog::default() };
+    let (known, stable, seen) = (sequences(&log), log.last_stable_offset(), read_committed_values(&log, &disk));
+    let options = LogOpenOptions { high_watermark: i64::MAX, cleaner_offset: Some(0), ..LogOpenOptions::default() };
     let log = open_with(&mut disk, config, options);
-    assert_eq!((sequences(&log), log.last_stable_offset(), table(&log, &disk)), (known, stable, seen));
+    assert_eq!((sequences(&log), log.last_stable_offset(), read_committed_values(&log, &disk)), (known, stable, seen));
 }
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 150, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_committed_reader_sees_the_same_table(steps in prop::collection::vec(step(), 1..120)) {
+    fn compaction_preserves_read_committed_view(steps in prop::collection::vec(step(), 1..120)) {
         check(&steps);
     }
 }
 
 #[test]
-fn aborted_records_go_and_their_marker_later() {
+fn aborted_records_are_removed_before_their_marker() {
     let mut disk = MemoryDisk::new();
     let mut log =
         open(&mut disk, config(&[("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0")]));
@@ -185,7 +185,7 @@ fn aborted_records_go_and_their_marker_later() {
 }
 
 #[test]
-fn an_abort_marker_stays_as_long_as_a_batch_that_it_ends() {
+fn abort_marker_is_retained_while_its_transaction_has_a_batch() {
     let mut disk = MemoryDisk::new();
     let mut log =
         open(&mut disk, config(&[("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0")]));

@@ -13,15 +13,15 @@ fn names(logs: &[LoadedLog]) -> Vec<String> {
     logs.iter().map(|l| format!("{}-{}", l.topic, l.partition)).collect()
 }
 
-fn both(check: impl Fn(&mut dyn Disk)) {
+fn on_both_disks(check: impl Fn(&mut dyn Disk)) {
     check(&mut MemoryDisk::new());
     let dir = tempfile::tempdir().unwrap();
     check(&mut FileDisk::open(dir.path()).unwrap());
 }
 
 #[test]
-fn logs_come_back_with_their_offsets_and_ids() {
-    both(|disk| {
+fn reopened_logs_keep_offsets_and_topic_ids() {
+    on_both_disks(|disk| {
         let (mut manager, logs) = boot(disk);
         assert!(logs.is_empty() && !manager.had_clean_shutdown());
         let (a, b) = (Uuid::from_u128(1 << 77), Uuid::from_u128(u128::MAX));
@@ -56,12 +56,12 @@ fn logs_come_back_with_their_offsets_and_ids() {
 }
 
 #[test]
-fn a_new_log_has_an_index_when_it_has_entries_or_was_closed() {
+fn index_files_are_created_on_first_entry_or_close() {
     const INDEXES: [&str; 2] = ["00000000000000000000.index", "00000000000000000000.timeindex"];
     let has_indexes = |disk: &dyn Disk, dir: &str| {
         INDEXES.map(|name| disk.list(dir).unwrap().iter().any(|entry| entry.name == name))
     };
-    both(|disk| {
+    on_both_disks(|disk| {
         let (mut manager, _) = boot(disk);
         let config = || config(&[("index.interval.bytes", "50")]);
         let mut small = manager.create_log(disk, "small", 0, None, config(), NOW).unwrap();
@@ -89,8 +89,8 @@ fn a_new_log_has_an_index_when_it_has_entries_or_was_closed() {
 }
 
 #[test]
-fn a_power_loss_takes_what_was_not_flushed() {
-    both(|disk| {
+fn power_loss_discards_unflushed_data() {
+    on_both_disks(|disk| {
         let (mut manager, _) = boot(disk);
         let mut log = manager.create_log(disk, "t", 0, None, config(&[]), NOW).unwrap();
         append(&mut log, disk, &["kept"]);
@@ -110,8 +110,8 @@ fn a_power_loss_takes_what_was_not_flushed() {
 }
 
 #[test]
-fn a_deleted_log_goes_at_once_and_its_files_later() {
-    both(|disk| {
+fn deleted_log_is_renamed_immediately_and_removed_later() {
+    on_both_disks(|disk| {
         let (mut manager, _) = boot(disk);
         let topic = "t".repeat(249);
         let mut log = manager.create_log(disk, &topic, 7, None, config(&[]), NOW).unwrap();
@@ -138,8 +138,8 @@ fn a_deleted_log_goes_at_once_and_its_files_later() {
 }
 
 #[test]
-fn meta_properties_come_back() {
-    both(|disk| {
+fn meta_properties_round_trip() {
+    on_both_disks(|disk| {
         let (manager, _) = boot(disk);
         assert_eq!(manager.meta_properties(disk).unwrap(), None);
         let meta =
@@ -152,7 +152,7 @@ fn meta_properties_come_back() {
 }
 
 #[test]
-fn a_directory_in_use_is_refused() {
+fn locked_directory_cannot_be_opened() {
     let dir = tempfile::tempdir().unwrap();
     let disk = FileDisk::open(dir.path()).unwrap();
     let error = FileDisk::open(dir.path()).unwrap_err();
@@ -162,7 +162,7 @@ fn a_directory_in_use_is_refused() {
 }
 
 #[test]
-fn a_forked_memory_disk_goes_its_own_way() {
+fn forked_memory_disk_is_independent() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[]));
     append(&mut log, &mut disk, &["both"]);
@@ -174,10 +174,10 @@ fn a_forked_memory_disk_goes_its_own_way() {
 }
 
 #[test]
-fn the_directories_of_new_logs_are_made_behind_whoever_wanted_them() {
+fn log_directories_are_created_in_background() {
     const LOG: &str = "00000000000000000000.log";
     let root = tempfile::tempdir().unwrap();
-    let is_made = |n: i32| {
+    let is_created = |n: i32| {
         let dir = root.path().join(format!("data/t-{n}"));
         let files = [LOG, "partition.metadata"].map(|name| dir.join(name).is_file());
         assert_eq!(files[0], files[1], "a directory is created together with its files");
@@ -189,49 +189,49 @@ fn the_directories_of_new_logs_are_made_behind_whoever_wanted_them() {
     let mut create = |disk: &mut FileDisk, n| manager.create_log(disk, "t", n, id, config(&[]), NOW).unwrap();
 
     let mut logs: Vec<_> = (0..100).map(|n| create(&mut disk, n)).collect();
-    assert!(!(0..100).any(is_made));
+    assert!(!(0..100).any(is_created));
     append(&mut logs[50], &mut disk, &["a record waits for nobody"]);
     let mut jobs = disk.take_flush_jobs();
     assert_eq!(jobs.iter().map(|job| job.writes.is_some()).collect::<Vec<_>>(), [true, false]);
     disk.complete_flush(&jobs.remove(0).run());
-    assert_eq!((0..100).filter(|n| is_made(*n)).collect::<Vec<_>>(), [50]);
+    assert_eq!((0..100).filter(|n| is_created(*n)).collect::<Vec<_>>(), [50]);
 
-    let mut laps = 0;
+    let mut rounds = 0;
     while let Some(job) = jobs.pop() {
         assert!(
             disk.take_flush_jobs().iter().all(|job| job.writes.is_some()),
             "only one job creates directories at a time"
         );
         disk.complete_flush(&job.run());
-        laps += 1;
+        rounds += 1;
         jobs = disk.take_flush_jobs();
     }
-    assert!(laps > 1 && (0..100).all(is_made));
+    assert!(rounds > 1 && (0..100).all(is_created));
 
     create(&mut disk, 100);
-    assert!(!is_made(100));
+    assert!(!is_created(100));
     drop(disk);
-    assert!(is_made(100), "dropping the disk creates the remaining directories");
+    assert!(is_created(100), "dropping the disk creates the remaining directories");
 }
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the test creates a conflicting file")]
-fn a_directory_that_cannot_be_made_fails_whoever_needs_it() {
+fn failed_directory_creation_fails_later_writes() {
     let root = tempfile::tempdir().unwrap();
     let mut disk = FileDisk::open(root.path()).unwrap();
     let (mut manager, _) = boot(&mut disk);
-    settle(&mut disk);
+    run_disk_jobs(&mut disk);
     let mut log = manager.create_log(&mut disk, "t", 0, None, config(&[]), NOW).unwrap();
     std::fs::write(root.path().join("data/t-0"), "in the way").unwrap();
     // Each job reports at most one error, for the directory or for a file in it.
-    let fails = |disk: &mut FileDisk| {
+    let failed_paths = |disk: &mut FileDisk| {
         let outcomes: Vec<_> = disk.take_flush_jobs().into_iter().map(|job| job.run()).collect();
         outcomes.iter().for_each(|outcome| disk.complete_flush(outcome));
         let errors = outcomes.into_iter().filter_map(|outcome| outcome.result.err());
         errors.map(|error| error.path).collect::<Vec<_>>()
     };
-    assert_eq!(fails(&mut disk), ["data/t-0"]);
-    assert!(fails(&mut disk).is_empty(), "the creation is not retried");
+    assert_eq!(failed_paths(&mut disk), ["data/t-0"]);
+    assert!(failed_paths(&mut disk).is_empty(), "the creation is not retried");
     append(&mut log, &mut disk, &["lost"]);
-    assert_eq!(fails(&mut disk), ["data/t-0/00000000000000000000.log"]);
+    assert_eq!(failed_paths(&mut disk), ["data/t-0/00000000000000000000.log"]);
 }

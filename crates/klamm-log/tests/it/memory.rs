@@ -46,24 +46,24 @@ impl Replicas {
 }
 
 #[test]
-fn three_replicas_of_small_batches_cost_little_more_than_one_copy() {
+fn three_replicas_of_small_batches_use_little_more_than_one_copy() {
     for (value, batches) in [(10, 20_000), (100, 20_000), (1_024, 20), (1_024, 5_000), (7_000, 500)] {
         let mut replicas = Replicas::new();
-        let held = allocation_counter::measure(|| {
+        let used = allocation_counter::measure(|| {
             (0..batches).for_each(|_| drop(replicas.append(&received(value))))
         });
-        let (held, size) = (usize::try_from(held.bytes_current).unwrap() / batches, received(value).len());
+        let (used, size) = (usize::try_from(used.bytes_current).unwrap() / batches, received(value).len());
         // Each replica uses 40 bytes to track a batch's position.
-        let most = size + size / 4 + 3 * 40 + 20;
+        let limit = size + size / 4 + 3 * 40 + 20;
         assert!(
-            held <= most,
-            "{batches} batches of {size} bytes use {held} bytes each, expected at most {most}"
+            used <= limit,
+            "{batches} batches of {size} bytes use {used} bytes each, expected at most {limit}"
         );
     }
 }
 
 #[test]
-fn the_records_of_a_large_batch_are_not_copied() {
+fn large_batch_body_is_not_copied() {
     let batch = received(12_000);
     let sent = Replicas::new().append(&batch);
     assert_eq!(sent.last().unwrap().as_ptr_range().end, batch.as_ptr_range().end);

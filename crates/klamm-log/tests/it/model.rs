@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_log::{
-    AppendOrigin, Disk, FetchIsolation, FileDisk, Log, LogConfig, LogLimits, MemoryDisk, OpenLog,
+    AppendOrigin, Disk, FetchIsolation, FileDisk, Log, LogConfig, LogLimits, MemoryDisk, LogOpenOptions,
 };
 use klamm_wire::record::builder::BatchBuilder;
 use proptest::prelude::*;
@@ -73,10 +73,10 @@ struct Model {
 
 impl Model {
     fn records(&self) -> Vec<(i64, i64, i32, String)> {
-        let rows = self.batches.iter().flat_map(|b| {
+        let records = self.batches.iter().flat_map(|b| {
             (b.base..).zip(&b.records).map(|(offset, (t, v))| (offset, *t, b.epoch, v.clone()))
         });
-        rows.filter(|r| r.0 >= self.start).collect()
+        records.filter(|r| r.0 >= self.start).collect()
     }
 
     /// Returns the expected leader epoch cache, derived from the records.
@@ -255,7 +255,7 @@ impl Run<'_> {
     }
 
     fn open(&mut self, clean_shutdown: bool) {
-        let options = OpenLog {
+        let options = LogOpenOptions {
             clean_shutdown,
             recovery_point: self.checkpoint,
             log_start_offset: self.model.start,
@@ -342,7 +342,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 300, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_log_on_the_memory_disk_is_a_list((segment, interval, index, steps) in history()) {
+    fn log_on_memory_disk_matches_model((segment, interval, index, steps) in history()) {
         run(&mut MemoryDisk::new(), settings(segment, interval, index), &steps);
     }
 }
@@ -351,7 +351,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 60, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_log_on_the_file_disk_is_a_list((segment, interval, index, steps) in history()) {
+    fn log_on_file_disk_matches_model((segment, interval, index, steps) in history()) {
         let dir = tempfile::tempdir().unwrap();
         run(&mut FileDisk::open(dir.path()).unwrap(), settings(segment, interval, index), &steps);
     }

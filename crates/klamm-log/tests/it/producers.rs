@@ -1,8 +1,8 @@
 //! Idempotence, fencing and transactions.
 
 use klamm_log::{
-    AbortedTxn, AppendAs, AppendError, AppendOrigin, Disk, FetchIsolation, Log, LogAppendInfo, LogLimits,
-    MemoryDisk, OpenLog, VerificationGuard,
+    AbortedTxn, AppendOptions, AppendError, AppendOrigin, Disk, FetchIsolation, Log, LogAppendInfo, LogLimits,
+    MemoryDisk, LogOpenOptions, VerificationGuard,
 };
 use klamm_wire::ErrorCode;
 use klamm_wire::record::batch::RecordBatch;
@@ -48,7 +48,7 @@ fn end(log: &mut Log, disk: &mut dyn Disk, id: i64, committed: bool) {
 }
 
 #[test]
-fn one_of_the_last_five_batches_sent_again_gets_its_first_offsets() {
+fn duplicate_of_last_five_batches_returns_original_offsets() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[]));
     for n in 0..7 {
@@ -67,7 +67,7 @@ fn one_of_the_last_five_batches_sent_again_gets_its_first_offsets() {
 }
 
 #[test]
-fn sequences_must_follow_and_epochs_must_not_fall() {
+fn sequence_gaps_and_stale_epochs_are_rejected() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[]));
     let mut code = |epoch, sequence| {
@@ -82,7 +82,7 @@ fn sequences_must_follow_and_epochs_must_not_fall() {
 }
 
 #[test]
-fn sequences_wrap() {
+fn sequence_numbers_wrap_around() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[]));
     produce(&mut log, &mut disk, 1, 0, i32::MAX - 1, 4).unwrap();
@@ -91,7 +91,7 @@ fn sequences_wrap() {
 }
 
 #[test]
-fn a_follower_and_a_recovered_log_know_the_same_producers() {
+fn follower_and_recovered_log_have_same_producer_state() {
     let (mut disk, mut follower_disk) = (MemoryDisk::new(), MemoryDisk::new());
     let small = config(&[("internal.segment.bytes", "500")]);
     let mut log = open(&mut disk, small.clone());
@@ -105,14 +105,14 @@ fn a_follower_and_a_recovered_log_know_the_same_producers() {
     }
     assert_eq!(follower.active_producers(), log.active_producers());
     disk.crash();
-    let recovered = open_with(&mut disk, small, OpenLog::default());
+    let recovered = open_with(&mut disk, small, LogOpenOptions::default());
     assert_eq!(recovered.active_producers(), log.active_producers());
     // A follower that becomes leader detects duplicates.
     assert!(produce(&mut follower, &mut follower_disk, 1, 0, 6, 1).unwrap().duplicate);
 }
 
 #[test]
-fn an_open_transaction_holds_the_last_stable_offset() {
+fn open_transaction_holds_back_last_stable_offset() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[]));
     append(&mut log, &mut disk, &["plain"]);
@@ -135,7 +135,7 @@ fn an_open_transaction_holds_the_last_stable_offset() {
     assert_eq!(log.aborted_transactions(&disk, 5, 6).unwrap(), []);
     // The result is the same after a crash and on a follower.
     disk.crash();
-    let recovered = open_with(&mut disk, config(&[]), OpenLog { high_watermark: 6, ..OpenLog::default() });
+    let recovered = open_with(&mut disk, config(&[]), LogOpenOptions { high_watermark: 6, ..LogOpenOptions::default() });
     assert_eq!(recovered.aborted_transactions(&disk, 0, 6).unwrap(), [expected]);
     assert_eq!(recovered.last_stable_offset(), 6);
     let mut follower_disk = MemoryDisk::new();
@@ -165,7 +165,7 @@ fn markers_are_fenced_by_producer_and_coordinator_epoch() {
 }
 
 #[test]
-fn a_silent_producer_is_forgotten_after_a_day() {
+fn idle_producer_expires_after_one_day() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[]));
     produce(&mut log, &mut disk, 1, 0, 0, 1).unwrap();
@@ -191,13 +191,13 @@ fn begin(
     sequence: i32,
     guard: Option<VerificationGuard>,
 ) -> ErrorCode {
-    let how = AppendAs { guard, ..AppendOrigin::Client.into() };
-    let appended = log.append_as_leader(disk, &[produced(id, epoch, sequence, 1, true)], 0, NOW, how);
+    let options = AppendOptions { guard, ..AppendOrigin::Client.into() };
+    let appended = log.append_as_leader(disk, &[produced(id, epoch, sequence, 1, true)], 0, NOW, options);
     appended.map_or_else(|e| e.code, |_| ErrorCode::None)
 }
 
 #[test]
-fn a_transaction_begins_with_the_guard_of_its_own_question() {
+fn transaction_starts_only_with_current_verification_guard() {
     let mut disk = MemoryDisk::new();
     let mut log = verifying(&mut disk);
     assert_eq!(begin(&mut log, &mut disk, (1, 0), 0, None), ErrorCode::InvalidTxnState);
@@ -239,7 +239,7 @@ fn a_transaction_begins_with_the_guard_of_its_own_question() {
 }
 
 #[test]
-fn verification_ends_where_the_epoch_is_stale_or_the_order_is_lost() {
+fn verification_rejects_stale_epoch_and_out_of_order_sequence() {
     let mut disk = MemoryDisk::new();
     let mut log = verifying(&mut disk);
     let guard = log.start_verification(1, 2, 0, false, NOW).unwrap();
@@ -259,7 +259,7 @@ fn verification_ends_where_the_epoch_is_stale_or_the_order_is_lost() {
 }
 
 #[test]
-fn without_state_a_producer_of_transaction_version_2_begins_at_0() {
+fn transaction_v2_producer_without_state_must_start_at_sequence_0() {
     let mut disk = MemoryDisk::new();
     let mut log = verifying(&mut disk);
     let guard = log.start_verification(1, 3, 0, true, NOW).unwrap();
@@ -282,12 +282,12 @@ fn append_marker(log: &mut Log, disk: &mut dyn Disk, batch: InspectedBatch) {
 }
 
 #[test]
-fn a_marker_of_transaction_version_2_has_a_higher_epoch() {
+fn transaction_v2_marker_must_bump_epoch() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[]));
     let end = |log: &mut Log, disk: &mut dyn Disk, epoch| {
-        let how = AppendAs { transaction_version: 2, ..AppendOrigin::Coordinator.into() };
-        let appended = log.append_as_leader(disk, &[marker(1, epoch, true, 0)], 0, NOW, how);
+        let options = AppendOptions { transaction_version: 2, ..AppendOrigin::Coordinator.into() };
+        let appended = log.append_as_leader(disk, &[marker(1, epoch, true, 0)], 0, NOW, options);
         appended.map_or_else(|e| e.code, |_| ErrorCode::None)
     };
     assert_eq!(end(&mut log, &mut disk, 0), ErrorCode::None, "the producer is unknown");

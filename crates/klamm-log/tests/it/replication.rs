@@ -109,12 +109,12 @@ impl Partition {
         }
         // Log matching: two replicas with the same epoch at an offset agree on all records up to
         // it.
-        let rows: Vec<_> = self.replicas.iter().map(|r| all(&r.log, &r.disk, 4096)).collect();
+        let logs: Vec<_> = self.replicas.iter().map(|r| all(&r.log, &r.disk, 4096)).collect();
         for (a, b) in [(0, 1), (0, 2), (1, 2)] {
-            let same = |n: &usize| rows[a][*n].2 == rows[b][*n].2;
-            let common = (0..rows[a].len().min(rows[b].len())).rfind(same);
+            let same = |n: &usize| logs[a][*n].2 == logs[b][*n].2;
+            let common = (0..logs[a].len().min(logs[b].len())).rfind(same);
             if let Some(last) = common {
-                assert_eq!(rows[a][..=last], rows[b][..=last]);
+                assert_eq!(logs[a][..=last], logs[b][..=last]);
             }
         }
     }
@@ -124,7 +124,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 150, ..ProptestConfig::default() })]
 
     #[test]
-    fn replicas_agree(steps in prop::collection::vec(step(), 1..80)) {
+    fn replicas_converge_after_leader_changes(steps in prop::collection::vec(step(), 1..80)) {
         let mut partition = Partition::new();
         for step in &steps {
             match step {
@@ -143,8 +143,8 @@ proptest! {
             while partition.fetch(follower, 300) {}
         }
         partition.check();
-        let rows: Vec<_> = partition.replicas.iter().map(|r| all(&r.log, &r.disk, 4096)).collect();
-        assert!(rows.iter().all(|r| *r == rows[0]));
+        let logs: Vec<_> = partition.replicas.iter().map(|r| all(&r.log, &r.disk, 4096)).collect();
+        assert!(logs.iter().all(|r| *r == logs[0]));
         let epochs: Vec<_> = partition.replicas.iter().map(|r| r.log.leader_epochs().entries().to_vec()).collect();
         assert!(epochs.iter().all(|e| *e == epochs[0]), "{epochs:?}");
     }

@@ -14,7 +14,7 @@ fn append_at(log: &mut Log, disk: &mut dyn Disk, timestamp: i64, now: i64) {
 }
 
 #[test]
-fn a_full_segment_ends() {
+fn segment_rolls_when_full() {
     let size = batch(&[(NOW, "0123456789")]).batch.size();
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[("internal.segment.bytes", &(size * 3).to_string())]));
@@ -26,7 +26,7 @@ fn a_full_segment_ends() {
 }
 
 #[test]
-fn a_segment_ends_when_its_records_span_segment_ms() {
+fn segment_rolls_when_records_span_segment_ms() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[("segment.ms", "1000")]));
     append_at(&mut log, &mut disk, NOW, NOW);
@@ -38,7 +38,7 @@ fn a_segment_ends_when_its_records_span_segment_ms() {
 }
 
 #[test]
-fn jitter_ends_segments_earlier_but_never_later() {
+fn jitter_rolls_segments_earlier_but_never_later() {
     let count = |jitter: &str| {
         let mut disk = MemoryDisk::new();
         let mut log = open(&mut disk, config(&[("segment.ms", "1000"), ("segment.jitter.ms", jitter)]));
@@ -56,7 +56,7 @@ fn jitter_ends_segments_earlier_but_never_later() {
 
 /// After `file.delete.delay.ms` is lowered, new deletions do not wait for earlier ones.
 #[test]
-fn a_shorter_delay_is_not_held_up_by_a_longer_one() {
+fn shorter_delete_delay_is_not_blocked_by_longer_one() {
     let of = |delay: &str| config(&[("retention.ms", "1000"), ("file.delete.delay.ms", delay)]);
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, of("60000"));
@@ -83,7 +83,7 @@ fn a_shorter_delay_is_not_held_up_by_a_longer_one() {
 }
 
 #[test]
-fn a_segment_ends_when_an_index_is_full() {
+fn segment_rolls_when_index_is_full() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[("segment.index.bytes", "32"), ("index.interval.bytes", "0")]));
     for n in 0..20 {
@@ -94,7 +94,7 @@ fn a_segment_ends_when_an_index_is_full() {
 }
 
 #[test]
-fn a_segment_ends_before_its_offsets_overflow_the_index() {
+fn segment_rolls_before_relative_offsets_overflow() {
     let (mut disk, mut follower_disk) = (MemoryDisk::new(), MemoryDisk::new());
     let mut follower = open(&mut follower_disk, config(&[]));
     let far = 10 + i64::from(i32::MAX);
@@ -112,7 +112,7 @@ fn a_segment_ends_before_its_offsets_overflow_the_index() {
 }
 
 #[test]
-fn old_segments_go() {
+fn retention_by_time_deletes_old_segments() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[("retention.ms", "1000"), ("file.delete.delay.ms", "50")]));
     for n in 0..5 {
@@ -140,7 +140,7 @@ fn old_segments_go() {
 }
 
 #[test]
-fn retention_by_size_keeps_at_least_that_much() {
+fn retention_by_size_keeps_at_least_retention_bytes() {
     let size = batch(&[(NOW, "0123456789")]).batch.size() as u64;
     let mut disk = MemoryDisk::new();
     let mut log =
@@ -154,7 +154,7 @@ fn retention_by_size_keeps_at_least_that_much() {
 }
 
 #[test]
-fn what_is_not_committed_does_not_go() {
+fn retention_keeps_segments_above_high_watermark() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[("retention.ms", "0")]));
     for _ in 0..3 {
@@ -167,7 +167,7 @@ fn what_is_not_committed_does_not_go() {
 }
 
 #[test]
-fn a_log_start_offset_hides_records_and_then_removes_them() {
+fn records_below_log_start_offset_are_hidden_then_deleted() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[("cleanup.policy", "compact")]));
     for _ in 0..4 {
@@ -188,52 +188,52 @@ fn a_log_start_offset_hides_records_and_then_removes_them() {
 /// when it is rolled, truncated or closed (`FileRecords.open`,
 /// `LogSegment.onBecomeInactiveSegment`, `truncateTo`). After a crash, recovery trims it.
 #[test]
-fn a_preallocated_file_is_cut_to_what_is_in_it() {
+fn preallocated_file_is_trimmed_to_its_contents() {
     const SIZE: u64 = 1000;
     let root = tempfile::tempdir().unwrap();
-    let real = |disk: &mut FileDisk, base: i64| {
-        settle(disk);
+    let file_len = |disk: &mut FileDisk, base: i64| {
+        run_disk_jobs(disk);
         let path = root.path().join(format!("logs/t-0/{base:020}.log"));
         std::fs::metadata(path).unwrap().len()
     };
     let settings = || config(&[("internal.segment.bytes", "1000"), ("preallocate", "true")]);
     let mut disk = FileDisk::open(root.path()).unwrap();
     let mut log = open(&mut disk, settings());
-    assert_eq!(real(&mut disk, 0), SIZE);
+    assert_eq!(file_len(&mut disk, 0), SIZE);
     for value in ["a", "b", "c"] {
         append(&mut log, &mut disk, &[value]);
     }
     let one = log.size() / 3;
-    assert_eq!((real(&mut disk, 0), log.log_end_offset()), (SIZE, 3));
+    assert_eq!((file_len(&mut disk, 0), log.log_end_offset()), (SIZE, 3));
     log.roll(&mut disk, NOW).unwrap();
-    assert_eq!((real(&mut disk, 0), real(&mut disk, 3)), (3 * one, SIZE));
+    assert_eq!((file_len(&mut disk, 0), file_len(&mut disk, 3)), (3 * one, SIZE));
     append(&mut log, &mut disk, &["d"]);
     append(&mut log, &mut disk, &["e"]);
     log.truncate_to(&mut disk, 4, NOW).unwrap();
-    assert_eq!(real(&mut disk, 3), one);
+    assert_eq!(file_len(&mut disk, 3), one);
     append(&mut log, &mut disk, &["e"]);
     log.roll(&mut disk, NOW).unwrap();
     append(&mut log, &mut disk, &["f"]);
-    assert_eq!((real(&mut disk, 3), real(&mut disk, 5)), (2 * one, SIZE));
+    assert_eq!((file_len(&mut disk, 3), file_len(&mut disk, 5)), (2 * one, SIZE));
     let used = disk.used_bytes();
     assert!(used < SIZE, "{used}");
 
     // A crash leaves the zeros, and recovery truncates them.
     disk.crash();
-    assert_eq!(real(&mut disk, 5), SIZE);
+    assert_eq!(file_len(&mut disk, 5), SIZE);
     let mut log = open(&mut disk, settings());
     assert_eq!(
         (log.log_end_offset(), values(&log, &disk)),
         (6, ["a", "b", "c", "d", "e", "f"].map(String::from).into())
     );
-    assert_eq!(real(&mut disk, 5), one);
+    assert_eq!(file_len(&mut disk, 5), one);
     append(&mut log, &mut disk, &["g"]);
     log.roll(&mut disk, NOW).unwrap();
     append(&mut log, &mut disk, &["h"]);
-    assert_eq!((real(&mut disk, 5), real(&mut disk, 7)), (2 * one, SIZE));
+    assert_eq!((file_len(&mut disk, 5), file_len(&mut disk, 7)), (2 * one, SIZE));
 
     log.close(&mut disk, NOW).unwrap();
-    assert_eq!(real(&mut disk, 7), one);
+    assert_eq!(file_len(&mut disk, 7), one);
     let log = open(&mut disk, settings());
-    assert_eq!((log.log_end_offset(), real(&mut disk, 7)), (8, one), "an existing file is not preallocated");
+    assert_eq!((log.log_end_offset(), file_len(&mut disk, 7)), (8, one), "an existing file is not preallocated");
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use klamm_log::{
-    AppendOrigin, CleanReport, CleanerSettings, Disk, FetchIsolation, Log, LogConfig, LogLimits, OpenLog,
+    AppendOrigin, CleanReport, CleanerSettings, Disk, FetchIsolation, Log, LogConfig, LogLimits, LogOpenOptions,
 };
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::builder::BatchBuilder;
@@ -18,10 +18,10 @@ pub(crate) fn config(pairs: &[(&str, &str)]) -> Arc<LogConfig> {
 }
 
 pub(crate) fn open(disk: &mut dyn Disk, config: Arc<LogConfig>) -> Log {
-    open_with(disk, config, OpenLog::default())
+    open_with(disk, config, LogOpenOptions::default())
 }
 
-pub(crate) fn open_with(disk: &mut dyn Disk, config: Arc<LogConfig>, options: OpenLog) -> Log {
+pub(crate) fn open_with(disk: &mut dyn Disk, config: Arc<LogConfig>, options: LogOpenOptions) -> Log {
     Log::open(disk, "logs/t-0", config, LogLimits::default(), options, NOW).unwrap()
 }
 
@@ -46,18 +46,18 @@ pub(crate) fn append(log: &mut Log, disk: &mut dyn Disk, values: &[&str]) -> i64
 }
 
 /// Compacts the log, reading `increment_bytes` at a time.
-pub(crate) fn clean_in_pieces(
+pub(crate) fn clean_incrementally(
     log: &mut Log,
     disk: &mut dyn Disk,
     settings: &CleanerSettings,
     now: i64,
-    piece: u64,
+    increment_bytes: u64,
 ) -> CleanReport {
-    if !log.begin_cleaning(settings, now) {
+    if !log.start_cleaning(settings, now) {
         return CleanReport::default();
     }
     loop {
-        if let Some(report) = log.continue_cleaning(disk, piece, now).unwrap() {
+        if let Some(report) = log.continue_cleaning(disk, increment_bytes, now).unwrap() {
             return report;
         }
         run_flushes(log, disk, now);
@@ -74,7 +74,7 @@ pub(crate) fn run_flushes(log: &mut Log, disk: &mut dyn Disk, now: i64) {
 }
 
 /// Runs the pending write-behind jobs, as a driver would, so that the real files are up to date.
-pub(crate) fn settle(disk: &mut dyn Disk) {
+pub(crate) fn run_disk_jobs(disk: &mut dyn Disk) {
     for job in disk.take_flush_jobs() {
         disk.complete_flush(&job.run());
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_coordinator::host::is_internal;
-use klamm_log::{AppendAs, AppendError, AppendOrigin, LogAppendInfo};
+use klamm_log::{AppendOptions, AppendError, AppendOrigin, LogAppendInfo};
 use klamm_metadata::AclOperation;
 use klamm_node::{Ctx, Effect, RequestContext, TopicPartition};
 use klamm_sorted::SortedMap;
@@ -188,7 +188,7 @@ impl ProduceError {
     }
 
     fn into_response(self) -> PartitionProduceResponse {
-        let issues = self.error.record_issues.into_iter().map(|issue| {
+        let issues = self.error.record_errors.into_iter().map(|issue| {
             BatchIndexAndErrorMessage::default()
                 .with_batch_index(issue.batch_index)
                 .with_batch_index_error_message(Some(StrBytes::from_string(issue.message)))
@@ -205,7 +205,7 @@ impl ProduceError {
 
 impl From<AppendError> for ProduceError {
     fn from(error: AppendError) -> Self {
-        let include_message = !error.record_issues.is_empty();
+        let include_message = !error.record_errors.is_empty();
         Self { error, log_start_offset: -1, include_message }
     }
 }
@@ -251,7 +251,7 @@ fn append(
     let result = match batches {
         Ok(batches) => {
             let guard = request.verification.guards.get(name).copied();
-            let append_as = AppendAs { guard, ..AppendOrigin::Client.into() };
+            let append_as = AppendOptions { guard, ..AppendOrigin::Client.into() };
             broker.replica_manager.append(&mut broker.services, ctx, slot, &batches, append_as, acks_all)
         }
         Err(error) => {

@@ -2,7 +2,7 @@
 //! records.
 
 use bytes::Bytes;
-use klamm_log::{AppendAs, AppendError, Disk, LogAppendInfo};
+use klamm_log::{AppendOptions, AppendError, Disk, LogAppendInfo};
 use klamm_node::{Era, NodeId};
 use klamm_wire::ErrorCode;
 use klamm_wire::record::inspect::InspectedBatch;
@@ -44,7 +44,7 @@ impl Partition {
         &mut self,
         disk: &mut dyn Disk,
         batches: &[InspectedBatch],
-        append_as: AppendAs,
+        append_as: AppendOptions,
         acks_all: bool,
         sessions: &FetchSessionCache,
         env: LeaderEnv<'_>,

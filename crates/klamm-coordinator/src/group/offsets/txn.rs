@@ -1,7 +1,7 @@
 //! TxnOffsetCommit and transaction markers in `__consumer_offsets` (Kafka's
 //! `OffsetMetadataManager`, KIP-98, KIP-447).
 
-use klamm_log::{AppendAs, AppendOrigin, VerificationGuard};
+use klamm_log::{AppendOptions, AppendOrigin, VerificationGuard};
 use klamm_node::{Ctx, ReplyTo, RequestContext};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::txn_offset_commit_request::TxnOffsetCommitRequestPartition;
@@ -130,7 +130,7 @@ impl Shard {
             return self.after_writes(env, deferred);
         }
         let (producer_id, epoch) = (request.producer_id.0, request.producer_epoch);
-        let append_as = AppendAs { guard, ..AppendOrigin::Coordinator.into() };
+        let append_as = AppendOptions { guard, ..AppendOrigin::Coordinator.into() };
         let appended = encode_transactional(&records, wall_ms, env.config, producer_id, epoch)
             .and_then(|batch| env.log.append_as(env.host, env.ctx, batch, append_as));
         match appended {

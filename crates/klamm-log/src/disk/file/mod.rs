@@ -16,69 +16,69 @@ use std::sync::{Arc, Mutex};
 use bytes::Bytes;
 use klamm_sorted::SortedMap;
 
-use self::behind::Behind;
-use self::handles::Handles;
-use self::hands::{Append, Step};
-use self::names::{Known, LOCK, Names};
-use self::open::{Data, OpenFile};
+use self::write_behind::WriteBehindQueue;
+use self::fd_cache::FdCache;
+use self::executor::{Append, FileOp};
+use self::tree::{FileEntry, LOCK_FILE, FileTree};
+use self::open::{FileData, OpenFile};
 use self::os::error;
 use self::table::OpenFiles;
 use super::{DiskError, DiskErrorKind, FileId, FlushId, FlushJob};
 
-mod behind;
-mod calls;
-mod handles;
-mod hands;
-mod names;
+mod write_behind;
+mod disk_impl;
+mod fd_cache;
+mod executor;
+mod tree;
 mod open;
 mod os;
 mod table;
 mod tail;
-mod unmade;
+mod pending_dirs;
 
 /// The number of directories that one background job creates. An fsync may be queued after the job.
-const MADE_AT_ONCE: usize = 32;
+const DIRS_PER_JOB: usize = 32;
 /// The maximum number of bytes waiting to be written. An append that exceeds it drains the queue
 /// synchronously.
-const MOST_WAITING: u64 = 256 << 20;
+const MAX_QUEUED_BYTES: u64 = 256 << 20;
 
 /// A disk backed by real files. It locks its directory so that two nodes cannot share it.
 #[derive(Debug)]
 pub struct FileDisk {
-    behind: Arc<Behind>,
+    write_behind: Arc<WriteBehindQueue>,
     /// The cached directory tree, loaded on the first lookup. It is `None` while no process uses
     /// the disk, because the files may then be changed externally.
-    names: RefCell<Option<Names>>,
+    names: RefCell<Option<FileTree>>,
     files: OpenFiles,
-    readers: Handles,
+    readers: FdCache,
     /// Files that can release memory once an operation completes: (operation number, file slot,
     /// file number).
-    held: VecDeque<(u64, u32, u64)>,
+    buffered_files: VecDeque<(u64, u32, u64)>,
     /// The flushed length of each closed file with unflushed data, which a simulated power loss
     /// truncates.
     unflushed: SortedMap<String, u64>,
     /// The number of the last rename operation.
-    renamed: u64,
+    last_rename_op: u64,
     /// The last operation covered by a job, and the number of bytes appended since.
-    handed_out: u64,
-    added: u64,
+    last_dispatched_op: u64,
+    undispatched_bytes: u64,
     jobs: Vec<FlushJob>,
     next_flush: u64,
     /// The flushes in progress, and the data that each makes durable.
-    flushing: SortedMap<FlushId, Flushing>,
+    flushing: SortedMap<FlushId, PendingFlush>,
     /// Set to `false` when the simulated process that created the running jobs exits.
     alive: Arc<Mutex<bool>>,
     _lock: File,
 }
 
 #[derive(Debug)]
-enum Flushing {
+enum PendingFlush {
     File(FileId, u64),
     Replacement { path: String, len: u64 },
 }
 
 /// Returns how many of the `len` bytes at `position` exist in the file.
-fn there(file: &OpenFile, position: u64, len: usize) -> usize {
+fn readable_len(file: &OpenFile, position: u64, len: usize) -> usize {
     len.min(usize::try_from(file.len().saturating_sub(position)).unwrap_or(usize::MAX))
 }
 
@@ -89,7 +89,7 @@ impl FileDisk {
         let root = root.as_ref().to_owned();
         let shown = root.display().to_string();
         fs::create_dir_all(&root).map_err(|e| error(&shown, &e))?;
-        let lock = File::create(root.join(LOCK)).map_err(|e| error(&shown, &e))?;
+        let lock = File::create(root.join(LOCK_FILE)).map_err(|e| error(&shown, &e))?;
         lock.try_lock().map_err(|e| {
             let message = match e {
                 fs::TryLockError::WouldBlock => "the directory is in use by another node".to_owned(),
@@ -98,15 +98,15 @@ impl FileDisk {
             DiskError::new(DiskErrorKind::Io, shown, message)
         })?;
         Ok(Self {
-            behind: Arc::new(Behind::new(root)),
+            write_behind: Arc::new(WriteBehindQueue::new(root)),
             names: RefCell::new(None),
             files: OpenFiles::default(),
-            readers: Handles::default(),
-            held: VecDeque::new(),
+            readers: FdCache::default(),
+            buffered_files: VecDeque::new(),
             unflushed: SortedMap::new(),
-            renamed: 0,
-            handed_out: 0,
-            added: 0,
+            last_rename_op: 0,
+            last_dispatched_op: 0,
+            undispatched_bytes: 0,
             jobs: Vec::new(),
             next_flush: 0,
             flushing: SortedMap::new(),
@@ -115,29 +115,29 @@ impl FileDisk {
         })
     }
 
-    fn names(&self) -> RefMut<'_, Names> {
+    fn names(&self) -> RefMut<'_, FileTree> {
         RefMut::map(self.names.borrow_mut(), |names| {
             names.get_or_insert_with(|| {
-                self.behind.finish();
-                Names::scan(self.behind.root())
+                self.write_behind.finish();
+                FileTree::scan(self.write_behind.root())
             })
         })
     }
 
     /// Queues an operation on the file or directory at `path`.
-    fn push(&self, path: &str, step: Step) -> u64 {
-        self.behind.push(path, step)
+    fn push(&self, path: &str, op: FileOp) -> u64 {
+        self.write_behind.push(path, op)
     }
 
     /// Executes the pending operations of a closed file, so that the real file is up to date.
-    fn settle(&self, path: &str, known: Known) {
-        self.behind.settle(path, known.step.max(self.renamed));
+    fn complete_pending_ops(&self, path: &str, entry: FileEntry) {
+        self.write_behind.complete_pending_ops(path, entry.last_op.max(self.last_rename_op));
     }
 
     /// Queues a write of the buffered contents of an index or plain file.
-    fn write_held(&mut self, id: FileId) -> Result<(), DiskError> {
+    fn write_buffered(&mut self, id: FileId) -> Result<(), DiskError> {
         let file = self.files.get_mut(id)?;
-        let Data::Held { bytes, written, .. } = &mut file.data else { return Ok(()) };
+        let FileData::Buffered { bytes, written, .. } = &mut file.data else { return Ok(()) };
         if *written < bytes.len() {
             let (at, chunk) = (*written as u64, Bytes::copy_from_slice(&bytes[*written..]));
             *written = bytes.len();
@@ -147,20 +147,20 @@ impl FileDisk {
                 at,
                 chunks: [chunk].into_iter().collect(),
             };
-            self.behind.push(&file.path, Step::Append(append));
+            self.write_behind.push(&file.path, FileOp::Append(append));
         }
         Ok(())
     }
 
     fn set_len(&self, id: FileId, len: u64) -> Result<(), DiskError> {
         let file = self.files.get(id)?;
-        self.push(&file.path, Step::SetLen { file: file.number, path: file.path.clone(), len });
+        self.push(&file.path, FileOp::SetLen { file: file.number, path: file.path.clone(), len });
         Ok(())
     }
 
     /// Trims a preallocated log file to `len`.
     fn trim(&mut self, id: FileId, len: u64) -> Result<(), DiskError> {
-        if let Data::Log { preallocated, .. } = &mut self.files.get_mut(id)?.data
+        if let FileData::Log { preallocated, .. } = &mut self.files.get_mut(id)?.data
             && std::mem::take(preallocated)
         {
             self.set_len(id, len)?;
@@ -169,21 +169,21 @@ impl FileDisk {
     }
 
     /// Closes an open file without writing its buffered contents.
-    fn forget(&mut self, slot: u32) {
+    fn close_slot(&mut self, slot: u32) {
         let Some(file) = self.files.remove(FileId(slot)) else { return };
-        self.readers.forget(file.number);
-        let step = self.behind.push_alone(Step::Close(file.number));
+        self.readers.remove(file.number);
+        let op = self.write_behind.push_without_path(FileOp::Close(file.number));
         if file.flushed < file.len() {
             self.unflushed.insert(file.path.to_string(), file.flushed);
         }
-        self.names().paths.insert(&file.path, Known { slot: None, len: Some(file.len()), step });
+        self.names().paths.insert(&file.path, FileEntry { slot: None, len: Some(file.len()), last_op: op });
     }
 
     /// Removes the file at `path` from the in-memory state.
-    fn drop_file(&mut self, path: &str) -> Option<Known> {
-        let known = self.names().get(path)?;
-        if let Some(slot) = known.slot {
-            self.forget(slot);
+    fn drop_file(&mut self, path: &str) -> Option<FileEntry> {
+        let entry = self.names().get(path)?;
+        if let Some(slot) = entry.slot {
+            self.close_slot(slot);
         }
         self.unflushed.remove(path);
         self.names().paths.remove(path)
@@ -192,20 +192,20 @@ impl FileDisk {
     /// Returns a handle for reading the part of a log file that has reached the real file.
     fn reader(&self, file: &OpenFile) -> Result<Arc<File>, DiskError> {
         self.readers.get(file.number, || {
-            self.behind.perform(file.named);
-            File::open(self.behind.root().join(&*file.path)).map(Arc::new).map_err(|e| error(&file.path, &e))
+            self.write_behind.execute_through(file.rename_op);
+            File::open(self.write_behind.root().join(&*file.path)).map(Arc::new).map_err(|e| error(&file.path, &e))
         })
     }
 
     /// Releases buffers whose contents have reached the files.
-    fn note_done(&mut self) {
-        let done = self.behind.done();
-        while let Some((_, slot, number)) = self.held.pop_front_if(|(step, ..)| *step <= done) {
+    fn release_written_buffers(&mut self) {
+        let done = self.write_behind.done();
+        while let Some((_, slot, number)) = self.buffered_files.pop_front_if(|(op, ..)| *op <= done) {
             if let Ok(file) = self.files.get_mut(FileId(slot))
                 && file.number == number
-                && !file.note_done(done, self.behind.root())
+                && !file.release_written_buffers(done, self.write_behind.root())
             {
-                self.held.push_back((file.named, slot, number));
+                self.buffered_files.push_back((file.rename_op, slot, number));
             }
         }
     }
@@ -215,12 +215,12 @@ impl FileDisk {
         let open: Vec<FileId> = self.files.iter().map(|(id, _)| id).collect();
         for id in open {
             // This fails only for closed files.
-            let _ = self.write_held(id);
-            self.forget(id.0);
+            let _ = self.write_buffered(id);
+            self.close_slot(id.0);
         }
     }
 
-    fn flush_id(&mut self, flushing: Flushing) -> FlushId {
+    fn flush_id(&mut self, flushing: PendingFlush) -> FlushId {
         let flush = FlushId(self.next_flush);
         self.next_flush += 1;
         self.flushing.insert(flush, flushing);
@@ -232,6 +232,6 @@ impl Drop for FileDisk {
     fn drop(&mut self) {
         self.close_all();
         // There is no caller left to report a failure to.
-        self.behind.finish();
+        self.write_behind.finish();
     }
 }

@@ -19,7 +19,7 @@ pub(super) fn error(path: &str, cause: &io::Error) -> DiskError {
 }
 
 /// Treats a `NotFound` error as success.
-pub(super) fn unless_absent(result: io::Result<()>) -> io::Result<()> {
+pub(super) fn ignore_not_found(result: io::Result<()>) -> io::Result<()> {
     match result {
         Err(cause) if cause.kind() == io::ErrorKind::NotFound => Ok(()),
         other => other,
@@ -54,18 +54,18 @@ pub(super) fn read_full(file: &File, mut position: u64, buffer: &mut [u8]) -> io
 
 /// Replaces a file atomically and durably. Leaves the file unchanged if the simulated process that
 /// requested it has exited, because the restarted process may have written the file since.
-pub(super) fn replace(real: &Path, beside: &Path, contents: &[u8], alive: &Mutex<bool>) -> io::Result<()> {
-    let mut file = File::create(beside)?;
+pub(super) fn replace(real: &Path, temp_path: &Path, contents: &[u8], alive: &Mutex<bool>) -> io::Result<()> {
+    let mut file = File::create(temp_path)?;
     file.write_all(contents)?;
     file.sync_all()?;
     drop(file);
     {
         let alive = alive.lock().unwrap_or_else(PoisonError::into_inner);
         if !*alive {
-            fs::remove_file(beside)?;
+            fs::remove_file(temp_path)?;
             return Err(io::Error::other("the process ended before the file was replaced"));
         }
-        fs::rename(beside, real)?;
+        fs::rename(temp_path, real)?;
     }
     // On other platforms a directory cannot be opened and needs no fsync.
     #[cfg(unix)]

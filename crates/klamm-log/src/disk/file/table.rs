@@ -1,6 +1,6 @@
 //! The table of a disk's open files, indexed by file id.
 
-use super::open::{Data, OpenFile};
+use super::open::{FileData, OpenFile};
 use crate::disk::{DiskError, DiskErrorKind, FileId};
 
 /// A slab of open files. The slot of a closed file is reused.
@@ -25,10 +25,10 @@ impl OpenFiles {
     }
 
     /// Adds a newly opened file and assigns it a unique number.
-    pub(super) fn add(&mut self, path: &str, flushed: u64, data: Data) -> FileId {
+    pub(super) fn add(&mut self, path: &str, flushed: u64, data: FileData) -> FileId {
         let number = self.next_number;
         self.next_number += 1;
-        let file = OpenFile { path: path.into(), number, named: 0, flushed, data };
+        let file = OpenFile { path: path.into(), number, rename_op: 0, flushed, data };
         let slot = self.free.pop().unwrap_or(self.slots.len() as u32);
         if slot as usize == self.slots.len() {
             self.slots.push(Some(file));

@@ -19,13 +19,13 @@ pub(super) struct Tail {
 struct Chunk {
     start: u64,
     /// The number of the operation that writes this chunk.
-    step: u64,
+    op: u64,
     bytes: Bytes,
 }
 
 impl Tail {
     /// Creates an empty tail for a file of `len` bytes.
-    pub(super) const fn of(len: u64) -> Self {
+    pub(super) const fn new(len: u64) -> Self {
         Self { written: len, len, chunks: VecDeque::new() }
     }
 
@@ -38,16 +38,16 @@ impl Tail {
         self.written
     }
 
-    pub(super) fn push(&mut self, step: u64, bytes: &Bytes) {
+    pub(super) fn push(&mut self, op: u64, bytes: &Bytes) {
         if !bytes.is_empty() {
-            self.chunks.push_back(Chunk { start: self.len, step, bytes: bytes.clone() });
+            self.chunks.push_back(Chunk { start: self.len, op, bytes: bytes.clone() });
             self.len += bytes.len() as u64;
         }
     }
 
     /// Releases the chunks written by the operations up to `done`.
-    pub(super) fn note_done(&mut self, done: u64) {
-        while let Some(first) = self.chunks.pop_front_if(|first| first.step <= done) {
+    pub(super) fn release_written_buffers(&mut self, done: u64) {
+        while let Some(first) = self.chunks.pop_front_if(|first| first.op <= done) {
             self.written = first.start + first.bytes.len() as u64;
         }
     }
@@ -106,22 +106,22 @@ mod tests {
     proptest! {
         /// Compares the tail with a model: a vector of all bytes.
         #[test]
-        fn what_is_not_in_the_file_is_in_the_tail(steps in prop::collection::vec((0..4_u8, 0..40_usize), 1..60)) {
-            let (mut tail, mut all) = (Tail::of(0), Vec::<u8>::new());
+        fn tail_contains_all_unwritten_bytes(steps in prop::collection::vec((0..4_u8, 0..40_usize), 1..60)) {
+            let (mut tail, mut all) = (Tail::new(0), Vec::<u8>::new());
             for (n, (kind, size)) in steps.into_iter().enumerate() {
-                let step = n as u64;
+                let op = n as u64;
                 match kind {
                     0 | 1 => {
                         let bytes: Vec<u8> = (0..size).map(|at| (n + at) as u8).collect();
                         all.extend_from_slice(&bytes);
-                        tail.push(step, &bytes.into());
+                        tail.push(op, &bytes.into());
                     }
                     2 => {
                         let len = all.len().saturating_sub(size);
                         all.truncate(len);
                         tail.truncate(len as u64);
                     }
-                    _ => tail.note_done(step.saturating_sub(size as u64 / 8)),
+                    _ => tail.release_written_buffers(op.saturating_sub(size as u64 / 8)),
                 }
                 prop_assert_eq!(tail.len(), all.len() as u64);
                 let written = tail.written() as usize;
@@ -134,7 +134,7 @@ mod tests {
                     prop_assert_eq!(&buffer, &all[from..from + buffer.len()]);
                 }
             }
-            tail.note_done(u64::MAX);
+            tail.release_written_buffers(u64::MAX);
             prop_assert_eq!(tail.written(), tail.len());
         }
     }

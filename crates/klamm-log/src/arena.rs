@@ -9,21 +9,21 @@ use bytes::{Bytes, BytesMut};
 use klamm_wire::record::batch::RecordBatch;
 
 /// Batches below this size in bytes are copied. It is half of a connection's smallest read buffer.
-const SMALL: usize = 8 << 10;
+const SMALL_BATCH_BYTES: usize = 8 << 10;
 /// The minimum and maximum page size in bytes.
-const PAGE: (usize, usize) = (1 << 10, 64 << 10);
+const PAGE_SIZE_RANGE: (usize, usize) = (1 << 10, 64 << 10);
 /// A new page is allocated only for a batch that fits in it this many times, which limits wasted
 /// space.
-const PIECES: usize = 8;
+const MIN_BATCHES_PER_PAGE: usize = 8;
 
 /// Memory pages shared by many batches.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Pages {
+pub(crate) struct BatchArena {
     /// The unused part of the newest page.
-    room: BytesMut,
+    buffer: BytesMut,
 }
 
-impl Pages {
+impl BatchArena {
     /// Returns the slices of `batch` with a new base offset and leader epoch, the only fields that
     /// a leader changes. The page size grows with `stored`, the size of the segment.
     pub(crate) fn stamp(
@@ -33,22 +33,22 @@ impl Pages {
         leader_epoch: i32,
         stored: u64,
     ) -> impl Iterator<Item = Bytes> + use<> {
-        let is_small = batch.size() < SMALL;
+        let is_small = batch.size() < SMALL_BATCH_BYTES;
         let copied: &[u8] = if is_small { &batch.body } else { &[] };
         let size = batch.head.len() + copied.len();
-        let write = |room: &mut BytesMut| {
-            room.extend_from_slice(&batch.head);
-            room.extend_from_slice(copied);
-            room[..8].copy_from_slice(&base_offset.to_be_bytes());
-            room[12..16].copy_from_slice(&leader_epoch.to_be_bytes());
-            room.split().freeze()
+        let write = |buffer: &mut BytesMut| {
+            buffer.extend_from_slice(&batch.head);
+            buffer.extend_from_slice(copied);
+            buffer[..8].copy_from_slice(&base_offset.to_be_bytes());
+            buffer[12..16].copy_from_slice(&leader_epoch.to_be_bytes());
+            buffer.split().freeze()
         };
-        let page = usize::try_from(stored / 8).unwrap_or(usize::MAX).clamp(PAGE.0, PAGE.1);
-        let stamped = if size <= self.room.capacity() {
-            write(&mut self.room)
-        } else if size * PIECES <= page {
-            self.room = BytesMut::with_capacity(page);
-            write(&mut self.room)
+        let page = usize::try_from(stored / 8).unwrap_or(usize::MAX).clamp(PAGE_SIZE_RANGE.0, PAGE_SIZE_RANGE.1);
+        let stamped = if size <= self.buffer.capacity() {
+            write(&mut self.buffer)
+        } else if size * MIN_BATCHES_PER_PAGE <= page {
+            self.buffer = BytesMut::with_capacity(page);
+            write(&mut self.buffer)
         } else {
             write(&mut BytesMut::with_capacity(size))
         };

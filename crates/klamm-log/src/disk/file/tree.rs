@@ -11,40 +11,40 @@ use crate::disk::paths::Paths;
 use crate::disk::{DirEntry, DiskError};
 
 /// The name of the disk's lock file.
-pub(super) const LOCK: &str = ".lock";
+pub(super) const LOCK_FILE: &str = ".lock";
 
 /// The cached metadata of a file.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Known {
+pub(super) struct FileEntry {
     /// The slot in the open file table, if the file is open.
     pub(super) slot: Option<u32>,
     /// The length of a closed file, if known.
     pub(super) len: Option<u64>,
     /// The number of the last operation on the file.
-    pub(super) step: u64,
+    pub(super) last_op: u64,
 }
 
 /// The files and directories of a disk, as they will be once all queued operations have completed.
 #[derive(Debug, Default)]
-pub(super) struct Names {
-    pub(super) paths: Paths<Known>,
+pub(super) struct FileTree {
+    pub(super) paths: Paths<FileEntry>,
     /// Directories that could not be read.
     unreadable: SortedMap<String, DiskError>,
 }
 
-impl Names {
+impl FileTree {
     /// Scans `root` recursively.
     pub(super) fn scan(root: &Path) -> Self {
-        let (mut names, mut left) = (Self::default(), vec![String::new()]);
-        while let Some(dir) = left.pop() {
-            if let Err(cause) = names.scan_one(root, &dir, &mut left) {
+        let (mut names, mut pending) = (Self::default(), vec![String::new()]);
+        while let Some(dir) = pending.pop() {
+            if let Err(cause) = names.scan_one(root, &dir, &mut pending) {
                 names.unreadable.insert(dir.clone(), error(&dir, &cause));
             }
         }
         names
     }
 
-    fn scan_one(&mut self, root: &Path, dir: &str, left: &mut Vec<String>) -> io::Result<()> {
+    fn scan_one(&mut self, root: &Path, dir: &str, pending: &mut Vec<String>) -> io::Result<()> {
         for entry in fs::read_dir(root.join(dir))? {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
@@ -54,20 +54,20 @@ impl Names {
             let is_dir =
                 kind.is_dir() || kind.is_symlink() && fs::metadata(entry.path()).is_ok_and(|it| it.is_dir());
             if is_dir {
-                self.paths.make_dir(&path);
-                left.push(path);
-            } else if path != LOCK {
-                self.paths.insert(&path, Known::default());
+                self.paths.create_dir(&path);
+                pending.push(path);
+            } else if path != LOCK_FILE {
+                self.paths.insert(&path, FileEntry::default());
             }
         }
         Ok(())
     }
 
-    pub(super) fn get(&self, path: &str) -> Option<Known> {
+    pub(super) fn get(&self, path: &str) -> Option<FileEntry> {
         self.paths.get(path).copied()
     }
 
-    pub(super) fn has(&self, path: &str) -> bool {
+    pub(super) fn exists(&self, path: &str) -> bool {
         self.paths.get(path).is_some() || self.paths.has_dir(path)
     }
 
@@ -76,13 +76,13 @@ impl Names {
     }
 
     /// Returns the files under a directory, recursively, with their paths.
-    pub(super) fn under(&self, dir: &str) -> Vec<(String, Known)> {
+    pub(super) fn files_under(&self, dir: &str) -> Vec<(String, FileEntry)> {
         let mut found = Vec::new();
         for entry in self.paths.list(dir) {
             let path = format!("{dir}/{}", entry.name);
             match self.get(&path) {
-                Some(known) if !entry.is_dir => found.push((path, known)),
-                _ => found.extend(self.under(&path)),
+                Some(file) if !entry.is_dir => found.push((path, file)),
+                _ => found.extend(self.files_under(&path)),
             }
         }
         found

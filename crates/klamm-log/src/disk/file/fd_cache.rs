@@ -10,20 +10,20 @@ use klamm_sorted::SortedMap;
 
 /// The maximum number of open files per cache. A disk has two caches, one for reading and one for
 /// writing.
-const MOST: usize = 500;
+const MAX_OPEN_FILES: usize = 500;
 
 /// Open files by file number. The least recently used are closed when the cache is full, and
 /// reopened on demand.
 #[derive(Debug, Default)]
-pub(super) struct Handles(RefCell<Open>);
+pub(super) struct FdCache(RefCell<FdCacheState>);
 
 #[derive(Debug, Default)]
-struct Open {
+struct FdCacheState {
     files: SortedMap<u64, (Arc<File>, u64)>,
     uses: u64,
 }
 
-impl Handles {
+impl FdCache {
     /// Returns the file with this number, calling `open_file` if it is not cached.
     pub(super) fn get<E>(
         &self,
@@ -37,7 +37,7 @@ impl Handles {
             *used = now;
             return Ok(file.clone());
         }
-        if open.files.len() >= MOST {
+        if open.files.len() >= MAX_OPEN_FILES {
             open.close_oldest();
         }
         let file = open_file()?;
@@ -45,12 +45,12 @@ impl Handles {
         Ok(file)
     }
 
-    pub(super) fn forget(&self, number: u64) {
+    pub(super) fn remove(&self, number: u64) {
         self.0.borrow_mut().files.remove(&number);
     }
 }
 
-impl Open {
+impl FdCacheState {
     /// Closes the least recently used half of the files.
     fn close_oldest(&mut self) {
         let mut uses: Vec<u64> = self.files.values().map(|(_, used)| *used).collect();
@@ -73,18 +73,18 @@ mod tests {
 
     #[test]
     #[expect(clippy::disallowed_methods, reason = "the test reads the real files")]
-    fn files_that_were_closed_are_opened_again() {
+    fn evicted_files_are_reopened() {
         let dir = tempfile::tempdir().unwrap();
-        let handles = Handles::default();
+        let handles = FdCache::default();
         let path = |n: u64| dir.path().join(n.to_string());
         let open = |n| OpenOptions::new().create(true).append(true).open(path(n)).map(Arc::new);
         for round in 0..2 {
-            for n in 0..MOST as u64 * 3 / 2 {
+            for n in 0..MAX_OPEN_FILES as u64 * 3 / 2 {
                 let file = handles.get(n, || open(n)).unwrap();
                 (&*file).write_all(&[round]).unwrap();
-                assert!(handles.0.borrow().files.len() <= MOST);
+                assert!(handles.0.borrow().files.len() <= MAX_OPEN_FILES);
             }
         }
-        assert!((0..MOST as u64 * 3 / 2).all(|n| std::fs::read(path(n)).unwrap() == [0, 1]));
+        assert!((0..MAX_OPEN_FILES as u64 * 3 / 2).all(|n| std::fs::read(path(n)).unwrap() == [0, 1]));
     }
 }

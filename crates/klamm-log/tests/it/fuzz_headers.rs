@@ -56,7 +56,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 500, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_log_survives_any_header(
+    fn arbitrary_batch_headers_do_not_break_log(
         steps in prop::collection::vec((batch(), 0..4_u8, -1..5_i32), 1..30),
         compact in any::<bool>(),
         append_time in any::<bool>(),
@@ -72,9 +72,9 @@ proptest! {
         ]);
         let mut disk = MemoryDisk::new();
         let mut log = open(&mut disk, config.clone());
-        for (batch, how, epoch) in &steps {
+        for (batch, origin, epoch) in &steps {
             let batches = std::slice::from_ref(batch);
-            let _ = match how {
+            let _ = match origin {
                 0 => log.append_as_leader(&mut disk, batches, *epoch, NOW, AppendOrigin::Client),
                 1 => log.append_as_leader(&mut disk, batches, *epoch, NOW, AppendOrigin::Coordinator),
                 2 => log.append_as_leader(&mut disk, batches, *epoch, NOW, AppendOrigin::Raft),

@@ -10,27 +10,27 @@ use bytes::Bytes;
 use klamm_sorted::{SortedMap, SortedSet};
 use smallvec::SmallVec;
 
-use super::handles::{Handles, open_write};
-use super::os::{error, unless_absent};
-use super::unmade::Files;
+use super::fd_cache::{FdCache, open_write};
+use super::os::{error, ignore_not_found};
+use super::pending_dirs::Files;
 
 use crate::disk::{DiskError, DiskErrorKind};
 
 /// The maximum number of slices per `writev` call (Linux allows 1,024).
-const SLICES: usize = 512;
+const MAX_WRITE_SLICES: usize = 512;
 /// The approximate memory used by an operation in addition to its data, in bytes.
 const OVERHEAD: u64 = 256;
 
 /// A slot through which the executor passes a file handle to an fsync job.
-pub(super) type Lent = Arc<Mutex<Option<Result<Arc<File>, DiskError>>>>;
+pub(super) type HandleSlot = Arc<Mutex<Option<Result<Arc<File>, DiskError>>>>;
 
 /// A file operation. Its paths are the ones that are current when it executes.
 #[derive(Debug)]
-pub(super) enum Step {
+pub(super) enum FileOp {
     /// Creates a directory, its parents and its initial files.
-    MakeDir { dir: String, files: Files },
+    CreateDir { dir: String, files: Files },
     /// Creates an empty file if none exists.
-    Make(Arc<str>),
+    CreateFile(Arc<str>),
     /// Appends to an open file.
     Append(Append),
     /// Sets the length of an open file.
@@ -38,7 +38,7 @@ pub(super) enum Step {
     /// Fsyncs an open file.
     Sync { file: u64, path: Arc<str> },
     /// Passes a handle to a job that fsyncs the data written so far.
-    Lend { file: u64, path: Arc<str>, to: Lent },
+    ShareHandle { file: u64, path: Arc<str>, to: HandleSlot },
     /// Closes an open file.
     Close(u64),
     /// Replaces a small file.
@@ -62,23 +62,23 @@ pub(super) struct Append {
     pub(super) chunks: SmallVec<[Bytes; 2]>,
 }
 
-impl Step {
+impl FileOp {
     /// Returns the approximate memory that the operation uses until it completes, in bytes.
     pub(super) fn bytes(&self) -> u64 {
-        let held = match self {
+        let data_bytes = match self {
             Self::Append(append) => append.chunks.iter().map(|chunk| chunk.len() as u64).sum(),
             Self::Replace { contents, .. } => contents.len() as u64,
             _ => 0,
         };
-        held + OVERHEAD
+        data_bytes + OVERHEAD
     }
 }
 
 /// Executes file operations in order.
 #[derive(Debug)]
-pub(super) struct Hands {
+pub(super) struct FileOpExecutor {
     root: PathBuf,
-    handles: Handles,
+    handles: FdCache,
     /// Open files with a failed operation. Later writes are skipped, because they would leave a
     /// hole.
     broken: SortedSet<u64>,
@@ -86,18 +86,18 @@ pub(super) struct Hands {
     failed: Vec<String>,
 }
 
-impl Hands {
+impl FileOpExecutor {
     pub(super) fn new(root: PathBuf) -> Self {
-        Self { root, handles: Handles::default(), broken: SortedSet::new(), failed: Vec::new() }
+        Self { root, handles: FdCache::default(), broken: SortedSet::new(), failed: Vec::new() }
     }
 
     /// Executes the operations and returns their errors. Consecutive appends are coalesced into one
     /// write per file.
-    pub(super) fn take(&mut self, steps: Vec<Step>) -> Vec<DiskError> {
+    pub(super) fn execute_all(&mut self, ops: Vec<FileOp>) -> Vec<DiskError> {
         let (mut appends, mut errors) = (SortedMap::new(), Vec::new());
-        for step in steps {
-            match step {
-                Step::Append(append) => match appends.entry(append.file) {
+        for op in ops {
+            match op {
+                FileOp::Append(append) => match appends.entry(append.file) {
                     Entry::Vacant(first) => {
                         first.insert(append);
                     }
@@ -105,9 +105,9 @@ impl Hands {
                         before.get_mut().chunks.extend(append.chunks);
                     }
                 },
-                step => {
+                op => {
                     errors.extend(self.append_all(&mut appends));
-                    errors.extend(self.perform(step).err());
+                    errors.extend(self.execute(op).err());
                 }
             }
         }
@@ -121,7 +121,7 @@ impl Hands {
 
     fn append(&mut self, append: &Append) -> Result<(), DiskError> {
         let Append { file, path, at, chunks } = append;
-        self.with(*file, path, |handle| {
+        self.with_file(*file, path, |handle| {
             let mut end = handle;
             let written = end.seek(SeekFrom::Start(*at)).and_then(|_| write_slices(handle, chunks));
             if written.is_err() {
@@ -134,7 +134,7 @@ impl Hands {
     }
 
     /// Calls `f` with an open file, unless an earlier operation on that file failed.
-    fn with(
+    fn with_file(
         &mut self,
         file: u64,
         path: &str,
@@ -143,8 +143,8 @@ impl Hands {
         if self.broken.contains(&file) {
             return Ok(());
         }
-        let done = self.handle(file, path).and_then(|handle| f(&handle));
-        done.map_err(|cause| {
+        let result = self.handle(file, path).and_then(|handle| f(&handle));
+        result.map_err(|cause| {
             self.broken.insert(file);
             self.fail(path, &cause)
         })
@@ -159,45 +159,45 @@ impl Hands {
         error(path, cause)
     }
 
-    fn perform(&mut self, step: Step) -> Result<(), DiskError> {
+    fn execute(&mut self, op: FileOp) -> Result<(), DiskError> {
         let root = &self.root;
-        let (done, path) = match step {
-            Step::Append(append) => return self.append(&append),
-            Step::SetLen { file, path, len } => return self.with(file, &path, |handle| handle.set_len(len)),
-            Step::Sync { file, path } => return self.with(file, &path, File::sync_data),
-            Step::Lend { file, path, to } => {
-                let lent = match self.broken.contains(&file) {
+        let (result, path) = match op {
+            FileOp::Append(append) => return self.append(&append),
+            FileOp::SetLen { file, path, len } => return self.with_file(file, &path, |handle| handle.set_len(len)),
+            FileOp::Sync { file, path } => return self.with_file(file, &path, File::sync_data),
+            FileOp::ShareHandle { file, path, to } => {
+                let handle_result = match self.broken.contains(&file) {
                     true => Err(DiskError::new(DiskErrorKind::Io, &*path, "not everything was written")),
                     false => self.handle(file, &path).map_err(|cause| error(&path, &cause)),
                 };
-                *to.lock().unwrap_or_else(PoisonError::into_inner) = Some(lent);
+                *to.lock().unwrap_or_else(PoisonError::into_inner) = Some(handle_result);
                 return Ok(());
             }
-            Step::Close(file) => {
-                self.handles.forget(file);
+            FileOp::Close(file) => {
+                self.handles.remove(file);
                 self.broken.remove(&file);
                 return Ok(());
             }
-            Step::Restart => {
+            FileOp::Restart => {
                 self.broken.clear();
                 self.failed.clear();
                 return Ok(());
             }
             // Skip the write if an earlier operation in this directory or below it failed: a
             // checkpoint must not claim data that is not on disk.
-            Step::Replace { path, .. } if self.lacks_below(&path) => return Ok(()),
-            Step::Replace { path, contents } => (write_beside(&root.join(&path), &contents), path),
-            Step::MakeDir { dir, files } => (make_dir(&root.join(&dir), &files), dir),
-            Step::Make(path) => (make(&root.join(&*path)), path.to_string()),
-            Step::Rename { from, to } => (fs::rename(root.join(&from), root.join(to)), from),
-            Step::Delete(path) => (unless_absent(fs::remove_file(root.join(&path))), path),
-            Step::RemoveDir(dir) => (unless_absent(fs::remove_dir_all(root.join(&dir))), dir),
+            FileOp::Replace { path, .. } if self.has_failure_in_parent_dir(&path) => return Ok(()),
+            FileOp::Replace { path, contents } => (write_atomically(&root.join(&path), &contents), path),
+            FileOp::CreateDir { dir, files } => (create_dir_with_files(&root.join(&dir), &files), dir),
+            FileOp::CreateFile(path) => (create_file(&root.join(&*path)), path.to_string()),
+            FileOp::Rename { from, to } => (fs::rename(root.join(&from), root.join(to)), from),
+            FileOp::Delete(path) => (ignore_not_found(fs::remove_file(root.join(&path))), path),
+            FileOp::RemoveDir(dir) => (ignore_not_found(fs::remove_dir_all(root.join(&dir))), dir),
         };
-        done.map_err(|cause| self.fail(&path, &cause))
+        result.map_err(|cause| self.fail(&path, &cause))
     }
 
     /// Returns whether an operation failed in the directory that contains `path`, or below it.
-    fn lacks_below(&self, path: &str) -> bool {
+    fn has_failure_in_parent_dir(&self, path: &str) -> bool {
         let dir = path.rsplit_once('/').map_or("", |(dir, _)| dir);
         self.failed.iter().any(|failed| {
             dir.is_empty()
@@ -207,7 +207,7 @@ impl Hands {
 }
 
 fn write_slices(mut file: &File, chunks: &[Bytes]) -> io::Result<()> {
-    for group in chunks.chunks(SLICES) {
+    for group in chunks.chunks(MAX_WRITE_SLICES) {
         let mut slices: SmallVec<[_; 8]> = group.iter().map(|c| IoSlice::new(c)).collect();
         let mut rest = &mut slices[..];
         IoSlice::advance_slices(&mut rest, 0);
@@ -223,22 +223,22 @@ fn write_slices(mut file: &File, chunks: &[Bytes]) -> io::Result<()> {
     Ok(())
 }
 
-fn make(path: &Path) -> io::Result<()> {
+fn create_file(path: &Path) -> io::Result<()> {
     File::options().create(true).append(true).open(path).map(drop)
 }
 
-fn make_dir(dir: &Path, files: &Files) -> io::Result<()> {
+fn create_dir_with_files(dir: &Path, files: &Files) -> io::Result<()> {
     fs::create_dir_all(dir)?;
     files.iter().try_for_each(|(name, contents)| match contents.is_empty() {
-        true => make(&dir.join(name)),
-        false => write_beside(&dir.join(name), contents),
+        true => create_file(&dir.join(name)),
+        false => write_atomically(&dir.join(name), contents),
     })
 }
 
 /// Writes a file atomically: writes `FILE.tmp`, then renames it.
-fn write_beside(file: &Path, contents: &[u8]) -> io::Result<()> {
-    let mut beside = file.as_os_str().to_owned();
-    beside.push(".tmp");
-    fs::write(&beside, contents)?;
-    fs::rename(&beside, file)
+fn write_atomically(file: &Path, contents: &[u8]) -> io::Result<()> {
+    let mut temp_path = file.as_os_str().to_owned();
+    temp_path.push(".tmp");
+    fs::write(&temp_path, contents)?;
+    fs::rename(&temp_path, file)
 }

@@ -8,39 +8,39 @@ use std::sync::{Arc, Mutex, PoisonError};
 use bytes::{Bytes, BytesMut};
 use klamm_sorted::SortedMap;
 
-use super::hands::{Append, Lent, Step};
-use super::names::Known;
-use super::open::{Data, OpenFile};
+use super::executor::{Append, HandleSlot, FileOp};
+use super::tree::FileEntry;
+use super::open::{FileData, OpenFile};
 use super::os::{error, read_full, replace};
-use super::{FileDisk, Flushing, MADE_AT_ONCE, MOST_WAITING, there};
+use super::{FileDisk, PendingFlush, DIRS_PER_JOB, MAX_QUEUED_BYTES, readable_len};
 use crate::disk::{
     DirEntry, Disk, DiskError, DiskErrorKind, FileId, FileKind, FlushId, FlushJob, FlushOutcome, FlushState,
 };
 
 impl Disk for FileDisk {
     fn open(&mut self, path: &str, kind: FileKind) -> Result<FileId, DiskError> {
-        let known = self.names().get(path);
-        let data = match known {
-            Some(Known { slot: Some(slot), .. }) => return Ok(FileId(slot)),
-            Some(known) => {
-                self.settle(path, known);
-                Data::of(&self.behind.root().join(path), kind).map_err(|e| error(path, &e))?
+        let entry = self.names().get(path);
+        let data = match entry {
+            Some(FileEntry { slot: Some(slot), .. }) => return Ok(FileId(slot)),
+            Some(entry) => {
+                self.complete_pending_ops(path, entry);
+                FileData::load(&self.write_behind.root().join(path), kind).map_err(|e| error(path, &e))?
             }
             None => {
-                if !self.behind.write_unmade(path, &[]) {
-                    self.push(path, Step::Make(path.into()));
+                if !self.write_behind.write_in_pending_dir(path, &[]) {
+                    self.push(path, FileOp::CreateFile(path.into()));
                 }
-                Data::new(kind)
+                FileData::new(kind)
             }
         };
         let flushed = self.unflushed.remove(path).unwrap_or_else(|| data.len());
         let id = self.files.add(path, flushed, data);
-        self.names().paths.insert(path, Known { slot: Some(id.0), ..Known::default() });
+        self.names().paths.insert(path, FileEntry { slot: Some(id.0), ..FileEntry::default() });
         Ok(id)
     }
 
     fn preallocate(&mut self, id: FileId, bytes: u64) -> Result<(), DiskError> {
-        if let Data::Log { tail, preallocated } = &mut self.files.get_mut(id)?.data
+        if let FileData::Log { tail, preallocated } = &mut self.files.get_mut(id)?.data
             && tail.len() == 0
         {
             *preallocated = true;
@@ -53,20 +53,20 @@ impl Disk for FileDisk {
         if let Ok(file) = self.files.get(id) {
             let len = file.len();
             // This fails only if the file is closed.
-            let _ = self.write_held(id).and_then(|()| self.trim(id, len));
-            self.forget(id.0);
+            let _ = self.write_buffered(id).and_then(|()| self.trim(id, len));
+            self.close_slot(id.0);
         }
     }
 
     fn seal(&mut self, id: FileId) -> Result<(), DiskError> {
         let len = self.files.get(id)?.len();
         self.trim(id, len)?;
-        self.write_held(id)?;
-        let step = self.behind.ahead().pushed;
+        self.write_buffered(id)?;
+        let op = self.write_behind.status().pushed;
         let file = self.files.get_mut(id)?;
-        if let Data::Held { sealed, .. } = &mut file.data {
-            *sealed = Some(step);
-            self.held.push_back((step, id.0, file.number));
+        if let FileData::Buffered { sealed, .. } = &mut file.data {
+            *sealed = Some(op);
+            self.buffered_files.push_back((op, id.0, file.number));
         }
         Ok(())
     }
@@ -81,26 +81,26 @@ impl Disk for FileDisk {
 
     fn append(&mut self, id: FileId, chunks: &[Bytes]) -> Result<(), DiskError> {
         let file = self.files.get_mut(id)?;
-        let Data::Log { tail, .. } = &mut file.data else {
+        let FileData::Log { tail, .. } = &mut file.data else {
             return chunks.iter().try_for_each(|chunk| self.append_bytes(id, chunk));
         };
         let (at, number) = (tail.len(), file.number);
         let append =
             Append { file: number, path: file.path.clone(), at, chunks: chunks.iter().cloned().collect() };
-        let step = self.behind.push(&file.path, Step::Append(append));
-        chunks.iter().for_each(|chunk| tail.push(step, chunk));
-        self.added += tail.len() - at;
-        self.held.push_back((step, id.0, number));
-        if self.behind.waiting() > MOST_WAITING {
-            self.behind.perform(step);
-            self.note_done();
+        let op = self.write_behind.push(&file.path, FileOp::Append(append));
+        chunks.iter().for_each(|chunk| tail.push(op, chunk));
+        self.undispatched_bytes += tail.len() - at;
+        self.buffered_files.push_back((op, id.0, number));
+        if self.write_behind.queued_bytes() > MAX_QUEUED_BYTES {
+            self.write_behind.execute_through(op);
+            self.release_written_buffers();
         }
         Ok(())
     }
 
     fn append_bytes(&mut self, id: FileId, bytes: &[u8]) -> Result<(), DiskError> {
-        match self.files.get_mut(id)?.data.hold() {
-            Some((held, _)) => held.extend_from_slice(bytes),
+        match self.files.get_mut(id)?.data.buffer_mut() {
+            Some((buffer, _)) => buffer.extend_from_slice(bytes),
             None => return self.append(id, &[Bytes::copy_from_slice(bytes)]),
         }
         Ok(())
@@ -108,11 +108,11 @@ impl Disk for FileDisk {
 
     fn read(&self, id: FileId, position: u64, len: usize, out: &mut Vec<Bytes>) -> Result<(), DiskError> {
         let file = self.files.get(id)?;
-        let len = there(file, position, len);
+        let len = readable_len(file, position, len);
         if len == 0 {
             return Ok(());
         }
-        let Data::Log { tail, .. } = &file.data else {
+        let FileData::Log { tail, .. } = &file.data else {
             let contents = file.data.contents().unwrap_or_default();
             out.push(Bytes::copy_from_slice(&contents[position as usize..][..len]));
             return Ok(());
@@ -134,12 +134,12 @@ impl Disk for FileDisk {
 
     fn read_into(&self, id: FileId, position: u64, buffer: &mut [u8]) -> Result<usize, DiskError> {
         let file = self.files.get(id)?;
-        let len = there(file, position, buffer.len());
+        let len = readable_len(file, position, buffer.len());
         let buffer = &mut buffer[..len];
         if len == 0 {
             return Ok(0);
         }
-        let Data::Log { tail, .. } = &file.data else {
+        let FileData::Log { tail, .. } = &file.data else {
             let contents = file.data.contents().unwrap_or_default();
             buffer.copy_from_slice(&contents[position as usize..][..len]);
             return Ok(len);
@@ -171,13 +171,13 @@ impl Disk for FileDisk {
         }
         file.flushed = file.flushed.min(len);
         match &mut file.data {
-            Data::Log { tail, preallocated } => {
+            FileData::Log { tail, preallocated } => {
                 tail.truncate(len);
                 *preallocated = false;
             }
             data => {
                 data.shorten(len as usize);
-                let Some((bytes, written)) = data.hold() else { return Ok(()) };
+                let Some((bytes, written)) = data.buffer_mut() else { return Ok(()) };
                 bytes.truncate(len as usize);
                 if *written <= bytes.len() {
                     return Ok(());
@@ -194,16 +194,16 @@ impl Disk for FileDisk {
         if file.flushed == len {
             return Ok(FlushState::Done);
         }
-        self.write_held(id)?;
+        self.write_buffered(id)?;
         let file = self.files.get(id)?;
-        let (lent, path) = (Lent::default(), file.path.clone());
-        let step = Step::Lend { file: file.number, path: path.clone(), to: lent.clone() };
-        let through = self.push(&path, step);
-        let flush = self.flush_id(Flushing::File(id, len));
-        let behind = self.behind.clone();
+        let (shared_handle, path) = (HandleSlot::default(), file.path.clone());
+        let op = FileOp::ShareHandle { file: file.number, path: path.clone(), to: shared_handle.clone() };
+        let through = self.push(&path, op);
+        let flush = self.flush_id(PendingFlush::File(id, len));
+        let write_behind = self.write_behind.clone();
         self.jobs.push(FlushJob::new(flush, move || {
-            behind.perform(through);
-            let handle = lent.lock().unwrap_or_else(PoisonError::into_inner).take();
+            write_behind.execute_through(through);
+            let handle = shared_handle.lock().unwrap_or_else(PoisonError::into_inner).take();
             handle
                 .unwrap_or_else(|| Err(DiskError::new(DiskErrorKind::Io, &*path, "it was flushed before")))?
                 .sync_data()
@@ -213,18 +213,18 @@ impl Disk for FileDisk {
     }
 
     fn take_flush_jobs(&mut self) -> Vec<FlushJob> {
-        self.note_done();
+        self.release_written_buffers();
         let mut jobs = Vec::new();
-        let ahead = self.behind.ahead();
-        if ahead.pushed > self.handed_out || ahead.failed {
-            self.handed_out = ahead.pushed;
-            let (behind, added) = (self.behind.clone(), std::mem::take(&mut self.added));
-            jobs.push(FlushJob::writing(added, move || behind.work(ahead.pushed)));
+        let status = self.write_behind.status();
+        if status.pushed > self.last_dispatched_op || status.failed {
+            self.last_dispatched_op = status.pushed;
+            let (write_behind, added) = (self.write_behind.clone(), std::mem::take(&mut self.undispatched_bytes));
+            jobs.push(FlushJob::writing(added, move || write_behind.execute_and_take_error(status.pushed)));
         }
-        if ahead.unmade {
-            self.behind.set_making(true);
-            let behind = self.behind.clone();
-            jobs.push(FlushJob::new(FlushId::BEHIND, move || behind.make_some(MADE_AT_ONCE)));
+        if status.needs_dir_job {
+            self.write_behind.set_creating_dirs(true);
+            let write_behind = self.write_behind.clone();
+            jobs.push(FlushJob::new(FlushId::WRITE_BEHIND, move || write_behind.create_pending_dirs(DIRS_PER_JOB)));
         }
         jobs.append(&mut self.jobs);
         jobs
@@ -236,31 +236,31 @@ impl Disk for FileDisk {
             return;
         }
         match flushing {
-            Some(Flushing::File(id, len)) => {
+            Some(PendingFlush::File(id, len)) => {
                 if let Ok(file) = self.files.get_mut(id) {
                     file.flushed = file.flushed.max(len.min(file.len()));
                 }
             }
-            Some(Flushing::Replacement { path, len }) => {
-                self.names().paths.insert(&path, Known { len: Some(len), ..Known::default() });
+            Some(PendingFlush::Replacement { path, len }) => {
+                self.names().paths.insert(&path, FileEntry { len: Some(len), ..FileEntry::default() });
             }
             None => {}
         }
     }
 
     fn flush(&mut self, id: FileId) -> Result<(), DiskError> {
-        self.write_held(id)?;
+        self.write_buffered(id)?;
         let file = self.files.get_mut(id)?;
         if file.flushed < file.len() {
             file.flushed = file.len();
             let (file, path) = (file.number, file.path.clone());
-            self.behind.push(&path.clone(), Step::Sync { file, path });
+            self.write_behind.push(&path.clone(), FileOp::Sync { file, path });
         }
         Ok(())
     }
 
     fn exists(&self, path: &str) -> bool {
-        self.names().has(path)
+        self.names().exists(path)
     }
 
     fn list(&self, dir: &str) -> Result<Vec<DirEntry>, DiskError> {
@@ -269,25 +269,25 @@ impl Disk for FileDisk {
 
     fn create_dir(&mut self, dir: &str) -> Result<bool, DiskError> {
         let mut names = self.names();
-        let above = std::iter::successors(Some(dir), |dir| dir.rsplit_once('/').map(|(above, _)| above));
-        let new: Vec<&str> = above.take_while(|dir| !names.paths.has_dir(dir)).collect();
-        if !names.paths.make_dir(dir) {
+        let parents = std::iter::successors(Some(dir), |dir| dir.rsplit_once('/').map(|(parents, _)| parents));
+        let new: Vec<&str> = parents.take_while(|dir| !names.paths.has_dir(dir)).collect();
+        if !names.paths.create_dir(dir) {
             return Ok(false);
         }
-        new.into_iter().for_each(|dir| self.behind.add_dir(dir));
+        new.into_iter().for_each(|dir| self.write_behind.add_dir(dir));
         Ok(true)
     }
 
     fn remove_dir(&mut self, dir: &str) -> Result<(), DiskError> {
-        if !self.names().has(dir) {
+        if !self.names().exists(dir) {
             return Ok(());
         }
-        let files = self.names().under(dir);
-        files.iter().filter_map(|(_, known)| known.slot).for_each(|slot| self.forget(slot));
+        let files = self.names().files_under(dir);
+        files.iter().filter_map(|(_, entry)| entry.slot).for_each(|slot| self.close_slot(slot));
         self.names().paths.remove_dir(dir);
         let prefix = format!("{dir}/");
         self.unflushed.retain(|path, _| !path.starts_with(&prefix));
-        self.push(dir, Step::RemoveDir(dir.to_owned()));
+        self.push(dir, FileOp::RemoveDir(dir.to_owned()));
         Ok(())
     }
 
@@ -301,28 +301,28 @@ impl Disk for FileDisk {
         } else if !is_dir {
             return Err(DiskError::new(DiskErrorKind::NotFound, from, "no such file or directory"));
         }
-        self.behind.reach(to);
-        let step = self.push(from, Step::Rename { from: from.to_owned(), to: to.to_owned() });
-        self.renamed = step;
+        self.write_behind.queue_required_dirs(to);
+        let op = self.push(from, FileOp::Rename { from: from.to_owned(), to: to.to_owned() });
+        self.last_rename_op = op;
         let mut names = self.names();
         let moved = match file {
-            Some(known) => {
+            Some(entry) => {
                 names.paths.remove(from);
-                names.paths.insert(to, known);
-                vec![(to.to_owned(), known)]
+                names.paths.insert(to, entry);
+                vec![(to.to_owned(), entry)]
             }
             None => {
                 names.paths.rename_dir(from, to);
-                names.under(to)
+                names.files_under(to)
             }
         };
         drop(names);
-        for (path, known) in moved {
-            if let Some(slot) = known.slot
+        for (path, entry) in moved {
+            if let Some(slot) = entry.slot
                 && let Ok(file) = self.files.get_mut(FileId(slot))
             {
                 file.path = path.into();
-                file.named = step;
+                file.rename_op = op;
             }
         }
         let prefix = format!("{from}/");
@@ -335,20 +335,20 @@ impl Disk for FileDisk {
 
     fn delete(&mut self, path: &str) -> Result<(), DiskError> {
         if self.drop_file(path).is_some() {
-            self.push(path, Step::Delete(path.to_owned()));
+            self.push(path, FileOp::Delete(path.to_owned()));
         }
         Ok(())
     }
 
     fn read_file(&self, path: &str) -> Result<Option<Vec<u8>>, DiskError> {
-        let Some(known) = self.names().get(path) else { return Ok(None) };
-        if let Some(slot) = known.slot {
+        let Some(entry) = self.names().get(path) else { return Ok(None) };
+        if let Some(slot) = entry.slot {
             let (id, mut parts) = (FileId(slot), Vec::new());
             self.read(id, 0, usize::try_from(self.len(id)).unwrap_or(usize::MAX), &mut parts)?;
             return Ok(Some(parts.concat()));
         }
-        self.settle(path, known);
-        match fs::read(self.behind.root().join(path)) {
+        self.complete_pending_ops(path, entry);
+        match fs::read(self.write_behind.root().join(path)) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(cause) if cause.kind() == io::ErrorKind::NotFound => Ok(None),
             Err(cause) => Err(error(path, &cause)),
@@ -359,63 +359,63 @@ impl Disk for FileDisk {
     /// fsynced, because the contents of such files can be rebuilt from the log.
     fn write_file(&mut self, path: &str, contents: &[u8]) -> Result<(), DiskError> {
         self.drop_file(path);
-        let step = match self.behind.write_unmade(path, contents) {
+        let op = match self.write_behind.write_in_pending_dir(path, contents) {
             true => 0,
-            false => self.push(path, Step::Replace { path: path.to_owned(), contents: contents.to_vec() }),
+            false => self.push(path, FileOp::Replace { path: path.to_owned(), contents: contents.to_vec() }),
         };
-        self.names().paths.insert(path, Known { slot: None, len: Some(contents.len() as u64), step });
+        self.names().paths.insert(path, FileEntry { slot: None, len: Some(contents.len() as u64), last_op: op });
         Ok(())
     }
 
     /// The job does all the work: it writes a temporary file, fsyncs it, renames it and fsyncs the
     /// directory (`Utils.atomicMoveWithFallback`).
     fn replace_file(&mut self, path: &str, contents: &[u8]) -> Result<FlushState, DiskError> {
-        let open = self.names().get(path).and_then(|known| known.slot);
+        let open = self.names().get(path).and_then(|entry| entry.slot);
         if let Some(slot) = open {
-            self.forget(slot);
+            self.close_slot(slot);
         }
         self.unflushed.remove(path);
         let flush =
-            self.flush_id(Flushing::Replacement { path: path.to_owned(), len: contents.len() as u64 });
+            self.flush_id(PendingFlush::Replacement { path: path.to_owned(), len: contents.len() as u64 });
         let (alive, contents, path) = (self.alive.clone(), contents.to_vec(), path.to_owned());
-        let (behind, before) = (self.behind.clone(), self.behind.ahead().pushed);
+        let (write_behind, before) = (self.write_behind.clone(), self.write_behind.status().pushed);
         self.jobs.push(FlushJob::new(flush, move || {
-            behind.settle(&path, before);
-            let real = behind.root().join(&path);
-            let beside = behind.root().join(format!("{path}.{}.part", flush.0));
-            replace(&real, &beside, &contents, &alive).map_err(|e| error(&path, &e))
+            write_behind.complete_pending_ops(&path, before);
+            let real = write_behind.root().join(&path);
+            let temp_path = write_behind.root().join(format!("{path}.{}.part", flush.0));
+            replace(&real, &temp_path, &contents, &alive).map_err(|e| error(&path, &e))
         }));
         Ok(FlushState::Pending(flush))
     }
 
     fn used_bytes(&self) -> u64 {
         let files: Vec<_> =
-            self.names().paths.all().into_iter().map(|(path, known)| (path, *known)).collect();
-        let len = |(path, known): (String, Known)| match known {
-            Known { slot: Some(slot), .. } => self.len(FileId(slot)),
-            Known { len: Some(len), .. } => len,
+            self.names().paths.all().into_iter().map(|(path, entry)| (path, *entry)).collect();
+        let len = |(path, entry): (String, FileEntry)| match entry {
+            FileEntry { slot: Some(slot), .. } => self.len(FileId(slot)),
+            FileEntry { len: Some(len), .. } => len,
             _ => {
-                self.settle(&path, known);
-                fs::metadata(self.behind.root().join(path)).map_or(0, |it| it.len())
+                self.complete_pending_ops(&path, entry);
+                fs::metadata(self.write_behind.root().join(path)).map_or(0, |it| it.len())
             }
         };
         files.into_iter().map(len).sum()
     }
 
     fn corrupt(&mut self, path: &str, position: u64, mask: u8) -> Result<(), DiskError> {
-        let slot = self.names().get(path).and_then(|known| known.slot);
+        let slot = self.names().get(path).and_then(|entry| entry.slot);
         if let Some(slot) = slot {
-            self.write_held(FileId(slot))?;
-            if let Some((bytes, _)) = self.files.get_mut(FileId(slot))?.data.hold()
+            self.write_buffered(FileId(slot))?;
+            if let Some((bytes, _)) = self.files.get_mut(FileId(slot))?.data.buffer_mut()
                 && let Some(byte) = bytes.get_mut(position as usize)
             {
                 *byte ^= mask;
             }
         }
-        self.behind.finish();
-        self.note_done();
+        self.write_behind.finish();
+        self.release_written_buffers();
         let flip = || {
-            let mut file = OpenOptions::new().read(true).write(true).open(self.behind.root().join(path))?;
+            let mut file = OpenOptions::new().read(true).write(true).open(self.write_behind.root().join(path))?;
             let mut byte = [0];
             file.seek(SeekFrom::Start(position))?;
             file.read_exact(&mut byte)?;
@@ -427,10 +427,10 @@ impl Disk for FileDisk {
 
     fn crash(&mut self) {
         self.close_all();
-        self.behind.push_alone(Step::Restart);
+        self.write_behind.push_without_path(FileOp::Restart);
         *self.names.get_mut() = None;
-        self.held.clear();
-        self.behind.set_making(false);
+        self.buffered_files.clear();
+        self.write_behind.set_creating_dirs(false);
         self.jobs.clear();
         self.flushing.clear();
         *self.alive.lock().unwrap_or_else(PoisonError::into_inner) = false;
@@ -441,9 +441,9 @@ impl Disk for FileDisk {
         let written: SortedMap<_, _> =
             self.files.iter().map(|(_, file)| (file.path.clone(), file.len())).collect();
         self.crash();
-        self.behind.finish();
+        self.write_behind.finish();
         for (path, flushed) in std::mem::take(&mut self.unflushed) {
-            let real = self.behind.root().join(&path);
+            let real = self.write_behind.root().join(&path);
             let on_disk = fs::metadata(&real).map_or(0, |meta| meta.len());
             let len = written.get(&*path).copied().unwrap_or(on_disk);
             let unflushed = len.saturating_sub(flushed);

@@ -1,7 +1,7 @@
 //! Corrupt files: recovery leaves a subset of the original records, and nothing panics.
 
 use klamm_log::{
-    Disk, FetchIsolation, FileDisk, Log, LogLimits, LogManager, LogManagerSettings, MemoryDisk, OpenLog,
+    Disk, FetchIsolation, FileDisk, Log, LogLimits, LogManager, LogManagerSettings, MemoryDisk, LogOpenOptions,
     special_timestamp,
 };
 use klamm_wire::record::builder::BatchBuilder;
@@ -11,20 +11,20 @@ use crate::support::*;
 
 /// A corruption of one file.
 #[derive(Debug, Clone)]
-enum Damage {
+enum Corruption {
     Flip { file: u16, at: u32, with: u8 },
-    Cut { file: u16, at: u32 },
-    Lose { file: u16 },
+    Truncate { file: u16, at: u32 },
+    Delete { file: u16 },
     Garbage { file: u16, bytes: Vec<u8> },
 }
 
-fn damage() -> impl Strategy<Value = Damage> {
+fn damage() -> impl Strategy<Value = Corruption> {
     prop_oneof![
-        4 => (any::<u16>(), any::<u32>(), 1..=255_u8).prop_map(|(file, at, with)| Damage::Flip { file, at, with }),
-        2 => (any::<u16>(), any::<u32>()).prop_map(|(file, at)| Damage::Cut { file, at }),
-        1 => any::<u16>().prop_map(|file| Damage::Lose { file }),
+        4 => (any::<u16>(), any::<u32>(), 1..=255_u8).prop_map(|(file, at, with)| Corruption::Flip { file, at, with }),
+        2 => (any::<u16>(), any::<u32>()).prop_map(|(file, at)| Corruption::Truncate { file, at }),
+        1 => any::<u16>().prop_map(|file| Corruption::Delete { file }),
         1 => (any::<u16>(), prop::collection::vec(any::<u8>(), 0..200))
-            .prop_map(|(file, bytes)| Damage::Garbage { file, bytes }),
+            .prop_map(|(file, bytes)| Corruption::Garbage { file, bytes }),
     ]
 }
 
@@ -41,7 +41,7 @@ fn fill(disk: &mut dyn Disk, log: &mut Log) {
 
 /// Returns whether a byte of a log file is part of a base offset or leader epoch. As in Kafka, the
 /// CRC does not cover these fields.
-fn is_unguarded(bytes: &[u8], at: usize) -> bool {
+fn is_outside_crc(bytes: &[u8], at: usize) -> bool {
     let mut start = 0;
     while let Some(header) = klamm_wire::BatchHeader::read(&bytes[start..]) {
         let end = start + header.size();
@@ -54,36 +54,36 @@ fn is_unguarded(bytes: &[u8], at: usize) -> bool {
 }
 
 /// Applies the corruption and returns the name of the affected file.
-fn apply(disk: &mut dyn Disk, damage: &Damage) -> String {
+fn apply(disk: &mut dyn Disk, damage: &Corruption) -> String {
     let names: Vec<_> = disk.list("logs/t-0").unwrap().into_iter().map(|e| e.name).collect();
     let pick = |file: u16| names[usize::from(file) % names.len()].clone();
     let path = |name: &str| format!("logs/t-0/{name}");
     match damage {
-        Damage::Flip { file, at, with } => {
+        Corruption::Flip { file, at, with } => {
             let name = pick(*file);
             let mut bytes = disk.read_file(&path(&name)).unwrap().unwrap();
             if !bytes.is_empty() {
                 let at = *at as usize % bytes.len();
-                if !(name.ends_with(".log") && is_unguarded(&bytes, at)) {
+                if !(name.ends_with(".log") && is_outside_crc(&bytes, at)) {
                     bytes[at] ^= with;
                 }
             }
             disk.write_file(&path(&name), &bytes).unwrap();
             name
         }
-        Damage::Cut { file, at } => {
+        Corruption::Truncate { file, at } => {
             let name = pick(*file);
             let mut bytes = disk.read_file(&path(&name)).unwrap().unwrap();
             bytes.truncate(*at as usize % (bytes.len() + 1));
             disk.write_file(&path(&name), &bytes).unwrap();
             name
         }
-        Damage::Lose { file } => {
+        Corruption::Delete { file } => {
             let name = pick(*file);
             disk.delete(&path(&name)).unwrap();
             name
         }
-        Damage::Garbage { file, bytes } => {
+        Corruption::Garbage { file, bytes } => {
             let name = pick(*file);
             disk.write_file(&path(&name), bytes).unwrap();
             name
@@ -92,7 +92,7 @@ fn apply(disk: &mut dyn Disk, damage: &Damage) -> String {
 }
 
 /// Calls every read operation to check that none panics.
-fn poke(log: &Log, disk: &dyn Disk) {
+fn exercise_reads(log: &Log, disk: &dyn Disk) {
     let (start, end) = (log.log_start_offset(), log.log_end_offset());
     // If the last batch's offset delta is corrupt and recovery is skipped, the log end offset can
     // be billions of offsets away.
@@ -109,7 +109,7 @@ fn poke(log: &Log, disk: &dyn Disk) {
     let _ = log.verify(disk);
 }
 
-fn recover(disk: &mut dyn Disk, damages: &[Damage]) {
+fn recover(disk: &mut dyn Disk, damages: &[Corruption]) {
     let config = config(&[("internal.segment.bytes", "700"), ("index.interval.bytes", "100")]);
     let mut log = open(disk, config.clone());
     fill(disk, &mut log);
@@ -117,14 +117,14 @@ fn recover(disk: &mut dyn Disk, damages: &[Damage]) {
     let producers = log.active_producers();
     disk.crash();
     let damaged: Vec<_> = damages.iter().map(|damage| apply(disk, damage)).collect();
-    let mut log = Log::open(disk, "logs/t-0", config, LogLimits::default(), OpenLog::default(), NOW).unwrap();
-    poke(&log, disk);
+    let mut log = Log::open(disk, "logs/t-0", config, LogLimits::default(), LogOpenOptions::default(), NOW).unwrap();
+    exercise_reads(&log, disk);
     let after = all(&log, disk, 4096);
     assert_eq!(log.verify(disk).unwrap(), Vec::<String>::new());
     if damaged.iter().all(|name| !name.ends_with(".log")) {
         assert_eq!(after, before, "all batches survive");
         assert_eq!(log.active_producers(), producers);
-    } else if damages.len() == 1 && !matches!(damages[0], Damage::Lose { .. }) {
+    } else if damages.len() == 1 && !matches!(damages[0], Corruption::Delete { .. }) {
         assert!(before.starts_with(&after), "the remaining records are a prefix of the original ones");
     }
     // The log accepts new appends.
@@ -137,13 +137,13 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 200, ..ProptestConfig::default() })]
 
     #[test]
-    fn recovery_leaves_a_log_that_holds(damages in prop::collection::vec(damage(), 1..4)) {
+    fn recovery_from_corruption_leaves_consistent_log(damages in prop::collection::vec(damage(), 1..4)) {
         recover(&mut MemoryDisk::new(), &damages);
     }
 
     /// Simulates bit rot that recovery does not detect.
     #[test]
-    fn reading_damaged_batches_does_not_panic(damages in prop::collection::vec(damage(), 1..4)) {
+    fn reading_corrupt_batches_does_not_panic(damages in prop::collection::vec(damage(), 1..4)) {
         let mut disk = MemoryDisk::new();
         let config = config(&[("internal.segment.bytes", "700"), ("index.interval.bytes", "100")]);
         let mut log = open(&mut disk, config.clone());
@@ -153,13 +153,13 @@ proptest! {
             apply(&mut disk, damage);
         }
         // After a clean shutdown, recovery is skipped.
-        let clean = OpenLog { clean_shutdown: true, recovery_point: 80, ..OpenLog::default() };
+        let clean = LogOpenOptions { clean_shutdown: true, recovery_point: 80, ..LogOpenOptions::default() };
         let log = Log::open(&mut disk, "logs/t-0", config, LogLimits::default(), clean, NOW).unwrap();
-        poke(&log, &disk);
+        exercise_reads(&log, &disk);
     }
 
     #[test]
-    fn a_directory_of_garbage_opens(files in prop::collection::vec(("[a-z.0-9-]{1,30}", prop::collection::vec(any::<u8>(), 0..100)), 0..10)) {
+    fn opening_directory_of_garbage_does_not_panic(files in prop::collection::vec(("[a-z.0-9-]{1,30}", prop::collection::vec(any::<u8>(), 0..100)), 0..10)) {
         let mut disk = MemoryDisk::new();
         disk.create_dir("logs/t-0").unwrap();
         for (name, bytes) in &files {
@@ -175,7 +175,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 40, ..ProptestConfig::default() })]
 
     #[test]
-    fn recovery_leaves_files_that_hold(damages in prop::collection::vec(damage(), 1..4)) {
+    fn recovery_from_corruption_leaves_consistent_log_on_file_disk(damages in prop::collection::vec(damage(), 1..4)) {
         let dir = tempfile::tempdir().unwrap();
         recover(&mut FileDisk::open(dir.path()).unwrap(), &damages);
     }

@@ -11,14 +11,14 @@ pub(super) type Files = SortedMap<String, Vec<u8>>;
 /// Directories that have not been created yet, by path, with their files. Any other operation on
 /// such a directory must first [take](Self::take) it and create it.
 #[derive(Debug, Default)]
-pub(super) struct Unmade(SortedMap<String, Files>);
+pub(super) struct PendingDirs(SortedMap<String, Files>);
 
 /// Splits a path into its directory and file name.
 fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or((".", path))
 }
 
-impl Unmade {
+impl PendingDirs {
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

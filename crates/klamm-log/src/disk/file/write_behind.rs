@@ -5,48 +5,48 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::hands::{Hands, Step};
-use super::unmade::Unmade;
+use super::executor::{FileOpExecutor, FileOp};
+use super::pending_dirs::PendingDirs;
 use crate::disk::DiskError;
 
 /// The number of bytes written in one batch before their buffers are released.
-const PIECE: u64 = 4 << 20;
+const WRITE_BATCH_BYTES: u64 = 4 << 20;
 
 /// A FIFO queue of file operations. Any thread can [execute](Self::execute_through) them. They run
 /// one at a time, so the files always reflect a state that the disk was in at some point.
 #[derive(Debug)]
-pub(super) struct Behind {
+pub(super) struct WriteBehindQueue {
     root: PathBuf,
     queue: Mutex<Queue>,
-    hands: Mutex<Hands>,
+    executor: Mutex<FileOpExecutor>,
     /// The number of completed operations.
     done: AtomicU64,
 }
 
 #[derive(Debug, Default)]
 struct Queue {
-    steps: VecDeque<Step>,
+    ops: VecDeque<FileOp>,
     /// The number of operations ever queued, which is also the number of the last one.
     pushed: u64,
     /// The memory used by queued and running operations, in bytes.
     bytes: u64,
-    unmade: Unmade,
+    pending_dirs: PendingDirs,
     /// The number of the last operation that creates a directory. Files added to a pending
     /// directory exist once it completes.
-    made: u64,
+    last_mkdir_op: u64,
     /// Whether a job is creating the pending directories.
-    making: bool,
+    creating_dirs: bool,
     /// Errors that have not been reported yet.
     errors: VecDeque<DiskError>,
 }
 
 /// A snapshot of the queue, used to decide which jobs to create.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Ahead {
+pub(super) struct QueueStatus {
     /// The number of the last queued operation.
     pub(super) pushed: u64,
     /// Whether there are pending directories that no job is creating.
-    pub(super) unmade: bool,
+    pub(super) needs_dir_job: bool,
     /// Whether there is an unreported error.
     pub(super) failed: bool,
 }
@@ -56,40 +56,40 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Queue {
-    fn push(&mut self, step: Step) -> u64 {
-        self.bytes += step.bytes();
+    fn push(&mut self, op: FileOp) -> u64 {
+        self.bytes += op.bytes();
         self.pushed += 1;
-        if matches!(step, Step::MakeDir { .. }) {
-            self.made = self.pushed;
+        if matches!(op, FileOp::CreateDir { .. }) {
+            self.last_mkdir_op = self.pushed;
         }
-        self.steps.push_back(step);
+        self.ops.push_back(op);
         self.pushed
     }
 
     /// Queues the creation of the pending directories that an operation on `path` needs.
-    fn reach(&mut self, path: &str) {
-        for (dir, files) in self.unmade.take(path) {
-            self.push(Step::MakeDir { dir, files });
+    fn queue_required_dirs(&mut self, path: &str) {
+        for (dir, files) in self.pending_dirs.take(path) {
+            self.push(FileOp::CreateDir { dir, files });
         }
     }
 
     /// Removes the next batch of operations: about [`WRITE_BATCH_BYTES`], and none after number
     /// `through`.
-    fn next(&mut self, done: u64, through: u64) -> Vec<Step> {
-        let most = usize::try_from(through.saturating_sub(done)).unwrap_or(usize::MAX).min(self.steps.len());
+    fn next_batch(&mut self, done: u64, through: u64) -> Vec<FileOp> {
+        let limit = usize::try_from(through.saturating_sub(done)).unwrap_or(usize::MAX).min(self.ops.len());
         let mut bytes = 0;
-        let full = self.steps.iter().take(most).position(|step| {
-            bytes += step.bytes();
-            bytes >= PIECE
+        let full = self.ops.iter().take(limit).position(|op| {
+            bytes += op.bytes();
+            bytes >= WRITE_BATCH_BYTES
         });
-        self.steps.drain(..full.map_or(most, |last| last + 1)).collect()
+        self.ops.drain(..full.map_or(limit, |last| last + 1)).collect()
     }
 }
 
-impl Behind {
+impl WriteBehindQueue {
     pub(super) fn new(root: PathBuf) -> Self {
         Self {
-            hands: Mutex::new(Hands::new(root.clone())),
+            executor: Mutex::new(FileOpExecutor::new(root.clone())),
             root,
             queue: Mutex::default(),
             done: AtomicU64::new(0),
@@ -101,37 +101,37 @@ impl Behind {
     }
 
     /// Queues an operation on `path` and returns its number.
-    pub(super) fn push(&self, path: &str, step: Step) -> u64 {
+    pub(super) fn push(&self, path: &str, op: FileOp) -> u64 {
         let mut queue = lock(&self.queue);
-        queue.reach(path);
-        queue.push(step)
+        queue.queue_required_dirs(path);
+        queue.push(op)
     }
 
     /// Queues an operation that has no path.
-    pub(super) fn push_alone(&self, step: Step) -> u64 {
-        lock(&self.queue).push(step)
+    pub(super) fn push_without_path(&self, op: FileOp) -> u64 {
+        lock(&self.queue).push(op)
     }
 
     /// Queues the creation of the pending directories that must exist before `path` is created.
-    pub(super) fn reach(&self, path: &str) {
-        lock(&self.queue).reach(path);
+    pub(super) fn queue_required_dirs(&self, path: &str) {
+        lock(&self.queue).queue_required_dirs(path);
     }
 
     /// Adds a pending directory. It is created when an operation needs it, or else in the
     /// background.
     pub(super) fn add_dir(&self, dir: &str) {
-        lock(&self.queue).unmade.add(dir);
+        lock(&self.queue).pending_dirs.add(dir);
     }
 
     /// Adds a file to a pending directory. Returns `false` if the file's directory is not pending.
-    pub(super) fn write_unmade(&self, path: &str, contents: &[u8]) -> bool {
-        lock(&self.queue).unmade.write(path, contents)
+    pub(super) fn write_in_pending_dir(&self, path: &str, contents: &[u8]) -> bool {
+        lock(&self.queue).pending_dirs.write(path, contents)
     }
 
-    pub(super) fn ahead(&self) -> Ahead {
+    pub(super) fn status(&self) -> QueueStatus {
         let queue = lock(&self.queue);
-        let unmade = !queue.making && !queue.unmade.is_empty();
-        Ahead { pushed: queue.pushed, unmade, failed: !queue.errors.is_empty() }
+        let needs_dir_job = !queue.creating_dirs && !queue.pending_dirs.is_empty();
+        QueueStatus { pushed: queue.pushed, needs_dir_job, failed: !queue.errors.is_empty() }
     }
 
     /// Returns the number of the last completed operation.
@@ -140,24 +140,24 @@ impl Behind {
     }
 
     /// Returns the approximate memory used by queued operations, in bytes.
-    pub(super) fn waiting(&self) -> u64 {
+    pub(super) fn queued_bytes(&self) -> u64 {
         lock(&self.queue).bytes
     }
 
     /// Executes the operations up to number `through`, or waits until another thread has.
-    pub(super) fn perform(&self, through: u64) {
+    pub(super) fn execute_through(&self, through: u64) {
         if self.done() >= through {
             return;
         }
-        let mut hands = lock(&self.hands);
+        let mut executor = lock(&self.executor);
         while self.done() < through {
-            let steps = lock(&self.queue).next(self.done(), through);
-            if steps.is_empty() {
+            let ops = lock(&self.queue).next_batch(self.done(), through);
+            if ops.is_empty() {
                 // Another thread panicked while executing them.
                 return;
             }
-            let (count, bytes) = (steps.len() as u64, steps.iter().map(Step::bytes).sum::<u64>());
-            let errors = hands.take(steps);
+            let (count, bytes) = (ops.len() as u64, ops.iter().map(FileOp::bytes).sum::<u64>());
+            let errors = executor.execute_all(ops);
             let mut queue = lock(&self.queue);
             queue.bytes -= bytes;
             queue.errors.extend(errors);
@@ -166,47 +166,47 @@ impl Behind {
     }
 
     /// Like [`WriteBehindQueue::execute_through`], but also returns the oldest unreported error.
-    pub(super) fn work(&self, through: u64) -> Result<(), DiskError> {
-        self.perform(through);
+    pub(super) fn execute_and_take_error(&self, through: u64) -> Result<(), DiskError> {
+        self.execute_through(through);
         lock(&self.queue).errors.pop_front().map_or(Ok(()), Err)
     }
 
     /// Sets whether a job is going to [create](Self::create_pending_dirs) the pending directories.
-    pub(super) fn set_making(&self, making: bool) {
-        lock(&self.queue).making = making;
+    pub(super) fn set_creating_dirs(&self, creating_dirs: bool) {
+        lock(&self.queue).creating_dirs = creating_dirs;
     }
 
     /// Creates up to `count` pending directories in the background.
-    pub(super) fn make_some(&self, count: usize) -> Result<(), DiskError> {
+    pub(super) fn create_pending_dirs(&self, count: usize) -> Result<(), DiskError> {
         for _ in 0..count {
             let mut queue = lock(&self.queue);
-            let Some((dir, files)) = queue.unmade.take_first() else { break };
-            let made = queue.push(Step::MakeDir { dir, files });
+            let Some((dir, files)) = queue.pending_dirs.take_first() else { break };
+            let last_mkdir_op = queue.push(FileOp::CreateDir { dir, files });
             drop(queue);
-            self.perform(made);
+            self.execute_through(last_mkdir_op);
         }
-        self.set_making(false);
-        self.work(0)
+        self.set_creating_dirs(false);
+        self.execute_and_take_error(0)
     }
 
     /// Executes the operations that affect `path`, so that the real file matches the disk's view of
     /// it.
-    pub(super) fn settle(&self, path: &str, through: u64) {
+    pub(super) fn complete_pending_ops(&self, path: &str, through: u64) {
         let mut queue = lock(&self.queue);
-        queue.reach(path);
-        let made = queue.made;
+        queue.queue_required_dirs(path);
+        let last_mkdir_op = queue.last_mkdir_op;
         drop(queue);
-        self.perform(through.max(made));
+        self.execute_through(through.max(last_mkdir_op));
     }
 
     /// Executes all operations and creates all pending directories.
     pub(super) fn finish(&self) {
         let mut queue = lock(&self.queue);
-        while let Some((dir, files)) = queue.unmade.take_first() {
-            queue.push(Step::MakeDir { dir, files });
+        while let Some((dir, files)) = queue.pending_dirs.take_first() {
+            queue.push(FileOp::CreateDir { dir, files });
         }
         let pushed = queue.pushed;
         drop(queue);
-        self.perform(pushed);
+        self.execute_through(pushed);
     }
 }

@@ -12,7 +12,7 @@ use crate::origin::AppendOrigin;
 
 /// A batch received from the leader.
 #[derive(Debug, Clone, Copy)]
-struct Received {
+struct ReceivedBatch {
     header: BatchHeader,
     /// The batch's byte position across all slices.
     start: usize,
@@ -33,7 +33,7 @@ impl Log {
         leader_epoch: i32,
         now_ms: i64,
     ) -> Result<LogAppendInfo, AppendError> {
-        let batches = self.receive(records, leader_epoch)?;
+        let batches = self.analyze_and_validate_records(records, leader_epoch)?;
         let mut info = LogAppendInfo {
             first_offset: -1,
             last_offset: -1,
@@ -79,9 +79,9 @@ impl Log {
     }
 
     /// Finds the complete batches in `records` and checks that their offsets increase.
-    fn receive(&self, records: &[Bytes], leader_epoch: i32) -> Result<Vec<Received>, AppendError> {
+    fn analyze_and_validate_records(&self, records: &[Bytes], leader_epoch: i32) -> Result<Vec<ReceivedBatch>, AppendError> {
         let total: usize = records.iter().map(Bytes::len).sum();
-        let mut slices = Slices::new(records);
+        let mut slices = SliceCursor::new(records);
         let mut batches = Vec::new();
         let mut start = 0;
         let mut last_offset = -1;
@@ -91,8 +91,8 @@ impl Log {
                 return Err(AppendError::new(ErrorCode::CorruptMessage, message));
             }
             let size = header.size();
-            let offsets_hold = header.base_offset >= 0 && header.last_offset_delta >= 0;
-            if size < HEADER_LEN || !offsets_hold || header.last_offset() == i64::MAX {
+            let offsets_valid = header.base_offset >= 0 && header.last_offset_delta >= 0;
+            if size < HEADER_LEN || !offsets_valid || header.last_offset() == i64::MAX {
                 let message = format!("Record batch at offset {} has a corrupt header", header.base_offset);
                 return Err(AppendError::new(ErrorCode::CorruptMessage, message));
             }
@@ -111,16 +111,16 @@ impl Log {
                 return Err(AppendError::new(ErrorCode::CorruptMessage, message));
             }
             last_offset = header.last_offset();
-            batches.push(Received { header, start });
+            batches.push(ReceivedBatch { header, start });
             start += size;
             slices.skip(size);
         }
         Ok(batches)
     }
 
-    fn assign_epochs(&mut self, disk: &mut dyn Disk, batches: &[Received]) -> Result<(), LogError> {
+    fn assign_epochs(&mut self, disk: &mut dyn Disk, batches: &[ReceivedBatch]) -> Result<(), LogError> {
         let mut changed = false;
-        for Received { header, .. } in batches {
+        for ReceivedBatch { header, .. } in batches {
             changed |= self.leader_epochs.assign(header.partition_leader_epoch, header.base_offset);
         }
         if changed {
@@ -134,7 +134,7 @@ impl Log {
         &mut self,
         disk: &mut dyn Disk,
         records: &[Bytes],
-        batches: &[Received],
+        batches: &[ReceivedBatch],
         now_ms: i64,
     ) -> Result<(), LogError> {
         let (Some(first), Some(last)) = (batches.first(), batches.last()) else { return Ok(()) };
@@ -148,20 +148,20 @@ impl Log {
         if first.start == 0 && bytes == records.iter().map(Bytes::len).sum() {
             self.active_mut().append(disk, records, appended, interval, now_ms)?;
         } else {
-            let cut = cut(records, first.start, bytes);
-            self.active_mut().append(disk, &cut, appended, interval, now_ms)?;
+            let subslices = subslices(records, first.start, bytes);
+            self.active_mut().append(disk, &subslices, appended, interval, now_ms)?;
         }
         self.log_end_offset = last_offset + 1;
-        for Received { header, start } in batches.iter().filter(|b| b.header.has_producer_id()) {
+        for ReceivedBatch { header, start } in batches.iter().filter(|b| b.header.has_producer_id()) {
             let batch =
                 producer_batch(header, || read_marker(&gather(records, *start, header.size(), *header)));
-            self.take_in(disk, &batch)?;
+            self.update_producer_state(disk, &batch)?;
         }
         Ok(())
     }
 
     /// Updates the producer state with a batch that is already in the log.
-    pub(crate) fn take_in(
+    pub(crate) fn update_producer_state(
         &mut self,
         disk: &mut dyn Disk,
         batch: &crate::producer_state::ProducerBatch,
@@ -188,26 +188,26 @@ fn unexpected_offset(info: &LogAppendInfo, log_end_offset: i64) -> AppendError {
 }
 
 /// A cursor over several slices that treats them as one buffer.
-struct Slices<'a> {
+struct SliceCursor<'a> {
     parts: &'a [Bytes],
     /// The position in the first slice.
-    at: usize,
+    position: usize,
 }
 
-impl<'a> Slices<'a> {
+impl<'a> SliceCursor<'a> {
     const fn new(parts: &'a [Bytes]) -> Self {
-        Self { parts, at: 0 }
+        Self { parts, position: 0 }
     }
 
     /// Returns the batch header at the cursor, or `None` if too few bytes remain.
     fn header(&self) -> Option<BatchHeader> {
         let first = self.parts.first()?;
-        if let Some(header) = BatchHeader::read(&first[self.at..]) {
+        if let Some(header) = BatchHeader::read(&first[self.position..]) {
             return Some(header);
         }
         let mut buffer = [0; HEADER_LEN];
         let mut filled = 0;
-        let mut at = self.at;
+        let mut at = self.position;
         for part in self.parts {
             let take = (part.len() - at).min(HEADER_LEN - filled);
             buffer[filled..filled + take].copy_from_slice(&part[at..at + take]);
@@ -222,20 +222,20 @@ impl<'a> Slices<'a> {
 
     fn skip(&mut self, mut len: usize) {
         while let Some(part) = self.parts.first() {
-            let left = part.len() - self.at;
+            let left = part.len() - self.position;
             if len < left {
-                self.at += len;
+                self.position += len;
                 return;
             }
             len -= left;
-            self.at = 0;
+            self.position = 0;
             self.parts = &self.parts[1..];
         }
     }
 }
 
 /// Returns the `len` bytes at `start` as subslices, without copying.
-fn cut(records: &[Bytes], start: usize, len: usize) -> Vec<Bytes> {
+fn subslices(records: &[Bytes], start: usize, len: usize) -> Vec<Bytes> {
     let mut out = Vec::with_capacity(records.len());
     let (mut skip, mut left) = (start, len);
     for part in records {
@@ -258,7 +258,7 @@ fn cut(records: &[Bytes], start: usize, len: usize) -> Vec<Bytes> {
 /// batches and CRC verification.
 fn gather(records: &[Bytes], start: usize, size: usize, header: BatchHeader) -> RecordBatch {
     let mut bytes = BytesMut::with_capacity(size);
-    for part in cut(records, start, size) {
+    for part in subslices(records, start, size) {
         bytes.extend_from_slice(&part);
     }
     let mut head = bytes.freeze();

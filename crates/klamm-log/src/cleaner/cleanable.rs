@@ -23,8 +23,8 @@ impl Log {
         let too_new = dirty_closed.iter().find(too_new).map_or(i64::MAX, |s| s.base_offset);
         let limit = self.last_stable_offset().min(active).min(too_new).max(dirty);
         // Only whole segments are compacted, so exclude the segment that contains the limit.
-        let holds_limit = self.floor_segment(limit).map_or(active, |at| self.segments[at].base_offset);
-        let uncleanable = holds_limit.min(active);
+        let limit_segment_base = self.floor_segment(limit).map_or(active, |at| self.segments[at].base_offset);
+        let uncleanable = limit_segment_base.min(active);
         let size = |from: i64, to: i64| -> u64 {
             let within = self.segments.iter().filter(|s| s.base_offset >= from && s.base_offset < to);
             within.map(Segment::size).sum()

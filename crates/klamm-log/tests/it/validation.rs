@@ -1,7 +1,7 @@
 //! Validation and rewriting of batches on the leader.
 
 use klamm_log::{
-    AppendError, AppendOrigin, FetchIsolation, LogAppendInfo, LogConfig, MemoryDisk, RecordIssue,
+    AppendError, AppendOrigin, FetchIsolation, LogAppendInfo, LogConfig, MemoryDisk, RecordError,
 };
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::builder::BatchBuilder;
@@ -11,7 +11,7 @@ use klamm_wire::{ErrorCode, RecordBatch};
 
 use crate::support::*;
 
-fn lead(
+fn append_and_read_back(
     pairs: &[(&str, &str)],
     batch: &InspectedBatch,
 ) -> (Result<LogAppendInfo, AppendError>, Vec<RecordBatch>) {
@@ -23,9 +23,9 @@ fn lead(
 }
 
 #[test]
-fn log_append_time_stamps_the_batch() {
+fn log_append_time_overwrites_batch_timestamp() {
     let sent = batch(&[(5, "a"), (NOW + 9, "b")]);
-    let (info, stored) = lead(&[("message.timestamp.type", "LogAppendTime")], &sent);
+    let (info, stored) = append_and_read_back(&[("message.timestamp.type", "LogAppendTime")], &sent);
     assert_eq!(info.unwrap().log_append_time, NOW);
     assert!(stored[0].crc_holds() && stored[0].header.is_log_append_time());
     assert_eq!((stored[0].header.max_timestamp, stored[0].header.partition_leader_epoch), (NOW, 4));
@@ -33,70 +33,70 @@ fn log_append_time_stamps_the_batch() {
 }
 
 #[test]
-fn a_wrong_max_timestamp_is_put_right() {
+fn incorrect_max_timestamp_is_corrected() {
     let mut sent = batch(&[(NOW, "a"), (NOW - 7, "b")]);
     sent.batch = sent.batch.with_max_timestamp(false, NOW + 1000);
-    let (info, stored) = lead(&[], &sent);
+    let (info, stored) = append_and_read_back(&[], &sent);
     assert_eq!(info.unwrap().max_timestamp, NOW);
     assert!(stored[0].crc_holds());
     assert_eq!(stored[0].header.max_timestamp, NOW);
 }
 
 #[test]
-fn timestamps_too_far_from_the_clock_are_named() {
+fn out_of_range_timestamps_are_reported_as_record_errors() {
     let hour = 3_600_000;
     let sent = batch(&[(NOW, "a"), (NOW + hour + 1, "b"), (NOW + hour, "c")]);
-    let error = lead(&[], &sent).0.unwrap_err();
+    let error = append_and_read_back(&[], &sent).0.unwrap_err();
     assert_eq!(error.code, ErrorCode::InvalidTimestamp);
-    assert_eq!(error.record_issues.iter().map(|i| i.batch_index).collect::<Vec<_>>(), [1]);
+    assert_eq!(error.record_errors.iter().map(|i| i.batch_index).collect::<Vec<_>>(), [1]);
     let before = [("message.timestamp.before.max.ms", "10")];
-    assert_eq!(lead(&before, &batch(&[(NOW - 10, "a")])).0.map(|i| i.records), Ok(1));
-    let error = lead(&before, &batch(&[(NOW, "a"), (NOW - 11, "b")])).0.unwrap_err();
-    assert_eq!((error.code, error.record_issues[0].batch_index), (ErrorCode::InvalidTimestamp, 1));
+    assert_eq!(append_and_read_back(&before, &batch(&[(NOW - 10, "a")])).0.map(|i| i.records), Ok(1));
+    let error = append_and_read_back(&before, &batch(&[(NOW, "a"), (NOW - 11, "b")])).0.unwrap_err();
+    assert_eq!((error.code, error.record_errors[0].batch_index), (ErrorCode::InvalidTimestamp, 1));
     let any = [("message.timestamp.type", "LogAppendTime")];
-    assert!(lead(&any, &batch(&[(0, "a")])).0.is_ok(), "LogAppendTime ignores the producer's timestamp");
+    assert!(append_and_read_back(&any, &batch(&[(0, "a")])).0.is_ok(), "LogAppendTime ignores the producer's timestamp");
 }
 
 #[test]
-fn a_producer_must_not_set_log_append_time() {
+fn batch_with_log_append_time_attribute_is_rejected() {
     let mut builder = BatchBuilder::new().log_append_time(NOW);
     builder.push(NOW, None, Some(b"a"), &[]);
-    let error = lead(&[("message.timestamp.type", "LogAppendTime")], &inspected(builder)).0.unwrap_err();
+    let error = append_and_read_back(&[("message.timestamp.type", "LogAppendTime")], &inspected(builder)).0.unwrap_err();
     assert_eq!(error.code, ErrorCode::InvalidTimestamp);
 }
 
 #[test]
-fn a_compacted_log_wants_keys() {
+fn compacted_log_rejects_records_without_key() {
     let mut builder = BatchBuilder::new();
     builder.push(NOW, Some(b"k"), Some(b"a"), &[]);
     builder.push(NOW, None, Some(b"b"), &[]);
     let sent = inspected(builder);
-    let error = lead(&[("cleanup.policy", "compact,delete")], &sent).0.unwrap_err();
-    assert_eq!((error.code, error.record_issues[0].batch_index), (ErrorCode::InvalidRecord, 1));
-    assert!(lead(&[], &sent).0.is_ok());
+    let error = append_and_read_back(&[("cleanup.policy", "compact,delete")], &sent).0.unwrap_err();
+    assert_eq!((error.code, error.record_errors[0].batch_index), (ErrorCode::InvalidRecord, 1));
+    assert!(append_and_read_back(&[], &sent).0.is_ok());
 }
 
 #[test]
-fn bad_timestamps_outweigh_missing_keys_and_both_are_named() {
+fn invalid_timestamp_takes_precedence_over_missing_key_and_both_are_reported() {
     let pairs = [("cleanup.policy", "compact"), ("message.timestamp.before.max.ms", "10")];
-    let refused = |records: &[(i64, Option<&[u8]>)]| {
+    let rejection = |records: &[(i64, Option<&[u8]>)]| {
         let mut builder = BatchBuilder::new();
         for (timestamp, key) in records {
             builder.push(*timestamp, *key, Some(b"v"), &[]);
         }
-        let error = lead(&pairs, &inspected(builder)).0.unwrap_err();
-        let named = |i: &RecordIssue| (i.batch_index, i.message.contains("without key"));
-        (error.code, error.record_issues.iter().map(named).collect::<Vec<_>>())
+        let error = append_and_read_back(&pairs, &inspected(builder)).0.unwrap_err();
+        let summarize = |i: &RecordError| (i.batch_index, i.message.contains("without key"));
+        (error.code, error.record_errors.iter().map(summarize).collect::<Vec<_>>())
     };
     let key: Option<&[u8]> = Some(b"k");
-    let both = refused(&[(NOW, None), (NOW, key), (NOW - 11, key)]);
+    let both = rejection(&[(NOW, None), (NOW, key), (NOW - 11, key)]);
     assert_eq!(both, (ErrorCode::InvalidTimestamp, vec![(0, true), (2, false)]));
     // The timestamp of a record without a key is not checked.
-    assert_eq!(refused(&[(NOW - 11, None), (NOW, key)]), (ErrorCode::InvalidRecord, vec![(0, true)]));
+    assert_eq!(rejection(&[(NOW - 11, None), (NOW, key)]), (ErrorCode::InvalidRecord, vec![(0, true)]));
 }
 
 #[test]
-fn a_compressed_record_is_bounded_by_its_size_when_it_is_not() {
+fn compressed_record_is_limited_by_decompressed_size() {
     let sized = |codec, values: &[usize]| {
         let mut builder = BatchBuilder::new().compression(codec, None);
         for size in values {
@@ -108,10 +108,10 @@ fn a_compressed_record_is_bounded_by_its_size_when_it_is_not() {
     let pairs = [("max.decompressed.message.bytes", &*limit.to_string())];
     for codec in Compression::ALL {
         assert!(
-            lead(&pairs, &sized(codec, &[300, 100, 300])).0.is_ok(),
+            append_and_read_back(&pairs, &sized(codec, &[300, 100, 300])).0.is_ok(),
             "{codec:?}: the limit applies per record"
         );
-        let larger = lead(&pairs, &sized(codec, &[1, 301])).0;
+        let larger = append_and_read_back(&pairs, &sized(codec, &[1, 301])).0;
         assert_eq!(larger.is_ok(), codec == Compression::None);
         if let Err(error) = larger {
             assert_eq!(error.code, ErrorCode::InvalidRecord);
@@ -123,32 +123,32 @@ fn a_compressed_record_is_bounded_by_its_size_when_it_is_not() {
 /// A batch of a few kilobytes can contain millions of records without keys, and each record error
 /// is larger than the record itself.
 #[test]
-fn of_many_records_at_fault_some_are_named() {
+fn number_of_record_errors_is_capped() {
     for codec in Compression::ALL {
         let mut builder = BatchBuilder::new().compression(codec, None);
         for _ in 0..200_000 {
             builder.push(NOW, None, None, &[]);
         }
         let pairs = [("cleanup.policy", "compact"), ("max.message.bytes", "10000000")];
-        let error = lead(&pairs, &inspected(builder)).0.unwrap_err();
-        assert_eq!(error.record_issues.len(), 1_000, "{codec:?}");
+        let error = append_and_read_back(&pairs, &inspected(builder)).0.unwrap_err();
+        assert_eq!(error.record_errors.len(), 1_000, "{codec:?}");
         assert!(error.message.contains("due to 200000 record errors"), "{}", error.message);
     }
 }
 
 #[test]
-fn a_batch_above_the_limit_is_too_large() {
+fn oversized_batch_is_rejected() {
     let sent = batch(&[(NOW, "0123456789")]);
     let size = sent.batch.size();
-    assert!(lead(&[("max.message.bytes", &size.to_string())], &sent).0.is_ok());
-    let error = lead(&[("max.message.bytes", &(size - 1).to_string())], &sent).0.unwrap_err();
+    assert!(append_and_read_back(&[("max.message.bytes", &size.to_string())], &sent).0.is_ok());
+    let error = append_and_read_back(&[("max.message.bytes", &(size - 1).to_string())], &sent).0.unwrap_err();
     assert_eq!(error.code, ErrorCode::MessageTooLarge);
-    let error = lead(&[("internal.segment.bytes", &(size - 1).to_string())], &sent).0.unwrap_err();
+    let error = append_and_read_back(&[("internal.segment.bytes", &(size - 1).to_string())], &sent).0.unwrap_err();
     assert_eq!(error.code, ErrorCode::RecordListTooLarge);
 }
 
 #[test]
-fn compression_type_rewrites_what_differs() {
+fn compression_type_recompresses_only_other_codecs() {
     let names = ["uncompressed", "gzip", "snappy", "lz4", "zstd"];
     for source in Compression::ALL {
         let mut builder = BatchBuilder::new().compression(source, None).producer(5, 1, 9);
@@ -157,23 +157,23 @@ fn compression_type_rewrites_what_differs() {
         }
         let sent = inspected(builder);
         for (target, name) in Compression::ALL.into_iter().zip(names) {
-            let (info, stored) = lead(&[("compression.type", name)], &sent);
+            let (info, stored) = append_and_read_back(&[("compression.type", name)], &sent);
             assert_eq!(info.unwrap().last_offset, 19);
             let header = stored[0].header;
             assert!(stored[0].crc_holds());
             assert_eq!(header.compression(), Some(target));
             assert_eq!((header.producer_id, header.producer_epoch, header.base_sequence), (5, 1, 9));
-            let texts = |batch: &RecordBatch| batch.records(1 << 20).unwrap().bytes().clone();
-            assert_eq!(texts(&stored[0]), texts(&sent.batch));
+            let record_bytes = |batch: &RecordBatch| batch.records(1 << 20).unwrap().bytes().clone();
+            assert_eq!(record_bytes(&stored[0]), record_bytes(&sent.batch));
             assert_eq!(source == target, stored[0].body == sent.batch.body, "{source:?} to {target:?}");
         }
-        let (_, stored) = lead(&[("compression.type", "producer")], &sent);
+        let (_, stored) = append_and_read_back(&[("compression.type", "producer")], &sent);
         assert_eq!(stored[0].body, sent.batch.body);
     }
 }
 
 #[test]
-fn configuration_is_read_with_kafkas_defaults_and_limits() {
+fn config_uses_kafka_defaults_and_limits() {
     let config = |key: &str, value: &str| LogConfig::from_map(&[(key.to_owned(), value.to_owned())].into());
     let defaults = LogConfig::from_map(&klamm_sorted::SortedMap::new()).unwrap();
     assert_eq!(defaults, LogConfig::default());

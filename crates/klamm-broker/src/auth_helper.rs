@@ -10,7 +10,7 @@ pub(crate) fn take_unauthorized<T>(
     list: &mut Vec<T>,
     allows: impl Fn(&Authorizer, &T) -> bool,
 ) -> Vec<T> {
-    match authorizer.is_on() {
+    match authorizer.is_enforced() {
         true => list.extract_if(.., |item| !allows(authorizer, item)).collect(),
         false => Vec::new(),
     }
@@ -35,7 +35,7 @@ pub(crate) fn can_describe_topic(authorizer: &Authorizer, topic: &str) -> bool {
 /// `Describe` permission.
 pub(crate) fn cluster_operations(authorizer: &Authorizer) -> i32 {
     match authorizer.allows_cluster(AclOperation::Describe) {
-        true => authorizer.operations(ResourceType::Cluster, klamm_metadata::acl::CLUSTER_NAME),
+        true => authorizer.authorized_operations(ResourceType::Cluster, klamm_metadata::acl::CLUSTER_NAME),
         false => 0,
     }
 }

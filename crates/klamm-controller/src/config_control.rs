@@ -270,7 +270,7 @@ fn check_cordoned_log_dirs(
     let name = broker::CORDONED_LOG_DIRS.name();
     if resource.kind != ConfigResourceKind::Broker
         || &*record.name != name
-        || state.image.features.knows_cordoned_log_dirs()
+        || state.image.features.supports_cordoned_log_dirs()
     {
         return Ok(());
     }

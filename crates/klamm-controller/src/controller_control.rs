@@ -24,7 +24,7 @@ pub(crate) fn register(
     controller: &Controller,
     request: &ControllerRegistrationRequest,
 ) -> Result<MetadataRecord, ApiError> {
-    if !controller.state.image.features.knows_controllers() {
+    if !controller.state.image.features.supports_controller_registration() {
         let message = "The current MetadataVersion is too old to support controller registrations.";
         return Err(ApiError::new(ErrorCode::UnsupportedVersion, message));
     }
@@ -62,11 +62,11 @@ pub(crate) fn unregister(controller: &Controller, id: NodeId) -> Result<Vec<Meta
         let message = "Controller cannot unregister itself while it is active.";
         return Err(ApiError::new(ErrorCode::InvalidRequest, message));
     }
-    if !image.features.forgets_controllers() {
+    if !image.features.supports_controller_unregistration() {
         let message = "The current MetadataVersion is too old to support controller unregistration.";
         return Err(ApiError::new(ErrorCode::UnsupportedVersion, message));
     }
-    let implicitly_registered = match image.controllers.are_named() {
+    let implicitly_registered = match image.controllers.has_registrations() {
         true => SortedSet::new(),
         false => controller.quorum_nodes(),
     };

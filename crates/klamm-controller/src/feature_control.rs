@@ -64,7 +64,7 @@ pub(crate) fn bootstrap_records(
 /// Returns the records that lower each feature to the highest level that `release` supports, for a
 /// cluster that is restarted as an older release. Kafka would fail to start instead.
 pub(crate) fn downgrade_to_release(features: &FeaturesImage, release: KafkaVersion) -> impl Iterator<Item = MetadataRecord> {
-    let unsupported = features::above(features, release).into_iter();
+    let unsupported = features::unsupported_levels(features, release).into_iter();
     unsupported
         .map(|(name, feature_level)| MetadataRecord::FeatureLevel(FeatureLevelRecord { name, feature_level }))
 }

@@ -36,7 +36,7 @@ mod update_raft_voter;
 
 use klamm_log::LogError;
 use klamm_metadata::Authorizer;
-use klamm_metadata::answers::no_login;
+use klamm_metadata::handlers::illegal_sasl_state;
 use klamm_node::{Ctx, EventId, Incoming, Origin, ReplyTo, Timestamp};
 use klamm_wire::error_response::error_response;
 use klamm_wire::{ApiError, ErrorCode, Request, Response};
@@ -115,7 +115,7 @@ fn dispatch(controller: &mut Controller, ctx: &mut Ctx<'_>, mut incoming: Incomi
         Request::DescribeDelegationToken(_) | Request::DescribeUserScramCredentials(_) => {
             reject(ctx, &incoming, ErrorCode::UnknownServerError.into());
         }
-        Request::SaslHandshake(_) | Request::SaslAuthenticate(_) => reject(ctx, &incoming, no_login()),
+        Request::SaslHandshake(_) | Request::SaslAuthenticate(_) => reject(ctx, &incoming, illegal_sasl_state()),
         request if !requires_active_controller(request) => ctx.close(to),
         _ if !controller.is_active() => {
             reject(ctx, &incoming, not_controller_error(controller.raft.leader()));

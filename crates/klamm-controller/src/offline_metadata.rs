@@ -128,7 +128,7 @@ fn make_voters_static(disk: &mut dyn Disk, epoch: i32) -> Result<(), LogError> {
     let (mut manager, loaded) = LogManager::open(disk, settings, 0, &mut |_| Arc::clone(&config))?;
     let found = loaded.into_iter().find(|log| log.topic == METADATA_TOPIC && log.partition == 0);
     let Some(mut log) = found.map(|loaded| loaded.log) else { return Ok(()) };
-    let records = [QuorumImage::fixed_record()];
+    let records = [QuorumImage::static_voters_record()];
     let batch = control_batch(BatchBuilder::new(), 0, records).to_bytes();
     let inspected = inspect_batches(&batch).map_err(|error| LogError::Invalid(error.message))?;
     log.append_as_leader(disk, &inspected, epoch, 0, AppendOrigin::Raft).map_err(storage_error)?;

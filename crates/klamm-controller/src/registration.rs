@@ -67,7 +67,7 @@ impl Controller {
     pub(crate) fn maybe_register(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let (me, controllers) = (self.settings.node, &self.state.image.controllers);
         let own = self.registration.incarnation_id;
-        if !controllers.are_named() || controllers.get(me).is_some_and(|it| it.incarnation_id == own) {
+        if !controllers.has_registrations() || controllers.get(me).is_some_and(|it| it.incarnation_id == own) {
             self.registration.failures = 0;
             self.registration.retry_at = None;
             return Ok(());

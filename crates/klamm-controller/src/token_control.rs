@@ -33,7 +33,7 @@ pub(crate) struct TokenSpec {
 /// tokens.
 pub(crate) fn key(state: &ClusterState) -> Result<TokenKey, ErrorCode> {
     let key = TokenKey::read(&state.config).ok_or(ErrorCode::DelegationTokenAuthDisabled)?;
-    if !state.image.features.knows_tokens() {
+    if !state.image.features.supports_delegation_tokens() {
         return Err(ErrorCode::UnsupportedVersion);
     }
     Ok(key)
@@ -79,7 +79,7 @@ pub(crate) fn renew(
     now_ms: i64,
     period_ms: i64,
 ) -> Result<i64, ErrorCode> {
-    if token.is_over(now_ms) {
+    if token.is_expired(now_ms) {
         return Err(ErrorCode::DelegationTokenExpired);
     }
     if !token.can_be_renewed_by(principal) {
@@ -107,7 +107,7 @@ pub(crate) fn expire(
     if period_ms < 0 {
         return Ok(None);
     }
-    if token.is_over(now_ms) {
+    if token.is_expired(now_ms) {
         return Err(ErrorCode::DelegationTokenExpired);
     }
     Ok(Some(token.max_ms.min(now_ms.saturating_add(period_ms))))
@@ -115,7 +115,7 @@ pub(crate) fn expire(
 
 /// Adds records that remove expired tokens. Returns `true` if there may be more.
 pub(crate) fn sweep_expired(tokens: &TokensImage, now_ms: i64, records: &mut Vec<MetadataRecord>) -> bool {
-    let expired = tokens.iter().filter(|token| token.is_over(now_ms)).take(MAX_RECORDS_PER_EXPIRATION);
+    let expired = tokens.iter().filter(|token| token.is_expired(now_ms)).take(MAX_RECORDS_PER_EXPIRATION);
     records.extend(expired.map(|token| removal_record(token.id.clone())));
     records.len() >= MAX_RECORDS_PER_EXPIRATION
 }

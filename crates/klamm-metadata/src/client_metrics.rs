@@ -34,7 +34,7 @@ pub enum ClientAttribute {
 }
 
 impl ClientAttribute {
-    fn named(name: &str) -> Option<Self> {
+    fn from_name(name: &str) -> Option<Self> {
         Some(match name {
             "client_instance_id" => Self::InstanceId,
             "client_id" => Self::ClientId,
@@ -92,8 +92,8 @@ impl ClientMetricsSubscription {
 
     /// Whether a client matches the subscription. `value_of` returns the client's attributes. A
     /// pattern for an unknown attribute does not match.
-    pub fn matches<'a>(&self, of: impl Fn(ClientAttribute) -> Option<&'a str>) -> bool {
-        self.patterns.iter().all(|(attribute, pattern)| of(*attribute).is_some_and(|is| pattern.is_match(is)))
+    pub fn matches<'a>(&self, value_of: impl Fn(ClientAttribute) -> Option<&'a str>) -> bool {
+        self.patterns.iter().all(|(attribute, pattern)| value_of(*attribute).is_some_and(|actual| pattern.is_match(actual)))
     }
 }
 
@@ -112,9 +112,9 @@ fn pattern(text: &str) -> Option<(ClientAttribute, Regex)> {
     if expression.contains('=') {
         return None;
     }
-    let whole = format!("^(?:{})$", expression.trim());
-    let expression = RegexBuilder::new(&whole).size_limit(MAX_COMPILED).dfa_size_limit(MAX_COMPILED).build();
-    Some((ClientAttribute::named(name.trim())?, expression.ok()?))
+    let anchored = format!("^(?:{})$", expression.trim());
+    let expression = RegexBuilder::new(&anchored).size_limit(MAX_COMPILED).dfa_size_limit(MAX_COMPILED).build();
+    Some((ClientAttribute::from_name(name.trim())?, expression.ok()?))
 }
 
 #[cfg(test)]
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pattern_must_match_the_whole_of_each_attribute() {
+    fn pattern_must_match_entire_attribute() {
         let subscription = read(&[("match", "client_id = web-.* , client_software_version=4\\..*")]).unwrap();
         let matches = |id, version| {
             subscription.matches(|attribute| match attribute {
@@ -144,8 +144,8 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
-        for (set, says) in [
+    fn invalid_subscription_is_rejected() {
+        for (set, expected) in [
             (("interval", "100"), "Unknown client metrics configuration: interval"),
             (("interval.ms", "99"), "Invalid value 99 for interval.ms"),
             (("interval.ms", "3600001"), "Invalid value 3600001"),
@@ -156,8 +156,8 @@ mod tests {
             (("match", "client_id=("), "Illegal"),
             (("match", "client_id=(a{1000}){1000}"), "Illegal"),
         ] {
-            let refusal = read(&[set]).unwrap_err();
-            assert!(refusal.contains(says), "{set:?}: {refusal}");
+            let error = read(&[set]).unwrap_err();
+            assert!(error.contains(expected), "{set:?}: {error}");
         }
     }
 }

@@ -14,9 +14,9 @@ use crate::quotas::{CONNECTION_CREATION_RATE, IP};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Admission {
     /// The connection is accepted after this delay.
-    Served(Duration),
+    Accepted(Duration),
     /// The address has exceeded its quota, and the connection is closed after this delay.
-    Refused(Duration),
+    Rejected(Duration),
 }
 
 /// The connection creation rates of a node.
@@ -50,23 +50,23 @@ impl ConnectionQuotas {
         let now_ms = i64::try_from(now.since(Timestamp::ZERO).as_millis()).unwrap_or(i64::MAX);
         let mut at_ms = self.blocked_until_ms.max(now_ms);
         self.all.record(1.0, at_ms);
-        let most = config.get(broker::MAX_CONNECTION_CREATION_RATE);
-        at_ms += self.all.throttle_ms(most.into(), at_ms).min(self.window_ms);
+        let max_rate = config.get(broker::MAX_CONNECTION_CREATION_RATE);
+        at_ms += self.all.throttle_ms(max_rate.into(), at_ms).min(self.window_ms);
         self.blocked_until_ms = at_ms;
         let after = |ms: i64| Duration::from_millis(u64::try_from(ms - now_ms).unwrap_or(0));
-        let Some(bound) = bound(image, address) else { return Admission::Served(after(at_ms)) };
+        let Some(bound) = bound(image, address) else { return Admission::Accepted(after(at_ms)) };
         self.by_address.retain(|_, rate| !rate.is_stale(at_ms));
         let rate = self.by_address.entry(address.clone());
         let rate = rate.or_insert_with(|| Rate::new(self.samples, self.window_ms));
         rate.record(1.0, at_ms);
         let wait_ms = rate.throttle_ms(bound, at_ms).min(self.window_ms);
         if wait_ms == 0 {
-            return Admission::Served(after(at_ms));
+            return Admission::Accepted(after(at_ms));
         }
         // A rejected connection does not count towards the rates.
         rate.record(-1.0, at_ms);
         self.all.record(-1.0, at_ms);
-        Admission::Refused(after(at_ms + wait_ms))
+        Admission::Rejected(after(at_ms + wait_ms))
     }
 }
 

@@ -29,7 +29,7 @@ impl TopicDelta {
         self.partitions.binary_search_by_key(&index, |(index, _)| *index).is_ok()
     }
 
-    pub(crate) fn note_partition(&mut self, index: i32, before: Option<Arc<PartitionRegistration>>) {
+    pub(crate) fn record_partition_change(&mut self, index: i32, before: Option<Arc<PartitionRegistration>>) {
         // Fast path: the partitions of a new topic arrive in order.
         if self.partitions.last().is_none_or(|(last, _)| *last < index) {
             self.partitions.push((index, before));
@@ -71,7 +71,7 @@ impl MetadataDelta {
             for (index, partition) in topic.iter() {
                 let old = old.and_then(|topic| topic.partition(index));
                 if old != Some(partition) {
-                    delta.topic(topic.id, &topic.name).note_partition(index, old.cloned());
+                    delta.topic(topic.id, &topic.name).record_partition_change(index, old.cloned());
                 }
             }
             if old.is_none() {
@@ -85,7 +85,7 @@ impl MetadataDelta {
         for id in ids.collect::<SortedSet<_>>() {
             let old = before.cluster.broker(id);
             if old != now.cluster.broker(id) {
-                delta.note_broker(id, old.cloned());
+                delta.record_broker_change(id, old.cloned());
             }
         }
         let changed = |one: &MetadataImage, other: &MetadataImage, delta: &mut Self| {
@@ -98,9 +98,9 @@ impl MetadataDelta {
                 }
             }
             for (entity, quotas) in one.client_quotas.iter() {
-                let of_other = other.client_quotas.get(entity);
+                let other_quotas = other.client_quotas.get(entity);
                 for (key, value) in quotas {
-                    if of_other.and_then(|quotas| quotas.get(key)) != Some(value) {
+                    if other_quotas.and_then(|quotas| quotas.get(key)) != Some(value) {
                         delta.client_quotas.entry(entity.clone()).or_default().insert(key.clone());
                     }
                 }
@@ -139,7 +139,7 @@ impl MetadataDelta {
         })
     }
 
-    pub(crate) fn note_broker(&mut self, id: NodeId, before: Option<Arc<BrokerRegistration>>) {
+    pub(crate) fn record_broker_change(&mut self, id: NodeId, before: Option<Arc<BrokerRegistration>>) {
         self.brokers.entry(id).or_insert(before);
     }
 }

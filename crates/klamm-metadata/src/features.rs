@@ -55,7 +55,7 @@ const MINIMUM_METADATA_VERSION_OF_3: i16 = 1;
 
 /// Returns the features that `release` supports, with their default levels in that release.
 pub fn supported_features(release: KafkaVersion) -> Vec<SupportedFeature> {
-    let of_release = |feature: &SupportedFeature| match feature.name {
+    let for_release = |feature: &SupportedFeature| match feature.name {
         METADATA_VERSION => {
             let max = feature.max.min(release.metadata_version());
             let min = if release < KafkaVersion::V4_0 { MINIMUM_METADATA_VERSION_OF_3 } else { feature.min };
@@ -81,13 +81,13 @@ pub fn supported_features(release: KafkaVersion) -> Vec<SupportedFeature> {
         }
         _ => Some(*feature),
     };
-    SUPPORTED_FEATURES.iter().filter_map(of_release).collect()
+    SUPPORTED_FEATURES.iter().filter_map(for_release).collect()
 }
 
 /// Returns the features whose finalized level exceeds what `release` supports, each with its
 /// highest supported level. `metadata.version` is excluded, because it determines how everything
 /// else is read.
-pub fn above(features: &FeaturesImage, release: KafkaVersion) -> Vec<(StrBytes, i16)> {
+pub fn unsupported_levels(features: &FeaturesImage, release: KafkaVersion) -> Vec<(StrBytes, i16)> {
     let supported = supported_features(release);
     let highest = |name: &str| supported.iter().find(|feature| feature.name == name).map_or(0, |it| it.max);
     let others = features.iter().filter(|(name, _)| &***name != METADATA_VERSION);
@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_release_supports_the_features_of_its_time() {
+    fn supported_features_depend_on_release() {
         let of = |release, name| supported_features(release).into_iter().find(|feature| feature.name == name);
         let levels = |feature: SupportedFeature| (feature.min, feature.max, feature.default);
         assert_eq!(of(KafkaVersion::V3_6, METADATA_VERSION).map(levels), Some((1, 14, 14)));

@@ -7,7 +7,7 @@
 //! This crate defines what the records mean. It does not decide which records to write.
 
 pub mod acl;
-pub mod answers;
+pub mod handlers;
 pub mod authorizer;
 pub mod client_metrics;
 mod connection_quotas;

@@ -62,7 +62,7 @@ impl MetadataPublisher {
                 }
             }
             (Some(_), MetadataRecord::AbortTransaction(_)) => self.transaction = None,
-            (Some(held), record) => held.push(record),
+            (Some(buffered), record) => buffered.push(record),
             // PartitionRecords can arrive by the thousand, so move them instead of cloning.
             (None, MetadataRecord::Partition(record)) => {
                 self.image.create_partition(record, &mut self.delta)?;
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_delta_holds_what_was_before_and_the_image_what_is_now() {
+    fn delta_has_previous_state_and_image_has_current_state() {
         let mut publisher = MetadataPublisher::new();
         load_all(&mut publisher, vec![topic("t", TOPIC), partition(0), partition(1)]);
         let delta = publisher.publish().unwrap();
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deleted_topic_takes_its_configuration_along() {
+    fn deleting_a_topic_deletes_its_configs() {
         let mut publisher = MetadataPublisher::new();
         load_all(&mut publisher, vec![topic("t", TOPIC), config(Some("1")), partition(0)]);
         publisher.publish();
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn a_transaction_counts_as_a_whole_or_not_at_all() {
+    fn metadata_transaction_is_atomic() {
         let begin = || MetadataRecord::from(BeginTransactionRecord::default());
         let mut publisher = MetadataPublisher::new();
         load_all(&mut publisher, vec![begin(), topic("t", TOPIC)]);
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn only_committed_batches_are_read_and_each_once() {
+    fn only_committed_batches_are_applied_and_each_once() {
         let first = batch(0, &[topic("t", TOPIC)]);
         let control = control_batch(BatchBuilder::new(), 0, [(ControlType::LeaderChange, Bytes::new())]);
         let control = control.stamped(1, 2);
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_is_an_error_and_changes_nothing() {
+    fn inconsistent_record_is_an_error_and_changes_nothing() {
         let mut publisher = MetadataPublisher::new();
         load_all(&mut publisher, vec![topic("t", TOPIC), partition(0)]);
         let before = publisher.image().clone();

@@ -16,9 +16,9 @@ use crate::record::{
 /// The file name suffix of a snapshot.
 const SUFFIX: &str = ".checkpoint";
 /// The file name suffix of a snapshot that is about to be deleted.
-pub const DELETED: &str = ".checkpoint.deleted";
+pub const DELETED_SUFFIX: &str = ".checkpoint.deleted";
 /// The maximum number of records in a batch (`RaftSnapshotWriter.MAX_BATCH_SIZE`).
-const BATCH: usize = 1024;
+const MAX_BATCH_RECORDS: usize = 1024;
 
 /// A snapshot's id: its end offset and the epoch of its last record (`OffsetAndEpoch`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -94,7 +94,7 @@ pub fn write(image: &MetadataImage, timestamp_ms: i64) -> Result<Bytes, Metadata
     header.put_u8(0);
     let header = std::iter::once((ControlType::SnapshotHeader, header.freeze()));
     put(control_batch(BatchBuilder::new(), timestamp_ms, header.chain(image.quorum.records())));
-    for chunk in records(image).chunks(BATCH) {
+    for chunk in records(image).chunks(MAX_BATCH_RECORDS) {
         let mut builder = BatchBuilder::new();
         for record in chunk {
             let value = record.encode(version_of(record)).map_err(malformed)?;
@@ -216,7 +216,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_of_files() {
+    fn snapshot_file_names_round_trip() {
         let id = SnapshotId { end_offset: 42, epoch: 3 };
         assert_eq!(id.file_name(), "00000000000000000042-0000000003.checkpoint");
         assert_eq!(SnapshotId::from_file_name(&id.file_name()), Some(id));

@@ -33,23 +33,23 @@ pub struct DelegationToken {
 }
 
 impl DelegationToken {
-    pub const fn is_over(&self, now_ms: i64) -> bool {
+    pub const fn is_expired(&self, now_ms: i64) -> bool {
         self.max_ms < now_ms || self.expires_ms < now_ms
     }
 
     /// Whether a principal may renew or expire the token.
-    pub fn can_be_renewed_by(&self, somebody: &Principal) -> bool {
-        self.owner == *somebody || self.renewers.contains(somebody)
+    pub fn can_be_renewed_by(&self, principal: &Principal) -> bool {
+        self.owner == *principal || self.renewers.contains(principal)
     }
 
     /// Whether a principal is the owner, requester or a renewer, and may therefore describe the
     /// token (`TokenInformation.ownerOrRenewer`).
-    pub fn is_of(&self, somebody: &Principal) -> bool {
-        self.requester == *somebody || self.can_be_renewed_by(somebody)
+    pub fn is_owner_or_renewer(&self, principal: &Principal) -> bool {
+        self.requester == *principal || self.can_be_renewed_by(principal)
     }
 
     /// Builds a token from its record. Returns `None` if a principal is malformed.
-    pub(crate) fn of(record: &DelegationTokenRecord) -> Option<Self> {
+    pub(crate) fn from_record(record: &DelegationTokenRecord) -> Option<Self> {
         Some(Self {
             id: record.token_id.clone(),
             owner: Principal::parse(&record.owner)?,
@@ -107,8 +107,8 @@ impl TokenKey {
     /// if any.
     pub fn find<'a>(&self, tokens: &'a TokensImage, hmac: &[u8]) -> Option<&'a DelegationToken> {
         tokens.iter().fold(None, |found, token| {
-            let is_this = self.0.clone().chain_update(&*token.id).verify_slice(hmac).is_ok();
-            if is_this { Some(token) } else { found }
+            let is_match = self.0.clone().chain_update(&*token.id).verify_slice(hmac).is_ok();
+            if is_match { Some(token) } else { found }
         })
     }
 }

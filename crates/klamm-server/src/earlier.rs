@@ -128,7 +128,7 @@ impl Kept<'_> {
 
     /// Reports features that are downgraded to the highest level that this release supports.
     fn lowered(&self) -> impl Iterator<Item = String> {
-        features::above(&self.image.features, self.release).into_iter().map(|(name, level)| {
+        features::unsupported_levels(&self.image.features, self.release).into_iter().map(|(name, level)| {
             let now = self.image.features.level(&name);
             format!(
                 "downgrading {name} from {now} to {level}, the highest level that Kafka {} supports",
@@ -146,7 +146,7 @@ impl Kept<'_> {
             ControllerSettings::new(NodeId(0), "").with_release(self.release, self.eras).bootstrap_features;
         let names: SortedSet<String> =
             new.keys().cloned().chain(self.image.features.iter().map(|(name, _)| name.to_string())).collect();
-        let lowered = features::above(&self.image.features, self.release);
+        let lowered = features::unsupported_levels(&self.image.features, self.release);
         let differing = names.into_iter().filter_map(|name| {
             let (now, fresh) = (self.image.features.level(&name), new.get(&name).copied().unwrap_or(0));
             if lowered.iter().any(|(lowered, _)| **lowered == *name) {

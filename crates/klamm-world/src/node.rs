@@ -126,7 +126,7 @@ impl Node {
             Self::Broker(node) => node.admit(now, address),
             Self::Controller(node) => node.admit(now, address),
             #[cfg(test)]
-            Self::Probe(_) => Admission::Served(std::time::Duration::ZERO),
+            Self::Probe(_) => Admission::Accepted(std::time::Duration::ZERO),
         }
     }
 

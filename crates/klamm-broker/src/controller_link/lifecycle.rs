@@ -192,7 +192,7 @@ impl BrokerLifecycleManager {
     fn cordoned_dirs_to_report(&self, deps: &LifecycleDeps<'_>) -> Option<Vec<Uuid>> {
         let image = deps.metadata.image();
         let caught_up = image.cluster.epoch(deps.config.settings.node) == Some(self.epoch);
-        (caught_up && image.features.knows_cordoned_log_dirs()).then(|| deps.dirs.cordoned_ids())
+        (caught_up && image.features.supports_cordoned_log_dirs()).then(|| deps.dirs.cordoned_ids())
     }
 
     fn heartbeat(&mut self, deps: &mut LifecycleDeps<'_>, ctx: &mut Ctx<'_>) {

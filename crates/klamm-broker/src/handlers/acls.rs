@@ -6,8 +6,8 @@
 //! Differences from Kafka: none known.
 
 use klamm_metadata::AclOperation;
-use klamm_metadata::answers::acls::{describe, disabled, names_the_unknown};
-use klamm_metadata::authorizer::lacks;
+use klamm_metadata::handlers::acls::{describe, security_disabled_response, has_unknown_elements};
+use klamm_metadata::authorizer::cluster_authorization_error;
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::Request;
 use klamm_wire::error_response::error_response;
@@ -26,11 +26,11 @@ pub(crate) fn handle(
 ) {
     let services = &broker.services;
     match &request {
-        request if names_the_unknown(request) => ctx.close(rc.reply_to),
-        Request::DescribeAcls(_) if services.config.authorizer.is_none() => ctx.reply(rc.reply_to, disabled()),
+        request if has_unknown_elements(request) => ctx.close(rc.reply_to),
+        Request::DescribeAcls(_) if services.config.authorizer.is_none() => ctx.reply(rc.reply_to, security_disabled_response()),
         Request::DescribeAcls(_) if !services.authorizer(&rc).allows_cluster(AclOperation::Describe) => {
             if let Some(response) =
-                error_response(&request, rc.api_version, lacks(&request, AclOperation::Describe))
+                error_response(&request, rc.api_version, cluster_authorization_error(&request, AclOperation::Describe))
             {
                 ctx.reply(rc.reply_to, response);
             }

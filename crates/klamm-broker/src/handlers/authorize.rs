@@ -16,7 +16,7 @@ use crate::auth_helper::can_describe_topic;
 pub(super) fn authorize_request(services: &BrokerServices, rc: &RequestContext, request: &Request) -> Option<ErrorCode> {
     use AclOperation::{Alter, ClusterAction, Delete, Describe, DescribeConfigs, Read};
     let authorizer = &services.authorizer(rc);
-    if !authorizer.is_on() {
+    if !authorizer.is_enforced() {
         return None;
     }
     match request {
@@ -63,7 +63,7 @@ pub(super) fn authorize_request(services: &BrokerServices, rc: &RequestContext, 
             Some(id) => transaction(authorizer, id),
             None => {
                 let allowed = authorizer.allows_cluster(AclOperation::IdempotentWrite)
-                    || authorizer.allows_some(AclOperation::Write, ResourceType::Topic);
+                    || authorizer.allows_by_resource_type(AclOperation::Write, ResourceType::Topic);
                 (!allowed).then_some(ErrorCode::ClusterAuthorizationFailed)
             }
         },

@@ -7,7 +7,7 @@
 //!
 //! Differences from Kafka: tokens are described in ID order.
 
-use klamm_metadata::answers::delegation_tokens::{not_created, owner, refusal};
+use klamm_metadata::handlers::delegation_tokens::{create_token_error_response, owner, authorize_token_request};
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_node::{Ctx, Principal, RequestContext};
@@ -32,7 +32,7 @@ pub(crate) fn handle(
 ) {
     let services = &broker.services;
     let (requester, authorizer) = (rc.principal(), services.authorizer(&rc));
-    if let Some(rejection) = refusal(rc.api_version, &request, &requester, &authorizer) {
+    if let Some(rejection) = authorize_token_request(rc.api_version, &request, &requester, &authorizer) {
         return ctx.reply(rc.reply_to, rejection);
     }
     match &request {
@@ -40,7 +40,7 @@ pub(crate) fn handle(
             if requested.renewers.iter().any(|renewer| *renewer.principal_type != *Principal::USER) =>
         {
             let owner = owner(requested, &requester).unwrap_or_else(|| requester.clone());
-            let rejection = not_created(rc.api_version, ErrorCode::InvalidPrincipalType, &owner, &requester);
+            let rejection = create_token_error_response(rc.api_version, ErrorCode::InvalidPrincipalType, &owner, &requester);
             ctx.reply(rc.reply_to, rejection);
         }
         Request::DescribeDelegationToken(requested) => {
@@ -68,9 +68,9 @@ fn describe(
         owners.iter().map(|o| principal(o.principal_type.clone(), o.principal_name.clone())).collect()
     });
     let matches_owner =
-        |token: &&DelegationToken| owners.as_ref().is_none_or(|owners| owners.iter().any(|o| token.is_of(o)));
+        |token: &&DelegationToken| owners.as_ref().is_none_or(|owners| owners.iter().any(|o| token.is_owner_or_renewer(o)));
     let may_describe = |token: &&DelegationToken| {
-        token.is_of(requester)
+        token.is_owner_or_renewer(requester)
             || authorizer.allows(AclOperation::Describe, ResourceType::DelegationToken, &token.id)
             || authorizer.allows(AclOperation::DescribeTokens, ResourceType::User, &token.owner.to_string())
     };

@@ -4,7 +4,7 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::answers::describe_cluster::{EndpointType, begin};
+use klamm_metadata::handlers::describe_cluster::{EndpointType, base_response};
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::describe_cluster_response::DescribeClusterBroker;
 use klamm_wire::messages::{BrokerId, DescribeClusterRequest, ResponseKind};
@@ -21,7 +21,7 @@ pub(crate) fn handle(
     rc: RequestContext,
     request: &DescribeClusterRequest,
 ) {
-    let mut response = match begin(EndpointType::Broker, rc.api_version, request) {
+    let mut response = match base_response(EndpointType::Broker, rc.api_version, request) {
         Ok(response) => response
             .with_cluster_id(broker.services.config.settings.cluster_id.clone())
             .with_controller_id(random_alive_broker(&broker.services, ctx)),

@@ -5,7 +5,7 @@
 //! Differences from Kafka: a broker has a single logger, `root`, whose level has no effect on
 //! logging.
 
-use klamm_metadata::answers::describe_configs::{Source, answer, take_refused};
+use klamm_metadata::handlers::describe_configs::{DescribeConfigsContext, describe_configs_response, take_unauthorized};
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::{DescribeConfigsRequest, ResponseKind};
 
@@ -20,10 +20,10 @@ pub(crate) fn handle(
 ) {
     let services = &broker.services;
     let authorizer = services.authorizer(&rc);
-    let unauthorized = if authorizer.is_on() { take_refused(&authorizer, &mut request) } else { Vec::new() };
+    let unauthorized = if authorizer.is_enforced() { take_unauthorized(&authorizer, &mut request) } else { Vec::new() };
     let source =
-        Source { node: services.config.settings.node, image: services.image(), config: services.config.layers() };
-    let mut response = answer(&source, &request);
+        DescribeConfigsContext { node: services.config.settings.node, image: services.image(), config: services.config.layers() };
+    let mut response = describe_configs_response(&source, &request);
     response.results.extend(unauthorized);
     ctx.reply(rc.reply_to, ResponseKind::DescribeConfigs(response));
 }

@@ -65,7 +65,7 @@ pub(crate) fn handle(
                 .with_offset_lag(lag),
         );
     }
-    let supports_cordons = broker.services.image().features.knows_cordoned_log_dirs();
+    let supports_cordons = broker.services.image().features.supports_cordoned_log_dirs();
     let results = broker.services.storage.dirs.iter().map(|(dir, path, online)| {
         let topics = by_dir.remove(&dir).unwrap_or_default().into_iter().map(|(name, mut partitions)| {
             partitions.sort_by_key(|partition| partition.partition_index);

@@ -50,7 +50,7 @@ pub(crate) fn handle(
 
     let authorizer = broker.services.authorizer(&rc);
     let mut unauthorized = Vec::new();
-    if authorizer.is_on() {
+    if authorizer.is_enforced() {
         names.retain(|name| {
             let authorized = can_describe_topic(&authorizer, name);
             if !authorized && !all {
@@ -76,7 +76,7 @@ pub(crate) fn handle(
         let mut topic_response = DescribeTopicPartitionsResponseTopic::default()
             .with_name(Some(TopicName(name.clone())))
             .with_is_internal(is_internal(&name))
-            .with_topic_authorized_operations(authorizer.operations(ResourceType::Topic, &name));
+            .with_topic_authorized_operations(authorizer.authorized_operations(ResourceType::Topic, &name));
         let Some(topic) = image.topics.by_name(&name) else {
             let error = if topic_name::validate(&name).is_ok() {
                 ErrorCode::UnknownTopicOrPartition

@@ -53,7 +53,7 @@ fn read_access(services: &BrokerServices, rc: &RequestContext, params: &FetchPar
     let authorizer = services.authorizer(rc);
     match params.is_from_follower() {
         true => (!authorizer.allows_cluster(AclOperation::ClusterAction)).then_some(ReadAccess::Denied),
-        false => authorizer.is_on().then(|| ReadAccess::Allowed(Box::new(authorizer))),
+        false => authorizer.is_enforced().then(|| ReadAccess::Allowed(Box::new(authorizer))),
     }
 }
 

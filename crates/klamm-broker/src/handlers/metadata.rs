@@ -79,7 +79,7 @@ pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: Reque
     if version >= 8 && request.include_topic_authorized_operations {
         for topic in &mut response.topics {
             if let Some(name) = &topic.name {
-                topic.topic_authorized_operations = authorizer.operations(ResourceType::Topic, name);
+                topic.topic_authorized_operations = authorizer.authorized_operations(ResourceType::Topic, name);
             }
         }
     }
@@ -96,7 +96,7 @@ fn split_unauthorized(
     names: &mut SortedSet<StrBytes>,
     may_create: bool,
 ) -> Vec<MetadataResponseTopic> {
-    if !authorizer.is_on() {
+    if !authorizer.is_enforced() {
         return Vec::new();
     }
     let creates = (may_create || version < 4) && services.config.hot.auto_create_topics;

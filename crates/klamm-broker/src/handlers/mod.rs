@@ -43,7 +43,7 @@ pub(crate) mod pending_requests;
 mod authorize;
 pub(crate) mod write_txn_markers;
 
-use klamm_metadata::answers::no_login;
+use klamm_metadata::handlers::illegal_sasl_state;
 use klamm_node::{Ctx, Incoming, RequestContext};
 use klamm_wire::error_response::error_response;
 use klamm_wire::{ErrorCode, Request};
@@ -170,7 +170,7 @@ pub(crate) fn dispatch(
 
         // On a SASL listener, these reach this point only after authentication has completed.
         request @ (Request::SaslHandshake(_) | Request::SaslAuthenticate(_)) => {
-            if let Some(response) = error_response(&request, rc.api_version, no_login()) {
+            if let Some(response) = error_response(&request, rc.api_version, illegal_sasl_state()) {
                 ctx.reply(rc.reply_to, response);
             }
         }

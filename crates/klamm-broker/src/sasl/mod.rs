@@ -11,7 +11,7 @@ mod scram;
 
 use std::time::Duration;
 
-use klamm_metadata::answers::api_versions::is_valid;
+use klamm_metadata::handlers::api_versions::is_valid;
 use klamm_node::config::{PrincipalRules, SSL_PRINCIPAL_MAPPING_RULES, broker};
 use klamm_node::{
     ConnectionId, Ctx, Effect, Incoming, Origin, Principal, ReplyTo, Timestamp, TraceKind, WallTime,

@@ -1,7 +1,7 @@
 //! DescribeAcls (key 29), CreateAcls (key 30) and DeleteAcls (key 31). Corresponds to `AclApis`.
 
 use klamm_metadata::Acl;
-use klamm_metadata::answers::acls::{describe, disabled, names_the_unknown};
+use klamm_metadata::handlers::acls::{describe, security_disabled_response, has_unknown_elements};
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::create_acls_request::AclCreation;
@@ -25,8 +25,8 @@ pub(super) fn try_handle_locally(
     request: &Request,
 ) -> bool {
     match request {
-        request if names_the_unknown(request) => ctx.close(to),
-        Request::DescribeAcls(_) if controller.authorizer.is_none() => ctx.reply(to, disabled()),
+        request if has_unknown_elements(request) => ctx.close(to),
+        Request::DescribeAcls(_) if controller.authorizer.is_none() => ctx.reply(to, security_disabled_response()),
         Request::DescribeAcls(request) => ctx.reply(to, describe(&controller.state.image.acls, request)),
         request if controller.authorizer.is_none() => {
             let error = ApiError::new(ErrorCode::SecurityDisabled, "No Authorizer is configured.");

@@ -2,7 +2,7 @@
 //! sends it to a controller that is being added as a voter. Corresponds to
 //! `ControllerApis.handleApiVersionsRequest`.
 
-use klamm_metadata::answers::api_versions::{answer, is_valid};
+use klamm_metadata::handlers::api_versions::{api_versions_response, is_valid};
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::messages::{ApiVersionsRequest, ApiVersionsResponse, ResponseKind};
 use klamm_wire::{Api, ErrorCode};
@@ -18,7 +18,7 @@ pub(super) fn handle(
 ) {
     let (image, release) = (&controller.state.image, controller.settings.kafka_version);
     let response = if is_valid(version, request) {
-        answer(image, release, version, Api::is_advertised_by_controller)
+        api_versions_response(image, release, version, Api::is_advertised_by_controller)
     } else {
         ApiVersionsResponse::default().with_error_code(ErrorCode::InvalidRequest.code())
     };

@@ -1,18 +1,18 @@
 //! Cluster-level authorization of controller requests (`ControllerApis`). Topic and config
 //! permissions are checked by the individual handlers.
 
-use klamm_metadata::answers::acls::names_the_unknown;
-use klamm_metadata::authorizer::lacks;
+use klamm_metadata::handlers::acls::has_unknown_elements;
+use klamm_metadata::authorizer::cluster_authorization_error;
 use klamm_metadata::{AclOperation, Authorizer};
 use klamm_wire::{ApiError, Request};
 
 /// Returns the authorization error for the request, or `None` if it is authorized.
 pub(super) fn authorize_request(authorizer: &Authorizer, request: &Request) -> Option<ApiError> {
-    if !authorizer.is_on() {
+    if !authorizer.is_enforced() {
         return None;
     }
     let required_operation = required_operation(request).filter(|operation| !authorizer.allows_cluster(*operation))?;
-    Some(lacks(request, required_operation))
+    Some(cluster_authorization_error(request, required_operation))
 }
 
 fn required_operation(request: &Request) -> Option<AclOperation> {
@@ -38,7 +38,7 @@ fn required_operation(request: &Request) -> Option<AclOperation> {
         | Request::RemoveRaftVoter(_)
         | Request::DescribeCluster(_) => AclOperation::Alter,
         // Kafka fails to parse such a request, so it never reaches authorization.
-        request if names_the_unknown(request) => return None,
+        request if has_unknown_elements(request) => return None,
         Request::DescribeAcls(_) => AclOperation::Describe,
         Request::CreateAcls(_) | Request::DeleteAcls(_) => AclOperation::Alter,
         _ => return None,

@@ -1,7 +1,7 @@
 //! CreateDelegationToken (key 38), RenewDelegationToken (39) and ExpireDelegationToken (40).
 //! Corresponds to `ControllerApis`.
 
-use klamm_metadata::answers::delegation_tokens::{creation, owner, refusal};
+use klamm_metadata::handlers::delegation_tokens::{create_token_response, owner, authorize_token_request};
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
 use klamm_metadata::{Authorizer, MetadataRecord};
 use klamm_node::{Ctx, Incoming, Principal};
@@ -17,7 +17,7 @@ use crate::token_control::{self, TokenSpec};
 /// Sends an error response and returns `true` if the principal may not make this token request.
 pub(super) fn reject_if_unauthorized(ctx: &mut Ctx<'_>, authorizer: &Authorizer, incoming: &Incoming) -> bool {
     let principal = incoming.origin.principal();
-    let response = refusal(incoming.api_version, &incoming.request, &principal, authorizer);
+    let response = authorize_token_request(incoming.api_version, &incoming.request, &principal, authorizer);
     response.map(|response| ctx.reply(incoming.reply_to, response)).is_some()
 }
 
@@ -30,7 +30,7 @@ pub(super) fn create(
 ) {
     let requester = incoming.origin.principal();
     let owner = owner(request, &requester).unwrap_or_else(|| requester.clone());
-    let response = creation(incoming.api_version, &owner, &requester);
+    let response = create_token_response(incoming.api_version, &owner, &requester);
     let renewer =
         |kind: &StrBytes, name: &StrBytes| Principal { kind: kind.clone(), ..Principal::user(name.clone()) };
     let renewers = request.renewers.iter().map(|r| renewer(&r.principal_type, &r.principal_name)).collect();

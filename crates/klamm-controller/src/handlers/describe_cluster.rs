@@ -2,7 +2,7 @@
 //! Corresponds to `ControllerApis.handleDescribeCluster`.
 
 use klamm_metadata::acl::CLUSTER_NAME;
-use klamm_metadata::answers::describe_cluster::{EndpointType, begin};
+use klamm_metadata::handlers::describe_cluster::{EndpointType, base_response};
 use klamm_metadata::{Authorizer, ResourceType};
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::messages::describe_cluster_response::DescribeClusterBroker;
@@ -20,8 +20,8 @@ pub(super) fn handle(
     request: &DescribeClusterRequest,
 ) {
     let mut response = describe(controller, version, request).unwrap_or_else(|error_response| *error_response);
-    if authorizer.is_on() && response.error_code == 0 && request.include_cluster_authorized_operations {
-        response.cluster_authorized_operations = authorizer.operations(ResourceType::Cluster, CLUSTER_NAME);
+    if authorizer.is_enforced() && response.error_code == 0 && request.include_cluster_authorized_operations {
+        response.cluster_authorized_operations = authorizer.authorized_operations(ResourceType::Cluster, CLUSTER_NAME);
     }
     ctx.reply(to, ResponseKind::DescribeCluster(response));
 }
@@ -31,14 +31,14 @@ fn describe(
     version: i16,
     request: &DescribeClusterRequest,
 ) -> Result<DescribeClusterResponse, Box<DescribeClusterResponse>> {
-    if !controller.state.image.features.knows_controllers() {
+    if !controller.state.image.features.supports_controller_registration() {
         let message = "Direct-to-controller communication is not supported with the current MetadataVersion.";
         let error_response = DescribeClusterResponse::default()
             .with_error_code(ErrorCode::UnsupportedVersion.code())
             .with_error_message(Some(StrBytes::from_static_str(message)));
         return Err(Box::new(error_response));
     }
-    let response = begin(EndpointType::Controller, version, request)?;
+    let response = base_response(EndpointType::Controller, version, request)?;
     let (addresses, registered) = (&controller.settings.addresses, &controller.state.image.controllers);
     let nodes = addresses.iter().filter(|(id, _)| registered.is_registered(**id)).map(|(id, address)| {
         DescribeClusterBroker::default()

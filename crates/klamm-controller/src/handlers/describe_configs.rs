@@ -2,7 +2,7 @@
 //! (`ControllerApis.handleDescribeConfigsRequest`).
 
 use klamm_metadata::Authorizer;
-use klamm_metadata::answers::describe_configs::{Source, answer, take_refused};
+use klamm_metadata::handlers::describe_configs::{DescribeConfigsContext, describe_configs_response, take_unauthorized};
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::messages::{DescribeConfigsRequest, ResponseKind};
 
@@ -16,15 +16,15 @@ pub(super) fn handle(
     request: &DescribeConfigsRequest,
 ) {
     let state = &controller.state;
-    let source = Source { node: state.node, image: &state.image, config: &state.config };
-    let response = if authorizer.is_on() {
+    let source = DescribeConfigsContext { node: state.node, image: &state.image, config: &state.config };
+    let response = if authorizer.is_enforced() {
         let mut request = request.clone();
-        let unauthorized = take_refused(authorizer, &mut request);
-        let mut response = answer(&source, &request);
+        let unauthorized = take_unauthorized(authorizer, &mut request);
+        let mut response = describe_configs_response(&source, &request);
         response.results.extend(unauthorized);
         response
     } else {
-        answer(&source, request)
+        describe_configs_response(&source, request)
     };
     ctx.reply(to, ResponseKind::DescribeConfigs(response));
 }

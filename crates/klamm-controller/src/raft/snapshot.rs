@@ -48,7 +48,7 @@ impl Snapshots {
     pub(super) fn open(disk: &mut dyn Disk, log_dir: &str) -> Result<Self, LogError> {
         let mut files = Vec::new();
         for entry in disk.list(log_dir)? {
-            if entry.name.ends_with(snapshot::DELETED) || entry.name.ends_with(".part") {
+            if entry.name.ends_with(snapshot::DELETED_SUFFIX) || entry.name.ends_with(".part") {
                 disk.delete(&format!("{log_dir}/{}", entry.name))?;
             } else if let Some(id) = SnapshotId::from_file_name(&entry.name) {
                 let bytes = disk.read_file(&format!("{log_dir}/{}", entry.name))?.unwrap_or_default();

@@ -45,7 +45,7 @@ pub(crate) fn directories_cordoned(
     let (Some(cordoned), Some(broker)) = (cordoned, state.image.cluster.broker(id)) else { return };
     let known = &broker.cordoned_log_dirs;
     let is_known = cordoned.len() == known.len() && cordoned.iter().all(|dir| known.contains(dir));
-    if !is_known && state.image.features.knows_cordoned_log_dirs() {
+    if !is_known && state.image.features.supports_cordoned_log_dirs() {
         let cordoned = cordoned.to_vec();
         records.extend(registration_change(state, id, |record| record.cordoned_log_dirs = Some(cordoned)));
     }

@@ -13,7 +13,7 @@ use crate::harness::{CLUSTER, Harness};
 #[test]
 fn unregistering_a_controller_writes_the_other_registrations() {
     let mut h = Harness::leader_of_three();
-    assert!(!h.image().controllers.are_named());
+    assert!(!h.image().controllers.has_registrations());
     assert!(h.image().controllers.is_registered(NodeId(101)));
     let pending = h.send(0, UnregisterControllerRequest::default().with_controller_id(101).into());
     assert_eq!(h.response(pending), None, "the response waits for a majority");

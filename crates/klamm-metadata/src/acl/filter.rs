@@ -54,31 +54,31 @@ impl<'a> From<&'a DeleteAclsFilter> for AclFilter<'a> {
 impl AclFilter<'_> {
     /// Whether the resource type or the pattern type is unknown.
     pub const fn is_pattern_unknown(&self) -> bool {
-        let knows_pattern =
+        let is_known_pattern =
             matches!(self.pattern, ANY | MATCH) || PatternType::from_code(self.pattern).is_some();
-        !(knows_pattern && (self.resource == ANY || ResourceType::from_code(self.resource).is_some()))
+        !(is_known_pattern && (self.resource == ANY || ResourceType::from_code(self.resource).is_some()))
     }
 
     /// Whether the operation or the permission type is unknown.
     pub const fn is_entry_unknown(&self) -> bool {
-        let knows_operation = self.operation == ANY || AclOperation::from_code(self.operation).is_some();
-        !(knows_operation && (self.permission == ANY || AclPermission::from_code(self.permission).is_some()))
+        let is_known_operation = self.operation == ANY || AclOperation::from_code(self.operation).is_some();
+        !(is_known_operation && (self.permission == ANY || AclPermission::from_code(self.permission).is_some()))
     }
 
     /// Whether an ACL matches the filter.
     pub fn matches(&self, acl: &Acl) -> bool {
-        let is = |wanted: i8, code: i8| wanted == ANY || wanted == code;
-        let reads = |wanted: Option<&StrBytes>, text: &StrBytes| wanted.is_none_or(|wanted| wanted == text);
-        is(self.resource, acl.resource.code())
-            && (self.pattern == MATCH || is(self.pattern, acl.pattern.code()))
-            && self.name.is_none_or(|name| self.means_name(name, acl))
-            && reads(self.principal, &acl.principal)
-            && reads(self.host, &acl.host)
-            && is(self.operation, acl.operation.code())
-            && is(self.permission, acl.permission.code())
+        let matches_code = |expected: i8, code: i8| expected == ANY || expected == code;
+        let matches_text = |expected: Option<&StrBytes>, text: &StrBytes| expected.is_none_or(|expected| expected == text);
+        matches_code(self.resource, acl.resource.code())
+            && (self.pattern == MATCH || matches_code(self.pattern, acl.pattern.code()))
+            && self.name.is_none_or(|name| self.matches_name(name, acl))
+            && matches_text(self.principal, &acl.principal)
+            && matches_text(self.host, &acl.host)
+            && matches_code(self.operation, acl.operation.code())
+            && matches_code(self.permission, acl.permission.code())
     }
 
-    fn means_name(&self, name: &str, acl: &Acl) -> bool {
+    fn matches_name(&self, name: &str, acl: &Acl) -> bool {
         match acl.pattern {
             _ if self.pattern != MATCH => *acl.name == *name,
             PatternType::Literal => *acl.name == *name || *acl.name == *WILDCARD,

@@ -36,9 +36,9 @@ impl Subnet {
 }
 
 fn v4(text: &str) -> Result<Subnet, String> {
-    let number = |digits: &str, most: usize| {
+    let number = |digits: &str, max: usize| {
         let is_number =
-            (1..=most).contains(&digits.len()) && digits.bytes().all(|digit| digit.is_ascii_digit());
+            (1..=max).contains(&digits.len()) && digits.bytes().all(|digit| digit.is_ascii_digit());
         is_number.then(|| digits.parse::<u32>().ok()).flatten()
     };
     let read = || {
@@ -47,8 +47,8 @@ fn v4(text: &str) -> Result<Subnet, String> {
         Some((<[u32; 4]>::try_from(bytes).ok()?, number(length, 2)?))
     };
     let (bytes, length) = read().ok_or_else(|| format!("Could not parse [{text}]"))?;
-    let within = |value: u32, most: u32| match value > most {
-        true => Err(format!("Value [{value}] not in range [0,{most}]")),
+    let within = |value: u32, max: u32| match value > max {
+        true => Err(format!("Value [{value}] not in range [0,{max}]")),
         false => Ok(value),
     };
     let mut address = 0;
@@ -60,10 +60,10 @@ fn v4(text: &str) -> Result<Subnet, String> {
 
 fn v6(text: &str) -> Result<Subnet, String> {
     let (address, length) = text.split_once('/').unwrap_or((text, ""));
-    let wrong = |why| format!("Could not parse [{text}] - {why}");
-    let length: i32 = length.parse().map_err(|_| wrong("invalid prefix length"))?;
+    let parse_error = |reason| format!("Could not parse [{text}] - {reason}");
+    let length: i32 = length.parse().map_err(|_| parse_error("invalid prefix length"))?;
     let length = u32::try_from(length).ok().filter(|length| *length <= 128);
-    let length = length.ok_or_else(|| wrong("prefix length must be between 0 and 128"))?;
+    let length = length.ok_or_else(|| parse_error("prefix length must be between 0 and 128"))?;
     let parsed = address.split('%').next().unwrap_or_default().parse::<Ipv6Addr>();
     let parsed = parsed.map_err(|_| format!("Could not parse [{address}]"))?;
     // Java treats an IPv4-mapped address as an IPv4 address.
@@ -79,12 +79,12 @@ mod tests {
 
     /// The expected messages are from Kafka 4.4.0's `CidrUtils.validate`.
     #[test]
-    fn what_is_no_network_is_refused_in_kafkas_words() {
+    fn invalid_cidr_returns_kafka_error_messages() {
         for text in ["10.0.0.0/8", "10.0.0.0/08", "10.0.0.7/24", "::/0", "2001:db8::1/128", "fe80::1%eth0/64"]
         {
             Subnet::parse(text).unwrap();
         }
-        for (text, why) in [
+        for (text, reason) in [
             ("10.0.0.0/33", "Value [33] not in range [0,32]"),
             ("300.0.0.0/8", "Value [300] not in range [0,255]"),
             ("10.0.0.0/", "Could not parse [10.0.0.0/]"),
@@ -98,13 +98,13 @@ mod tests {
             ("::ffff:10.0.0.0/104", "Could not parse [::ffff:10.0.0.0] - not an IPv6 address"),
             ("zz::/8", "Could not parse [zz::]"),
         ] {
-            assert_eq!(Subnet::parse(text), Err(why.to_owned()));
+            assert_eq!(Subnet::parse(text), Err(reason.to_owned()));
         }
     }
 
     /// The expected results are from Kafka 4.4.0's `CidrUtils.isInRange`.
     #[test]
-    fn who_is_in_a_network() {
+    fn contains_matches_kafka() {
         for (host, network, is_in) in [
             ("10.1.2.3", "10.0.0.0/8", true),
             ("11.1.2.3", "10.0.0.0/8", false),

@@ -19,20 +19,20 @@ use crate::acl::{
 use crate::image::{AclsImage, ConfigResourceKind, PatternAcls};
 
 /// The wildcard principal, which matches all users.
-const EVERYBODY: &str = "User:*";
+const WILDCARD_PRINCIPAL: &str = "User:*";
 
 /// The authorizer for one request. It keeps the ACLs as they were when the request arrived.
 #[derive(Debug, Clone, Default)]
 pub struct Authorizer {
     /// `None` if the sender is always authorized.
-    asked: Option<Asked>,
+    context: Option<AclContext>,
 }
 
 /// A principal and host that are subject to ACLs.
 #[derive(Debug, Clone)]
-struct Asked {
+struct AclContext {
     acls: Arc<AclsImage>,
-    allow_if_none: bool,
+    allow_if_no_acl: bool,
     principal: String,
     host: StrBytes,
 }
@@ -44,7 +44,7 @@ impl Authorizer {
         let Some(settings) = settings else { return Self::default() };
         let (principal, host) = match origin {
             Origin::Client { principal, host, .. } => (principal, host),
-            Origin::Forwarded { asker, .. } => (&asker.principal, &asker.host),
+            Origin::Forwarded { asker: client, .. } => (&client.principal, &client.host),
             Origin::Node(_) => return Self::default(),
         };
         Self::of(settings, acls, principal, host)
@@ -60,19 +60,19 @@ impl Authorizer {
         if settings.super_users.contains(&principal) || **host == *OWNER_HOST {
             return Self::default();
         }
-        let allow_if_none = settings.allow_if_none;
-        Self { asked: Some(Asked { acls: Arc::clone(acls), allow_if_none, principal, host: host.clone() }) }
+        let allow_if_no_acl = settings.allow_if_no_acl;
+        Self { context: Some(AclContext { acls: Arc::clone(acls), allow_if_no_acl, principal, host: host.clone() }) }
     }
 
     /// Whether ACLs apply to this sender. If not, everything is allowed, and callers can skip work
     /// that is needed only for authorization.
-    pub const fn is_on(&self) -> bool {
-        self.asked.is_some()
+    pub const fn is_enforced(&self) -> bool {
+        self.context.is_some()
     }
 
     /// Whether the principal may perform the operation on the resource (`AuthHelper.authorize`).
     pub fn allows(&self, operation: AclOperation, resource: ResourceType, name: &str) -> bool {
-        self.asked.as_ref().is_none_or(|asked| asked.allows(operation, resource, name))
+        self.context.as_ref().is_none_or(|context| context.allows(operation, resource, name))
     }
 
     /// Whether the principal may perform the operation on the cluster
@@ -93,7 +93,7 @@ impl Authorizer {
         kind: ConfigResourceKind,
         name: &str,
     ) -> Result<(), ErrorCode> {
-        let (allowed, refusal) = match kind {
+        let (allowed, error) = match kind {
             ConfigResourceKind::Topic => {
                 (self.allows(operation, ResourceType::Topic, name), ErrorCode::TopicAuthorizationFailed)
             }
@@ -106,27 +106,27 @@ impl Authorizer {
                 (self.allows_cluster(operation), ErrorCode::ClusterAuthorizationFailed)
             }
         };
-        if allowed { Ok(()) } else { Err(refusal) }
+        if allowed { Ok(()) } else { Err(error) }
     }
 
     /// Whether the principal may perform the operation on at least one resource of a type
     /// (`Authorizer.authorizeByResourceType`).
-    pub fn allows_some(&self, operation: AclOperation, resource: ResourceType) -> bool {
-        self.asked.as_ref().is_none_or(|asked| asked.allows_some(operation, resource))
+    pub fn allows_by_resource_type(&self, operation: AclOperation, resource: ResourceType) -> bool {
+        self.context.as_ref().is_none_or(|context| context.allows_by_resource_type(operation, resource))
     }
 
     /// Returns the principal's authorized operations on the resource, as a bit field indexed by
     /// operation code (`AuthHelper.authorizedOperations`).
-    pub fn operations(&self, resource: ResourceType, name: &str) -> i32 {
+    pub fn authorized_operations(&self, resource: ResourceType, name: &str) -> i32 {
         let allowed =
             resource.operations().iter().filter(|operation| self.allows(**operation, resource, name));
         allowed.fold(0, |bits, operation| bits | 1 << operation.code())
     }
 }
 
-impl Asked {
+impl AclContext {
     /// Whether an ACL's host matches the client's host.
-    fn is_for(&self, acl: &Acl) -> bool {
+    fn matches_host(&self, acl: &Acl) -> bool {
         *acl.host == *WILDCARD
             || acl.host == self.host
             || acl.host.contains('/')
@@ -134,10 +134,10 @@ impl Asked {
     }
 
     /// Returns the ACLs of a pattern that match the principal and host.
-    fn mine<'a>(&'a self, acls: &'a PatternAcls) -> impl Iterator<Item = &'a Acl> {
-        let everybodys = (self.principal != EVERYBODY).then(|| acls.get(EVERYBODY.as_bytes())).flatten();
-        let mine = acls.get(self.principal.as_bytes()).into_iter().chain(everybodys);
-        mine.flatten().map(|acl| &**acl).filter(|acl| self.is_for(acl))
+    fn matching_acls<'a>(&'a self, acls: &'a PatternAcls) -> impl Iterator<Item = &'a Acl> {
+        let wildcard_acls = (self.principal != WILDCARD_PRINCIPAL).then(|| acls.get(WILDCARD_PRINCIPAL.as_bytes())).flatten();
+        let matching_acls = acls.get(self.principal.as_bytes()).into_iter().chain(wildcard_acls);
+        matching_acls.flatten().map(|acl| &**acl).filter(|acl| self.matches_host(acl))
     }
 
     /// Evaluates the ACLs. Any matching DENY wins. If the resource has ACLs, one of them must allow
@@ -145,51 +145,51 @@ impl Asked {
     fn allows(&self, operation: AclOperation, resource: ResourceType, name: &str) -> bool {
         let mut allowed = false;
         let mut has_acls = false;
-        for acls in self.acls.about(resource, name) {
+        for acls in self.acls.matching(resource, name) {
             has_acls = true;
-            for acl in self.mine(acls).filter(|acl| says_of(acl, operation)) {
+            for acl in self.matching_acls(acls).filter(|acl| matches_operation(acl, operation)) {
                 match acl.permission {
                     AclPermission::Deny => return false,
                     AclPermission::Allow => allowed = true,
                 }
             }
         }
-        allowed || (!has_acls && self.allow_if_none)
+        allowed || (!has_acls && self.allow_if_no_acl)
     }
 
-    fn allows_some(&self, operation: AclOperation, resource: ResourceType) -> bool {
+    fn allows_by_resource_type(&self, operation: AclOperation, resource: ResourceType) -> bool {
         // An arbitrary name that stands in for any resource.
         if self.allows(operation, resource, "hardcode") {
             return true;
         }
         // Implied operations do not count here.
-        let says = |acls: &PatternAcls, permission: AclPermission| {
-            let is_of = |acl: &Acl| acl.operation == operation || acl.operation == AclOperation::All;
-            self.mine(acls).any(|acl| acl.permission == permission && is_of(acl))
+        let has_permission = |acls: &PatternAcls, permission: AclPermission| {
+            let covers_operation = |acl: &Acl| acl.operation == operation || acl.operation == AclOperation::All;
+            self.matching_acls(acls).any(|acl| acl.permission == permission && covers_operation(acl))
         };
         let patterns = || self.acls.patterns(resource);
-        let is_any = |pattern, name: &StrBytes| pattern == PatternType::Literal && **name == *WILDCARD;
-        if patterns().any(|(pattern, name, acls)| is_any(pattern, name) && says(acls, AclPermission::Deny)) {
+        let is_wildcard = |pattern, name: &StrBytes| pattern == PatternType::Literal && **name == *WILDCARD;
+        if patterns().any(|(pattern, name, acls)| is_wildcard(pattern, name) && has_permission(acls, AclPermission::Deny)) {
             return false;
         }
-        patterns().filter(|(_, _, acls)| says(acls, AclPermission::Allow)).any(|(pattern, name, acls)| {
-            let same_is_denied = pattern == PatternType::Literal && says(acls, AclPermission::Deny);
-            let of_prefixes = self.acls.beginning(resource, name);
-            is_any(pattern, name)
-                || !(same_is_denied || of_prefixes.into_iter().any(|acls| says(acls, AclPermission::Deny)))
+        patterns().filter(|(_, _, acls)| has_permission(acls, AclPermission::Allow)).any(|(pattern, name, acls)| {
+            let same_is_denied = pattern == PatternType::Literal && has_permission(acls, AclPermission::Deny);
+            let prefix_acls = self.acls.matching_prefixes(resource, name);
+            is_wildcard(pattern, name)
+                || !(same_is_denied || prefix_acls.into_iter().any(|acls| has_permission(acls, AclPermission::Deny)))
         })
     }
 }
 
 /// Returns the error for a request whose sender lacks a cluster permission.
-pub fn lacks(request: &Request, operation: AclOperation) -> ApiError {
+pub fn cluster_authorization_error(request: &Request, operation: AclOperation) -> ApiError {
     let message = format!("Request {} needs {} permission.", api_of(request).name, operation.name());
     ApiError::new(ErrorCode::ClusterAuthorizationFailed, message)
 }
 
 /// Whether an ACL covers an operation. Allowing an operation implies allowing the corresponding
 /// describe operation, but denying it does not deny that.
-fn says_of(acl: &Acl, operation: AclOperation) -> bool {
+fn matches_operation(acl: &Acl, operation: AclOperation) -> bool {
     use AclOperation::{All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
     if acl.operation == All || acl.operation == operation {
         return true;

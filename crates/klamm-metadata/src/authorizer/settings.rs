@@ -13,7 +13,7 @@ pub struct AuthorizerSettings {
     /// The principals that are always authorized (`super.users`), such as `User:alice`.
     pub(super) super_users: SortedSet<String>,
     /// Whether resources without ACLs are open to all (`allow.everyone.if.no.acl.found`).
-    pub(super) allow_if_none: bool,
+    pub(super) allow_if_no_acl: bool,
 }
 
 impl AuthorizerSettings {
@@ -28,7 +28,7 @@ impl AuthorizerSettings {
         let users = super_users(get(SUPER_USERS)).unwrap_or_default();
         Some(Arc::new(Self {
             super_users: users.into_iter().map(str::to_owned).collect(),
-            allow_if_none: get(ALLOW_EVERYONE_IF_NO_ACL_IS_FOUND).eq_ignore_ascii_case("true"),
+            allow_if_no_acl: get(ALLOW_EVERYONE_IF_NO_ACL_IS_FOUND).eq_ignore_ascii_case("true"),
         }))
     }
 }

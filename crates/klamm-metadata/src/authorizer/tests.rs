@@ -61,7 +61,7 @@ fn alice(settings: &AuthorizerSettings, acls: impl IntoIterator<Item = Acl>) -> 
 }
 
 #[test]
-fn what_acls_say_of_a_topic() {
+fn topic_acls_are_evaluated_as_in_kafka() {
     let allow = |operation, pattern, name| acl(Allow, ALICE, operation, pattern, name);
     let deny = |operation, pattern, name| acl(Deny, ALICE, operation, pattern, name);
     let from = |host: &str, acl: Acl| Acl { host: text(host), ..acl };
@@ -119,7 +119,7 @@ fn what_acls_say_of_a_topic() {
 }
 
 #[test]
-fn where_no_acl_is_about_a_resource_a_setting_says() {
+fn allow_everyone_if_no_acl_found_applies_only_without_acls() {
     let open = settings(&[("allow.everyone.if.no.acl.found", "true")]);
     let bobs = || [acl(Allow, "User:bob", Read, Prefixed, "bobs-")];
     assert!(alice(&open, bobs()).allows(Read, Topic, "foobar"));
@@ -128,18 +128,18 @@ fn where_no_acl_is_about_a_resource_a_setting_says() {
 }
 
 #[test]
-fn a_super_user_may_do_everything() {
+fn super_user_is_always_authorized() {
     let denied = || [acl(Deny, "User:*", All, Literal, "*")];
     let authorizer = alice(&settings(&[("super.users", " User:bob; User:alice;")]), denied());
-    assert!(!authorizer.is_on());
+    assert!(!authorizer.is_enforced());
     assert!(authorizer.allows(Read, Topic, "foobar"));
-    assert!(authorizer.allows_some(Write, Topic));
+    assert!(authorizer.allows_by_resource_type(Write, Topic));
     let authorizer = alice(&settings(&[("super.users", "User:bob")]), denied());
-    assert!(authorizer.is_on() && !authorizer.allows(Read, Topic, "foobar"));
+    assert!(authorizer.is_enforced() && !authorizer.allows(Read, Topic, "foobar"));
 }
 
 #[test]
-fn what_is_allowed_with_some_resource() {
+fn authorizes_by_resource_type() {
     let allow = |operation, pattern, name| acl(Allow, ALICE, operation, pattern, name);
     let deny = |operation, pattern, name| acl(Deny, ALICE, operation, pattern, name);
     let rules: &[(&[Acl], bool)] = &[
@@ -159,27 +159,27 @@ fn what_is_allowed_with_some_resource() {
     ];
     for (acls, allowed) in rules {
         let authorizer = alice(&settings(&[]), acls.iter().cloned());
-        assert_eq!(authorizer.allows_some(Write, Topic), *allowed, "{acls:#?}");
+        assert_eq!(authorizer.allows_by_resource_type(Write, Topic), *allowed, "{acls:#?}");
     }
 }
 
 #[test]
-fn everything_that_is_allowed_as_bits() {
+fn authorized_operations_are_a_bit_field() {
     let authorizer = alice(&settings(&[]), [acl(Allow, ALICE, Read, Literal, "foobar")]);
-    assert_eq!(authorizer.operations(Topic, "foobar"), 1 << 3 | 1 << 8);
-    assert_eq!(authorizer.operations(Topic, "other"), 0);
+    assert_eq!(authorizer.authorized_operations(Topic, "foobar"), 1 << 3 | 1 << 8);
+    assert_eq!(authorizer.authorized_operations(Topic, "other"), 0);
     // Without an authorizer, all operations are authorized.
     let all = Authorizer::default();
-    assert_eq!(all.operations(Topic, "foobar"), 0b1101_1111_1000);
-    assert_eq!(all.operations(Group, "g"), 0b1101_0100_1000);
-    assert_eq!(all.operations(Cluster, CLUSTER_NAME), crate::answers::describe_cluster::CLUSTER_OPERATIONS);
-    assert_eq!(all.operations(TransactionalId, "t"), 1 << 4 | 1 << 8 | 1 << 15);
+    assert_eq!(all.authorized_operations(Topic, "foobar"), 0b1101_1111_1000);
+    assert_eq!(all.authorized_operations(Group, "g"), 0b1101_0100_1000);
+    assert_eq!(all.authorized_operations(Cluster, CLUSTER_NAME), crate::handlers::describe_cluster::CLUSTER_OPERATIONS);
+    assert_eq!(all.authorized_operations(TransactionalId, "t"), 1 << 4 | 1 << 8 | 1 << 15);
     assert!(all.allows_cluster(IdempotentWrite));
 }
 
 /// Compares the indexed lookup with a linear scan over 10,000 patterns.
 #[test]
-fn the_patterns_of_a_name_are_found_among_many() {
+fn pattern_lookup_matches_linear_scan() {
     let name = |at: u32| format!("{:b}", at.wrapping_mul(2_654_435_761) >> 16);
     let acls: Vec<Acl> = (0..10_000)
         .map(|at| {
@@ -188,22 +188,22 @@ fn the_patterns_of_a_name_are_found_among_many() {
         })
         .collect();
     let image = image(acls.iter().cloned());
-    for asked in (0..200).map(|at| name(at * 7919)) {
-        let means = |acl: &&Acl| match acl.pattern {
-            Literal => *acl.name == *asked,
-            Prefixed => asked.starts_with(&*acl.name),
+    for resource_name in (0..200).map(|at| name(at * 7919)) {
+        let is_match = |acl: &&Acl| match acl.pattern {
+            Literal => *acl.name == *resource_name,
+            Prefixed => resource_name.starts_with(&*acl.name),
         };
         let mut found: Vec<&Acl> =
-            image.about(Topic, &asked).flat_map(|acls| acls.values().flatten()).map(|acl| &**acl).collect();
-        let mut expected: Vec<&Acl> = acls.iter().filter(means).collect();
+            image.matching(Topic, &resource_name).flat_map(|acls| acls.values().flatten()).map(|acl| &**acl).collect();
+        let mut expected: Vec<&Acl> = acls.iter().filter(is_match).collect();
         found.sort_unstable();
         expected.sort_unstable();
-        assert_eq!(found, expected, "{asked}");
+        assert_eq!(found, expected, "{resource_name}");
     }
 }
 
 #[test]
-fn acls_come_and_go() {
+fn removing_all_acls_leaves_an_empty_image() {
     let mut image = image([acl(Allow, ALICE, Read, Literal, "a"), acl(Allow, ALICE, Write, Literal, "a")]);
     let mut delta = MetadataDelta::default();
     for id in [1, 2] {
@@ -216,7 +216,7 @@ fn acls_come_and_go() {
 }
 
 #[test]
-fn only_the_standard_authorizer_is_there() {
+fn only_standard_authorizer_is_supported() {
     let read = |name: &str, value: &str| {
         let properties = [(name.to_owned(), value.to_owned())];
         BrokerConfig::new(properties.into()).map(|config| AuthorizerSettings::read(&config).is_some())

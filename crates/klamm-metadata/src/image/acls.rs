@@ -82,7 +82,7 @@ impl AclsImage {
 
     /// Returns the ACLs of every pattern that matches a resource: its literal name, `*`, and each
     /// prefix of its name.
-    pub fn about<'a>(
+    pub fn matching<'a>(
         &'a self,
         resource: ResourceType,
         name: &'a str,
@@ -92,12 +92,12 @@ impl AclsImage {
             let literal = patterns.literal.get(name.as_bytes());
             literal.into_iter().chain(wildcard)
         });
-        exact.chain(self.beginning(resource, name))
+        exact.chain(self.matching_prefixes(resource, name))
     }
 
     /// Returns the ACLs of every prefixed pattern that matches a name, including the full name as a
     /// prefix.
-    pub fn beginning<'a>(
+    pub fn matching_prefixes<'a>(
         &'a self,
         resource: ResourceType,
         name: &'a str,
@@ -111,18 +111,18 @@ impl AclsImage {
         record: &AccessControlEntryRecord,
         delta: &mut MetadataDelta,
     ) -> Result<(), MetadataError> {
-        let wrong = |what| MetadataError::replay("AccessControlEntryRecord", what);
-        let acl = Acl::from_record(record).ok_or_else(|| wrong("what is no ACL"))?;
+        let replay_error = |reason| MetadataError::replay("AccessControlEntryRecord", reason);
+        let acl = Acl::from_record(record).ok_or_else(|| replay_error("what is no ACL"))?;
         if self.by_id.contains_key(&record.id) {
-            return Err(wrong("an id that is taken"));
+            return Err(replay_error("an id that is taken"));
         }
         let acl = Arc::new(acl);
         let patterns = self.by_resource.entry(acl.resource).or_default().of_mut(acl.pattern);
-        let of_principal = patterns.entry(acl.name.clone()).or_default().entry(acl.principal.clone());
+        let principal_acls = patterns.entry(acl.name.clone()).or_default().entry(acl.principal.clone());
         // Keep the list sorted, so that images with the same ACLs compare equal.
-        let of_principal = of_principal.or_default();
-        let at = of_principal.partition_point(|other| *other < acl);
-        of_principal.insert(at, Arc::clone(&acl));
+        let principal_acls = principal_acls.or_default();
+        let at = principal_acls.partition_point(|other| *other < acl);
+        principal_acls.insert(at, Arc::clone(&acl));
         self.by_id.insert(record.id, acl);
         delta.acls.insert(record.id);
         Ok(())

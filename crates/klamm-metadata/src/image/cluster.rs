@@ -140,7 +140,7 @@ impl ClusterImage {
             cordoned_log_dirs: r.cordoned_log_dirs.clone().unwrap_or_default(),
         };
         let before = self.brokers.insert(id, Arc::new(broker));
-        delta.note_broker(id, before);
+        delta.record_broker_change(id, before);
     }
 
     pub(crate) fn unregister(
@@ -151,7 +151,7 @@ impl ClusterImage {
         let id = NodeId(r.broker_id);
         self.check("UnregisterBrokerRecord", id, r.broker_epoch)?;
         let before = self.brokers.remove(&id);
-        delta.note_broker(id, before);
+        delta.record_broker_change(id, before);
         Ok(())
     }
 
@@ -191,7 +191,7 @@ impl ClusterImage {
             broker.cordoned_log_dirs.clone_from(cordoned);
         }
         self.brokers.insert(id, Arc::new(broker));
-        delta.note_broker(id, Some(before));
+        delta.record_broker_change(id, Some(before));
         Ok(())
     }
 

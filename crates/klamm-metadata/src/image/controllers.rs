@@ -30,7 +30,7 @@ pub struct ControllersImage {
 
 impl ControllersImage {
     /// Whether the log contains controller registrations.
-    pub fn are_named(&self) -> bool {
+    pub fn has_registrations(&self) -> bool {
         !self.registered.is_empty()
     }
 
@@ -41,7 +41,7 @@ impl ControllersImage {
 
     /// Whether a controller is registered, implicitly or in the log.
     pub fn is_registered(&self, id: NodeId) -> bool {
-        !self.are_named() || self.registered.contains_key(&id)
+        !self.has_registrations() || self.registered.contains_key(&id)
     }
 
     /// Returns all registrations in the log, sorted by id.
@@ -107,8 +107,8 @@ impl ControllersImage {
     ) -> Result<(), MetadataError> {
         let id = NodeId(r.controller_id);
         if self.registered.remove(&id).is_none() {
-            let what = "a controller that is not registered";
-            return Err(MetadataError::replay("UnregisterControllerRecord", what));
+            let reason = "a controller that is not registered";
+            return Err(MetadataError::replay("UnregisterControllerRecord", reason));
         }
         delta.controllers.insert(id);
         Ok(())

@@ -37,25 +37,25 @@ impl FeaturesImage {
 
     /// Whether cordoned log directories are supported, which they are from 4.3-IV0
     /// (`MetadataVersion.isCordonedLogDirsSupported`).
-    pub fn knows_cordoned_log_dirs(&self) -> bool {
+    pub fn supports_cordoned_log_dirs(&self) -> bool {
         self.level(METADATA_VERSION) >= 30
     }
 
     /// Whether delegation tokens are supported, which they are from 3.6-IV2
     /// (`MetadataVersion.isDelegationTokenSupported`).
-    pub fn knows_tokens(&self) -> bool {
+    pub fn supports_delegation_tokens(&self) -> bool {
         self.level(METADATA_VERSION) >= 14
     }
 
     /// Whether controllers can register and serve clients directly, which they can from 3.7-IV0
     /// (`MetadataVersion.isControllerRegistrationSupported`).
-    pub fn knows_controllers(&self) -> bool {
+    pub fn supports_controller_registration(&self) -> bool {
         self.level(METADATA_VERSION) >= 15
     }
 
     /// Whether controllers can be unregistered, which they can from 4.4-IV2
     /// (`MetadataVersion.isControllerUnregistrationSupported`).
-    pub fn forgets_controllers(&self) -> bool {
+    pub fn supports_controller_unregistration(&self) -> bool {
         self.level(METADATA_VERSION) >= 33
     }
 

@@ -47,7 +47,7 @@ impl QuorumImage {
     }
 
     /// Returns the control record that makes the voters static (`kraft.version` 0).
-    pub fn fixed_record() -> (ControlType, Bytes) {
+    pub fn static_voters_record() -> (ControlType, Bytes) {
         (ControlType::KRaftVersion, encode(&KRaftVersionRecord::default()))
     }
 
@@ -77,7 +77,7 @@ impl QuorumImage {
         }
         let malformed = |error: &dyn std::fmt::Display| MetadataError::Malformed(error.to_string());
         let records = batch.records(MAX_BATCH_BYTES).map_err(|error| malformed(&error))?;
-        let mut news = false;
+        let mut changed = false;
         for record in &records {
             let record = record.map_err(|error| malformed(&error))?;
             let mut value = records.bytes().slice_ref(record.value.unwrap_or_default());
@@ -86,7 +86,7 @@ impl QuorumImage {
                     let record =
                         KRaftVersionRecord::decode(0, &mut value).map_err(|error| malformed(&error))?;
                     self.kraft_version = record.k_raft_version;
-                    news = true;
+                    changed = true;
                 }
                 Some(ControlType::KRaftVoters) => {
                     let record = VotersRecord::decode(0, &mut value).map_err(|error| malformed(&error))?;
@@ -94,12 +94,12 @@ impl QuorumImage {
                         |v: VoterRecord| Voter { id: NodeId(v.voter_id), directory_id: v.voter_directory_id };
                     self.voters = record.voters.into_iter().map(voter).collect();
                     self.voters.sort_unstable();
-                    news = true;
+                    changed = true;
                 }
                 _ => {}
             }
         }
-        Ok(news)
+        Ok(changed)
     }
 }
 
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn control_records_round_trip() {
         let voter = |id: i32| Voter { id: NodeId(id), directory_id: Uuid::from_u128(id as u128) };
         let mut quorum = QuorumImage { kraft_version: 1, voters: vec![voter(100), voter(101)] };
         let mut read = QuorumImage::default();

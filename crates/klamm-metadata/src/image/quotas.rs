@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn the_most_special_quota_is_a_clients() {
+    fn most_specific_quota_applies() {
         // From most to least specific, in the order of Kafka's documentation.
         let all = [
             ("u", "c", 1.0),
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn those_of_one_user_are_counted_together() {
+    fn clients_of_one_user_share_a_user_quota() {
         let quotas = image(&[("*", "-", 6.0)]);
         let limits = quotas.limits(PRODUCER_BYTE_RATE).unwrap();
         let tags = |client| limits.tags(&text("u"), &text(client));
@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_removed_leaves_nothing_behind() {
+    fn removing_all_quotas_leaves_an_empty_image() {
         let mut quotas = image(&[("u", "-", 3.0), ("-", "c", 7.0)]);
         for (kind, name) in [(USER, "u"), (CLIENT_ID, "c")] {
             let entity = QuotaEntity::new([(text(kind), Some(text(name)))]);
@@ -340,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn records_make_the_image_again() {
+    fn records_recreate_the_image() {
         let quotas = image(&[("u", "*", 2.5), ("-", "*", 8.0)]);
         let mut again = ClientQuotasImage::default();
         for record in quotas.records() {

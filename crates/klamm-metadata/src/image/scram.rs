@@ -25,7 +25,7 @@ impl ScramImage {
 
     /// Returns a user's credentials, by mechanism.
     pub fn of(&self, user: &str) -> impl Iterator<Item = (ScramMechanism, &ScramCredential)> {
-        self.users.get(user.as_bytes()).into_iter().flatten().map(|(mechanism, kept)| (*mechanism, kept))
+        self.users.get(user.as_bytes()).into_iter().flatten().map(|(mechanism, stored)| (*mechanism, stored))
     }
 
     pub(crate) fn apply(&mut self, record: &UserScramCredentialRecord) -> Result<(), MetadataError> {
@@ -42,12 +42,12 @@ impl ScramImage {
     }
 
     pub(crate) fn remove(&mut self, record: &RemoveUserScramCredentialRecord) -> Result<(), MetadataError> {
-        let kept = self.users.get_mut(&record.name);
-        let gone = kept.zip(ScramMechanism::of_id(record.mechanism)).and_then(|(kept, mechanism)| {
-            let credential = kept.remove(&mechanism)?;
-            Some((credential, kept.is_empty()))
+        let stored = self.users.get_mut(&record.name);
+        let removed = stored.zip(ScramMechanism::of_id(record.mechanism)).and_then(|(stored, mechanism)| {
+            let credential = stored.remove(&mechanism)?;
+            Some((credential, stored.is_empty()))
         });
-        match gone {
+        match removed {
             None => Err(MetadataError::replay("RemoveUserScramCredentialRecord", "an unknown credential")),
             Some((_, false)) => Ok(()),
             Some((_, true)) => {
@@ -59,8 +59,8 @@ impl ScramImage {
 
     /// Returns the records that recreate this image.
     pub(crate) fn records(&self) -> impl Iterator<Item = UserScramCredentialRecord> {
-        self.users.iter().flat_map(|(user, kept)| {
-            kept.iter().map(|(mechanism, credential)| credential_record(user.clone(), *mechanism, credential))
+        self.users.iter().flat_map(|(user, stored)| {
+            stored.iter().map(|(mechanism, credential)| credential_record(user.clone(), *mechanism, credential))
         })
     }
 }

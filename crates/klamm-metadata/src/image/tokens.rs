@@ -23,8 +23,8 @@ impl TokensImage {
     }
 
     pub(crate) fn apply(&mut self, record: &DelegationTokenRecord) -> Result<(), MetadataError> {
-        let nobody = MetadataError::replay("DelegationTokenRecord", "somebody who is no principal");
-        let token = DelegationToken::of(record).ok_or(nobody)?;
+        let invalid_principal = MetadataError::replay("DelegationTokenRecord", "somebody who is no principal");
+        let token = DelegationToken::from_record(record).ok_or(invalid_principal)?;
         self.tokens.insert(token.id.clone(), token);
         Ok(())
     }

@@ -284,7 +284,7 @@ impl TopicsImage {
                 None
             }
         };
-        delta.topic(topic_id, &topic.name).note_partition(partition_id, before);
+        delta.topic(topic_id, &topic.name).record_partition_change(partition_id, before);
         Ok(())
     }
 
@@ -304,7 +304,7 @@ impl TopicsImage {
             .merge(r)?;
         let topic = Arc::make_mut(topic);
         let before = std::mem::replace(&mut topic.partitions[r.partition_id as usize], Arc::new(merged));
-        delta.topic(r.topic_id, &topic.name).note_partition(r.partition_id, Some(before));
+        delta.topic(r.topic_id, &topic.name).record_partition_change(r.partition_id, Some(before));
         Ok(())
     }
 
@@ -351,7 +351,7 @@ impl TopicsImage {
                 cleared.elr.clear();
                 cleared.last_known_elr.clear();
                 cleared.partition_epoch += 1;
-                delta.topic(id, &topic.name).note_partition(index as i32, Some(before));
+                delta.topic(id, &topic.name).record_partition_change(index as i32, Some(before));
             }
         }
         Ok(())

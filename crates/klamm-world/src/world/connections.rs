@@ -52,9 +52,9 @@ impl World {
             node.require_sasl(id, listener);
         }
         let by = match node.admit(now, &host) {
-            Admission::Served(by) if by.is_zero() => return,
-            Admission::Served(by) => by,
-            Admission::Refused(by) => {
+            Admission::Accepted(by) if by.is_zero() => return,
+            Admission::Accepted(by) => by,
+            Admission::Rejected(by) => {
                 let refuse = Event::Refuse { broker, connection: id };
                 self.schedule.push(self.now, self.now + by, refuse);
                 by

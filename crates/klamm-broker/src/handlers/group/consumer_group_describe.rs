@@ -46,14 +46,14 @@ pub(crate) fn handle(
     };
     let with_operations = |group: DescribedGroup| match group.error_code {
         0 if request.include_authorized_operations => {
-            let operations = authorizer.operations(ResourceType::Group, &group.group_id);
+            let operations = authorizer.authorized_operations(ResourceType::Group, &group.group_id);
             group.with_authorized_operations(operations)
         }
         _ => group,
     };
     let ids = distinct(&request.group_ids);
     let mut groups: Vec<_> = ids.map(describe).map(with_operations).collect();
-    if authorizer.is_on() {
+    if authorizer.is_enforced() {
         groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
         for group in &mut groups {
             let assignments = group.members.iter().flat_map(|m| [&m.assignment, &m.target_assignment]);

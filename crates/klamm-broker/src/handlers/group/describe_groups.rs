@@ -40,13 +40,13 @@ pub(crate) fn handle(
         }
         let group = broker.coordinators.groups.describe(id, rc.api_version);
         if with_operations && group.error_code == 0 {
-            group.with_authorized_operations(authorizer.operations(ResourceType::Group, id))
+            group.with_authorized_operations(authorizer.authorized_operations(ResourceType::Group, id))
         } else {
             group
         }
     });
     let mut groups: Vec<_> = groups.collect();
-    if authorizer.is_on() {
+    if authorizer.is_enforced() {
         groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
     }
     let response = DescribeGroupsResponse::default().with_groups(groups);

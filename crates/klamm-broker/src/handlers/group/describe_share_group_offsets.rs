@@ -35,7 +35,7 @@ pub(crate) fn handle(
 ) {
     if enabled(&broker.services) {
         let authorizer = broker.services.authorizer(rc);
-        if authorizer.is_on() {
+        if authorizer.is_enforced() {
             pending_requests.authorization_filter.insert(rc.reply_to, split_unauthorized(authorizer, &mut request.groups));
         }
         let (groups, host) = &mut broker.groups();

@@ -136,7 +136,7 @@ fn may_find_any(authorizer: &Authorizer, rc: &RequestContext, request: &FindCoor
     let may_find = |key: &str| authorization_error(authorizer, request.key_type, key).is_none();
     match rc.api_version {
         ..4 => may_find(&request.key),
-        _ => !authorizer.is_on() || request.coordinator_keys.iter().any(|key| may_find(key)),
+        _ => !authorizer.is_enforced() || request.coordinator_keys.iter().any(|key| may_find(key)),
     }
 }
 

@@ -60,7 +60,7 @@ pub(crate) fn handle(
         });
         vec![group_fetch(&broker.services, &authorizer, version, request.group_id.0, topics)]
     };
-    if authorizer.is_on() {
+    if authorizer.is_enforced() {
         pending_requests.authorization_filter.insert(rc.reply_to, split_unauthorized(authorizer, &mut groups));
     }
     let (coordinator, host) = &mut broker.groups();

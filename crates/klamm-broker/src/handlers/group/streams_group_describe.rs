@@ -47,7 +47,7 @@ pub(crate) fn handle(
     };
     let complete = |mut group: DescribedGroup| {
         if group.error_code == 0 && request.include_authorized_operations {
-            group.authorized_operations = authorizer.operations(ResourceType::Group, &group.group_id);
+            group.authorized_operations = authorizer.authorized_operations(ResourceType::Group, &group.group_id);
         }
         if group.error_code == 0 && request.include_topology_description {
             group.topology_description_status = NOT_STORED;
@@ -55,7 +55,7 @@ pub(crate) fn handle(
         group
     };
     let mut groups: Vec<_> = distinct(&request.group_ids).map(describe).map(complete).collect();
-    if authorizer.is_on() {
+    if authorizer.is_enforced() {
         groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
         for group in &mut groups {
             let subtopologies =

@@ -29,38 +29,38 @@ impl EndpointType {
 /// # Errors
 ///
 /// Returns the error response if `request` is for another endpoint type.
-pub fn begin(
-    here: EndpointType,
+pub fn base_response(
+    local: EndpointType,
     version: i16,
     request: &DescribeClusterRequest,
 ) -> Result<DescribeClusterResponse, Box<DescribeClusterResponse>> {
-    let wanted = match request.endpoint_type {
+    let requested = match request.endpoint_type {
         _ if version == 0 => EndpointType::Broker,
         1 => EndpointType::Broker,
         2 => EndpointType::Controller,
         other => {
-            return refuse(ErrorCode::UnsupportedEndpointType, format!("Unsupported endpoint type {other}"));
+            return reject(ErrorCode::UnsupportedEndpointType, format!("Unsupported endpoint type {other}"));
         }
     };
-    if wanted != here {
+    if requested != local {
         // Version 0 does not support MISMATCHED_ENDPOINT_TYPE.
         let error = if version == 0 { ErrorCode::InvalidRequest } else { ErrorCode::MismatchedEndpointType };
-        let (here, wanted) = (here.name(), wanted.name());
-        return refuse(
+        let (local, requested) = (local.name(), requested.name());
+        return reject(
             error,
             format!(
-                "The request was sent to an endpoint of type {here}, but we wanted an endpoint of type {wanted}"
+                "The request was sent to an endpoint of type {local}, but we wanted an endpoint of type {requested}"
             ),
         );
     }
-    let mut response = DescribeClusterResponse::default().with_endpoint_type(here as i8);
+    let mut response = DescribeClusterResponse::default().with_endpoint_type(local as i8);
     if request.include_cluster_authorized_operations {
         response.cluster_authorized_operations = CLUSTER_OPERATIONS;
     }
     Ok(response)
 }
 
-fn refuse<T>(error: ErrorCode, message: String) -> Result<T, Box<DescribeClusterResponse>> {
+fn reject<T>(error: ErrorCode, message: String) -> Result<T, Box<DescribeClusterResponse>> {
     let response = DescribeClusterResponse::default()
         .with_error_code(error.code())
         .with_error_message(Some(StrBytes::from_string(message)));

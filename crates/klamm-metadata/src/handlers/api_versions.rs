@@ -10,9 +10,9 @@ use crate::image::MetadataImage;
 
 /// Whether a request is valid (`ApiVersionsRequest.isValid`).
 pub fn is_valid(version: i16, request: &ApiVersionsRequest) -> bool {
-    let means_a_node = request.node_id != -1;
+    let has_node_id = request.node_id != -1;
     let names = [&request.client_software_name, &request.client_software_version];
-    (version < 5 || request.cluster_id.is_some() == means_a_node)
+    (version < 5 || request.cluster_id.is_some() == has_node_id)
         && (version < 3 || names.iter().all(|name| is_name(name)))
 }
 
@@ -26,7 +26,7 @@ fn is_name(name: &str) -> bool {
 
 /// Builds the response: the APIs that a node of `release` serves, and the finalized features in
 /// `image`.
-pub fn answer(
+pub fn api_versions_response(
     image: &MetadataImage,
     release: KafkaVersion,
     version: i16,
@@ -49,8 +49,8 @@ pub fn answer(
                 .with_max_version(feature.max)
         });
     let kraft_version = StrBytes::from_static_str(KRAFT_VERSION);
-    let of_quorum = Some((&kraft_version, image.quorum.kraft_version)).filter(|(_, level)| *level > 0);
-    let finalized = image.features.iter().chain(of_quorum).map(|(name, level)| {
+    let quorum_feature = Some((&kraft_version, image.quorum.kraft_version)).filter(|(_, level)| *level > 0);
+    let finalized = image.features.iter().chain(quorum_feature).map(|(name, level)| {
         FinalizedFeatureKey::default()
             .with_name(name.clone())
             .with_min_version_level(level)

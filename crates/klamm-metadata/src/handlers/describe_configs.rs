@@ -20,7 +20,7 @@ const LOGGER_SOURCE: i8 = 6;
 
 /// The state of the node that handles the request.
 #[derive(Debug, Clone, Copy)]
-pub struct Source<'a> {
+pub struct DescribeConfigsContext<'a> {
     pub node: NodeId,
     pub image: &'a MetadataImage,
     /// The node's own configuration.
@@ -29,18 +29,18 @@ pub struct Source<'a> {
 
 /// Removes the resources that the principal may not describe from the request, and returns their
 /// error results. These go last in the response.
-pub fn take_refused(
+pub fn take_unauthorized(
     authorizer: &Authorizer,
     request: &mut DescribeConfigsRequest,
 ) -> Vec<DescribeConfigsResult> {
-    let mut refused = Vec::new();
+    let mut unauthorized = Vec::new();
     request.resources.retain(|resource| {
         let kind = ConfigResourceKind::from_code(resource.resource_type);
         let check = |kind| {
             authorizer.check_config(AclOperation::DescribeConfigs, kind, &resource.resource_name).err()
         };
         let Some(error) = kind.and_then(check) else { return true };
-        refused.push(
+        unauthorized.push(
             DescribeConfigsResult::default()
                 .with_error_code(error.code())
                 .with_error_message(error.message().map(StrBytes::from_static_str))
@@ -49,11 +49,11 @@ pub fn take_refused(
         );
         false
     });
-    refused
+    unauthorized
 }
 
 /// Builds the DescribeConfigs response.
-pub fn answer(source: &Source<'_>, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
+pub fn describe_configs_response(source: &DescribeConfigsContext<'_>, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
     let results = request.resources.iter().map(|resource| {
         let result = DescribeConfigsResult::default()
             .with_resource_type(resource.resource_type)
@@ -83,27 +83,27 @@ pub fn answer(source: &Source<'_>, request: &DescribeConfigsRequest) -> Describe
     DescribeConfigsResponse::default().with_results(results.collect())
 }
 
-type Refusal = (ErrorCode, Option<String>);
+type ResourceError = (ErrorCode, Option<String>);
 
-fn refuse<T>(error: ErrorCode, message: impl Into<String>) -> Result<T, Refusal> {
+fn reject<T>(error: ErrorCode, message: impl Into<String>) -> Result<T, ResourceError> {
     Err((error, Some(message.into())))
 }
 
 fn describe(
-    source: &Source<'_>,
+    source: &DescribeConfigsContext<'_>,
     resource: &DescribeConfigsResource,
-) -> Result<Vec<DescribeConfigsResourceResult>, Refusal> {
+) -> Result<Vec<DescribeConfigsResourceResult>, ResourceError> {
     let name = &*resource.resource_name;
-    let Source { node: me, image, config } = *source;
+    let DescribeConfigsContext { node: me, image, config } = *source;
     match ConfigResourceKind::from_code_in(resource.resource_type, config.release()) {
         Some(ConfigResourceKind::Topic) => {
             if let Err(message) = topic_name::validate(name) {
-                return refuse(ErrorCode::InvalidTopicException, message);
+                return reject(ErrorCode::InvalidTopicException, message);
             }
             if image.topics.id(name).is_none() {
-                return refuse(ErrorCode::UnknownTopicOrPartition, "");
+                return reject(ErrorCode::UnknownTopicOrPartition, "");
             }
-            let overrides = set_on(image, &ConfigResource::topic(resource.resource_name.clone()));
+            let overrides = dynamic_configs(image, &ConfigResource::topic(resource.resource_name.clone()));
             Ok(config.topic(&overrides).describe_all().into_iter().map(entry).collect())
         }
         Some(ConfigResourceKind::Broker) if name.is_empty() => {
@@ -113,17 +113,17 @@ fn describe(
             if broker_id(name)? != me.0 {
                 let message =
                     format!("Unexpected broker id, expected {me} or empty string, but received {name}");
-                return refuse(ErrorCode::InvalidRequest, message);
+                return reject(ErrorCode::InvalidRequest, message);
             }
             Ok(config.describe_all().into_iter().map(entry).collect())
         }
         Some(ConfigResourceKind::BrokerLogger) => {
             if name.is_empty() {
-                return refuse(ErrorCode::InvalidRequest, "Broker id must not be empty");
+                return reject(ErrorCode::InvalidRequest, "Broker id must not be empty");
             }
             if broker_id(name)? != me.0 {
                 let message = format!("Unexpected broker id, expected {me} but received {name}");
-                return refuse(ErrorCode::InvalidRequest, message);
+                return reject(ErrorCode::InvalidRequest, message);
             }
             Ok(vec![
                 DescribeConfigsResourceResult::default()
@@ -134,33 +134,33 @@ fn describe(
         }
         Some(ConfigResourceKind::Group) => {
             if name.is_empty() {
-                return refuse(ErrorCode::InvalidRequest, "Group name must not be empty");
+                return reject(ErrorCode::InvalidRequest, "Group name must not be empty");
             }
-            let overrides = set_on(image, &ConfigResource::group(resource.resource_name.clone()));
+            let overrides = dynamic_configs(image, &ConfigResource::group(resource.resource_name.clone()));
             Ok(describe_group(config, &overrides).into_iter().map(entry).collect())
         }
         Some(kind @ ConfigResourceKind::ClientMetrics) => {
             if name.is_empty() {
                 let message = "Client metrics subscription name must not be empty";
-                return refuse(ErrorCode::InvalidRequest, message);
+                return reject(ErrorCode::InvalidRequest, message);
             }
             let key = ConfigResource { kind, name: resource.resource_name.clone() };
-            let set = set_on(image, &key);
+            let set = dynamic_configs(image, &key);
             Ok(describe_client_metrics(&set).into_iter().map(entry).collect())
         }
-        None => refuse(ErrorCode::InvalidRequest, ErrorCode::InvalidRequest.message().unwrap_or_default()),
+        None => reject(ErrorCode::InvalidRequest, ErrorCode::InvalidRequest.message().unwrap_or_default()),
     }
 }
 
 /// Returns the dynamic configs that are set directly on a resource.
-fn set_on(image: &MetadataImage, resource: &ConfigResource) -> SortedMap<String, String> {
+fn dynamic_configs(image: &MetadataImage, resource: &ConfigResource) -> SortedMap<String, String> {
     let set = image.configs.get(resource).into_iter().flatten();
     set.map(|(name, value)| (name.to_string(), value.to_string())).collect()
 }
 
-fn broker_id(name: &str) -> Result<i32, Refusal> {
+fn broker_id(name: &str) -> Result<i32, ResourceError> {
     name.parse().or_else(|_| {
-        refuse(ErrorCode::InvalidRequest, format!("Broker id must be an integer, but it is: {name}"))
+        reject(ErrorCode::InvalidRequest, format!("Broker id must be an integer, but it is: {name}"))
     })
 }
 

@@ -13,7 +13,7 @@ use crate::image::AclsImage;
 const UNKNOWN: i8 = 0;
 
 /// Returns the DescribeAcls response for a node without an authorizer.
-pub fn disabled() -> ResponseKind {
+pub fn security_disabled_response() -> ResponseKind {
     let response = DescribeAclsResponse::default()
         .with_error_code(ErrorCode::SecurityDisabled.code())
         .with_error_message(Some(StrBytes::from_static_str("No Authorizer is configured on the broker")));
@@ -48,7 +48,7 @@ fn description(acl: &Acl) -> AclDescription {
 
 /// Whether the request has an `UNKNOWN` resource type, pattern type, operation or permission type.
 /// Kafka's request constructor throws in that case.
-pub fn names_the_unknown(request: &Request) -> bool {
+pub fn has_unknown_elements(request: &Request) -> bool {
     match request {
         Request::DescribeAcls(r) => {
             [r.pattern_type_filter, r.resource_type_filter, r.permission_type, r.operation].contains(&UNKNOWN)

@@ -11,7 +11,7 @@ use klamm_wire::{ApiError, ErrorCode};
 
 /// Returns the error for a SASL request from a client that does not need to authenticate, or
 /// already has.
-pub fn no_login() -> ApiError {
+pub fn illegal_sasl_state() -> ApiError {
     ApiError::new(
         ErrorCode::IllegalSaslState,
         "SaslAuthenticate request received after successful authentication",

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_node::sasl::Exchange;
+use klamm_node::sasl::SaslClientExchange;
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::{
     ApiVersionsRequest, ApiVersionsResponse, ResponseKind, SaslAuthenticateRequest, SaslAuthenticateResponse,
@@ -51,7 +51,7 @@ enum SaslState {
     Versions,
     /// Waiting for the SaslHandshake response.
     Handshake,
-    Tokens(Exchange),
+    Tokens(SaslClientExchange),
 }
 
 impl SaslClientAuthenticator {
@@ -127,7 +127,7 @@ impl SaslClientAuthenticator {
             other => return Err(other.map_or_else(|| response.error_code.to_string(), |code| code.to_string())),
         }
         let Credentials { user, password, is_token, .. } = &*self.credentials;
-        let (exchange, token) = Exchange::begin(mechanism, user, password, *is_token, random_nonce());
+        let (exchange, token) = SaslClientExchange::start(mechanism, user, password, *is_token, random_nonce());
         self.state = SaslState::Tokens(exchange);
         Ok(self.authenticate_request(token))
     }
@@ -139,7 +139,7 @@ impl SaslClientAuthenticator {
             return Err(response.error_message.as_ref().map_or(code, ToString::to_string));
         }
         if let SaslState::Tokens(exchange) = &mut self.state
-            && let Some(token) = exchange.answer(&self.credentials.password, &response.auth_bytes)?
+            && let Some(token) = exchange.evaluate_challenge(&self.credentials.password, &response.auth_bytes)?
         {
             return Ok(SaslStep::Send(self.authenticate_request(token)));
         }

@@ -205,48 +205,48 @@ impl Broker {
         match owner {
             TimerOwner::ControllerLink => {
                 let Some((timer, cause)) = services.controller_link.channel.timers.pop_due(now) else { return };
-                ctx.follow(cause);
+                ctx.set_cause(cause);
                 let event = services.controller_link.on_timer(&services.config, &services.storage.dirs, ctx, timer);
                 self.on_controller_event(ctx, event);
             }
             TimerOwner::Replication => {
                 let Some((timer, cause)) = replica_manager.timers.pop_due(now) else { return };
-                ctx.follow(cause);
+                ctx.set_cause(cause);
                 replica_manager.on_timer(services, ctx, timer);
             }
             TimerOwner::LogMaintenance => {
                 let Some((timer, cause)) = self.log_maintenance.timers.pop_due(now) else { return };
-                ctx.follow(cause);
+                ctx.set_cause(cause);
                 self.log_maintenance.on_timer(replica_manager, services, ctx, &timer);
             }
             TimerOwner::Requests => {
                 let Some((timer, cause)) = self.requests.timers.pop_due(now) else { return };
-                ctx.follow(cause);
+                ctx.set_cause(cause);
                 self.on_request_timer(ctx, timer);
             }
             TimerOwner::PartitionMetadata => {
                 let Some((id, cause)) = share.end_offsets.timers.pop_due(now) else { return };
-                ctx.follow(cause);
+                ctx.set_cause(cause);
                 share.end_offsets.send(services, ctx, id);
             }
             TimerOwner::Coordinators => {
                 let Some((timer, cause)) = coordinator_work.timers.pop_due(now) else { return };
-                ctx.follow(cause);
+                ctx.set_cause(cause);
                 self.on_coordinator_timer(ctx, timer);
             }
             TimerOwner::ShareLocks => {
                 let Some((key, cause)) = share.locks.pop_due(now) else { return };
-                ctx.follow(cause);
+                ctx.set_cause(cause);
                 share.expire_locks(services, ctx, &key);
             }
             TimerOwner::ShareState => {
                 let Some((id, cause)) = share.persister.timers.pop_due(now) else { return };
-                ctx.follow(cause);
+                ctx.set_cause(cause);
                 share.persister.retry(services, ctx, id);
             }
             TimerOwner::Dlq => {
                 let Some((id, cause)) = share.dlq.timers.pop_due(now) else { return };
-                ctx.follow(cause);
+                ctx.set_cause(cause);
                 share.dlq.advance(replica_manager, services, ctx, id);
             }
         }
@@ -275,15 +275,15 @@ impl Broker {
     /// Records `cause` as the trace cause of all timers set during the current step.
     pub fn stamp_timers(&mut self, cause: Option<EventId>) {
         let BrokerComponents { services, replica_manager, share, coordinator_work, .. } = &mut self.components;
-        services.controller_link.channel.timers.stamp(cause);
-        replica_manager.timers.stamp(cause);
-        self.log_maintenance.timers.stamp(cause);
-        self.requests.timers.stamp(cause);
-        share.end_offsets.timers.stamp(cause);
-        coordinator_work.timers.stamp(cause);
-        share.locks.stamp(cause);
-        share.persister.timers.stamp(cause);
-        share.dlq.timers.stamp(cause);
+        services.controller_link.channel.timers.assign_cause(cause);
+        replica_manager.timers.assign_cause(cause);
+        self.log_maintenance.timers.assign_cause(cause);
+        self.requests.timers.assign_cause(cause);
+        share.end_offsets.timers.assign_cause(cause);
+        coordinator_work.timers.assign_cause(cause);
+        share.locks.assign_cause(cause);
+        share.persister.timers.assign_cause(cause);
+        share.dlq.timers.assign_cause(cause);
     }
 
     /// Returns the time at which [`Broker::on_timer`] must next be called.

@@ -187,7 +187,7 @@ impl BrokerConfig {
     ///
     /// Returns an error if a key is unknown or a value is invalid.
     pub(crate) fn new(settings: BrokerSettings) -> Result<Self, klamm_node::config::ConfigError> {
-        let layers = Layers::of_release(settings.kafka_version, properties(&settings))?;
+        let layers = Layers::for_release(settings.kafka_version, properties(&settings))?;
         let hot = HotConfig::read(&layers);
         let authorizer = AuthorizerSettings::read(&layers);
         Ok(Self { settings, layers, update_count: 0, authorizer, hot })

@@ -15,7 +15,7 @@ use klamm_log::AppendOptions;
 use klamm_metadata::features::TRANSACTION_VERSION;
 use klamm_metadata::{AclOperation, Authorizer, ConfigResource};
 use klamm_node::config::BrokerConfig;
-use klamm_node::pause::PausePoint;
+use klamm_node::breakpoint::PausePoint;
 use klamm_node::{CallId, Ctx, NodeId, TimerTable, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::WriteTxnMarkersRequest;
@@ -80,7 +80,7 @@ impl Host for BrokerHost<'_> {
     }
 
     fn is_paused_before_loading(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) -> bool {
-        self.replica_manager.breakpoints.tell(ctx, PausePoint::CoordinatorLoading, partition)
+        self.replica_manager.breakpoints.check_and_report(ctx, PausePoint::CoordinatorLoading, partition)
     }
 
     fn read(

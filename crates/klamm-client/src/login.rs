@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use klamm_node::Rng;
 pub use klamm_node::sasl::Mechanism;
-use klamm_node::sasl::{Exchange, nonce};
+use klamm_node::sasl::{SaslClientExchange, nonce};
 use klamm_wire::messages::{
     ResponseKind, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest,
 };
@@ -70,7 +70,7 @@ pub struct Login {
     credentials: Credentials,
     nonce: String,
     /// `None` until the broker has accepted the mechanism.
-    exchange: Option<Exchange>,
+    exchange: Option<SaslClientExchange>,
 }
 
 impl Login {
@@ -92,7 +92,7 @@ impl Login {
             }
             (ResponseKind::SaslHandshake(_), None) => self.send_initial_response(),
             (ResponseKind::SaslAuthenticate(body), Some(exchange)) => {
-                match exchange.answer(&self.credentials.password, &body.auth_bytes) {
+                match exchange.evaluate_challenge(&self.credentials.password, &body.auth_bytes) {
                     Ok(Some(token)) => authenticate_request(token),
                     Ok(None) => Progress::Done(lifetime(body)),
                     Err(_) => failed(),
@@ -106,7 +106,7 @@ impl Login {
     fn send_initial_response(&mut self) -> Progress {
         let Credentials { mechanism, user, password, .. } = &self.credentials;
         let (exchange, token) =
-            Exchange::begin(*mechanism, user, password, false, std::mem::take(&mut self.nonce));
+            SaslClientExchange::start(*mechanism, user, password, false, std::mem::take(&mut self.nonce));
         self.exchange = Some(exchange);
         authenticate_request(token)
     }

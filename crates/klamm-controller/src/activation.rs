@@ -97,7 +97,7 @@ impl Controller {
 
     /// Clears the state, so that it can be rebuilt from the committed records.
     fn reset_state(&mut self) -> Result<(), LogError> {
-        let config = BrokerConfig::of_release(self.settings.kafka_version, self.settings.config.clone())
+        let config = BrokerConfig::for_release(self.settings.kafka_version, self.settings.config.clone())
             .map_err(|error| LogError::Invalid(error.to_string()))?;
         let (node, cluster_id) = (self.settings.node, self.settings.cluster_id.clone());
         let mut elections = std::mem::take(&mut self.state.elections);

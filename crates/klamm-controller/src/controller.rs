@@ -104,7 +104,7 @@ impl Controller {
         disk: Box<dyn Disk>,
         ctx: &mut Ctx<'_>,
     ) -> Result<Self, LogError> {
-        let config = BrokerConfig::of_release(settings.kafka_version, settings.config.clone())
+        let config = BrokerConfig::for_release(settings.kafka_version, settings.config.clone())
             .map_err(|error| LogError::Invalid(error.to_string()))?;
         let authorizer = AuthorizerSettings::read(&config);
         let raft = Raft::open(&settings, &config, disk, ctx)?;
@@ -280,7 +280,7 @@ impl Controller {
         }
         self.step(ctx, |controller, ctx| {
             while let Some((timer, cause)) = controller.timers.pop_due(ctx.now) {
-                ctx.follow(cause);
+                ctx.set_cause(cause);
                 controller.run_task(ctx, timer)?;
                 controller.stamp_timers(ctx.trace.effect());
             }
@@ -322,7 +322,7 @@ impl Controller {
         let interval = if expired.is_some() { IMMEDIATE_PERIOD } else { self.fence_interval() };
         self.timers.set(Timer::FenceStaleBroker, ctx.now + interval);
         let Some(((id, epoch), cause)) = expired else { return Ok(()) };
-        ctx.follow(cause);
+        ctx.set_cause(cause);
         match self.state.image.cluster.broker(id) {
             None => self.state.heartbeats.remove(id),
             Some(broker) if broker.epoch == epoch => {
@@ -338,7 +338,7 @@ impl Controller {
 
     /// Records `cause` as the trace cause of the timers that the current step set.
     pub fn stamp_timers(&mut self, cause: Option<EventId>) {
-        self.timers.stamp(cause);
+        self.timers.assign_cause(cause);
         self.raft.stamp_timers(cause);
     }
 

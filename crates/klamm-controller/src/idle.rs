@@ -1,7 +1,7 @@
 //! The controller's idle traffic and timers, and how it skips over idle time (see
 //! [`klamm_node::idle`]).
 
-use klamm_node::idle::{IdleClock, IdleHeartbeat, IdlePeers, IdleTraffic, first_from};
+use klamm_node::idle::{IdleClock, IdleHeartbeat, IdlePeers, IdleTraffic, next_occurrence};
 use klamm_node::{CallId, NodeId, Timestamp};
 
 use crate::broker_heartbeat::{BrokerState, HeartbeatInfo};
@@ -79,7 +79,7 @@ impl Controller {
     pub fn skip_tasks(&mut self, until: Timestamp) {
         let due = self.timers.iter().take_while(|(_, at)| *at < until);
         for (timer, at) in due.map(|(timer, at)| (*timer, at)).collect::<Vec<_>>() {
-            let next = first_from(at, self.interval(timer), until);
+            let next = next_occurrence(at, self.interval(timer), until);
             self.timers.postpone(&timer, next);
         }
         if !self.failed {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_node::idle::first_from;
+use klamm_node::idle::next_occurrence;
 use klamm_node::{NodeId, Timestamp, TopicIdPartition};
 use klamm_wire::Uuid;
 use klamm_wire::record::batch::BatchHeader;
@@ -72,7 +72,7 @@ impl Controller {
         let expiry = self.state.heartbeats.next_expiry(|session| *session != (broker, epoch))?;
         let check = self.timers.deadline(&Timer::FenceStaleBroker)?;
         // A session expires strictly after its deadline.
-        Some(first_from(check, self.fence_interval(), expiry + Duration::from_nanos(1)))
+        Some(next_occurrence(check, self.fence_interval(), expiry + Duration::from_nanos(1)))
     }
 
     /// Returns this controller's state in the metadata quorum.

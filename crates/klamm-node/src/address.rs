@@ -29,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_ipv6_address_needs_brackets() {
+    fn only_ipv6_addresses_are_bracketed() {
         assert_eq!(host_port("::1", 9092), "[::1]:9092");
         assert_eq!(host_port("127.0.0.1", 9092), "127.0.0.1:9092");
         assert_eq!(host_port("localhost", 9092), "localhost:9092");

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_wire::{Request, Response};
 
-use crate::asker::Asker;
+use crate::client_identity::ClientIdentity;
 use crate::effect::{CallId, Effect, ReplyTo};
 use crate::ids::NodeId;
 use crate::rng::Rng;
@@ -51,13 +51,13 @@ impl Ctx<'_> {
     /// Sends a request to another node. The response is passed to `on_response` with the returned
     /// id.
     pub fn send(&mut self, to: NodeId, api_version: i16, request: Request, timeout_ms: u32) -> CallId {
-        self.send_for(None, to, api_version, request, timeout_ms)
+        self.send_on_behalf_of(None, to, api_version, request, timeout_ms)
     }
 
     /// Like [`Ctx::send`], but forwards the request on behalf of a client.
-    pub fn send_for(
+    pub fn send_on_behalf_of(
         &mut self,
-        asker: Option<Box<Asker>>,
+        client: Option<Box<ClientIdentity>>,
         to: NodeId,
         api_version: i16,
         request: Request,
@@ -66,7 +66,7 @@ impl Ctx<'_> {
         let call = CallId(*self.next_call);
         *self.next_call += 1;
         let request = Box::new(request);
-        self.effects.push(Effect::Send { to, call, api_version, request, timeout_ms, asker });
+        self.effects.push(Effect::Send { to, call, api_version, request, timeout_ms, client });
         call
     }
 
@@ -77,7 +77,7 @@ impl Ctx<'_> {
 
     /// Attributes the following trace events and effects to `cause`. Call this when a timer or
     /// delayed operation that was set up earlier fires.
-    pub fn follow(&mut self, cause: Option<EventId>) {
+    pub fn set_cause(&mut self, cause: Option<EventId>) {
         self.trace.turn(cause, self.effects.len());
     }
 

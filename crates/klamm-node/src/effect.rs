@@ -5,9 +5,9 @@ use std::time::Duration;
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{Request, Response, StrBytes};
 
-use crate::asker::Asker;
+use crate::client_identity::ClientIdentity;
 use crate::ids::{ConnectionId, NodeId, TopicPartition};
-use crate::pause::PausePoint;
+use crate::breakpoint::PausePoint;
 use crate::principal::Principal;
 use crate::time::Timestamp;
 
@@ -54,7 +54,7 @@ pub enum Origin {
         /// The forwarding node.
         by: NodeId,
         /// The original client.
-        asker: Box<Asker>,
+        client: Box<ClientIdentity>,
     },
 }
 
@@ -63,7 +63,7 @@ impl Origin {
     pub fn principal(&self) -> Principal {
         match self {
             Self::Client { principal, .. } => principal.clone(),
-            Self::Forwarded { asker, .. } => asker.principal.clone(),
+            Self::Forwarded { client, .. } => client.principal.clone(),
             Self::Node(_) => Principal::ANONYMOUS,
         }
     }
@@ -121,7 +121,7 @@ pub enum Effect {
         timeout_ms: u32,
         /// The client on whose behalf the request is forwarded, or `None` for the node's own
         /// request.
-        asker: Option<Box<Asker>>,
+        client: Option<Box<ClientIdentity>>,
     },
     /// Responds to a request.
     Reply { to: ReplyTo, response: Response },
@@ -134,7 +134,7 @@ pub enum Effect {
     Close { to: ReplyTo },
     /// Rejects a client whose authentication failed. After a delay, the response (if any) is sent
     /// and the connection is closed.
-    Refuse {
+    FailAuthentication {
         to: ReplyTo,
         response: Option<Response>,
         /// The delay.
@@ -144,15 +144,15 @@ pub enum Effect {
     },
     /// Reports that a client's OAUTHBEARER token was rejected. The request still gets a response,
     /// and the client can retry with another token.
-    TokenRefused {
+    TokenRejected {
         to: ReplyTo,
         /// The reason, for the operator.
         cause: String,
         /// The JWKS URL and the token's key id, if the JWKS has no key with that id.
-        missing: Option<(StrBytes, StrBytes)>,
+        unknown_key: Option<(StrBytes, StrBytes)>,
     },
     /// Reports that a partition on this node has reached an armed breakpoint.
-    Reached {
+    BreakpointReached {
         /// The fault id of the breakpoint.
         fault: u32,
         /// The breakpoint's location.

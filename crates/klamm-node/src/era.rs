@@ -9,7 +9,7 @@ use std::fmt;
 
 use klamm_wire::KafkaVersion;
 
-use crate::config::edits;
+use crate::config::edit_distance;
 
 /// The description of a legacy behavior switch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -155,7 +155,7 @@ impl std::str::FromStr for Era {
 pub struct UnknownEra(pub String);
 
 fn nearest(name: &str) -> &'static str {
-    let nearest = Era::ALL.iter().min_by_key(|info| edits(name, info.name));
+    let nearest = Era::ALL.iter().min_by_key(|info| edit_distance(name, info.name));
     nearest.map_or("", |info| info.name)
 }
 
@@ -284,7 +284,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_is_in_order_and_complete() {
+    fn switch_table_is_ordered_and_complete() {
         for (at, info) in Era::ALL.iter().enumerate() {
             assert_eq!(info.era as usize, at);
             assert_eq!(info.name.parse(), Ok(info.era));
@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn releases_have_the_rules_of_their_time() {
+    fn older_releases_use_their_legacy_behaviors() {
         assert_eq!(Eras::of(KafkaVersion::V4_4), Eras::NEWEST);
         assert_eq!(Eras::of(KafkaVersion::V4_1), Eras::NEWEST);
         assert_eq!(Eras::of(KafkaVersion::V4_0).to_string(), "elr=off");
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_a_switch() {
+    fn switch_settings_are_parsed() {
         let mut eras = Eras::NEWEST;
         eras.set("elr=off").unwrap();
         eras.set("truncate-to-hw").unwrap();
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn says_what_is_wrong_and_what_would_be_right() {
+    fn invalid_setting_error_suggests_a_fix() {
         let error = |text| Eras::default().set(text).unwrap_err().to_string();
         assert_eq!(
             error("no_fetch_fence=on"),

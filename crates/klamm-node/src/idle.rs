@@ -93,7 +93,7 @@ impl IdleClock {
 
     /// Returns the earliest monotonic time, not before now, at which the wall clock is at least
     /// `millis`.
-    pub fn when(&self, millis: i64) -> Timestamp {
+    pub fn monotonic_time_of(&self, millis: i64) -> Timestamp {
         let ahead = millis.saturating_sub(self.wall.millis());
         if ahead <= 0 {
             return self.now;
@@ -105,10 +105,10 @@ impl IdleClock {
 
 /// Returns the first occurrence at or after `until` of an event that recurs every `period`,
 /// starting at `at`.
-pub fn first_from(at: Timestamp, period: Duration, until: Timestamp) -> Timestamp {
+pub fn next_occurrence(at: Timestamp, period: Duration, until: Timestamp) -> Timestamp {
     let period = u64::try_from(period.as_nanos()).unwrap_or(u64::MAX).max(1);
-    let behind = until.0.saturating_sub(at.0);
-    Timestamp(at.0.saturating_add(behind.div_ceil(period).saturating_mul(period)))
+    let gap = until.0.saturating_sub(at.0);
+    Timestamp(at.0.saturating_add(gap.div_ceil(period).saturating_mul(period)))
 }
 
 #[cfg(test)]
@@ -116,22 +116,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn laps_end_at_or_after_the_moment() {
+    fn next_occurrence_is_at_or_after_the_given_time() {
         let second = Duration::from_secs(1);
         let at = Timestamp::from_millis;
-        assert_eq!(first_from(at(500), second, at(400)), at(500), "never before the first occurrence");
-        assert_eq!(first_from(at(500), second, at(500)), at(500));
-        assert_eq!(first_from(at(500), second, at(501)), at(1_500));
-        assert_eq!(first_from(at(500), second, at(9_500)), at(9_500));
+        assert_eq!(next_occurrence(at(500), second, at(400)), at(500), "never before the first occurrence");
+        assert_eq!(next_occurrence(at(500), second, at(500)), at(500));
+        assert_eq!(next_occurrence(at(500), second, at(501)), at(1_500));
+        assert_eq!(next_occurrence(at(500), second, at(9_500)), at(9_500));
     }
 
     #[test]
-    fn a_wall_clock_shows_a_time_from_a_whole_millisecond_on() {
+    fn wall_time_converts_to_whole_millisecond_boundary() {
         let clock = IdleClock { now: Timestamp(1_999_999), wall: WallTime(50) };
-        assert_eq!(clock.when(50), clock.now);
-        let at = clock.when(52);
+        assert_eq!(clock.monotonic_time_of(50), clock.now);
+        let at = clock.monotonic_time_of(52);
         assert_eq!((clock.wall_at(at), clock.wall_at(Timestamp(at.0 - 1))), (52, 51));
-        assert_eq!(clock.when(i64::MIN), clock.now);
-        assert!(clock.when(i64::MAX) > Timestamp::from_millis(1 << 40));
+        assert_eq!(clock.monotonic_time_of(i64::MIN), clock.now);
+        assert!(clock.monotonic_time_of(i64::MAX) > Timestamp::from_millis(1 << 40));
     }
 }

@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_id_is_written_as_kafka_writes_it() {
+    fn uuid_is_formatted_like_kafka() {
         let id = Uuid::from_u128(0x0123_4567_89ab_cdef_fedc_ba98_7654_3210);
         assert_eq!(&*uuid_text(id), "ASNFZ4mrze_-3LqYdlQyEA");
     }

@@ -43,9 +43,9 @@ impl Rate {
     /// Returns the rate in units per second and the measured window in milliseconds.
     fn measure(&mut self, now_ms: i64) -> (f64, f64) {
         let (total, mut elapsed) = self.samples.measure(now_ms);
-        let (full, least) = (elapsed / self.window_ms, self.max_samples as i64 - 1);
-        if full < least {
-            elapsed += (least - full) * self.window_ms;
+        let (full, min_windows) = (elapsed / self.window_ms, self.max_samples as i64 - 1);
+        if full < min_windows {
+            elapsed += (min_windows - full) * self.window_ms;
         }
         let window = elapsed.max(1) as f64;
         (total / (window / 1_000.0), window)
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_time_to_wait_is_what_is_above_the_bound_over_ten_seconds() {
+    fn throttle_time_is_excess_over_ten_second_window() {
         let mut rate = Rate::new(11, 1_000);
         rate.record(10_000.0, 5_000);
         assert_eq!(rate.throttle_ms(1_000.0, 5_000), 0, "a burst of ten seconds of quota is allowed");
@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rate_is_forgotten_eleven_seconds_after_the_last_event() {
+    fn rate_expires_eleven_seconds_after_last_event() {
         let mut rate = Rate::new(11, 1_000);
         rate.record(50_000.0, 5_000);
         assert!(!rate.is_stale(15_999) && rate.throttle_ms(1_000.0, 15_999) > 0);
@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_taken_back_was_never_there() {
+    fn negative_value_cancels_earlier_record() {
         let mut rate = Rate::new(11, 1_000);
         rate.record(10_000.0, 5_000);
         rate.record(7_000.0, 5_000);

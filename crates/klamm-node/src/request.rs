@@ -2,7 +2,7 @@
 
 use klamm_wire::StrBytes;
 
-use crate::asker::Asker;
+use crate::client_identity::ClientIdentity;
 use crate::effect::{Origin, ReplyTo};
 use crate::principal::Principal;
 
@@ -31,15 +31,15 @@ impl RequestContext {
 
     /// Returns the client's identity for forwarding the request, or `None` for another node's own
     /// request.
-    pub fn asker(&self) -> Option<Box<Asker>> {
-        let asker = match &self.origin {
+    pub fn client_identity(&self) -> Option<Box<ClientIdentity>> {
+        let client = match &self.origin {
             Origin::Client { principal, host, .. } => {
-                Asker { principal: principal.clone(), host: host.clone(), client_id: self.client_id.clone() }
+                ClientIdentity { principal: principal.clone(), host: host.clone(), client_id: self.client_id.clone() }
             }
-            Origin::Forwarded { asker, .. } => return Some(asker.clone()),
+            Origin::Forwarded { client, .. } => return Some(client.clone()),
             Origin::Node(_) => return None,
         };
-        Some(Box::new(asker))
+        Some(Box::new(client))
     }
 
     /// Returns the client's host as Kafka prints an address, with a leading slash. Empty for
@@ -47,7 +47,7 @@ impl RequestContext {
     pub fn client_host(&self) -> StrBytes {
         match &self.origin {
             Origin::Client { host, .. } => StrBytes::from(format!("/{host}")),
-            Origin::Forwarded { asker, .. } => StrBytes::from(format!("/{}", asker.host)),
+            Origin::Forwarded { client, .. } => StrBytes::from(format!("/{}", client.host)),
             Origin::Node(_) => StrBytes::default(),
         }
     }

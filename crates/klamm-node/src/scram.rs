@@ -82,12 +82,12 @@ impl ScramMechanism {
     }
 
     /// Computes the `ClientProof` and `ServerSignature` for a salted password and an `AuthMessage`.
-    pub fn prove(self, salted: &[u8], said: &str) -> (Vec<u8>, Vec<u8>) {
+    pub fn prove(self, salted: &[u8], auth_message: &str) -> (Vec<u8>, Vec<u8>) {
         let mut proof = self.hmac(salted, b"Client Key");
-        let signature = self.hmac(&self.hash(&proof), said.as_bytes());
+        let signature = self.hmac(&self.hash(&proof), auth_message.as_bytes());
         xor(&mut proof, &signature);
         let server_key = self.hmac(salted, b"Server Key");
-        (proof, self.hmac(&server_key, said.as_bytes()))
+        (proof, self.hmac(&server_key, auth_message.as_bytes()))
     }
 
     /// Derives the stored credential from a salted password.
@@ -131,7 +131,7 @@ pub fn xor(bytes: &mut [u8], others: &[u8]) {
 }
 
 /// Compares two secrets in constant time.
-pub fn is_same(secret: &[u8], other: &[u8]) -> bool {
+pub fn constant_time_eq(secret: &[u8], other: &[u8]) -> bool {
     let hash = |bytes: &[u8]| Hmac::<Sha256>::new_from_slice(b"klamm").map(|mac| mac.chain_update(bytes));
     match (hash(secret), hash(other)) {
         (Ok(mac), Ok(other)) => mac.verify(&other.finalize().into_bytes()).is_ok(),
@@ -165,22 +165,22 @@ mod tests {
 
     /// The exchange in RFC 7677, section 3.
     #[test]
-    fn a_password_becomes_what_the_standard_says() {
+    fn scram_sha_256_matches_rfc_7677_vector() {
         let salt = b"\x5b\x6d\x99\x68\x9d\x12\x35\x8e\xec\xa0\x4b\x14\x12\x36\xfa\x81";
         let sha256 = ScramMechanism::Sha256;
         let credential = sha256.credential(&sha256.salt("pencil", salt, 4096), salt.as_slice().into(), 4096);
-        let said = b"n=user,r=rOprNGfwEbeRWgbNEkqO,\
+        let auth_message = b"n=user,r=rOprNGfwEbeRWgbNEkqO,\
             r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096,\
             c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
-        let signature = sha256.hmac(&credential.server_key, said);
+        let signature = sha256.hmac(&credential.server_key, auth_message);
         // v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=
         assert_eq!(signature[..6], [0xea, 0xba, 0xe2, 0x4d, 0x10, 0x62]);
         assert_eq!(format!("{credential:?}"), "ScramCredential { iterations: 4096, .. }");
     }
 
     #[test]
-    fn secrets_are_compared_whole() {
-        assert!(is_same(b"secret", b"secret") && is_same(b"", b""));
-        assert!(!is_same(b"secret", b"secret2") && !is_same(b"secret", b"Secret") && !is_same(b"", b"s"));
+    fn constant_time_eq_compares_whole_secrets() {
+        assert!(constant_time_eq(b"secret", b"secret") && constant_time_eq(b"", b""));
+        assert!(!constant_time_eq(b"secret", b"secret2") && !constant_time_eq(b"secret", b"Secret") && !constant_time_eq(b"", b"s"));
     }
 }

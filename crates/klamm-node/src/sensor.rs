@@ -15,48 +15,48 @@ struct Sample {
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Sensor {
     window: i64,
-    now: Sample,
-    before: Sample,
+    current: Sample,
+    previous: Sample,
 }
 
 impl Sensor {
     /// Records a value. `now_ms` is the node's wall-clock time.
     pub fn record(&mut self, now_ms: i64, value: f64) {
-        let (now, before) = self.at(now_ms);
+        let (current, previous) = self.samples_at(now_ms);
         self.window = now_ms.div_euclid(WINDOW_MS);
-        self.before = before;
-        self.now = Sample {
-            sum: now.sum + value,
-            count: now.count + 1,
-            max: if value > now.max { value } else { now.max },
+        self.previous = previous;
+        self.current = Sample {
+            sum: current.sum + value,
+            count: current.count + 1,
+            max: if value > current.max { value } else { current.max },
         };
     }
 
     /// Returns the recorded amount per second (`Rate`).
     pub fn rate(&self, now_ms: i64) -> f64 {
-        let (now, before) = self.at(now_ms);
+        let (current, previous) = self.samples_at(now_ms);
         let elapsed = WINDOW_MS + now_ms.rem_euclid(WINDOW_MS);
-        (now.sum + before.sum) * 1000.0 / elapsed as f64
+        (current.sum + previous.sum) * 1000.0 / elapsed as f64
     }
 
     /// Returns the average recorded value (`Avg`), or `None` if there is none.
     pub fn average(&self, now_ms: i64) -> Option<f64> {
-        let (now, before) = self.at(now_ms);
-        let count = now.count + before.count;
-        (count > 0).then(|| (now.sum + before.sum) / count as f64)
+        let (current, previous) = self.samples_at(now_ms);
+        let count = current.count + previous.count;
+        (count > 0).then(|| (current.sum + previous.sum) / count as f64)
     }
 
     /// Returns the largest recorded value (`Max`), or `None` if there is none.
     pub fn max(&self, now_ms: i64) -> Option<f64> {
-        let (now, before) = self.at(now_ms);
-        (now.count + before.count > 0).then(|| now.max.max(before.max))
+        let (current, previous) = self.samples_at(now_ms);
+        (current.count + previous.count > 0).then(|| current.max.max(previous.max))
     }
 
     /// Returns the current and previous sample as of `now_ms`.
-    fn at(&self, now_ms: i64) -> (Sample, Sample) {
+    fn samples_at(&self, now_ms: i64) -> (Sample, Sample) {
         match now_ms.div_euclid(WINDOW_MS) - self.window {
-            0 => (self.now, self.before),
-            1 => (Sample::default(), self.now),
+            0 => (self.current, self.previous),
+            1 => (Sample::default(), self.current),
             _ => <(Sample, Sample)>::default(),
         }
     }
@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn forgets_what_is_older_than_two_samples() {
+    fn values_expire_after_two_sample_windows() {
         let mut sensor = Sensor::default();
         assert_eq!((sensor.rate(0), sensor.average(0), sensor.max(0)), (0.0, None, None));
         sensor.record(29_000, 3.0);

@@ -13,13 +13,13 @@ use crate::trace::EventId;
 /// cause that started it.
 #[derive(Debug, Clone)]
 pub struct TimerTable<K> {
-    at: SortedMap<K, Deadline>,
+    deadlines: SortedMap<K, Deadline>,
     order: SortedSet<(Timestamp, K)>,
     /// The earliest deadline, or [`Timestamp::MAX`] if no timer is set. Cached because a broker
     /// polls all its tables after each step.
     next: Timestamp,
     /// The timers set in the current step. Their cause is assigned when the step ends.
-    fresh: Vec<K>,
+    set_in_step: Vec<K>,
     /// The timer that is currently firing, and its cause.
     firing: Option<(K, Option<EventId>)>,
 }
@@ -33,10 +33,10 @@ struct Deadline {
 impl<K: Ord + Clone> Default for TimerTable<K> {
     fn default() -> Self {
         Self {
-            at: SortedMap::new(),
+            deadlines: SortedMap::new(),
             order: SortedSet::new(),
             next: Timestamp::MAX,
-            fresh: Vec::new(),
+            set_in_step: Vec::new(),
             firing: None,
         }
     }
@@ -45,38 +45,38 @@ impl<K: Ord + Clone> Default for TimerTable<K> {
 impl<K: Ord + Clone> TimerTable<K> {
     /// Sets or moves the deadline of `key`.
     pub fn set(&mut self, key: K, at: Timestamp) {
-        let again = self.firing.as_ref().filter(|(firing, _)| *firing == key).map(|(_, cause)| *cause);
-        if again.is_none() {
-            self.fresh.push(key.clone());
+        let firing_cause = self.firing.as_ref().filter(|(firing, _)| *firing == key).map(|(_, cause)| *cause);
+        if firing_cause.is_none() {
+            self.set_in_step.push(key.clone());
         }
-        let deadline = Deadline { at, cause: again.flatten() };
-        if let Some(old) = self.at.insert(key.clone(), deadline) {
+        let deadline = Deadline { at, cause: firing_cause.flatten() };
+        if let Some(old) = self.deadlines.insert(key.clone(), deadline) {
             self.order.remove(&(old.at, key.clone()));
-            if again.is_none()
-                && let Some(moved) = self.at.get_mut(&key)
+            if firing_cause.is_none()
+                && let Some(moved) = self.deadlines.get_mut(&key)
             {
                 moved.cause = old.cause;
             }
         }
         self.order.insert((at, key));
-        self.note_next();
+        self.update_next();
     }
 
     /// Ends a step and assigns `cause` to the timers set in it. `cause` is the step's last event,
     /// or the step's own cause if it had no events. No timer is firing afterwards.
     #[inline]
-    pub fn stamp(&mut self, cause: Option<EventId>) {
+    pub fn assign_cause(&mut self, cause: Option<EventId>) {
         // Most steps set no timer in this table.
-        if self.firing.is_some() || !self.fresh.is_empty() {
+        if self.firing.is_some() || !self.set_in_step.is_empty() {
             self.end_step(cause);
         }
     }
 
     fn end_step(&mut self, cause: Option<EventId>) {
         self.firing = None;
-        for key in self.fresh.drain(..) {
+        for key in self.set_in_step.drain(..) {
             if cause.is_some()
-                && let Some(deadline) = self.at.get_mut(&key)
+                && let Some(deadline) = self.deadlines.get_mut(&key)
             {
                 deadline.cause = cause;
             }
@@ -85,15 +85,15 @@ impl<K: Ord + Clone> TimerTable<K> {
 
     /// Cancels the timer `key`. Returns `false` if it was not set.
     pub fn cancel(&mut self, key: &K) -> bool {
-        let Some(deadline) = self.at.remove(key) else { return false };
+        let Some(deadline) = self.deadlines.remove(key) else { return false };
         let removed = self.order.remove(&(deadline.at, key.clone()));
-        self.note_next();
+        self.update_next();
         removed
     }
 
     /// Returns the deadline of `key`.
     pub fn deadline(&self, key: &K) -> Option<Timestamp> {
-        self.at.get(key).map(|deadline| deadline.at)
+        self.deadlines.get(key).map(|deadline| deadline.at)
     }
 
     /// Returns the earliest deadline.
@@ -102,7 +102,7 @@ impl<K: Ord + Clone> TimerTable<K> {
         (self.next != Timestamp::MAX).then_some(self.next)
     }
 
-    fn note_next(&mut self) {
+    fn update_next(&mut self) {
         self.next = self.order.first().map_or(Timestamp::MAX, |(at, _)| *at);
     }
 
@@ -114,8 +114,8 @@ impl<K: Ord + Clone> TimerTable<K> {
             return None;
         }
         let (_, key) = self.order.pop_first()?;
-        self.note_next();
-        let cause = self.at.remove(&key).and_then(|deadline| deadline.cause);
+        self.update_next();
+        let cause = self.deadlines.remove(&key).and_then(|deadline| deadline.cause);
         self.firing = Some((key.clone(), cause));
         Some((key, cause))
     }
@@ -127,31 +127,31 @@ impl<K: Ord + Clone> TimerTable<K> {
 
     /// Moves the deadline of `key`, if it is set, outside of any step. The timer keeps its cause.
     pub fn postpone(&mut self, key: &K, at: Timestamp) {
-        if let Some(deadline) = self.at.get_mut(key) {
+        if let Some(deadline) = self.deadlines.get_mut(key) {
             self.order.remove(&(deadline.at, key.clone()));
             deadline.at = at;
             self.order.insert((at, key.clone()));
-            self.note_next();
+            self.update_next();
         }
     }
 
     /// Cancels all timers.
     pub fn clear(&mut self) {
-        self.at.clear();
+        self.deadlines.clear();
         self.order.clear();
         self.next = Timestamp::MAX;
-        self.fresh.clear();
+        self.set_in_step.clear();
         self.firing = None;
     }
 
     /// Returns the number of timers.
     pub fn len(&self) -> usize {
-        self.at.len()
+        self.deadlines.len()
     }
 
     /// Returns whether no timer is set.
     pub fn is_empty(&self) -> bool {
-        self.at.is_empty()
+        self.deadlines.is_empty()
     }
 }
 
@@ -164,15 +164,15 @@ mod tests {
     }
 
     #[test]
-    fn a_timer_follows_from_the_step_that_set_it() {
+    fn timer_is_caused_by_step_that_set_it() {
         let mut timers = TimerTable::default();
         timers.set("a", at(5));
         timers.set("b", at(5));
-        timers.stamp(Some(EventId(1)));
+        timers.assign_cause(Some(EventId(1)));
         timers.set("b", at(4));
-        timers.stamp(Some(EventId(2)));
+        timers.assign_cause(Some(EventId(2)));
         timers.set("a", at(6));
-        timers.stamp(None);
+        timers.assign_cause(None);
         assert_eq!(timers.pop_due(at(6)), Some(("b", Some(EventId(2)))));
         assert_eq!(
             timers.pop_due(at(6)),
@@ -183,20 +183,20 @@ mod tests {
     }
 
     #[test]
-    fn what_sets_itself_again_follows_from_what_began_it() {
+    fn periodic_timer_keeps_its_original_cause() {
         let mut timers = TimerTable::default();
         timers.set("sweep", at(1));
-        timers.stamp(Some(EventId(1)));
+        timers.assign_cause(Some(EventId(1)));
         assert_eq!(timers.pop_due(at(1)), Some(("sweep", Some(EventId(1)))));
         timers.set("sweep", at(2));
         timers.set("other", at(2));
-        timers.stamp(Some(EventId(7)));
+        timers.assign_cause(Some(EventId(7)));
         assert_eq!(timers.pop_due(at(1)), None);
         assert_eq!(timers.pop_due(at(2)), Some(("other", Some(EventId(7)))));
         assert_eq!(timers.pop_due(at(2)), Some(("sweep", Some(EventId(1)))));
         assert_eq!(timers.pop_due(at(2)), None);
         timers.set("sweep", at(3));
-        timers.stamp(Some(EventId(9)));
+        timers.assign_cause(Some(EventId(9)));
         assert_eq!(
             timers.pop_due(at(3)),
             Some(("sweep", Some(EventId(9)))),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_node::{ConnectionId, NodeId, OWNER_HOST};
+use klamm_node::{ConnectionId, NodeId, IN_PROCESS_HOST};
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::ClientRequest;
 
@@ -34,7 +34,7 @@ pub(crate) async fn call(
 ) -> Option<Response> {
     let (connection, outbox) = (driver.next_connection(), Outbox::new());
     driver.with("call", |state| {
-        state.connect(connection, broker, StrBytes::from_static_str(OWNER_HOST).into(), None, outbox.clone());
+        state.connect(connection, broker, StrBytes::from_static_str(IN_PROCESS_HOST).into(), None, outbox.clone());
         let request = ClientRequest {
             connection,
             correlation_id: 0,

@@ -10,7 +10,7 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use bytes::{Buf, Bytes, BytesMut};
-use klamm_node::{ConnectionId, NodeId, Source};
+use klamm_node::{ConnectionId, NodeId, ClientAddress};
 use klamm_wire::api::encode_response;
 use klamm_wire::record::recode::Codecs;
 use klamm_wire::{ApiKey, KafkaVersion, StrBytes, frame};
@@ -71,7 +71,7 @@ pub(crate) struct Limits {
 pub(crate) struct Guest {
     pub(crate) stream: Stream,
     /// The client's address.
-    pub(crate) source: Source,
+    pub(crate) source: ClientAddress,
     /// The distinguished name of the client's certificate.
     pub(crate) certificate: Option<StrBytes>,
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use klamm_node::{ConnectionId, NodeId, Source, Timestamp, TraceEvent};
+use klamm_node::{ConnectionId, NodeId, ClientAddress, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_wire::record::recode::Codecs;
@@ -434,7 +434,7 @@ impl State {
         &mut self,
         connection: ConnectionId,
         broker: NodeId,
-        host: Source,
+        host: ClientAddress,
         login: Option<StrBytes>,
         outbox: Arc<Outbox>,
     ) {

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_node::{NodeId, Source};
+use klamm_node::{NodeId, ClientAddress};
 use klamm_wire::StrBytes;
 use klamm_world::NodeState;
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
@@ -174,7 +174,7 @@ async fn welcome(
     if let Err(error) = SockRef::from(&socket).set_keepalive(true) {
         tracing::debug!(%error, "cannot set SO_KEEPALIVE");
     }
-    let source = Source { host: StrBytes::from(peer.ip().to_string()), port: Some(peer.port()) };
+    let source = ClientAddress { host: StrBytes::from(peer.ip().to_string()), port: Some(peer.port()) };
     if !manner.has_tls {
         return Some(Guest { stream: Stream::Plain(socket), source, certificate: None });
     }

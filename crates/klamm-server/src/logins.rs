@@ -5,7 +5,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 #[cfg(feature = "oauth")]
-use klamm_node::config::TokenRules;
+use klamm_node::config::JwtValidatorConfig;
 use klamm_node::config::{self, OAUTHBEARER, plain_jaas_config, plain_users};
 use klamm_node::scram::ScramMechanism;
 use klamm_sorted::SortedMap;
@@ -154,9 +154,9 @@ pub(crate) fn authorities(
         }
         let config =
             config::BrokerConfig::new(properties.clone()).map_err(|error| wrong(error.to_string()))?;
-        match TokenRules::read(&config, name).map_err(|error| wrong(error.to_string()))? {
-            TokenRules::Signed(rules) => authorities.add(&rules).map_err(wrong)?,
-            TokenRules::Unsecured(_) => {}
+        match JwtValidatorConfig::read(&config, name).map_err(|error| wrong(error.to_string()))? {
+            JwtValidatorConfig::Signed(rules) => authorities.add(&rules).map_err(wrong)?,
+            JwtValidatorConfig::Unsecured(_) => {}
         }
     }
     Ok(authorities)

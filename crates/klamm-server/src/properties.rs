@@ -5,7 +5,7 @@ use std::io::{self, Read as _};
 use std::path::Path;
 
 use klamm_node::config::{
-    ConfigError, ConfigKey, Scope, broker_key, is_about_tls, is_foreign, is_other_class, is_unused,
+    ConfigError, ConfigKey, Scope, broker_key, is_tls_property, is_foreign, is_unsupported_class, is_unused,
     listener_key, read_properties, validate_static_broker_config,
 };
 use klamm_sorted::{SortedMap, SortedSet};
@@ -97,7 +97,7 @@ impl ServerSettings {
         let Properties { mut values, foreign, has_paths } = properties;
         let mut notes = Vec::new();
         let has_no_effect =
-            |(name, value): &(&String, &String)| is_unused(name) || is_other_class(name, value);
+            |(name, value): &(&String, &String)| is_unused(name) || is_unsupported_class(name, value);
         let unused: Vec<&str> = values.iter().filter(has_no_effect).map(|(name, _)| name.as_str()).collect();
         if !unused.is_empty() {
             notes.push(format!("ignored by klamm: {}", unused.join(", ")));
@@ -114,7 +114,7 @@ impl ServerSettings {
         values.retain(|name, value| !(is_unused(name) && is_reference(value)));
         // References in TLS properties are not an error: that listener is just not opened.
         let mut references = values.iter().filter(|(_, value)| is_reference(value));
-        if let Some((name, value)) = references.find(|(name, _)| !is_about_tls(name)) {
+        if let Some((name, value)) = references.find(|(name, _)| !is_tls_property(name)) {
             return Err(StartError::Settings(format!(
                 "{name}={value}: klamm does not support config.providers; set {name} to the actual \
                  value"

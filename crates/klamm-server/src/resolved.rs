@@ -19,7 +19,7 @@ pub(crate) fn properties(settings: &ServerSettings) -> Result<SortedMap<String, 
     for (key, value) in &settings.config {
         validate_static_broker_config(key, value).map_err(|error| StartError::Settings(error.to_string()))?;
     }
-    let mut properties: SortedMap<_, _> = config::properties_of_size(usize::from(settings.brokers))
+    let mut properties: SortedMap<_, _> = config::defaults_for_cluster_size(usize::from(settings.brokers))
         .into_iter()
         .map(|(key, value)| (key.to_owned(), value))
         .collect();
@@ -30,7 +30,7 @@ pub(crate) fn properties(settings: &ServerSettings) -> Result<SortedMap<String, 
 /// Hides the listeners' private keys and passwords. The world does not handle TLS, and a recording
 /// contains its settings.
 pub(crate) fn hide_keys(properties: &mut SortedMap<String, String>) {
-    for (_, value) in properties.iter_mut().filter(|(name, _)| config::is_about_tls(name) && is_secret(name))
+    for (_, value) in properties.iter_mut().filter(|(name, _)| config::is_tls_property(name) && is_secret(name))
     {
         "[hidden]".clone_into(value);
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_metadata::PartitionRegistration;
 use klamm_node::NodeId;
-use klamm_node::config::{nearest, topic_key};
+use klamm_node::config::{suggest_key, topic_key};
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::create_topics_response::CreatableTopicResult;
 use klamm_wire::messages::delete_topics_request::DeleteTopicState;
@@ -181,7 +181,7 @@ fn hint(topic: &TopicSpec, error: ErrorCode) -> Option<String> {
 /// topic configs have one of the same name with the prefix `log.`.
 fn nearest_topic_key(name: &str) -> Option<&'static str> {
     let of_topics = name.strip_prefix("log.").unwrap_or(name);
-    let broker_key = nearest(&format!("log.{of_topics}")).or_else(|| nearest(name))?;
+    let broker_key = suggest_key(&format!("log.{of_topics}")).or_else(|| suggest_key(name))?;
     let of_topics = broker_key.strip_prefix("log.").unwrap_or(broker_key);
     topic_key(of_topics).map(|key| key.name)
 }

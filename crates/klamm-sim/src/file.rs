@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use kdl::{KdlDocument, KdlNode, KdlValue};
 use klamm_node::era::Eras;
-use klamm_node::pause::{PausePoint, UnknownPausePoint};
+use klamm_node::breakpoint::{PausePoint, UnknownPausePoint};
 use klamm_node::{NodeId, Timestamp};
 use klamm_world::{LinkSettings, ProducerSpec, TransactionalSpec, WatcherSpec};
 

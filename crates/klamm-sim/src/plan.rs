@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_node::pause::PausePoint;
+use klamm_node::breakpoint::PausePoint;
 use klamm_node::{NodeId, Rng, Timestamp};
 use klamm_world::WorldSettings;
 

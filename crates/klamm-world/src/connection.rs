@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use klamm_node::{ConnectionId, NodeId, Source, Timestamp};
+use klamm_node::{ConnectionId, NodeId, ClientAddress, Timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ApiKey;
 
@@ -19,7 +19,7 @@ pub(crate) const MAX_QUEUED: usize = 4096;
 pub(crate) struct Connection {
     pub(crate) broker: NodeId,
     /// The client's address.
-    pub(crate) source: Source,
+    pub(crate) source: ClientAddress,
     /// The request that the broker is handling.
     pub(crate) in_flight: Option<InFlight>,
     /// The next request does not start before this time, because the client was throttled
@@ -69,7 +69,7 @@ pub(crate) struct Connections {
 }
 
 impl Connections {
-    pub(crate) fn open(&mut self, id: ConnectionId, broker: NodeId, source: Source) {
+    pub(crate) fn open(&mut self, id: ConnectionId, broker: NodeId, source: ClientAddress) {
         let connection = Connection {
             broker,
             source,

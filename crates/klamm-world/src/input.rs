@@ -3,7 +3,7 @@
 use klamm_client::scripted::ClientOp;
 use klamm_client::{ClientId, ClientSpec};
 use klamm_log::disk::FlushOutcome;
-use klamm_node::{Address, ConnectionId, NodeId, Source, Timestamp};
+use klamm_node::{Address, ConnectionId, NodeId, ClientAddress, Timestamp};
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
@@ -29,7 +29,7 @@ pub enum Input {
         /// The broker that the client connected to.
         broker: NodeId,
         /// The client's host, and its port if known.
-        host: Source,
+        host: ClientAddress,
         /// The listener's name, if the listener requires SASL authentication.
         login: Option<StrBytes>,
     },
@@ -277,7 +277,7 @@ pub enum Output {
     /// valid token first.
     LoginRefused {
         /// The client's address.
-        client: Source,
+        client: ClientAddress,
         /// The reason, for the operator's log, or `None` if it was already reported.
         cause: Option<String>,
     },

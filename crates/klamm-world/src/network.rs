@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::time::Duration;
 
-use klamm_node::{Asker, CallId, ConnectionId, EventId, NodeId, Rng, SendError, Timestamp};
+use klamm_node::{ClientIdentity, CallId, ConnectionId, EventId, NodeId, Rng, SendError, Timestamp};
 use klamm_sorted::SortedSet;
 use klamm_wire::{Request, Response};
 use rustc_hash::FxHashMap;
@@ -31,7 +31,7 @@ pub(crate) enum Body {
         incarnation: Option<u32>,
         api_version: i16,
         /// The client on whose behalf the request is forwarded.
-        asker: Option<Box<Asker>>,
+        asker: Option<Box<ClientIdentity>>,
         request: Box<Request>,
     },
     /// A response to one of the receiver's calls.

@@ -2,7 +2,7 @@
 //! matches.
 
 use klamm_node::NodeId;
-use klamm_node::pause::PausePoint;
+use klamm_node::breakpoint::PausePoint;
 use klamm_wire::ApiKey;
 use klamm_world::Fault;
 use klamm_world::fault::{

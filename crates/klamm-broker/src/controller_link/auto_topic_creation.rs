@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_metadata::{MetadataDelta, MetadataImage};
 use klamm_node::config::{Key, broker, group, share, transaction};
-use klamm_node::{Asker, Ctx, SendError, Timestamp, TraceKind};
+use klamm_node::{ClientIdentity, Ctx, SendError, Timestamp, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::{CreateTopicsRequest, ResponseKind, TopicName};
@@ -36,7 +36,7 @@ impl AutoTopicCreationManager {
         image: &MetadataImage,
         channel: &mut ControllerChannel,
         ctx: &mut Ctx<'_>,
-        requester: Option<Box<Asker>>,
+        requester: Option<Box<ClientIdentity>>,
         topics: &[StrBytes],
     ) {
         let mut to_create = Vec::new();
@@ -137,7 +137,7 @@ fn send(
     config: &BrokerConfig,
     channel: &mut ControllerChannel,
     ctx: &mut Ctx<'_>,
-    requester: Option<Box<Asker>>,
+    requester: Option<Box<ClientIdentity>>,
     topics: Vec<CreatableTopic>,
 ) {
     let names = topics.iter().map(|topic| topic.name.0.clone()).collect();

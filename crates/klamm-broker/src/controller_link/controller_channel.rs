@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Asker, CallId, Ctx, NodeId, Rng, TimerTable, Timestamp};
+use klamm_node::{ClientIdentity, CallId, Ctx, NodeId, Rng, TimerTable, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::{Request, StrBytes};
 use rustc_hash::FxHashMap;
@@ -153,12 +153,12 @@ impl ControllerChannel {
     pub(crate) fn send(
         &self,
         ctx: &mut Ctx<'_>,
-        requester: Option<Box<Asker>>,
+        requester: Option<Box<ClientIdentity>>,
         api_version: i16,
         request: Request,
         timeout_ms: u32,
     ) -> CallId {
-        ctx.send_for(requester, self.active, api_version, request, timeout_ms)
+        ctx.send_on_behalf_of(requester, self.active, api_version, request, timeout_ms)
     }
 
     /// Sends one of the broker's own requests to the active controller and tracks it as `call`.

@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_metadata::{MetadataDelta, SnapshotId};
-use klamm_node::{Asker, ConnectionId, Ctx, NodeId, ReplyTo, SendError, TraceKind};
+use klamm_node::{ClientIdentity, ConnectionId, Ctx, NodeId, ReplyTo, SendError, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::{Response, StrBytes, Uuid};
@@ -241,7 +241,7 @@ impl ControllerLink {
         &mut self,
         config: &BrokerConfig,
         ctx: &mut Ctx<'_>,
-        requester: Option<Box<Asker>>,
+        requester: Option<Box<ClientIdentity>>,
         topics: &[StrBytes],
     ) {
         let image = self.metadata.image();

@@ -43,7 +43,7 @@ pub(crate) fn handle(
     let forwarded = Forwarded {
         reply_to: rc.reply_to,
         api_version: rc.api_version,
-        requester: rc.asker(),
+        requester: rc.client_identity(),
         request,
         deadline: ctx.now + timeout,
     };

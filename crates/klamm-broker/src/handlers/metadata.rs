@@ -145,7 +145,7 @@ fn by_name(
     }
     // Versions before 4 cannot opt out of auto-creation, and Kafka treats that as allowing it.
     if (may_create || version < 4) && services.config.hot.auto_create_topics && !to_create.is_empty() {
-        services.controller_link.create_topics(&services.config, ctx, rc.asker(), &to_create);
+        services.controller_link.create_topics(&services.config, ctx, rc.client_identity(), &to_create);
     }
 }
 

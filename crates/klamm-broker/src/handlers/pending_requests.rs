@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use klamm_node::{Asker, CallId, ConnectionId, ReplyTo, RequestContext, TimerTable, Timestamp};
+use klamm_node::{ClientIdentity, CallId, ConnectionId, ReplyTo, RequestContext, TimerTable, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::Request;
 use klamm_wire::messages::FindCoordinatorRequest;
@@ -27,7 +27,7 @@ pub(crate) enum Timer {
 pub(super) struct Forwarded {
     pub(super) reply_to: ReplyTo,
     pub(super) api_version: i16,
-    pub(super) requester: Option<Box<Asker>>,
+    pub(super) requester: Option<Box<ClientIdentity>>,
     pub(super) request: Request,
     pub(super) deadline: Timestamp,
 }

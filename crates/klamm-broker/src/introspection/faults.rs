@@ -1,6 +1,6 @@
 //! Hooks through which injected faults act on a broker.
 
-use klamm_node::pause::PausePoint;
+use klamm_node::breakpoint::PausePoint;
 use klamm_node::{Ctx, TopicPartition};
 use klamm_wire::StrBytes;
 
@@ -112,7 +112,7 @@ impl Broker {
 
     /// Returns the number of operations paused at a breakpoint.
     pub fn held_by_breakpoint(&self, fault: u32) -> usize {
-        self.components.replica_manager.breakpoints.held(fault)
+        self.components.replica_manager.breakpoints.paused_count(fault)
     }
 }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 use klamm_coordinator::CoordinatorTimer;
 use klamm_coordinator::group::GroupTimer;
 use klamm_node::idle::{
-    IdleClock, IdleHeartbeat, IdlePeers, IdleTraffic, ParkedFetch, RepeatedFetch, first_from,
+    IdleClock, IdleHeartbeat, IdlePeers, IdleTraffic, ParkedFetch, RepeatedFetch, next_occurrence,
 };
 use klamm_node::{CallId, NodeId, ReplyTo, Timestamp};
 
@@ -133,7 +133,7 @@ impl Broker {
     fn log_task(&self, timer: &log_maintenance::Timer, clock: IdleClock) -> Option<PeriodicTask> {
         let BrokerComponents { services, replica_manager, .. } = &self.components;
         let (hot, replicas) = (&services.config.hot, &replica_manager.replicas);
-        let from = |millis: Option<i64>| millis.map(|millis| clock.when(millis));
+        let from = |millis: Option<i64>| millis.map(|millis| clock.monotonic_time_of(millis));
         Some(match timer {
             log_maintenance::Timer::CheckpointHighWatermarks => {
                 PeriodicTask::due_unless(!replicas.checkpoint_due, hot.high_watermark_checkpoint_interval)
@@ -157,7 +157,7 @@ impl Broker {
     /// timer.
     fn sweep(&self, timer: &CoordinatorTimer, clock: IdleClock) -> Option<PeriodicTask> {
         let coordinators = &self.components.coordinators;
-        let from = |millis: Option<i64>| millis.map(|millis| clock.when(millis));
+        let from = |millis: Option<i64>| millis.map(|millis| clock.monotonic_time_of(millis));
         let (period, next_work) = match timer {
             CoordinatorTimer::Group(GroupTimer::ExpireOffsets { partition }) => {
                 let groups = &coordinators.groups;
@@ -175,7 +175,7 @@ impl Broker {
 
     /// Advances the idle tasks that are due before `until`, as if they had run.
     pub fn skip_tasks(&mut self, clock: IdleClock, until: Timestamp) {
-        let next = |at, task: PeriodicTask| first_from(at, task.period, until);
+        let next = |at, task: PeriodicTask| next_occurrence(at, task.period, until);
         let due = self.components.replica_manager.timers.iter().take_while(|(_, at)| *at < until);
         let due = due.filter_map(|(timer, at)| Some((timer.clone(), next(at, self.isr_check(timer)?))));
         for (timer, at) in due.collect::<Vec<_>>() {

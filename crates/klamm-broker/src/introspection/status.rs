@@ -59,7 +59,7 @@ impl Broker {
     /// configuration with the listener prefix removed from the keys.
     pub fn listener_config(&self, listener: &str) -> (u64, SortedMap<String, String>) {
         let config = &self.components.services.config;
-        (config.update_count(), config.layers().dynamic_for(listener))
+        (config.update_count(), config.layers().dynamic_listener_config(listener))
     }
 
     /// Returns this broker's view of a partition that it hosts.

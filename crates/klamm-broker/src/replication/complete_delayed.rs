@@ -1,7 +1,7 @@
 //! Completes delayed operations and notifies listeners when a partition changes.
 
 use klamm_coordinator::host::CoordinatorEvent;
-use klamm_node::pause::PausePoint;
+use klamm_node::breakpoint::PausePoint;
 use klamm_node::{Ctx, TopicPartition, TraceKind};
 use klamm_wire::ErrorCode;
 
@@ -221,9 +221,9 @@ impl ReplicaManager {
         const AT: PausePoint = PausePoint::AfterHwAdvanceBeforePurgatory;
         let Some(partition) = self.replicas.get(slot) else { return false };
         if moved {
-            self.breakpoints.tell(ctx, AT, &partition.name)
+            self.breakpoints.check_and_report(ctx, AT, &partition.name)
         } else {
-            self.breakpoints.holds(AT, &partition.name)
+            self.breakpoints.is_paused(AT, &partition.name)
         }
     }
 
@@ -243,7 +243,7 @@ impl ReplicaManager {
             && !self.breakpoints.is_empty()
         {
             let partition = TopicPartition::new(topic.clone(), *partition);
-            self.breakpoints.give_up(PausePoint::CoordinatorLoading, &partition);
+            self.breakpoints.abandon(PausePoint::CoordinatorLoading, &partition);
         }
     }
 }

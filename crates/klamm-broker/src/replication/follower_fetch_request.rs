@@ -54,7 +54,7 @@ impl FollowerFetchRequest {
             api_version: FETCH_VERSION,
             timeout_ms: self.timeout_ms,
             request: Box::new(self.into_request().into()),
-            asker: None,
+            client: None,
         }
     }
 

@@ -35,7 +35,7 @@ use std::time::Duration;
 
 use klamm_coordinator::CoordinatorEvent;
 use klamm_node::config::broker;
-use klamm_node::pause::Pauses;
+use klamm_node::breakpoint::Breakpoints;
 use klamm_node::{CallId, ConnectionId, Ctx, NodeId, SendError, TimerTable, Timestamp};
 use klamm_sorted::SortedSet;
 use klamm_wire::{Response, Uuid};
@@ -65,7 +65,7 @@ const FETCH_SESSION_EVICTION_MS: i64 = 120_000;
 pub(crate) struct ReplicaManager {
     pub(crate) replicas: Replicas,
     /// The breakpoints that are armed on this broker.
-    pub(crate) breakpoints: Pauses,
+    pub(crate) breakpoints: Breakpoints,
     /// One replica fetcher per leader that this broker follows.
     pub(crate) fetchers: ReplicaFetcherManager,
     alter_partition: AlterPartitionManager,
@@ -108,7 +108,7 @@ impl ReplicaManager {
         let slots = config.get(broker::MAX_INCREMENTAL_FETCH_SESSION_CACHE_SLOTS);
         Self {
             replicas: Replicas::default(),
-            breakpoints: Pauses::default(),
+            breakpoints: Breakpoints::default(),
             fetchers: ReplicaFetcherManager::default(),
             alter_partition: AlterPartitionManager::default(),
             sessions: FetchSessionCache::new(usize::try_from(slots).unwrap_or(0), FETCH_SESSION_EVICTION_MS),
@@ -201,21 +201,21 @@ impl ReplicaManager {
     /// Completes all delayed operations that have timed out.
     pub(crate) fn expire_operations(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>) {
         while let Some((id, cause)) = self.produce_purgatory.first_due(ctx.now) {
-            ctx.follow(cause);
+            ctx.set_cause(cause);
             if let Some(mut op) = self.produce_purgatory.take(id) {
                 op.expire();
                 self.complete_produce(services, ctx, op);
             }
         }
         while let Some((id, cause)) = self.delete_records_purgatory.first_due(ctx.now) {
-            ctx.follow(cause);
+            ctx.set_cause(cause);
             if let Some(mut op) = self.delete_records_purgatory.take(id) {
                 op.expire();
                 op.complete(ctx);
             }
         }
         while let Some((id, cause)) = self.fetch_purgatory.first_due(ctx.now) {
-            ctx.follow(cause);
+            ctx.set_cause(cause);
             self.check_fetch(services, ctx, id, true);
         }
     }

@@ -7,7 +7,7 @@
 
 use bytes::Bytes;
 use klamm_log::AppendError;
-use klamm_node::pause::PausePoint;
+use klamm_node::breakpoint::PausePoint;
 use klamm_node::{CallId, Ctx, Era, NodeId, SendError, TopicIdPartition, TopicPartition, TraceKind};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName};
@@ -420,7 +420,7 @@ impl ReplicaManager {
         }
         ctx.trace(TraceKind::LogTruncated { partition: partition.name.clone(), from, to, cause });
         if !self.breakpoints.is_empty() {
-            self.breakpoints.tell(ctx, PausePoint::BetweenTruncateAndFetch, &partition.name);
+            self.breakpoints.check_and_report(ctx, PausePoint::BetweenTruncateAndFetch, &partition.name);
         }
         self.replicas.enqueue_if_changed(slot);
     }

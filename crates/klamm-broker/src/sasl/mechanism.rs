@@ -42,7 +42,7 @@ impl Mechanism {
 
     /// Returns the mechanisms that are enabled on a listener.
     pub(super) fn enabled(config: &BrokerConfig, listener: &str) -> Vec<Self> {
-        let names = config.layers().get_for(listener, "", broker::SASL_ENABLED_MECHANISMS);
+        let names = config.layers().get_for_listener(listener, "", broker::SASL_ENABLED_MECHANISMS);
         let user = |name: &String| Self::ALL.iter().find(|mechanism| mechanism.name() == name);
         names.iter().filter_map(user).copied().collect()
     }
@@ -131,7 +131,7 @@ impl Exchange {
     ) -> Result<Progress, AuthenticationError> {
         match self {
             Self::Plain => {
-                let config = services.config.layers().set_for(listener, "plain.sasl.jaas.config");
+                let config = services.config.layers().listener_property(listener, "plain.sasl.jaas.config");
                 let users = config.and_then(|config| plain_users(config).ok()).unwrap_or_default();
                 plain::authenticate(token, &users)
             }

@@ -80,7 +80,7 @@ impl Authentication {
         listener: &str,
         name: &str,
     ) -> Result<Principal, String> {
-        let rules = services.config.layers().get_for(listener, "", SSL_PRINCIPAL_MAPPING_RULES);
+        let rules = services.config.layers().get_for_listener(listener, "", SSL_PRINCIPAL_MAPPING_RULES);
         let name = PrincipalRules::read(&rules).map_err(|error| error.to_string())?.apply(name)?;
         let principal = Principal::user(StrBytes::from(name));
         let session =
@@ -240,7 +240,7 @@ impl SaslContext<'_, '_> {
         if let Some(cause) = &cause {
             self.trace(cause);
         }
-        self.ctx.effects.push(Effect::Refuse { to: self.to, response, after, cause });
+        self.ctx.effects.push(Effect::FailAuthentication { to: self.to, response, after, cause });
     }
 
     fn trace(&mut self, cause: &str) {
@@ -286,7 +286,7 @@ impl SaslServerAuthenticator {
             }
             Ok(Progress::Rejected { message, cause, missing_key: unknown_key }) => {
                 sasl.trace(&cause);
-                sasl.ctx.effects.push(Effect::TokenRefused { to: sasl.to, cause, missing: unknown_key });
+                sasl.ctx.effects.push(Effect::TokenRejected { to: sasl.to, cause, unknown_key });
                 let response = SaslAuthenticateResponse::default().with_auth_bytes(message.into_bytes().into());
                 sasl.ctx.reply(sasl.to, ResponseKind::SaslAuthenticate(response));
             }
@@ -347,7 +347,7 @@ impl SaslServerAuthenticator {
     /// `None` for no limit (`SaslServerAuthenticator.ReauthInfo`).
     fn lifetime(&self, sasl: &SaslContext<'_, '_>, mechanism: Mechanism, until: Option<WallTime>) -> Option<i64> {
         let layers = sasl.services.config.layers();
-        let max_reauth_ms = layers.get_for(&self.listener, mechanism.name(), broker::CONNECTIONS_MAX_REAUTH_MS);
+        let max_reauth_ms = layers.get_for_listener(&self.listener, mechanism.name(), broker::CONNECTIONS_MAX_REAUTH_MS);
         let remaining_ms = until.map(|at| at.millis().saturating_sub(sasl.ctx.wall.millis()).max(0));
         (max_reauth_ms > 0).then_some(max_reauth_ms).into_iter().chain(remaining_ms).min()
     }

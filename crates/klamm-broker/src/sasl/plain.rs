@@ -1,7 +1,7 @@
 //! The PLAIN mechanism: a single token with the username and password (RFC 4616,
 //! `PlainSaslServer`).
 
-use klamm_node::scram::is_same;
+use klamm_node::scram::constant_time_eq;
 use klamm_sorted::SortedMap;
 
 use super::mechanism::{AuthenticatedUser, Progress, AuthenticationError};
@@ -23,7 +23,7 @@ pub(super) fn authenticate(token: &[u8], users: &SortedMap<String, String>) -> R
     }
     // Compare even if the user is unknown, so that timing does not reveal it.
     let expected = users.get(user).map_or("", String::as_str);
-    if !is_same(password.as_bytes(), expected.as_bytes()) {
+    if !constant_time_eq(password.as_bytes(), expected.as_bytes()) {
         return reject("Authentication failed: Invalid username or password");
     }
     if !authorization_id.is_empty() && authorization_id != user {

@@ -5,7 +5,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use klamm_metadata::tokens::TokenKey;
-use klamm_node::scram::{ITERATIONS, ScramCredential, ScramMechanism, is_same, xor};
+use klamm_node::scram::{ITERATIONS, ScramCredential, ScramMechanism, constant_time_eq, xor};
 use klamm_node::{Principal, Rng, WallTime, sasl};
 
 use super::mechanism::{AuthenticatedUser, Progress, AuthenticationError};
@@ -101,7 +101,7 @@ impl Exchange {
         let mut client_key = self.mechanism.hmac(&credential.stored_key, auth_message.as_bytes());
         let length_matches = proof.len() == client_key.len();
         xor(&mut client_key, &proof);
-        if !is_same(&self.mechanism.hash(&client_key), &credential.stored_key) || !length_matches {
+        if !constant_time_eq(&self.mechanism.hash(&client_key), &credential.stored_key) || !length_matches {
             return Err(reject("Invalid client credentials"));
         }
         let signature = self.mechanism.hmac(&credential.server_key, auth_message.as_bytes());

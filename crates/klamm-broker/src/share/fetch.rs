@@ -129,7 +129,7 @@ impl SharePartitionManager {
     /// Completes all delayed operations that have timed out.
     pub(crate) fn expire(&mut self, replica_manager: &mut ReplicaManager, services: &mut BrokerServices, ctx: &mut Ctx<'_>) {
         while let Some((id, cause)) = self.pending_count.first_due(ctx.now) {
-            ctx.follow(cause);
+            ctx.set_cause(cause);
             self.check(replica_manager, services, ctx, id, true);
         }
     }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_log::Disk;
-use klamm_node::{ConnectionId, Eras, NodeId, Source, Timestamp, WallTime};
+use klamm_node::{ConnectionId, Eras, NodeId, ClientAddress, Timestamp, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::messages::create_topics_request::{
@@ -212,7 +212,7 @@ impl Cluster {
     }
 
     /// Like [`connect`](Self::connect), from the given host.
-    pub(crate) fn connect_from(&mut self, broker: i32, host: impl Into<Source>) -> ConnectionId {
+    pub(crate) fn connect_from(&mut self, broker: i32, host: impl Into<ClientAddress>) -> ConnectionId {
         self.connect_as(broker, host, None)
     }
 
@@ -221,7 +221,7 @@ impl Cluster {
         self.connect_as(broker, "127.0.0.1", listener)
     }
 
-    fn connect_as(&mut self, broker: i32, host: impl Into<Source>, listener: Option<StrBytes>) -> ConnectionId {
+    fn connect_as(&mut self, broker: i32, host: impl Into<ClientAddress>, listener: Option<StrBytes>) -> ConnectionId {
         let connection = ConnectionId(self.next_connection);
         self.next_connection += 1;
         self.connections.insert(broker, connection);

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{BufWriter, Read as _, Write as _};
 use std::path::Path;
 
-use klamm_node::{NodeId, Scene, Timestamp, TraceEvent};
+use klamm_node::{NodeId, NarrativeEvent, Timestamp, TraceEvent};
 use klamm_world::recording::Fidelity;
 use serde_json::{Map, Value, json};
 
@@ -58,8 +58,8 @@ impl Entry {
     }
 
     /// Returns the data needed to explain the event, or `None` if the file has no sentences.
-    pub(crate) fn scene(&self) -> Option<Scene> {
-        Some(Scene {
+    pub(crate) fn scene(&self) -> Option<NarrativeEvent> {
+        Some(NarrativeEvent {
             at: self.at,
             node: self.node.map(NodeId),
             kind: self.kind.parse().ok(),

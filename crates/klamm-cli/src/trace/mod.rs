@@ -6,7 +6,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klamm_node::{Timestamp, story};
+use klamm_node::{Timestamp, narrate};
 
 use self::file::Entry;
 use crate::errors::UsageError;
@@ -78,7 +78,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let mut stdout = std::io::stdout().lock();
     if arguments.why.is_some() && !arguments.json {
         let scenes: Option<Vec<_>> = shown.iter().map(Entry::scene).collect();
-        for sentence in scenes.iter().flat_map(|scenes| story(scenes)) {
+        for sentence in scenes.iter().flat_map(|scenes| narrate(scenes)) {
             writeln!(stdout, "{sentence}")?;
         }
         if scenes.is_some() {

@@ -1,6 +1,6 @@
 //! The endpoint that explains the cluster's state in plain sentences.
 
-use klamm_node::{EventId, NodeId, Scene, story};
+use klamm_node::{EventId, NodeId, NarrativeEvent, narrate};
 use klamm_server::Server;
 use klamm_shapes::{About, Sentence, Why, partition};
 use klamm_wire::StrBytes;
@@ -117,14 +117,14 @@ impl ExplainQuery {
 fn explain_event(server: &Server, id: EventId) -> Result<Why, ApiError> {
     let chain = server.look(|world| {
         let chain = world.trace().why(id).into_iter().rev();
-        chain.map(|event| (event.id.0, Scene::from(event))).collect::<Vec<_>>()
+        chain.map(|event| (event.id.0, NarrativeEvent::from(event))).collect::<Vec<_>>()
     });
     if chain.is_empty() {
         let message = format!("event {} is not retained; GET /v1/trace lists the retained events", id.0);
         return Err(ApiError::not_found("RESOURCE_NOT_FOUND", message));
     }
     let (ids, scenes): (Vec<_>, Vec<_>) = chain.into_iter().unzip();
-    let sentences = story(&scenes).into_iter().zip(ids);
+    let sentences = narrate(&scenes).into_iter().zip(ids);
     Ok(Why { sentences: sentences.map(|(text, id)| Sentence { text, events: vec![id] }).collect() })
 }
 

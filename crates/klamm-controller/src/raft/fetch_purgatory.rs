@@ -35,7 +35,7 @@ impl FetchPurgatory {
     }
 
     pub(super) fn stamp(&mut self, cause: Option<EventId>) {
-        self.deadlines.stamp(cause);
+        self.deadlines.assign_cause(cause);
     }
 }
 
@@ -76,7 +76,7 @@ impl Raft {
     /// Completes the delayed fetches whose max wait time has expired.
     pub(super) fn expire_fetches(&mut self, ctx: &mut Ctx<'_>) {
         while let Some((id, cause)) = self.fetch_purgatory.deadlines.pop_due(ctx.now) {
-            ctx.follow(cause);
+            ctx.set_cause(cause);
             if let Some((to, params)) = self.fetch_purgatory.parked.remove(&id) {
                 let (response, _) = self.try_complete_fetch(ctx, params, false);
                 ctx.reply(to, response);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::idle::{IdleClock, IdlePeers, IdleTraffic, ParkedFetch, RepeatedFetch, first_from};
+use klamm_node::idle::{IdleClock, IdlePeers, IdleTraffic, ParkedFetch, RepeatedFetch, next_occurrence};
 use klamm_node::{CallId, NodeId, ReplyTo, Timestamp};
 use klamm_sorted::SortedSet;
 
@@ -89,17 +89,17 @@ impl Raft {
         let next = [too_old, self.log.next_on_time_ms()].into_iter().flatten().min();
         // With nothing left to clean, the next run is the last.
         let last = self.snapshots.next_deadline().filter(|_| oldest_snapshot_ms.is_none() && next.is_none());
-        last.unwrap_or_else(|| next.map_or(Timestamp::MAX, |millis| clock.when(millis)))
+        last.unwrap_or_else(|| next.map_or(Timestamp::MAX, |millis| clock.monotonic_time_of(millis)))
     }
 
     /// Skips the snapshot cleanups and BeginQuorumEpoch checks that are due before `until`.
     pub(crate) fn skip_tasks(&mut self, until: Timestamp) {
         if let Some(at) = self.snapshots.next_deadline() {
-            self.snapshots.reschedule_cleanup(first_from(at, CLEAN_INTERVAL, until));
+            self.snapshots.reschedule_cleanup(next_occurrence(at, CLEAN_INTERVAL, until));
         }
         let interval = self.config.fetch_timeout / 2;
         if let State::Leader(leader) = &mut self.state {
-            leader.begin_epoch_at = first_from(leader.begin_epoch_at, interval, until);
+            leader.begin_epoch_at = next_occurrence(leader.begin_epoch_at, interval, until);
         }
     }
 

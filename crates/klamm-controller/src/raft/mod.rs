@@ -246,7 +246,7 @@ impl Raft {
         self.clean_snapshots(ctx)?;
         self.maybe_complete_voter_change(ctx)?;
         if [self.state_deadline(), self.retry_at].into_iter().flatten().any(|at| at <= ctx.now) {
-            ctx.follow(self.transition_event);
+            ctx.set_cause(self.transition_event);
         }
         // This converges quickly: each state leads to one with a future deadline or none.
         for _ in 0..4 {

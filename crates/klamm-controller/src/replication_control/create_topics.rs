@@ -4,7 +4,7 @@ use klamm_metadata::record::TopicRecord;
 use klamm_metadata::{
     AclOperation, Authorizer, ConfigResource, METADATA_TOPIC, MetadataRecord, ResourceType,
 };
-use klamm_node::config::{ConfigSource, Described, broker, topic_key};
+use klamm_node::config::{ConfigSource, ConfigEntry, broker, topic_key};
 use klamm_node::{NodeId, Rng};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::create_topics_request::CreatableTopic;
@@ -311,7 +311,7 @@ fn created_topic_result(
 /// Returns the source of a new topic's config value. Kafka's controller checks every broker-level
 /// synonym of the key (`KafkaConfigSchema.resolveEffectiveTopicConfig`), whereas a broker that
 /// describes the topic checks only the first.
-fn source_of(state: &ClusterState, described: &Described) -> ConfigSource {
+fn source_of(state: &ClusterState, described: &ConfigEntry) -> ConfigSource {
     let synonyms = topic_key(&described.name).map_or(&[][..], |key| key.synonyms);
     let set = || {
         let mut sources =

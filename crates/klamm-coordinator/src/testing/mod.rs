@@ -23,5 +23,5 @@ pub(crate) fn error(code: i16) -> ErrorCode {
 /// Builds a broker configuration with the given overrides.
 pub(crate) fn broker_config(release: KafkaVersion, keys: &[(&str, &str)]) -> BrokerConfig {
     let properties = keys.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-    BrokerConfig::of_release(release, properties).expect("the configuration keys are valid")
+    BrokerConfig::for_release(release, properties).expect("the configuration keys are valid")
 }

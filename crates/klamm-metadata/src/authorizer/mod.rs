@@ -8,7 +8,7 @@ mod tests;
 
 use std::sync::Arc;
 
-use klamm_node::{OWNER_HOST, Origin, Principal};
+use klamm_node::{IN_PROCESS_HOST, Origin, Principal};
 use klamm_wire::api::api_of;
 use klamm_wire::{ApiError, ErrorCode, Request, StrBytes};
 
@@ -44,7 +44,7 @@ impl Authorizer {
         let Some(settings) = settings else { return Self::default() };
         let (principal, host) = match origin {
             Origin::Client { principal, host, .. } => (principal, host),
-            Origin::Forwarded { asker: client, .. } => (&client.principal, &client.host),
+            Origin::Forwarded { client, .. } => (&client.principal, &client.host),
             Origin::Node(_) => return Self::default(),
         };
         Self::of(settings, acls, principal, host)
@@ -57,7 +57,7 @@ impl Authorizer {
         host: &StrBytes,
     ) -> Self {
         let principal = principal.to_string();
-        if settings.super_users.contains(&principal) || **host == *OWNER_HOST {
+        if settings.super_users.contains(&principal) || **host == *IN_PROCESS_HOST {
             return Self::default();
         }
         let allow_if_no_acl = settings.allow_if_no_acl;

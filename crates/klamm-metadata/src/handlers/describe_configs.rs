@@ -1,7 +1,7 @@
 //! DescribeConfigs (key 32) for brokers and controllers (`ConfigHelper.describeConfigs`).
 
 use klamm_node::NodeId;
-use klamm_node::config::{BrokerConfig, ConfigKind, Described, describe_client_metrics, describe_group};
+use klamm_node::config::{BrokerConfig, ConfigKind, ConfigEntry, describe_client_metrics, describe_group};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::describe_configs_response::{
@@ -164,7 +164,7 @@ fn broker_id(name: &str) -> Result<i32, ResourceError> {
     })
 }
 
-fn entry(described: Described) -> DescribeConfigsResourceResult {
+fn entry(described: ConfigEntry) -> DescribeConfigsResourceResult {
     let synonyms = described.synonyms.into_iter().map(|synonym| {
         DescribeConfigsSynonym::default()
             .with_name(StrBytes::from_string(synonym.name))

@@ -11,7 +11,7 @@ pub const SUPER_USERS: &str = "super.users";
 pub const ALLOW_EVERYONE_IF_NO_ACL_IS_FOUND: &str = "allow.everyone.if.no.acl.found";
 
 /// Returns whether `name` is an authorizer property.
-pub(super) fn is_authorizers(name: &str) -> bool {
+pub(super) fn is_authorizer_property(name: &str) -> bool {
     matches!(name, SUPER_USERS | ALLOW_EVERYONE_IF_NO_ACL_IS_FOUND)
 }
 
@@ -23,8 +23,8 @@ pub(super) fn is_authorizers(name: &str) -> bool {
 pub fn super_users(value: &str) -> Result<Vec<&str>, ConfigError> {
     let users: Vec<&str> = value.split(';').map(str::trim).filter(|user| !user.is_empty()).collect();
     match users.iter().find(|user| !user.contains(':')) {
-        Some(wrong) => Err(ConfigError::Rule(format!(
-            "{SUPER_USERS}={value}: {wrong:?} has no principal type; use the form User:alice;User:bob"
+        Some(invalid) => Err(ConfigError::Rule(format!(
+            "{SUPER_USERS}={value}: {invalid:?} has no principal type; use the form User:alice;User:bob"
         ))),
         None => Ok(users),
     }

@@ -8,7 +8,7 @@ pub const RACK_AWARE_REPLICA_SELECTOR: &str = "org.apache.kafka.common.replica.R
 
 /// Returns whether `value` is an authorizer or replica selector class that klamm does not implement
 /// and therefore ignores.
-pub fn is_other_class(name: &str, value: &str) -> bool {
+pub fn is_unsupported_class(name: &str, value: &str) -> bool {
     let known = [
         (broker::AUTHORIZER_CLASS_NAME.name(), STANDARD_AUTHORIZER),
         (broker::REPLICA_SELECTOR_CLASS.name(), RACK_AWARE_REPLICA_SELECTOR),

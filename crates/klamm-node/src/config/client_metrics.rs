@@ -4,7 +4,7 @@ use klamm_sorted::SortedMap;
 
 use super::def::{ConfigKey, Valid, config_keys};
 use super::find;
-use super::view::{ConfigSource, Described, DescribedSynonym};
+use super::view::{ConfigSource, ConfigEntry, ConfigEntrySynonym};
 
 config_keys! {
     /// The configuration keys of a client metrics subscription, sorted by name.
@@ -28,16 +28,16 @@ pub fn client_metrics_key(name: &str) -> Option<&'static ConfigKey> {
 
 /// Describes all keys of a subscription as DescribeConfigs reports them. `set` contains the
 /// subscription's explicit values.
-pub fn describe_client_metrics(set: &SortedMap<String, String>) -> Vec<Described> {
+pub fn describe_client_metrics(set: &SortedMap<String, String>) -> Vec<ConfigEntry> {
     let describe = |key: &'static ConfigKey| {
         let own = set.get(key.name).and_then(|value| key.parse(value).ok()).map(|value| value.to_string());
         let source = if own.is_some() { ConfigSource::ClientMetrics } else { ConfigSource::Default };
-        let synonyms = own.iter().map(|value| DescribedSynonym {
+        let synonyms = own.iter().map(|value| ConfigEntrySynonym {
             name: key.name.to_owned(),
             value: Some(value.clone()),
             source,
         });
-        Described {
+        ConfigEntry {
             name: key.name.to_owned(),
             synonyms: synonyms.collect(),
             value: own.or_else(|| key.default.map(str::to_owned)),

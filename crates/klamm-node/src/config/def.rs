@@ -179,12 +179,12 @@ impl ConfigKey {
     ///
     /// Returns [`ConfigError::Invalid`] if the value has the wrong type or is out of range.
     pub fn parse(&self, value: &str) -> Result<Value, ConfigError> {
-        let parsed = self.read(value)?;
+        let parsed = self.parse_type(value)?;
         self.check(&parsed)?;
         Ok(parsed)
     }
 
-    fn read(&self, value: &str) -> Result<Value, ConfigError> {
+    fn parse_type(&self, value: &str) -> Result<Value, ConfigError> {
         let trimmed = value.trim();
         let not_a_number = || self.invalid(value, format!("Not a number of type {}", self.kind.name()));
         match self.kind {
@@ -201,7 +201,7 @@ impl ConfigKey {
             }
             ConfigKind::Long => trimmed.parse::<i64>().map(Value::Integer).map_err(|_| not_a_number()),
             ConfigKind::Double => trimmed.parse::<f64>().map(Value::Double).map_err(|_| not_a_number()),
-            ConfigKind::List => Ok(Value::List(read_list(trimmed))),
+            ConfigKind::List => Ok(Value::List(parse_list(trimmed))),
             ConfigKind::String | ConfigKind::Class | ConfigKind::Password => {
                 Ok(Value::String(trimmed.to_owned()))
             }
@@ -223,10 +223,10 @@ impl ConfigKey {
                 Err(self.invalid(value, "String must be non-empty".to_owned()))
             }
             Valid::NonEmpty => Ok(()),
-            Valid::OneOf(words) => self.check_word(&value.to_string(), words),
-            Valid::WordOf(words) => self.check_word(&value.to_string().to_ascii_lowercase(), words),
-            Valid::ListOf(words) => self.check_list(value, words, true),
-            Valid::NonEmptyListOf(words) => self.check_list(value, words, false),
+            Valid::OneOf(allowed) => self.check_one_of(&value.to_string(), allowed),
+            Valid::WordOf(allowed) => self.check_one_of(&value.to_string().to_ascii_lowercase(), allowed),
+            Valid::ListOf(allowed) => self.check_list(value, allowed, true),
+            Valid::NonEmptyListOf(allowed) => self.check_list(value, allowed, false),
             Valid::GzipLevel => match value {
                 Value::Integer(-1 | 1..=9) => Ok(()),
                 _ => Err(self.invalid(value, "Value must be between 1 and 9 or equal to -1".to_owned())),
@@ -266,20 +266,20 @@ impl ConfigKey {
         }
     }
 
-    fn check_word(&self, word: &str, words: &[&str]) -> Result<(), ConfigError> {
-        if words.contains(&word) {
+    fn check_one_of(&self, word: &str, allowed: &[&str]) -> Result<(), ConfigError> {
+        if allowed.contains(&word) {
             return Ok(());
         }
-        Err(self.invalid(word, format!("String must be one of: {}", words.join(", "))))
+        Err(self.invalid(word, format!("String must be one of: {}", allowed.join(", "))))
     }
 
-    fn check_list(&self, value: &Value, words: &[&str], empty_allowed: bool) -> Result<(), ConfigError> {
+    fn check_list(&self, value: &Value, allowed: &[&str], empty_allowed: bool) -> Result<(), ConfigError> {
         let Value::List(entries) = value else { return Ok(()) };
         if entries.is_empty() && !empty_allowed {
-            let valid = if words.is_empty() {
+            let valid = if allowed.is_empty() {
                 "any non-empty value".to_owned()
             } else {
-                format!("[{}]", words.join(", "))
+                format!("[{}]", allowed.join(", "))
             };
             return Err(ConfigError::Rule(format!(
                 "Configuration '{}' must not be empty. Valid values include: {valid}",
@@ -293,8 +293,8 @@ impl ConfigKey {
                     self.name
                 )));
             }
-            if !words.is_empty() {
-                self.check_word(entry, words)?;
+            if !allowed.is_empty() {
+                self.check_one_of(entry, allowed)?;
             }
         }
         Ok(())
@@ -323,7 +323,7 @@ impl ConfigKey {
 }
 
 /// Parses a list as Kafka does: splits at commas, trims whitespace and removes duplicates.
-fn read_list(trimmed: &str) -> Vec<String> {
+fn parse_list(trimmed: &str) -> Vec<String> {
     if trimmed.is_empty() {
         return Vec::new();
     }

@@ -42,13 +42,13 @@ mod tests {
     use super::duration_ms;
 
     #[test]
-    fn durations_are_read_as_java_reads_them() {
+    fn durations_parse_like_java() {
         assert_eq!(duration_ms("PT1H30M"), Some(5_400_000));
         assert_eq!(duration_ms("P2DT3.5S"), Some(2 * 86_400_000 + 3_500));
         assert_eq!(duration_ms("P1D"), Some(86_400_000));
         assert_eq!(duration_ms("pt0.25s"), Some(250));
-        for wrong in ["", "P", "PT", "1H", "PT1X", "PT-1H", "P1H", "PT1S1H", "PT1.5H"] {
-            assert_eq!(duration_ms(wrong), None, "{wrong}");
+        for invalid in ["", "P", "PT", "1H", "PT1X", "PT-1H", "P1H", "PT1S1H", "PT1.5H"] {
+            assert_eq!(duration_ms(invalid), None, "{invalid}");
         }
     }
 }

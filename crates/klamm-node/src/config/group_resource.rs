@@ -4,7 +4,7 @@
 use klamm_sorted::SortedMap;
 
 use super::def::{ConfigError, ConfigKey, Key, Synonym, Valid, config_keys};
-use super::view::{BrokerConfig, ConfigSource, Described, DescribedSynonym};
+use super::view::{BrokerConfig, ConfigSource, ConfigEntry, ConfigEntrySynonym};
 use super::{find, group, share, streams};
 
 const fn same(name: &'static str) -> Synonym {
@@ -214,9 +214,9 @@ pub fn validate_group_configs(
             return Err(ConfigError::Rule(format!("{session} must be greater than {heartbeat}")));
         }
     }
-    let dead_letters = ERRORS_DEADLETTERQUEUE_TOPIC_NAME.name();
-    if configs.get(dead_letters).is_some_and(|topic| topic.trim().starts_with("__")) {
-        let text = format!("{dead_letters}: DLQ topic name must not start with '__'");
+    let dlq_topic_key = ERRORS_DEADLETTERQUEUE_TOPIC_NAME.name();
+    if configs.get(dlq_topic_key).is_some_and(|topic| topic.trim().starts_with("__")) {
+        let text = format!("{dlq_topic_key}: DLQ topic name must not start with '__'");
         return Err(ConfigError::Rule(text));
     }
     Ok(())
@@ -226,22 +226,22 @@ pub fn validate_group_configs(
 fn validate_streams(broker: &BrokerConfig, configs: &SortedMap<String, String>) -> Result<(), ConfigError> {
     let own = |name: &str| configs.get(name).map(|value| value.trim());
     let number = |key: &Key<i32>| own(key.name()).and_then(|value| value.parse::<i32>().ok());
-    let refuse = |text: String| Err(ConfigError::Rule(text));
-    let most = broker.get(streams::GROUP_STREAMS_MAX_STANDBY_REPLICAS);
-    if number(&STREAMS_NUM_STANDBY_REPLICAS).is_some_and(|value| value > most) {
-        return refuse(format!(
-            "{} must be less than or equal to {most}",
+    let reject = |text: String| Err(ConfigError::Rule(text));
+    let max = broker.get(streams::GROUP_STREAMS_MAX_STANDBY_REPLICAS);
+    if number(&STREAMS_NUM_STANDBY_REPLICAS).is_some_and(|value| value > max) {
+        return reject(format!(
+            "{} must be less than or equal to {max}",
             STREAMS_NUM_STANDBY_REPLICAS.name()
         ));
     }
-    let least = broker.get(streams::GROUP_STREAMS_MIN_TASK_OFFSET_INTERVAL_MS);
-    if number(&STREAMS_TASK_OFFSET_INTERVAL_MS).is_some_and(|value| value < least) {
+    let min = broker.get(streams::GROUP_STREAMS_MIN_TASK_OFFSET_INTERVAL_MS);
+    if number(&STREAMS_TASK_OFFSET_INTERVAL_MS).is_some_and(|value| value < min) {
         let name = STREAMS_TASK_OFFSET_INTERVAL_MS.name();
-        return refuse(format!("{name} must be greater than or equal to {least}"));
+        return reject(format!("{name} must be greater than or equal to {min}"));
     }
     let assignors = broker.get(streams::GROUP_STREAMS_ASSIGNORS);
     match own(STREAMS_ASSIGNOR_NAME.name()) {
-        Some(name) if !assignors.iter().any(|assignor| assignor == name) => refuse(format!(
+        Some(name) if !assignors.iter().any(|assignor| assignor == name) => reject(format!(
             "{} '{name}' is not a registered task assignor. Registered assignors are: [{}].",
             STREAMS_ASSIGNOR_NAME.name(),
             assignors.join(", ")
@@ -258,25 +258,25 @@ fn validate_streams(broker: &BrokerConfig, configs: &SortedMap<String, String>) 
 /// Returns an error if a default is out of range, or a session timeout is not greater than the
 /// heartbeat interval.
 pub fn validate_group_defaults(broker: &BrokerConfig) -> Result<(), ConfigError> {
-    let refuse = |name: &str, relation: &str, other: &str| {
+    let reject = |name: &str, relation: &str, other: &str| {
         Err(ConfigError::Rule(format!("{name} must be {relation} {other}")))
     };
     for (key, min, max) in BOUNDED {
         let default = group_key(key.name()).and_then(|key| key.synonyms.first()).map_or("", |s| s.name);
         let value = broker.value(default).and_then(|value| value.to_string().parse().ok()).unwrap_or(0);
         if broker.get(*max) < broker.get(*min) {
-            return refuse(max.name(), "greater than or equal to", min.name());
+            return reject(max.name(), "greater than or equal to", min.name());
         }
         if value < broker.get(*min) {
-            return refuse(default, "greater than or equal to", min.name());
+            return reject(default, "greater than or equal to", min.name());
         }
         if value > broker.get(*max) {
-            return refuse(default, "less than or equal to", max.name());
+            return reject(default, "less than or equal to", max.name());
         }
     }
     for [(_, session), (_, heartbeat)] in SESSIONS {
         if broker.get(*heartbeat) >= broker.get(*session) {
-            return refuse(heartbeat.name(), "less than", session.name());
+            return reject(heartbeat.name(), "less than", session.name());
         }
     }
     Ok(())
@@ -284,25 +284,25 @@ pub fn validate_group_defaults(broker: &BrokerConfig) -> Result<(), ConfigError>
 
 /// Describes all keys of a group as DescribeConfigs reports them. `overrides` contains the group's
 /// explicit values.
-pub fn describe_group(broker: &BrokerConfig, overrides: &SortedMap<String, String>) -> Vec<Described> {
+pub fn describe_group(broker: &BrokerConfig, overrides: &SortedMap<String, String>) -> Vec<ConfigEntry> {
     let describe = |key: &'static ConfigKey| {
         let own = overrides.get(key.name).and_then(|value| key.parse(value).ok());
-        let mut synonyms: Vec<DescribedSynonym> = Vec::new();
-        synonyms.extend(own.as_ref().map(|value| DescribedSynonym {
+        let mut synonyms: Vec<ConfigEntrySynonym> = Vec::new();
+        synonyms.extend(own.as_ref().map(|value| ConfigEntrySynonym {
             name: key.name.to_owned(),
             value: Some(value.to_string()),
             source: ConfigSource::Group,
         }));
-        let behind = key.synonyms.first().and_then(|synonym| broker.describe(synonym.name));
-        let inherited = behind.as_ref().and_then(|described| described.value.clone());
-        synonyms.extend(behind.map_or_else(
+        let broker_default = key.synonyms.first().and_then(|synonym| broker.describe(synonym.name));
+        let inherited = broker_default.as_ref().and_then(|described| described.value.clone());
+        synonyms.extend(broker_default.map_or_else(
             || {
                 let value = key.default.map(str::to_owned);
-                vec![DescribedSynonym { name: key.name.to_owned(), value, source: ConfigSource::Default }]
+                vec![ConfigEntrySynonym { name: key.name.to_owned(), value, source: ConfigSource::Default }]
             },
             |described| described.synonyms,
         ));
-        Described {
+        ConfigEntry {
             name: key.name.to_owned(),
             value: own
                 .map(|value| value.to_string())
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn a_groups_keys_are_bounded_by_the_brokers() {
+    fn group_config_is_validated_against_broker_limits() {
         let broker = BrokerConfig::new([].into()).unwrap();
         let check = |entries: &[(&str, &str)]| {
             validate_group_configs(&broker, &map(entries)).map_err(|error| error.to_string())
@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn a_groups_session_outlasts_its_heartbeats() {
+    fn session_timeout_must_exceed_heartbeat_interval() {
         let bounds = [
             ("group.consumer.min.session.timeout.ms", "6000"),
             ("group.share.min.session.timeout.ms", "6000"),
@@ -378,14 +378,14 @@ mod tests {
         let check = |entries: &[(&str, &str)]| {
             validate_group_configs(&broker, &map(entries)).map_err(|error| error.to_string())
         };
-        let refused =
+        let rejection =
             Err("consumer.session.timeout.ms must be greater than consumer.heartbeat.interval.ms".to_owned());
         let heartbeat = ("consumer.heartbeat.interval.ms", "7000");
-        assert_eq!(check(&[heartbeat, ("consumer.session.timeout.ms", "7000")]), refused);
+        assert_eq!(check(&[heartbeat, ("consumer.session.timeout.ms", "7000")]), rejection);
         assert_eq!(check(&[heartbeat, ("consumer.session.timeout.ms", "7001")]), Ok(()));
         assert_eq!(
             check(&[("consumer.heartbeat.interval.ms", "45000")]),
-            refused,
+            rejection,
             "the broker's default session timeout applies"
         );
         assert_eq!(
@@ -396,22 +396,22 @@ mod tests {
     }
 
     #[test]
-    fn a_brokers_defaults_lie_within_its_own_bounds() {
-        let refused = |entries: &[(&str, &str)]| BrokerConfig::new(map(entries)).unwrap_err().to_string();
+    fn broker_group_defaults_must_be_within_limits() {
+        let rejection = |entries: &[(&str, &str)]| BrokerConfig::new(map(entries)).unwrap_err().to_string();
         assert_eq!(
-            refused(&[("group.consumer.heartbeat.interval.ms", "100")]),
+            rejection(&[("group.consumer.heartbeat.interval.ms", "100")]),
             "group.consumer.heartbeat.interval.ms must be greater than or equal to \
              group.consumer.min.heartbeat.interval.ms"
         );
         assert_eq!(
-            refused(&[("group.consumer.max.session.timeout.ms", "1")]),
+            rejection(&[("group.consumer.max.session.timeout.ms", "1")]),
             "group.consumer.max.session.timeout.ms must be greater than or equal to \
              group.consumer.min.session.timeout.ms"
         );
     }
 
     #[test]
-    fn a_group_is_described_over_its_brokers_defaults() {
+    fn describe_group_falls_back_to_broker_defaults() {
         let broker = BrokerConfig::new(map(&[("group.consumer.session.timeout.ms", "46000")])).unwrap();
         let overrides =
             map(&[("consumer.heartbeat.interval.ms", "6000"), ("share.auto.offset.reset", "earliest")]);

@@ -95,10 +95,10 @@ impl LoginModule {
         let mut options = SortedMap::new();
         loop {
             let name = match tokens.next()? {
-                Token::Sign(';') => return tokens.next().is_none().then_some(Self { class, options }),
+                Token::Symbol(';') => return tokens.next().is_none().then_some(Self { class, options }),
                 token => token.word()?,
             };
-            let is_set = matches!(tokens.next()?, Token::Sign('='));
+            let is_set = matches!(tokens.next()?, Token::Symbol('='));
             let value = tokens.next()?.word().filter(|_| is_set)?;
             options.insert(name, value);
         }
@@ -112,14 +112,14 @@ fn read(config: &str, expected: &str) -> Option<SortedMap<String, String>> {
 
 enum Token {
     Word(String),
-    Sign(char),
+    Symbol(char),
 }
 
 impl Token {
     fn word(self) -> Option<String> {
         match self {
             Self::Word(word) => Some(word),
-            Self::Sign(_) => None,
+            Self::Symbol(_) => None,
         }
     }
 }
@@ -138,7 +138,7 @@ impl Iterator for Tokens<'_> {
         }
         let is_word = |c: &char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_' | '$');
         if !is_word(&first) {
-            return Some(Token::Sign(first));
+            return Some(Token::Symbol(first));
         }
         let mut word = first.to_string();
         while let Some(c) = self.0.next_if(is_word) {
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_the_users_of_a_login_module() {
+    fn users_are_parsed_from_plain_login_module() {
         let config = format!(
             "{PLAIN} required\n username=\"admin\" password='x' user_admin=\"x\" user_alice=\"a \\\"b\\\" ;=\\\\\";"
         );
@@ -186,16 +186,16 @@ mod tests {
     }
 
     #[test]
-    fn reads_what_it_writes() {
+    fn plain_jaas_config_round_trips() {
         let all = [("a b", "\"quoted\" \\ and = more;"), ("zoë", "")];
         let read = plain_users(&plain_jaas_config(all)).unwrap();
         assert_eq!(read.iter().map(|(name, word)| (&**name, &**word)).collect::<Vec<_>>(), all);
     }
 
     #[test]
-    fn does_not_show_what_it_cannot_read() {
+    fn parse_error_does_not_reveal_passwords() {
         let whole = format!("{PLAIN} required user_alice=\"secret\";");
-        for wrong in [
+        for invalid in [
             "",
             "alice:secret",
             "Other required user_alice=\"secret\";",
@@ -203,7 +203,7 @@ mod tests {
             &whole[..whole.len() - 2],
             &format!("{whole} {whole}"),
         ] {
-            let error = plain_users(wrong).unwrap_err().to_string();
+            let error = plain_users(invalid).unwrap_err().to_string();
             assert!(!error.contains("secret"), "{error}");
         }
     }

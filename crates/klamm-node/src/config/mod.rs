@@ -29,14 +29,14 @@ pub mod group;
 pub mod group_resource;
 mod jaas;
 mod names;
-mod nearest;
+mod suggest;
 mod principal_rules;
 mod properties;
 mod reference;
 pub mod share;
 pub mod streams;
 mod tls;
-mod tokens;
+mod oauthbearer;
 pub mod topic;
 pub mod transaction;
 mod unused;
@@ -45,7 +45,7 @@ mod view;
 
 pub use authorizer::{ALLOW_EVERYONE_IF_NO_ACL_IS_FOUND, STANDARD_AUTHORIZER, SUPER_USERS, super_users};
 pub use broker::BROKER_KEYS;
-pub use classes::{RACK_AWARE_REPLICA_SELECTOR, is_other_class};
+pub use classes::{RACK_AWARE_REPLICA_SELECTOR, is_unsupported_class};
 pub use client_metrics::{CLIENT_METRICS_KEYS, client_metrics_key, describe_client_metrics};
 pub use def::{
     ConfigError, ConfigKey, ConfigKind, ConfigType, Importance, Key, Password, Scope, Synonym, Valid, Value,
@@ -56,15 +56,15 @@ pub use group_resource::{
     GROUP_KEYS, describe_group, group_key, validate_group_configs, validate_group_defaults,
 };
 pub use jaas::{LoginModule, client_jaas_config, plain_jaas_config, plain_users};
-pub use names::{is_about_tls, is_foreign, is_unused, listener_key};
-pub use nearest::{edits, nearest};
+pub use names::{is_tls_property, is_foreign, is_unused, listener_key};
+pub use suggest::{edit_distance, suggest_key};
 pub use principal_rules::PrincipalRules;
 pub use properties::{PropertiesError, Property, read_properties};
 pub use reference::reference;
 pub use share::SHARE_KEYS;
 pub use streams::STREAMS_KEYS;
 pub use tls::{SSL_PRINCIPAL_MAPPING_RULES, TLS_KEYS};
-pub use tokens::{OAUTHBEARER, SignedTokens, TokenRules, UnsecuredTokens};
+pub use oauthbearer::{OAUTHBEARER, SignedJwtConfig, JwtValidatorConfig, UnsecuredJwtConfig};
 pub use topic::TOPIC_KEYS;
 pub use transaction::TRANSACTION_COORDINATOR_KEYS;
 pub use unused::UNUSED_KEYS;
@@ -72,7 +72,7 @@ pub use validate::{
     DEFAULT_LOG_DIR, cordoned_log_dirs, log_dir_paths, validate_dynamic_broker_configs,
     validate_static_broker_config, validate_topic_configs,
 };
-pub use view::{BrokerConfig, ConfigSource, Described, DescribedSynonym, TopicConfig};
+pub use view::{BrokerConfig, ConfigSource, ConfigEntry, ConfigEntrySynonym, TopicConfig};
 
 /// Returns the definition of a topic configuration key.
 pub fn topic_key(name: &str) -> Option<&'static ConfigKey> {
@@ -178,7 +178,7 @@ pub static OLDER_DEFAULTS: &[(&str, KafkaVersion, &str)] = &[
 
 /// Returns the default server properties for a cluster with `brokers` brokers. The user's
 /// properties override them.
-pub fn properties_of_size(brokers: usize) -> Vec<(&'static str, String)> {
+pub fn defaults_for_cluster_size(brokers: usize) -> Vec<(&'static str, String)> {
     match brokers {
         0..3 => {
             let size = brokers.max(1).to_string();
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_topic_key_and_its_broker_key_agree() {
+    fn topic_key_matches_its_broker_synonym() {
         for key in TOPIC_KEYS {
             let Some(broker) = key.synonyms.first().and_then(|synonym| broker_key(synonym.name)) else {
                 continue;
@@ -263,9 +263,9 @@ mod tests {
     }
 
     #[test]
-    fn an_older_release_has_its_own_defaults() {
+    fn older_release_uses_its_own_defaults() {
         let after = |release| {
-            let config = BrokerConfig::of_release(release, [].into()).unwrap();
+            let config = BrokerConfig::for_release(release, [].into()).unwrap();
             let described = config.topic(&[].into()).describe("message.timestamp.after.max.ms").unwrap();
             assert_eq!(described.source, ConfigSource::Default);
             assert_eq!(described.synonyms[0].value, described.value);

@@ -1,13 +1,13 @@
 //! Classifies server property names that are not plain broker keys: per-listener, plugin and
 //! third-party properties.
 
-use super::authorizer::is_authorizers;
-use super::nearest::edits;
+use super::authorizer::is_authorizer_property;
+use super::suggest::edit_distance;
 use super::{ConfigKey, TLS_KEYS, UNUSED_KEYS, broker_key, broker_keys, find, topic_key};
 
 /// Keys that are set per listener and SASL mechanism, as `listener.name.NAME.MECHANISM.KEY`
 /// (`DynamicBrokerConfig.LISTENER_MECHANISM_CONFIGS`).
-const OF_A_MECHANISM: &[&str] = &[
+const LISTENER_MECHANISM_KEYS: &[&str] = &[
     "connections.max.reauth.ms",
     "sasl.jaas.config",
     "sasl.login.callback.handler.class",
@@ -16,7 +16,7 @@ const OF_A_MECHANISM: &[&str] = &[
 ];
 
 /// The per-listener SASL keys that klamm implements.
-const OF_LOGINS: &[&str] = &[
+const LISTENER_SASL_KEYS: &[&str] = &[
     "connections.max.reauth.ms",
     "oauthbearer.connections.max.reauth.ms",
     "oauthbearer.sasl.jaas.config",
@@ -41,10 +41,10 @@ const OF_LOGINS: &[&str] = &[
 ];
 
 /// The prefixes of properties that Kafka passes to its plugins.
-const OF_PLUG_INS: &[&str] = &["config.providers.", "metrics.context.", "rlmm.config.", "rsm.config."];
+const PLUGIN_PREFIXES: &[&str] = &["config.providers.", "metrics.context.", "rlmm.config.", "rsm.config."];
 
 /// The prefixes of Kafka 3 server properties that were removed in Kafka 4.
-const FORMER: &[&str] = &[
+const REMOVED_KEY_PREFIXES: &[&str] = &[
     "auto.include.jmx.reporter",
     "broker.id.generation.enable",
     "control.plane.listener.name",
@@ -64,43 +64,43 @@ const FORMER: &[&str] = &[
 ];
 
 /// Returns `KEY` from `listener.name.NAME.KEY`, whether or not it is a known key.
-pub(super) fn set_for_a_listener(name: &str) -> Option<&str> {
+pub(super) fn strip_listener_prefix(name: &str) -> Option<&str> {
     name.strip_prefix("listener.name.")?.split_once('.').map(|(_, key)| key)
 }
 
 /// Returns the definition of the key in `listener.name.NAME.KEY`.
 pub fn listener_key(name: &str) -> Option<&'static ConfigKey> {
-    let key = set_for_a_listener(name)?;
-    let of_a_mechanism = || OF_A_MECHANISM.iter().find(|known| key.ends_with(*known));
-    broker_key(key).or_else(|| broker_key(of_a_mechanism()?))
+    let key = strip_listener_prefix(name)?;
+    let mechanism_key = || LISTENER_MECHANISM_KEYS.iter().find(|known| key.ends_with(*known));
+    broker_key(key).or_else(|| broker_key(mechanism_key()?))
 }
 
 /// Returns whether a server property is accepted and reported but has no effect: an unused key, a
 /// per-listener setting other than SASL or TLS, or a plugin property.
 pub fn is_unused(name: &str) -> bool {
-    let of_a_listener = || listener_key(name).and_then(|_| set_for_a_listener(name));
+    let per_listener_key = || listener_key(name).and_then(|_| strip_listener_prefix(name));
     find(UNUSED_KEYS, name).is_some()
-        || is_plug_ins(name)
-        || of_a_listener().is_some_and(|key| !OF_LOGINS.contains(&key) && find(TLS_KEYS, key).is_none())
+        || is_plugin_property(name)
+        || per_listener_key().is_some_and(|key| !LISTENER_SASL_KEYS.contains(&key) && find(TLS_KEYS, key).is_none())
 }
 
 /// Returns whether a server property is a TLS setting, either global or per listener.
-pub fn is_about_tls(name: &str) -> bool {
-    find(TLS_KEYS, set_for_a_listener(name).unwrap_or(name)).is_some()
+pub fn is_tls_property(name: &str) -> bool {
+    find(TLS_KEYS, strip_listener_prefix(name).unwrap_or(name)).is_some()
 }
 
 /// Returns whether Kafka passes this property to a plugin.
-pub(super) fn is_plug_ins(name: &str) -> bool {
-    OF_PLUG_INS.iter().any(|prefix| name.starts_with(prefix))
+pub(super) fn is_plugin_property(name: &str) -> bool {
+    PLUGIN_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
 }
 
 /// Returns whether an unknown name is a removed Kafka 3 key or a third-party key (such as
 /// `confluent.license.topic`), rather than a misspelled broker key. Kafka 4 ignores both kinds.
 pub fn is_foreign(name: &str) -> bool {
-    if is_authorizers(name) {
+    if is_authorizer_property(name) {
         return false;
     }
-    if FORMER.iter().any(|former| name.starts_with(former)) {
+    if REMOVED_KEY_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
         return true;
     }
     let Some((family, _)) = name.split_once('.') else { return false };
@@ -109,7 +109,7 @@ pub fn is_foreign(name: &str) -> bool {
     }
     let near = |key: &&ConfigKey| {
         let known = key.name.split('.').next().unwrap_or_default();
-        edits(family, known) <= (family.len() / 3).max(1)
+        edit_distance(family, known) <= (family.len() / 3).max(1)
     };
     family.len() <= 100 && !broker_keys().iter().any(near)
 }
@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_can_be_set_for_one_listener() {
+    fn listener_prefixed_names_resolve_to_broker_keys() {
         let key = |name| listener_key(name).map(|key| key.name);
         assert_eq!(key("listener.name.external.ssl.keystore.password"), Some("ssl.keystore.password"));
         assert_eq!(key("listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config"), Some("sasl.jaas.config"));
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_misspelling_is_not_taken_for_somebody_elses_key() {
+    fn misspelled_key_is_not_classified_as_foreign() {
         for name in
             ["confluent.balancer.enable", "zookeeper.connect", "log.message.format.version", "strimzi.x"]
         {

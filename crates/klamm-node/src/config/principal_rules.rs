@@ -23,12 +23,12 @@ enum Rule {
     /// Uses the distinguished name unchanged.
     Default,
     /// A pattern that must match the whole name, and its replacement.
-    Replace { whole: Regex, pattern: Regex, replacement: String, letters: Letters },
+    Replace { whole: Regex, pattern: Regex, replacement: String, case: CaseConversion },
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Letters {
-    Kept,
+enum CaseConversion {
+    Unchanged,
     Lower,
     Upper,
 }
@@ -43,7 +43,7 @@ impl PrincipalRules {
     ///
     /// Returns an error if it contains an invalid rule.
     pub fn read(text: &str) -> Result<Self, ConfigError> {
-        let wrong = |why: String| ConfigError::Rule(format!("{}={text}: {why}", Self::KEY));
+        let invalid = |reason: String| ConfigError::Rule(format!("{}={text}: {reason}", Self::KEY));
         let splitter =
             Regex::new(&format!(r"\s*({RULE})\s*(?:,\s*|$)")).expect("the built-in pattern is valid");
         let parser = Regex::new(&format!("^(?:{RULE})")).expect("the built-in pattern is valid");
@@ -53,7 +53,7 @@ impl PrincipalRules {
             let Some(found) = parser.captures(part) else { continue };
             let rest = &part[found[0].len()..];
             if !rest.is_empty() {
-                return Err(wrong(format!("Invalid rule: `{part}`, unmatched substring: `{rest}`")));
+                return Err(invalid(format!("Invalid rule: `{part}`, unmatched substring: `{rest}`")));
             }
             if found.get(1).is_some() {
                 rules.push(Rule::Default);
@@ -61,16 +61,16 @@ impl PrincipalRules {
                 let pattern = pattern.as_str();
                 let compile = |text: &str| {
                     Regex::new(text)
-                        .map_err(|_| wrong(format!("invalid or unsupported regular expression {pattern}")))
+                        .map_err(|_| invalid(format!("invalid or unsupported regular expression {pattern}")))
                 };
                 rules.push(Rule::Replace {
                     whole: compile(&format!("^(?:{pattern})$"))?,
                     pattern: compile(pattern)?,
                     replacement: found[3].to_owned(),
-                    letters: match &found[4] {
-                        "L" => Letters::Lower,
-                        "U" => Letters::Upper,
-                        _ => Letters::Kept,
+                    case: match &found[4] {
+                        "L" => CaseConversion::Lower,
+                        "U" => CaseConversion::Upper,
+                        _ => CaseConversion::Unchanged,
                     },
                 });
             }
@@ -86,18 +86,18 @@ impl PrincipalRules {
     /// pattern does not have.
     pub fn apply(&self, distinguished_name: &str) -> Result<String, String> {
         for rule in &self.rules {
-            let (whole, pattern, replacement, letters) = match rule {
+            let (whole, pattern, replacement, case) = match rule {
                 Rule::Default => return Ok(distinguished_name.to_owned()),
-                Rule::Replace { whole, pattern, replacement, letters } => {
-                    (whole, pattern, replacement, letters)
+                Rule::Replace { whole, pattern, replacement, case } => {
+                    (whole, pattern, replacement, case)
                 }
             };
             if whole.is_match(distinguished_name) {
-                let name = replace_all(pattern, distinguished_name, &literal(replacement, pattern))?;
-                return Ok(match letters {
-                    Letters::Kept => name,
-                    Letters::Lower => name.to_lowercase(),
-                    Letters::Upper => name.to_uppercase(),
+                let name = replace_all(pattern, distinguished_name, &escaped(replacement, pattern))?;
+                return Ok(match case {
+                    CaseConversion::Unchanged => name,
+                    CaseConversion::Lower => name.to_lowercase(),
+                    CaseConversion::Upper => name.to_uppercase(),
                 });
             }
         }
@@ -107,11 +107,11 @@ impl PrincipalRules {
 
 /// Escapes references to groups that the pattern does not have, unless it has no groups at all.
 /// Like Kafka, this uses the references' positions in the original replacement.
-fn literal(replacement: &str, pattern: &Regex) -> String {
+fn escaped(replacement: &str, pattern: &Regex) -> String {
     let groups = pattern.captures_len() - 1;
-    let mut literal = replacement.to_owned();
+    let mut escaped = replacement.to_owned();
     if groups == 0 {
-        return literal;
+        return escaped;
     }
     let reference = Regex::new(r"\$([0-9]+)").expect("the built-in pattern is valid");
     for found in reference.captures_iter(replacement) {
@@ -120,11 +120,11 @@ fn literal(replacement: &str, pattern: &Regex) -> String {
             group /= 10;
         }
         let at = found.get(0).map_or(0, |found| found.start());
-        if !found[1].starts_with('0') && group > groups && literal.is_char_boundary(at) {
-            literal.insert(at, '\\');
+        if !found[1].starts_with('0') && group > groups && escaped.is_char_boundary(at) {
+            escaped.insert(at, '\\');
         }
     }
-    literal
+    escaped
 }
 
 /// Replaces all matches like Java's `String.replaceAll`, which also replaces an empty match
@@ -134,7 +134,7 @@ fn replace_all(pattern: &Regex, text: &str, replacement: &str) -> Result<String,
     while let Some(found) = pattern.captures_at(text, next) {
         let whole = found.get_match();
         result.push_str(&text[copied..whole.start()]);
-        append(&mut result, replacement, &found)?;
+        append_replacement(&mut result, replacement, &found)?;
         copied = whole.end();
         next = copied;
         if whole.is_empty() {
@@ -147,7 +147,7 @@ fn replace_all(pattern: &Regex, text: &str, replacement: &str) -> Result<String,
 }
 
 /// Appends a replacement, expanding group references such as `$1` and `\` escapes.
-fn append(result: &mut String, replacement: &str, found: &Captures<'_>) -> Result<(), String> {
+fn append_replacement(result: &mut String, replacement: &str, found: &Captures<'_>) -> Result<(), String> {
     let mut letters = replacement.chars().peekable();
     while let Some(letter) = letters.next() {
         match letter {
@@ -184,7 +184,7 @@ mod tests {
 
     /// The cases of `SslPrincipalMapperTest`, and some edge cases of Java's `replaceAll`.
     #[test]
-    fn the_first_rule_that_fits_says_who_a_client_is() {
+    fn first_matching_rule_determines_principal() {
         let rules = "RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/L, RULE:^CN=(.*?),OU=(.*?),O=(.*?),L=(.*?),ST=(.*?),\
                      C=(.*?)$/$1@$2/L , RULE:^.*[Cc][Nn]=([a-zA-Z0-9.]*).*$/$1/U, DEFAULT";
         for (rules, from, to) in [
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_rule_is_refused() {
+    fn invalid_rules_are_rejected() {
         for rules in ["default", "DEFAUL", "RULE:CN=(.*?),OU=ServiceUsers.*/$1", "RULE:a/b/X", "RULE:a/b/,x"]
         {
             let error = name(rules, "CN=a").unwrap_err();

@@ -3,7 +3,7 @@
 use std::char::{REPLACEMENT_CHARACTER, decode_utf16};
 
 /// The characters that Java treats as whitespace within a line.
-const BLANK: [char; 3] = [' ', '\t', '\x0C'];
+const WHITESPACE: [char; 3] = [' ', '\t', '\x0C'];
 
 /// One entry of a `.properties` file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,23 +37,23 @@ pub fn read_properties(bytes: &[u8]) -> Result<Vec<Property>, PropertiesError> {
     let mut lines = (1..).zip(lines(&text));
     let mut properties = Vec::new();
     while let Some((line, first)) = lines.next() {
-        let wrong = |why: String| PropertiesError { line, why };
+        let invalid = |why: String| PropertiesError { line, why };
         if first.contains('\0') {
-            return Err(wrong("not a text file (found a NUL character)".to_owned()));
+            return Err(invalid("not a text file (found a NUL character)".to_owned()));
         }
-        let mut part = first.trim_start_matches(BLANK);
+        let mut part = first.trim_start_matches(WHITESPACE);
         if part.is_empty() || part.starts_with(['#', '!']) {
             continue;
         }
         let mut whole = part.to_owned();
-        while goes_on(part) {
+        while has_continuation(part) {
             whole.pop();
-            part = lines.next().map_or("", |(_, next)| next.trim_start_matches(BLANK));
+            part = lines.next().map_or("", |(_, next)| next.trim_start_matches(WHITESPACE));
             whole.push_str(part);
         }
         let (name, value) = split(&whole);
         let [name, value] = [unescape(name), unescape(value)];
-        properties.push(Property { name: name.map_err(wrong)?, value: value.map_err(wrong)?, line });
+        properties.push(Property { name: name.map_err(invalid)?, value: value.map_err(invalid)?, line });
     }
     Ok(properties)
 }
@@ -89,7 +89,7 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Returns whether a line ends with an unescaped backslash.
-fn goes_on(line: &str) -> bool {
+fn has_continuation(line: &str) -> bool {
     line.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1
 }
 
@@ -97,13 +97,13 @@ fn goes_on(line: &str) -> bool {
 fn split(line: &str) -> (&str, &str) {
     let mut escaped = false;
     let end = line.find(|c| {
-        let ends = !escaped && (BLANK.contains(&c) || matches!(c, '=' | ':'));
+        let ends = !escaped && (WHITESPACE.contains(&c) || matches!(c, '=' | ':'));
         escaped = !escaped && c == '\\';
         ends
     });
     let (name, rest) = line.split_at(end.unwrap_or(line.len()));
-    let rest = rest.trim_start_matches(BLANK);
-    (name, rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start_matches(BLANK))
+    let rest = rest.trim_start_matches(WHITESPACE);
+    (name, rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start_matches(WHITESPACE))
 }
 
 fn unescape(text: &str) -> Result<String, String> {
@@ -159,7 +159,7 @@ mod tests {
 
     /// The expected values are the result of `Properties.load` in Java 17.
     #[test]
-    fn reads_what_java_reads() {
+    fn properties_parse_like_java() {
         let text = "# a comment \\\n! another\n\n  a = 1 \nb:2\nc 3\nd\t=\t4\ne==5\nf\n\\=g\\ h\\::=6\n\
                     i=one,\\\n   two\\\n  # three\nj=C\\:\\\\x\\\\\nk=\\u00e9\\uD83D\\uDE00\\t.\\z\nl=1\\\n\nm=é\\";
         let expected = pairs(&[
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_every_encoding_that_people_save_in() {
+    fn utf8_utf16_and_latin1_are_decoded() {
         let text = "broker.rack=Zürich\nnode.id=1\n";
         let expected = pairs(&[("broker.rack", "Zürich"), ("node.id", "1")]);
         let wide = |order: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(order).collect::<Vec<u8>>();
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_what_java_refuses_and_what_is_no_text() {
+    fn invalid_escapes_and_binary_files_are_rejected() {
         let error = |bytes: &[u8]| read_properties(bytes).unwrap_err().to_string();
         let path = error(b"a=1\nlog.dirs=C:\\users\\me\n");
         assert!(

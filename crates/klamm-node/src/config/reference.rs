@@ -43,7 +43,7 @@ pub fn reference() -> String {
          | Key | Type | Default | Valid values | Description | Update mode |\n|---|---|---|---|---|---|\n",
     );
     for key in broker_keys().into_iter().filter(|key| !UNUSED_KEYS.contains(key)) {
-        key_row(&mut page, key, "", set(key));
+        key_row(&mut page, key, "", update_mode(key));
     }
     page.push_str(
         "\n## Broker keys without effect\n\n\
@@ -53,12 +53,12 @@ pub fn reference() -> String {
     );
     for key in UNUSED_KEYS {
         let [name, kind, default, valid, _] = cells(key, "");
-        row(&mut page, &[&name, &kind, &default, &valid, set(key)]);
+        row(&mut page, &[&name, &kind, &default, &valid, update_mode(key)]);
     }
     page
 }
 
-fn set(key: &ConfigKey) -> &'static str {
+fn update_mode(key: &ConfigKey) -> &'static str {
     match key.scope {
         Scope::ReadOnly => "read-only",
         Scope::PerBroker => "per-broker",
@@ -119,7 +119,7 @@ mod tests {
 
     /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-node defaults_page`.
     #[test]
-    fn the_defaults_page_is_written_from_the_tables() {
+    fn defaults_page_is_up_to_date() {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/defaults.md");
         #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
         if std::env::var("KLAMM_WRITE_DOCS").is_ok() {

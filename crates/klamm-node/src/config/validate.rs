@@ -3,18 +3,18 @@
 use klamm_sorted::SortedMap;
 use klamm_wire::KafkaVersion;
 
-use super::authorizer::{SUPER_USERS, is_authorizers, super_users};
+use super::authorizer::{SUPER_USERS, is_authorizer_property, super_users};
 use super::def::{ConfigError, ConfigKey, Scope};
-use super::names::{is_plug_ins, set_for_a_listener};
+use super::names::{is_plugin_property, strip_listener_prefix};
 use super::view::BrokerConfig;
-use super::{PrincipalRules, broker, broker_key, listener_key, nearest, topic, topic_key};
+use super::{PrincipalRules, broker, broker_key, listener_key, suggest_key, topic, topic_key};
 
 /// The log directory used if neither `log.dirs` nor `log.dir` is set.
 pub const DEFAULT_LOG_DIR: &str = "/logs";
 
 /// Keys that can be updated dynamically only with a listener prefix
 /// (`SslConfigs.RECONFIGURABLE_CONFIGS`).
-const OF_ONE_LISTENER: &[&str] = &[
+const PER_LISTENER_ONLY_KEYS: &[&str] = &[
     "ssl.key.password",
     "ssl.keystore.certificate.chain",
     "ssl.keystore.key",
@@ -29,7 +29,7 @@ const OF_ONE_LISTENER: &[&str] = &[
 
 /// Listener keys that can be updated cluster-wide
 /// (`DynamicBrokerConfig.CLUSTER_LEVEL_LISTENER_CONFIGS`).
-const OF_EVERY_BROKERS_LISTENER: &[&str] =
+const CLUSTER_LEVEL_LISTENER_KEYS: &[&str] =
     &["max.connection.creation.rate", "max.connections", "num.network.threads"];
 
 /// Validates a server property that a user sets when building a cluster.
@@ -43,12 +43,12 @@ pub fn validate_static_broker_config(name: &str, value: &str) -> Result<(), Conf
         if name == SUPER_USERS {
             super_users(value)?;
         }
-        if is_plug_ins(name) || is_authorizers(name) {
+        if is_plugin_property(name) || is_authorizer_property(name) {
             return Ok(());
         }
         return Err(ConfigError::UnknownBrokerKey {
             name: name.to_owned(),
-            nearest: nearest(name).map(str::to_owned),
+            nearest: suggest_key(name).map(str::to_owned),
         });
     };
     if key.scope == Scope::Managed {
@@ -73,7 +73,7 @@ pub fn validate_static_broker_config(name: &str, value: &str) -> Result<(), Conf
 
 /// Normalizes a directory to a path relative to the broker's disk, where `/a`, `a/` and `./a` are
 /// the same.
-fn within_disk(dir: &str) -> String {
+fn normalize_dir(dir: &str) -> String {
     let parts: Vec<&str> = dir.trim().split('/').filter(|part| !matches!(*part, "" | ".")).collect();
     parts.join("/")
 }
@@ -87,29 +87,29 @@ fn within_disk(dir: &str) -> String {
 /// another.
 pub fn log_dir_paths(log_dirs: &[String]) -> Result<Vec<String>, ConfigError> {
     let all = log_dirs.join(",");
-    let refuse = |why: String| Err(ConfigError::Rule(format!("log.dirs={all}: {why}")));
+    let reject = |why: String| Err(ConfigError::Rule(format!("log.dirs={all}: {why}")));
     let within = |a: &str, b: &str| a.strip_prefix(b).is_some_and(|rest| rest.starts_with('/'));
     let mut paths: Vec<String> = Vec::new();
     for dir in log_dirs {
-        let path = within_disk(dir);
+        let path = normalize_dir(dir);
         if path.is_empty() {
-            return refuse("a directory name is empty; use the form /disk1,/disk2".to_owned());
+            return reject("a directory name is empty; use the form /disk1,/disk2".to_owned());
         }
         if path.split('/').any(|part| part == "..") {
-            return refuse(format!(
+            return reject(format!(
                 "{dir:?} must not contain \"..\"; use a path on the broker's disk, such as /disk1"
             ));
         }
         if paths.contains(&path) {
-            return refuse(format!("/{path} is listed twice"));
+            return reject(format!("/{path} is listed twice"));
         }
         if let Some(other) = paths.iter().find(|other| within(other, &path) || within(&path, other)) {
-            return refuse(format!("/{other} and /{path} are nested; use separate directories"));
+            return reject(format!("/{other} and /{path} are nested; use separate directories"));
         }
         paths.push(path);
     }
     if paths.is_empty() {
-        return refuse("at least one directory is required, such as /logs".to_owned());
+        return reject("at least one directory is required, such as /logs".to_owned());
     }
     Ok(paths)
 }
@@ -126,25 +126,25 @@ pub fn cordoned_log_dirs(config: &BrokerConfig) -> Result<Vec<String>, ConfigErr
     if cordoned.is_empty() {
         return Ok(Vec::new());
     }
-    let refuse = |why: String| Err(ConfigError::Rule(format!("requirement failed: {why}")));
+    let reject = |why: String| Err(ConfigError::Rule(format!("requirement failed: {why}")));
     if config.release() < KafkaVersion::V4_3 {
-        return refuse("cordoned.log.dirs requires Kafka 4.3 or later".to_owned());
+        return reject("cordoned.log.dirs requires Kafka 4.3 or later".to_owned());
     }
     let log_dirs = config.get(broker::LOG_DIRS).unwrap_or_else(|| config.get(broker::LOG_DIR));
     let log_dirs = log_dir_paths(&log_dirs)?;
     if cordoned.iter().any(|dir| dir == "*") {
         return match cordoned.len() {
             1 => Ok(log_dirs),
-            _ => refuse("When cordoned.log.dirs is set to *, it must not contain other values".to_owned()),
+            _ => reject("When cordoned.log.dirs is set to *, it must not contain other values".to_owned()),
         };
     }
-    let paths: Vec<_> = cordoned.iter().map(|dir| within_disk(dir)).collect();
+    let paths: Vec<_> = cordoned.iter().map(|dir| normalize_dir(dir)).collect();
     let missing: Vec<_> = cordoned.iter().zip(&paths).filter(|(_, path)| !log_dirs.contains(path)).collect();
     if missing.is_empty() {
         return Ok(paths);
     }
     let missing: Vec<_> = missing.into_iter().map(|(dir, _)| dir.as_str()).collect();
-    refuse(format!(
+    reject(format!(
         "All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : {}",
         missing.join(", ")
     ))
@@ -225,37 +225,37 @@ pub fn validate_dynamic_broker_configs(
         let has_scope = |name: &&String| broker_key(name).is_some_and(|key| scopes.contains(&key.scope));
         configs.keys().filter(has_scope).map(String::as_str).collect()
     };
-    let fixed = with_scope(&[Scope::ReadOnly, Scope::Managed]);
-    if !fixed.is_empty() {
+    let read_only = with_scope(&[Scope::ReadOnly, Scope::Managed]);
+    if !read_only.is_empty() {
         return Err(ConfigError::Rule(format!(
             "Cannot update these configs dynamically: [{}]",
-            fixed.join(", ")
+            read_only.join(", ")
         )));
     }
-    let bare: Vec<&str> =
-        OF_ONE_LISTENER.iter().copied().filter(|name| configs.contains_key(*name)).collect();
-    if !bare.is_empty() {
+    let unprefixed: Vec<&str> =
+        PER_LISTENER_ONLY_KEYS.iter().copied().filter(|name| configs.contains_key(*name)).collect();
+    if !unprefixed.is_empty() {
         return Err(ConfigError::Rule(format!(
             "These security configs can be dynamically updated only per-listener using the listener prefix: [{}]",
-            bare.join(", ")
+            unprefixed.join(", ")
         )));
     }
     for (name, value) in configs {
-        let of_a_listener = || listener_key(name).filter(|key| is_dynamic(key));
-        if let Some(key) = broker_key(name).or_else(of_a_listener) {
+        let dynamic_listener_key = || listener_key(name).filter(|key| is_dynamic(key));
+        if let Some(key) = broker_key(name).or_else(dynamic_listener_key) {
             key.parse(value)?;
             check_distinct(name, value)?;
         }
     }
-    let of_one_broker = |name: &&String| {
+    let is_per_broker = |name: &&String| {
         broker_key(name).is_some_and(|key| key.scope == Scope::PerBroker)
-            || set_for_a_listener(name).is_some_and(|key| !OF_EVERY_BROKERS_LISTENER.contains(&key))
+            || strip_listener_prefix(name).is_some_and(|key| !CLUSTER_LEVEL_LISTENER_KEYS.contains(&key))
     };
-    let own: Vec<&str> = configs.keys().filter(of_one_broker).map(String::as_str).collect();
-    if !per_broker && !own.is_empty() {
+    let per_broker_keys: Vec<&str> = configs.keys().filter(is_per_broker).map(String::as_str).collect();
+    if !per_broker && !per_broker_keys.is_empty() {
         return Err(ConfigError::Rule(format!(
             "Cannot update these configs at default cluster level, broker id must be specified: [{}]",
-            own.join(", ")
+            per_broker_keys.join(", ")
         )));
     }
     Ok(())
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_a_topic_configuration_in_kafkas_words() {
+    fn invalid_topic_config_is_rejected_with_kafka_message() {
         for (entries, expected) in [
             (&[("retention.millis", "1")][..], "Unknown topic config name: retention.millis"),
             (
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn accepts_every_default_and_what_kafka_accepts_beside_it() {
+    fn topic_defaults_and_edge_cases_are_accepted() {
         let broker = BrokerConfig::new([].into()).unwrap();
         let all = super::super::TOPIC_KEYS
             .iter()
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn tells_what_to_write_instead_of_an_unknown_broker_key() {
+    fn static_config_errors_suggest_an_alternative() {
         let error = |name| validate_static_broker_config(name, "1").unwrap_err().to_string();
         assert_eq!(
             error("min.insync.replica"),
@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_a_dynamic_change_of_what_is_fixed() {
+    fn dynamic_update_of_read_only_key_is_rejected() {
         let error = |entries| validate_dynamic_broker_configs(&map(entries), false).unwrap_err().to_string();
         assert_eq!(
             error(&[("num.partitions", "2"), ("node.id", "3"), ("log.retention.ms", "1")]),
@@ -388,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn a_certificate_is_changed_for_one_listener_of_one_broker() {
+    fn keystore_update_requires_listener_prefix_and_broker_id() {
         let check = |name, per_broker| {
             let configs = map(&[(name, "x")]);
             validate_dynamic_broker_configs(&configs, per_broker).map_err(|error| error.to_string())
@@ -413,7 +413,7 @@ mod tests {
     }
 
     #[test]
-    fn log_directories_are_plain_and_apart() {
+    fn log_dirs_must_be_distinct_and_not_nested() {
         let ok = |value: &str| log_dir_paths(&value.split(',').map(str::to_owned).collect::<Vec<_>>());
         assert_eq!(ok("/a, b/c/,./d").unwrap(), ["a", "b/c", "d"]);
         for (bad, why) in [

@@ -39,7 +39,7 @@ impl ConfigSource {
 
 /// One entry of a DescribeConfigs response.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Described {
+pub struct ConfigEntry {
     pub name: String,
     /// The value, or `None` if it is null or sensitive.
     pub value: Option<String>,
@@ -52,12 +52,12 @@ pub struct Described {
     pub kind: Option<ConfigKind>,
     pub documentation: Option<&'static str>,
     /// All values for this key from all layers, in order of precedence.
-    pub synonyms: Vec<DescribedSynonym>,
+    pub synonyms: Vec<ConfigEntrySynonym>,
 }
 
 /// The value of a key in one configuration layer.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct DescribedSynonym {
+pub struct ConfigEntrySynonym {
     /// The name under which the value is set in that layer.
     pub name: String,
     /// The unparsed value, or `None` if it is sensitive.
@@ -81,7 +81,7 @@ impl BrokerConfig {
     ///
     /// Returns an error if a key is unknown or a value is invalid.
     pub fn new(static_properties: SortedMap<String, String>) -> Result<Self, ConfigError> {
-        Self::of_release(KafkaVersion::NEWEST, static_properties)
+        Self::for_release(KafkaVersion::NEWEST, static_properties)
     }
 
     /// Like [`BrokerConfig::new`], but with the defaults of the given Kafka release.
@@ -89,7 +89,7 @@ impl BrokerConfig {
     /// # Errors
     ///
     /// See [`BrokerConfig::new`].
-    pub fn of_release(
+    pub fn for_release(
         release: KafkaVersion,
         static_properties: SortedMap<String, String>,
     ) -> Result<Self, ConfigError> {
@@ -138,32 +138,32 @@ impl BrokerConfig {
         // Kafka also reports the node id under its older name, `broker.id`.
         let name = if name == broker::BROKER_ID.name() { broker::NODE_ID.name() } else { name };
         let key = broker_key(name)?;
-        self.set_value(key).or_else(|| key.parse(self.default_of(key)?).ok())
+        self.configured_value(key).or_else(|| key.parse(self.default_of(key)?).ok())
     }
 
     /// Returns the value of a key for a listener and SASL mechanism. In order of precedence, this
     /// is `listener.name.NAME.MECHANISM.KEY`, `listener.name.NAME.KEY` or the plain key.
-    pub fn get_for<T: ConfigType>(&self, listener: &str, mechanism: &str, key: Key<T>) -> T {
-        let of_mechanism = format!("{}.{}", mechanism.to_lowercase(), key.name());
-        let set = [&*of_mechanism, key.name()].into_iter().find_map(|name| {
-            let value = broker_key(key.name())?.parse(self.set_for(listener, name)?).ok()?;
+    pub fn get_for_listener<T: ConfigType>(&self, listener: &str, mechanism: &str, key: Key<T>) -> T {
+        let mechanism_key = format!("{}.{}", mechanism.to_lowercase(), key.name());
+        let set = [&*mechanism_key, key.name()].into_iter().find_map(|name| {
+            let value = broker_key(key.name())?.parse(self.listener_property(listener, name)?).ok()?;
             T::from_value(Some(&value))
         });
         set.unwrap_or_else(|| self.get(key))
     }
 
     /// Returns the value of `listener.name.NAME.KEY`, if set. `key` can include a mechanism prefix.
-    pub fn set_for(&self, listener: &str, key: &str) -> Option<&str> {
+    pub fn listener_property(&self, listener: &str, key: &str) -> Option<&str> {
         let name = format!("listener.name.{}.{key}", listener.to_lowercase());
         self.layers().into_iter().find_map(|(layer, _)| layer.get(&name)).map(String::as_str)
     }
 
     /// Returns the dynamic settings of a listener, with the listener prefix removed from the keys.
-    pub fn dynamic_for(&self, listener: &str) -> SortedMap<String, String> {
+    pub fn dynamic_listener_config(&self, listener: &str) -> SortedMap<String, String> {
         let prefix = format!("listener.name.{}.", listener.to_lowercase());
         let all = self.dynamic_default.iter().chain(&self.dynamic);
-        let of_listener = all.filter_map(|(name, value)| Some((name.strip_prefix(&prefix)?, value)));
-        of_listener.fold(SortedMap::new(), |mut set, (name, value)| {
+        let listener_entries = all.filter_map(|(name, value)| Some((name.strip_prefix(&prefix)?, value)));
+        listener_entries.fold(SortedMap::new(), |mut set, (name, value)| {
             set.insert(name.to_owned(), value.clone());
             set
         })
@@ -175,8 +175,8 @@ impl BrokerConfig {
     }
 
     /// Describes all keys of the broker as DescribeConfigs reports them.
-    pub fn describe_all(&self) -> Vec<Described> {
-        let listed = |key: &&&ConfigKey| !key.internal || self.set_value(key).is_some();
+    pub fn describe_all(&self) -> Vec<ConfigEntry> {
+        let listed = |key: &&&ConfigKey| !key.internal || self.configured_value(key).is_some();
         let mut all: Vec<_> = broker_keys().iter().filter(listed).map(|key| self.describe_key(key)).collect();
         all.extend(self.other_names().into_iter().filter_map(|name| self.describe(name)));
         all
@@ -184,8 +184,8 @@ impl BrokerConfig {
 
     /// Describes the cluster-wide dynamic default, as DescribeConfigs reports it for the empty
     /// broker name.
-    pub fn describe_dynamic_default(&self) -> Vec<Described> {
-        let only_default = |mut described: Described| {
+    pub fn describe_dynamic_default(&self) -> Vec<ConfigEntry> {
+        let only_default = |mut described: ConfigEntry| {
             described.synonyms.retain(|synonym| synonym.source == ConfigSource::DynamicDefaultBroker);
             described.source = ConfigSource::DynamicDefaultBroker;
             described.value = described.synonyms.first().and_then(|synonym| synonym.value.clone());
@@ -197,7 +197,7 @@ impl BrokerConfig {
     /// Describes one key of the broker. A listener-prefixed name that is set is described like its
     /// base key. Any other unknown name that is set is described without its value, as Kafka does
     /// for plugin properties. Returns `None` for an unknown name that is not set.
-    pub fn describe(&self, name: &str) -> Option<Described> {
+    pub fn describe(&self, name: &str) -> Option<ConfigEntry> {
         if let Some(key) = broker_key(name) {
             return Some(self.describe_key(key));
         }
@@ -207,7 +207,7 @@ impl BrokerConfig {
         let mut synonyms = self.synonyms(&names, sensitive);
         synonyms.drain(..synonyms.iter().position(|s| s.name == name)?);
         let set = synonyms.first()?;
-        Some(Described {
+        Some(ConfigEntry {
             name: name.to_owned(),
             value: set.value.clone(),
             source: set.source,
@@ -219,12 +219,12 @@ impl BrokerConfig {
         })
     }
 
-    fn describe_key(&self, key: &'static ConfigKey) -> Described {
+    fn describe_key(&self, key: &'static ConfigKey) -> ConfigEntry {
         let names = own_synonyms(key);
         let mut synonyms = self.synonyms(&names, key.is_sensitive());
         synonyms.drain(..synonyms.iter().position(|s| s.name == key.name).unwrap_or(synonyms.len()));
         let value = self.value(key.name).filter(|_| !key.is_sensitive()).map(|value| value.to_string());
-        Described {
+        ConfigEntry {
             name: key.name.to_owned(),
             value,
             source: synonyms.first().map_or(ConfigSource::Default, |synonym| synonym.source),
@@ -251,16 +251,16 @@ impl BrokerConfig {
     }
 
     /// Returns the explicitly configured value of a key, if any.
-    fn set_value(&self, key: &ConfigKey) -> Option<Value> {
+    fn configured_value(&self, key: &ConfigKey) -> Option<Value> {
         self.layers().into_iter().find_map(|(layer, _)| key.parse(layer.get(key.name)?).ok())
     }
 
     /// Returns the values of these names from all layers, in order of precedence.
-    fn synonyms(&self, names: &[&str], sensitive: bool) -> Vec<DescribedSynonym> {
+    fn synonyms(&self, names: &[&str], sensitive: bool) -> Vec<ConfigEntrySynonym> {
         let mut found = Vec::new();
         let mut push = |name: &str, value: &str, source| {
             let value = (!sensitive).then(|| value.to_owned());
-            found.push(DescribedSynonym { name: name.to_owned(), value, source });
+            found.push(ConfigEntrySynonym { name: name.to_owned(), value, source });
         };
         for (layer, source) in self.layers() {
             for name in names {
@@ -309,25 +309,25 @@ impl TopicConfig<'_> {
     /// Returns the value of a key by name, or `None` if it is null or the key is unknown.
     pub fn value(&self, name: &str) -> Option<Value> {
         let key = topic_key(name)?;
-        self.own(key).or_else(|| self.brokers_default(key)).or_else(|| key.parse(key.default?).ok())
+        self.override_value(key).or_else(|| self.broker_default(key)).or_else(|| key.parse(key.default?).ok())
     }
 
     /// Describes all keys of the topic as DescribeConfigs reports them.
-    pub fn describe_all(&self) -> Vec<Described> {
-        let listed = |key: &&'static ConfigKey| !key.internal || self.own(key).is_some();
+    pub fn describe_all(&self) -> Vec<ConfigEntry> {
+        let listed = |key: &&'static ConfigKey| !key.internal || self.override_value(key).is_some();
         super::TOPIC_KEYS.iter().filter(listed).map(|key| self.describe_key(key)).collect()
     }
 
     /// Describes one key of the topic. Returns `None` for an unknown key.
-    pub fn describe(&self, name: &str) -> Option<Described> {
+    pub fn describe(&self, name: &str) -> Option<ConfigEntry> {
         topic_key(name).map(|key| self.describe_key(key))
     }
 
-    fn describe_key(&self, key: &'static ConfigKey) -> Described {
+    fn describe_key(&self, key: &'static ConfigKey) -> ConfigEntry {
         let value = self.value(key.name).map(|value| value.to_string());
         let mut synonyms = Vec::new();
-        if self.own(key).is_some() {
-            synonyms.push(DescribedSynonym {
+        if self.override_value(key).is_some() {
+            synonyms.push(ConfigEntrySynonym {
                 name: key.name.to_owned(),
                 value: value.clone(),
                 source: ConfigSource::Topic,
@@ -337,14 +337,14 @@ impl TopicConfig<'_> {
         if let Some(first) = key.synonyms.first() {
             match self.broker.describe(first.name) {
                 Some(broker) => synonyms.extend(broker.synonyms),
-                None => synonyms.extend(key.default.map(|default| DescribedSynonym {
+                None => synonyms.extend(key.default.map(|default| ConfigEntrySynonym {
                     name: first.name.to_owned(),
                     value: Some(default.to_owned()),
                     source: ConfigSource::Default,
                 })),
             }
         }
-        Described {
+        ConfigEntry {
             name: key.name.to_owned(),
             value,
             source: synonyms.first().map_or(ConfigSource::Default, |synonym| synonym.source),
@@ -356,12 +356,12 @@ impl TopicConfig<'_> {
         }
     }
 
-    fn own(&self, key: &ConfigKey) -> Option<Value> {
+    fn override_value(&self, key: &ConfigKey) -> Option<Value> {
         key.parse(self.overrides.get(key.name)?).ok()
     }
 
     /// Returns the broker's default for a topic key: the value of its first synonym that has one.
-    fn brokers_default(&self, key: &ConfigKey) -> Option<Value> {
+    fn broker_default(&self, key: &ConfigKey) -> Option<Value> {
         let value = key.synonyms.iter().find_map(|synonym| {
             let value = self.broker.value(synonym.name)?.to_string();
             synonym.convert(&value).map(|value| (synonym, value))
@@ -384,12 +384,12 @@ mod tests {
         entries.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect()
     }
 
-    fn synonyms(described: &Described) -> Vec<(String, String, ConfigSource)> {
+    fn synonyms(described: &ConfigEntry) -> Vec<(String, String, ConfigSource)> {
         described.synonyms.iter().map(|s| (s.name.clone(), s.value.clone().unwrap(), s.source)).collect()
     }
 
     #[test]
-    fn every_key_has_a_value_of_its_type_when_nothing_is_set() {
+    fn unset_keys_have_typed_defaults() {
         let config = BrokerConfig::new([].into()).unwrap();
         assert_eq!(config.get(broker::REPLICA_LAG_TIME_MAX_MS), 30_000);
         assert_eq!(config.get(broker::LOG_RETENTION_MS), None);
@@ -404,7 +404,7 @@ mod tests {
     }
 
     #[test]
-    fn layers_in_order() {
+    fn layers_are_resolved_in_precedence_order() {
         let mut config = BrokerConfig::new(map(&[("log.segment.bytes", "2000000")])).unwrap();
         let overrides = map(&[("segment.bytes", "5000000")]);
         let bytes = |config: &BrokerConfig| config.topic(&[].into()).get(topic::SEGMENT_BYTES);
@@ -432,7 +432,7 @@ mod tests {
     }
 
     #[test]
-    fn coarser_units_hold_a_topics_default() {
+    fn retention_hours_and_minutes_provide_topic_default() {
         let retention = |entries: &[(&str, &str)]| {
             BrokerConfig::new(map(entries)).unwrap().topic(&[].into()).get(topic::RETENTION_MS)
         };
@@ -444,7 +444,7 @@ mod tests {
     }
 
     #[test]
-    fn a_synonym_in_another_unit_is_not_named_as_the_source() {
+    fn synonym_in_another_unit_is_not_reported_as_source() {
         // Kafka drops the synonyms listed before the key's own name, so a static value in hours is
         // reported as a default.
         let config = BrokerConfig::new(map(&[("log.retention.hours", "1")])).unwrap();
@@ -454,7 +454,7 @@ mod tests {
     }
 
     #[test]
-    fn describes_a_broker() {
+    fn describe_reports_broker_config_sources() {
         let mut config = BrokerConfig::new(map(&[("min.insync.replicas", "2"), ("node.id", "1")])).unwrap();
         config.set_dynamic_default(map(&[("log.retention.ms", "5"), ("my.plugin", "x")]));
         let all = config.describe_all();
@@ -474,7 +474,7 @@ mod tests {
     }
 
     #[test]
-    fn describes_what_has_no_effect() {
+    fn describe_includes_unused_keys_and_hides_secrets() {
         let set = [
             ("num.io.threads", "16"),
             ("ssl.keystore.password", "secret"),
@@ -505,7 +505,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_to_start_with_what_it_does_not_know() {
+    fn unknown_or_invalid_static_config_is_rejected() {
         let error = BrokerConfig::new(map(&[("zookeeper.connect", "x:2181")])).unwrap_err();
         assert_eq!(error.to_string(), "unknown config key zookeeper.connect");
         assert!(BrokerConfig::new(map(&[("num.partitions", "0")])).is_err());

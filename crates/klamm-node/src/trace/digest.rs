@@ -14,32 +14,32 @@ pub(super) struct Digest {
     hash: RollingHash,
     /// A tag for each [`EventKind`], indexed by discriminant: a hash of the kind's name, or 0 if
     /// the kind is excluded.
-    marks: Vec<u64>,
+    kind_tags: Vec<u64>,
 }
 
 impl Digest {
     /// Creates a digest of the event kinds whose name satisfies `include`.
-    pub(super) fn new(counts: impl Fn(&str) -> bool) -> Self {
-        let mark = |kind: &EventKind| {
+    pub(super) fn new(include: impl Fn(&str) -> bool) -> Self {
+        let tag = |kind: &EventKind| {
             let name = kind.name();
             let mut hash = RollingHash::default();
             hash.write(name.as_bytes());
-            if counts(name) { hash.finish() | 1 } else { 0 }
+            if include(name) { hash.finish() | 1 } else { 0 }
         };
-        Self { hash: RollingHash::default(), marks: EventKind::ALL.iter().map(mark).collect() }
+        Self { hash: RollingHash::default(), kind_tags: EventKind::ALL.iter().map(tag).collect() }
     }
 
     pub(super) fn add(&mut self, at: Timestamp, node: Option<NodeId>, kind: &TraceKind) {
-        let mark = self.marks.get(kind.kind() as usize).copied().unwrap_or(0);
-        if mark == 0 {
+        let tag = self.kind_tags.get(kind.kind() as usize).copied().unwrap_or(0);
+        if tag == 0 {
             return;
         }
-        (at, node, mark).hash(&mut self.hash);
+        (at, node, tag).hash(&mut self.hash);
         let grouped = matches!(
             kind,
             TraceKind::Client(_) | TraceKind::Group(_) | TraceKind::Share(_) | TraceKind::Transaction(_)
         );
-        kind.hash(&mut Fields { hash: &mut self.hash, variants: if grouped { 2 } else { 1 } });
+        kind.hash(&mut FieldHasher { hash: &mut self.hash, discriminants_to_skip: if grouped { 2 } else { 1 } });
     }
 
     pub(super) fn value(&self) -> u64 {
@@ -49,13 +49,13 @@ impl Digest {
 
 /// Hashes an event's fields, but skips its leading enum discriminants, which change when a release
 /// adds a variant.
-struct Fields<'a> {
+struct FieldHasher<'a> {
     hash: &'a mut RollingHash,
     /// The number of discriminants left to skip.
-    variants: u8,
+    discriminants_to_skip: u8,
 }
 
-impl Hasher for Fields<'_> {
+impl Hasher for FieldHasher<'_> {
     fn finish(&self) -> u64 {
         self.hash.finish()
     }
@@ -81,8 +81,8 @@ impl Hasher for Fields<'_> {
     }
 
     fn write_isize(&mut self, value: isize) {
-        match self.variants.checked_sub(1) {
-            Some(left) => self.variants = left,
+        match self.discriminants_to_skip.checked_sub(1) {
+            Some(left) => self.discriminants_to_skip = left,
             None => self.hash.write_isize(value),
         }
     }
@@ -94,8 +94,8 @@ mod tests {
     use crate::ids::TopicPartition;
     use crate::trace::TransactionEvent;
 
-    fn digest(counts: impl Fn(&str) -> bool, events: &[TraceKind]) -> u64 {
-        let mut digest = Digest::new(counts);
+    fn digest(include: impl Fn(&str) -> bool, events: &[TraceKind]) -> u64 {
+        let mut digest = Digest::new(include);
         for (event, at) in events.iter().zip(1..) {
             digest.add(Timestamp(at), Some(NodeId(1)), event);
         }
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn a_digest_is_of_each_kind_and_field() {
+    fn digest_depends_on_kind_and_fields() {
         let all = |events: &[TraceKind]| digest(|_| true, events);
         let grown = TraceKind::Appended { partition: TopicPartition::new("t", 0), from: 0, to: 1 };
         let loaded = |transactional_ids| {
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_other_side_does_not_know_is_left_out() {
+    fn excluded_kinds_do_not_affect_digest() {
         let older = |name: &str| name != "NodeStarted";
         assert_eq!(digest(older, &[moved(1)]), digest(|_| true, &[moved(1)]));
         assert_eq!(digest(older, &[moved(1), TraceKind::NodeStarted]), digest(|_| true, &[moved(1)]));

@@ -13,10 +13,10 @@ mod group;
 mod hash;
 mod names;
 mod pattern;
-mod refused;
+mod rpc_errors;
 mod render;
 mod share;
-mod story;
+mod narrative;
 mod transaction;
 
 pub use client::ClientDid;
@@ -25,7 +25,7 @@ pub use group::GroupEvent;
 pub use names::{EventKind, UnknownKind};
 pub use pattern::TracePattern;
 pub use share::ShareEvent;
-pub use story::{Scene, story, words};
+pub use narrative::{NarrativeEvent, narrate, phrases};
 pub use transaction::TransactionEvent;
 
 use std::collections::VecDeque;
@@ -54,10 +54,10 @@ pub struct Trace {
     last: Option<EventId>,
     /// The points at which the current step switched causes: the number of effects so far, and
     /// their cause.
-    turns: Vec<(usize, Option<EventId>)>,
+    cause_switches: Vec<(usize, Option<EventId>)>,
     /// The events buffered for subscribers since they were last taken, or `None` if there are no
     /// subscribers.
-    heard: Option<Vec<Arc<TraceEvent>>>,
+    subscriber_events: Option<Vec<Arc<TraceEvent>>>,
 }
 
 impl Trace {
@@ -72,18 +72,18 @@ impl Trace {
             clock: None,
             cause: None,
             last: None,
-            turns: Vec::new(),
-            heard: None,
+            cause_switches: Vec::new(),
+            subscriber_events: None,
         }
     }
 
     /// Returns whether events are retained, buffered for subscribers, or digested.
     pub const fn is_enabled(&self) -> bool {
-        self.is_seen() || self.digest.is_some()
+        self.is_observed() || self.digest.is_some()
     }
 
-    const fn is_seen(&self) -> bool {
-        self.capacity > 0 || self.heard.is_some()
+    const fn is_observed(&self) -> bool {
+        self.capacity > 0 || self.subscriber_events.is_some()
     }
 
     /// Overrides the timestamp of the following events. With `None`, the time passed by the caller
@@ -104,15 +104,15 @@ impl Trace {
         if let Some(digest) = &mut self.digest {
             digest.add(at, node, &kind);
         }
-        if !self.is_seen() {
+        if !self.is_observed() {
             return;
         }
         if !kind.is_told_only() {
             (at, node, &kind).hash(&mut self.hash);
         }
         let event = Arc::new(TraceEvent { id, cause: self.cause, at, node, kind });
-        if let Some(heard) = &mut self.heard {
-            heard.push(Arc::clone(&event));
+        if let Some(subscriber_events) = &mut self.subscriber_events {
+            subscriber_events.push(Arc::clone(&event));
         }
         if self.capacity == 0 {
             return;
@@ -132,8 +132,8 @@ impl Trace {
     /// Switches to another `cause` in the middle of a step that has produced `effects` effects so
     /// far.
     pub fn turn(&mut self, cause: Option<EventId>, effects: usize) {
-        if effects > self.turns.last().map_or(0, |(before, _)| *before) {
-            self.turns.push((effects, self.effect()));
+        if effects > self.cause_switches.last().map_or(0, |(before, _)| *before) {
+            self.cause_switches.push((effects, self.effect()));
         }
         self.begin(cause);
     }
@@ -141,7 +141,7 @@ impl Trace {
     /// Takes the cause switches of the finished step. Each has the number of effects up to that
     /// point and their cause. The effects after the last switch are caused by [`Trace::effect`].
     pub fn take_turns(&mut self) -> Vec<(usize, Option<EventId>)> {
-        std::mem::take(&mut self.turns)
+        std::mem::take(&mut self.cause_switches)
     }
 
     /// Returns the cause of a message sent now: the last event of this step, or else the step's own
@@ -155,14 +155,14 @@ impl Trace {
 
     /// Starts or stops buffering events for [`Trace::take_heard`].
     pub fn listen(&mut self, on: bool) {
-        if on != self.heard.is_some() {
-            self.heard = on.then(Vec::new);
+        if on != self.subscriber_events.is_some() {
+            self.subscriber_events = on.then(Vec::new);
         }
     }
 
     /// Takes the events buffered since the last call. See [`Trace::listen`].
     pub fn take_heard(&mut self) -> Vec<Arc<TraceEvent>> {
-        self.heard.as_mut().map(std::mem::take).unwrap_or_default()
+        self.subscriber_events.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
     /// Starts computing a digest of the following events, whether or not they are retained. Only
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_knows_what_it_follows_from() {
+    fn event_records_its_cause() {
         let mut trace = Trace::new(10);
         let first = started(&mut trace, 1);
         let effect = trace.effect();
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_step_may_follow_from_several_things() {
+    fn step_can_switch_between_causes() {
         let mut trace = Trace::new(10);
         let first = started(&mut trace, 1);
         trace.begin(None);
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn old_events_go_and_numbers_stay() {
+    fn old_events_are_evicted_and_ids_are_stable() {
         let mut trace = Trace::new(2);
         let ids: Vec<_> = (1..=5).map(|node| started(&mut trace, node)).collect();
         assert_eq!(trace.events().map(|event| event.id).collect::<Vec<_>>(), ids[3..]);
@@ -264,19 +264,19 @@ mod tests {
     }
 
     #[test]
-    fn listeners_get_each_event_once_and_need_none_kept() {
+    fn subscribers_get_each_event_once_without_retention() {
         let mut trace = Trace::new(0);
         started(&mut trace, 1);
         trace.listen(true);
         started(&mut trace, 2);
         started(&mut trace, 3);
-        let heard = trace.take_heard();
-        assert_eq!(heard.iter().map(|event| event.id.0).collect::<Vec<_>>(), [2, 3]);
+        let subscriber_events = trace.take_heard();
+        assert_eq!(subscriber_events.iter().map(|event| event.id.0).collect::<Vec<_>>(), [2, 3]);
         assert!(trace.take_heard().is_empty() && trace.events().len() == 0);
     }
 
     #[test]
-    fn the_hash_is_of_every_field_and_of_the_order() {
+    fn hash_depends_on_fields_and_order() {
         let hash = |order: &[i32]| {
             let mut trace = Trace::new(1);
             for node in order {
@@ -292,13 +292,13 @@ mod tests {
     }
 
     #[test]
-    fn what_is_only_told_has_a_number_and_no_part_in_the_hash() {
+    fn informational_event_gets_id_but_is_not_hashed() {
         let mut trace = Trace::new(10);
         started(&mut trace, 1);
         let hash = trace.hash();
         let error = "STALE_BROKER_EPOCH";
-        let refused = TraceKind::RequestRefused { api: "BrokerHeartbeat", by: NodeId(100), error };
-        trace.record(Timestamp(2), Some(NodeId(1)), refused);
+        let rejected = TraceKind::RequestRefused { api: "BrokerHeartbeat", by: NodeId(100), error };
+        trace.record(Timestamp(2), Some(NodeId(1)), rejected);
         assert_eq!((trace.recorded(), trace.hash()), (2, hash));
     }
 }

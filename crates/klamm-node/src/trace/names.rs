@@ -186,17 +186,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_kind_has_the_name_of_its_variant() {
+    fn kind_name_matches_variant_name() {
         assert_eq!(TraceKind::NodeStarted.name(), "NodeStarted");
         assert_eq!(TraceKind::NodeStopped { cause: "crash" }.name(), "NodeStopped");
-        let nobody = StrBytes::from_static_str("");
-        let joined = GroupEvent::MemberJoined { group: nobody.clone(), member: nobody };
+        let empty = StrBytes::from_static_str("");
+        let joined = GroupEvent::MemberJoined { group: empty.clone(), member: empty };
         assert_eq!(TraceKind::from(joined).kind(), EventKind::MemberJoined);
         assert_eq!(EventKind::ALL.iter().map(|kind| kind.name()).collect::<Vec<_>>(), TraceKind::NAMES);
     }
 
     #[test]
-    fn a_kind_is_known_by_its_name() {
+    fn kind_is_parsed_from_its_name() {
         assert!(EventKind::ALL.iter().all(|kind| kind.name().parse() == Ok(*kind)));
         let unknown = "LeaderElect".parse::<EventKind>().unwrap_err();
         assert!(

@@ -95,7 +95,7 @@ impl TracePattern {
         self.from.is_none_or(|from| event.at >= from)
             && self.to.is_none_or(|to| event.at <= to)
             && self.node.is_none_or(|node| event.node == Some(node))
-            && self.is_about(&event.kind)
+            && self.matches_topic_partition(&event.kind)
             && self.kind.is_none_or(|kind| event.kind.kind() == kind)
             && self.text.as_deref().is_none_or(|text| event.kind.to_string().contains(text))
     }
@@ -103,17 +103,17 @@ impl TracePattern {
     /// Returns whether an event fails exactly one condition: text, partition, node, time or kind. A
     /// different kind counts as a near match only if the pattern has a text and that text matches.
     pub fn nearly_matches(&self, event: &TraceEvent) -> bool {
-        let says = self.text.as_deref().is_none_or(|text| event.kind.to_string().contains(text));
+        let text_matches = self.text.as_deref().is_none_or(|text| event.kind.to_string().contains(text));
         let is_of_kind = self.kind.is_none_or(|kind| event.kind.kind() == kind);
         let in_time =
             self.from.is_none_or(|from| event.at >= from) && self.to.is_none_or(|to| event.at <= to);
         let by_node = self.node.is_none_or(|node| event.node == Some(node));
-        let fits = [says, is_of_kind, in_time, by_node, self.is_about(&event.kind)];
+        let fits = [text_matches, is_of_kind, in_time, by_node, self.matches_topic_partition(&event.kind)];
         fits.iter().filter(|fits| !**fits).count() == 1 && (is_of_kind || self.text.is_some())
     }
 
     /// Returns whether an event matches the pattern's topic and partition.
-    fn is_about(&self, kind: &TraceKind) -> bool {
+    fn matches_topic_partition(&self, kind: &TraceKind) -> bool {
         self.topic.as_deref().is_none_or(|topic| kind.topic() == Some(topic))
             && self.partition.is_none_or(|index| kind.partition().is_some_and(|p| p.partition == index))
     }
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_must_be_like_all_of_a_pattern() {
+    fn event_must_satisfy_all_conditions_of_pattern() {
         let moved = TracePattern::kind(EventKind::HighWatermarkMoved);
         let whole = moved
             .clone()

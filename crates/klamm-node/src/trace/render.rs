@@ -70,8 +70,8 @@ impl fmt::Display for TraceKind {
             }
             Self::VoteAnswered { candidate, epoch, pre_vote, granted, cause } => {
                 let kind = if *pre_vote { "pre-vote" } else { "vote" };
-                let answer = if *granted { "granted" } else { "rejected" };
-                write!(f, "{kind} for {candidate} in epoch {epoch} {answer}: {cause}")
+                let outcome = if *granted { "granted" } else { "rejected" };
+                write!(f, "{kind} for {candidate} in epoch {epoch} {outcome}: {cause}")
             }
             Self::ControllerDeposed { epoch, reverted_to, from } => {
                 write!(f, "lost quorum leadership of epoch {epoch}, state reverted {from} -> {reverted_to}")

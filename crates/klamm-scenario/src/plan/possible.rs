@@ -1,6 +1,6 @@
 //! Static checks for steps that are impossible at their position in the file.
 
-use klamm_node::pause::PausePoint;
+use klamm_node::breakpoint::PausePoint;
 use klamm_node::{NodeId, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_world::Fault;

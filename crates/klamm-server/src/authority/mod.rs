@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_node::Timestamp;
-use klamm_node::config::SignedTokens;
+use klamm_node::config::SignedJwtConfig;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_world::{Command, signing_keys};
@@ -61,15 +61,15 @@ impl Authorities {
     /// # Errors
     ///
     /// Returns an error if the URL is invalid or unsupported.
-    pub(crate) fn add(&mut self, rules: &SignedTokens) -> Result<(), String> {
-        if self.0.iter().any(|known| *known.url == *rules.keys) {
+    pub(crate) fn add(&mut self, rules: &SignedJwtConfig) -> Result<(), String> {
+        if self.0.iter().any(|known| *known.url == *rules.jwks_url) {
             return Ok(());
         }
         let millis = |millis: i64| Duration::from_millis(u64::try_from(millis).unwrap_or(0));
         let (first, most) = rules.retry_backoff_ms;
         self.0.push(Authority {
-            url: StrBytes::from(rules.keys.clone()),
-            at: Address::parse(&rules.keys)?,
+            url: StrBytes::from(rules.jwks_url.clone()),
+            at: Address::parse(&rules.jwks_url)?,
             refresh: millis(rules.refresh_ms),
             // Use at least 10 ms, to avoid a busy loop.
             backoff: (millis(first.max(10)), millis(most.max(10))),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use klamm_node::NodeId;
-use klamm_node::config::is_about_tls;
+use klamm_node::config::is_tls_property;
 use klamm_sorted::SortedMap;
 use klamm_tls::rustls::ServerConfig;
 use klamm_tls::{Error, Stores, Subject, of_listener, server_config};
@@ -70,7 +70,7 @@ impl Keys {
         if are_needed(config, listener) && !config.contains_key(&own) {
             properties.remove(CLIENT_AUTH);
         }
-        let reference = properties.iter().find(|(key, value)| is_about_tls(key) && is_reference(value));
+        let reference = properties.iter().find(|(key, value)| is_tls_property(key) && is_reference(value));
         if let Some((key, value)) = reference {
             let reason = format!(
                 "cannot resolve {value}, because klamm does not support config.providers; set \

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use klamm_node::pause::PausePoint;
+use klamm_node::breakpoint::PausePoint;
 use klamm_node::{NodeId, TopicPartition};
 
 /// A breakpoint: holds the work that follows a named point until it is healed (released).

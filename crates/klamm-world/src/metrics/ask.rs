@@ -1,7 +1,7 @@
 //! Queries for one cluster-wide metric by its Kafka name.
 
 use klamm_node::NodeId;
-use klamm_node::config::edits;
+use klamm_node::config::edit_distance;
 use klamm_sorted::{SortedMap, SortedSet};
 
 use super::table::{Fold, METRICS, Metric, Shape};
@@ -194,7 +194,7 @@ fn find(name: &str, tags: &mut Vec<(&str, &str)>) -> Result<&'static Metric, Met
     }
     let short: String = name.chars().take(100).collect();
     let lower = short.to_lowercase();
-    let near = METRICS.iter().map(|metric| (edits(&lower, &metric.name.to_lowercase()), metric.name));
+    let near = METRICS.iter().map(|metric| (edit_distance(&lower, &metric.name.to_lowercase()), metric.name));
     let nearest = near.min().filter(|(edits, name)| *edits <= (name.len() / 3).max(2)).map(|(_, name)| name);
     Err(MetricError::Unknown { name: short, nearest })
 }

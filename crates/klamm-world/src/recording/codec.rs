@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use klamm_client::{ClientId, ClientSpec, ConsumerSpec, ProducerSpec, WatcherSpec};
 use klamm_log::disk::{DiskError, DiskErrorKind, FlushId, FlushOutcome};
-use klamm_node::{Address, ConnectionId, Eras, NodeId, Source, Timestamp, WallTime};
+use klamm_node::{Address, ConnectionId, Eras, NodeId, ClientAddress, Timestamp, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::release::UnknownRelease;
 use klamm_wire::{ApiKey, Request, StrBytes};
@@ -500,7 +500,7 @@ impl Decoder {
             0 => Input::Tick,
             1 => {
                 let (connection, broker) = (ConnectionId(self.varint()?), self.node()?);
-                let mut host = Source::from(self.text()?);
+                let mut host = ClientAddress::from(self.text()?);
                 let login = if self.entry.is_empty() { None } else { Some(self.text()?) };
                 if !self.entry.is_empty() {
                     host.port = Some(self.port()?);

@@ -9,7 +9,7 @@ use klamm_client::scripted::{
 };
 use klamm_client::{ClientId, ClientSpec, ConsumerSpec, ProducerSpec, TransactionalSpec, WatcherSpec};
 use klamm_log::disk::{DiskError, DiskErrorKind, FlushId, FlushOutcome};
-use klamm_node::{Address, ConnectionId, Era, Eras, NodeId, Source, TopicPartition, WallTime};
+use klamm_node::{Address, ConnectionId, Era, Eras, NodeId, ClientAddress, TopicPartition, WallTime};
 use klamm_wire::messages::MetadataRequest;
 use klamm_wire::{ApiKey, KafkaVersion, Request};
 
@@ -291,7 +291,7 @@ fn inputs() -> Vec<(Timestamp, Input)> {
 }
 
 fn connect(login: Option<&'static str>, port: Option<u16>) -> Input {
-    let host = Source { host: "::1".into(), port };
+    let host = ClientAddress { host: "::1".into(), port };
     Input::Connect { connection: ConnectionId(8), broker: NodeId(1), host, login: login.map(Into::into) }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_client::ClientId;
-use klamm_node::pause::PausePoint;
+use klamm_node::breakpoint::PausePoint;
 use klamm_node::{ConnectionId, NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 

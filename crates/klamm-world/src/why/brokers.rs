@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::trace::words::seconds;
+use klamm_node::trace::phrases::seconds;
 use klamm_node::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::{ApiKey, StrBytes};
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_broker::LeaderReasons;
-use klamm_node::trace::words::seconds;
+use klamm_node::trace::phrases::seconds;
 use klamm_node::{EventKind, TopicPartition, WallTime};
 
 use super::{Inquiry, ago};

@@ -1,7 +1,7 @@
 //! Explains why a group is rebalancing or stalled.
 
 use klamm_broker::{GroupMemberInspection, GroupReasons};
-use klamm_node::trace::words::{List, seconds};
+use klamm_node::trace::phrases::{List, seconds};
 use klamm_node::{EventKind, GroupEvent, NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::StrBytes;
 

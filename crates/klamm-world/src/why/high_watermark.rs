@@ -1,7 +1,7 @@
 //! Explains what holds back a high watermark, since when, and what will release it.
 
 use klamm_broker::{FollowerReasons, LeaderReasons};
-use klamm_node::trace::words::{replicas, seconds};
+use klamm_node::trace::phrases::{replicas, seconds};
 use klamm_node::{EventKind, NodeId, TopicPartition};
 
 use super::{Inquiry, ago, replicas_are};

@@ -1,7 +1,7 @@
 //! Explains why a replica is not in the ISR, and what it needs to rejoin.
 
 use klamm_broker::LeaderReasons;
-use klamm_node::trace::words::replicas;
+use klamm_node::trace::phrases::replicas;
 use klamm_node::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
 
 use super::Inquiry;

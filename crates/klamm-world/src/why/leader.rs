@@ -1,7 +1,7 @@
 //! Explains which broker leads a partition, or why none does.
 
 use klamm_broker::LeaderReasons;
-use klamm_node::trace::words::List;
+use klamm_node::trace::phrases::List;
 use klamm_node::{EventKind, NodeId, TopicPartition};
 
 use super::{Inquiry, replicas_are};

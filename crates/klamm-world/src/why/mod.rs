@@ -17,7 +17,7 @@ use std::fmt;
 use std::time::Duration;
 
 use klamm_node::idle::IdleClock;
-use klamm_node::trace::words::{replicas, seconds};
+use klamm_node::trace::phrases::{replicas, seconds};
 use klamm_node::{EventId, EventKind, NodeId, Timestamp, TopicPartition, TraceEvent, TracePattern};
 use klamm_wire::StrBytes;
 

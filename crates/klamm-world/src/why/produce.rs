@@ -1,6 +1,6 @@
 //! Explains why a Produce request with `acks=all` is waiting or being rejected.
 
-use klamm_node::trace::words::{replicas, seconds};
+use klamm_node::trace::phrases::{replicas, seconds};
 use klamm_node::{EventKind, TopicPartition};
 use klamm_wire::ErrorCode;
 

@@ -15,7 +15,7 @@ use klamm_broker::SaslState;
 use klamm_client::{self as client, ClientEvent};
 use klamm_metadata::Admission;
 use klamm_metadata::quotas::CONNECTION_CREATION_RATE;
-use klamm_node::{ConnectionId, Incoming, NodeId, Origin, Principal, ReplyTo, Source, TraceKind};
+use klamm_node::{ConnectionId, Incoming, NodeId, Origin, Principal, ReplyTo, ClientAddress, TraceKind};
 use klamm_wire::record::recode::Codecs;
 use klamm_wire::{Request, Response, StrBytes};
 
@@ -35,7 +35,7 @@ impl World {
         &mut self,
         id: ConnectionId,
         broker: NodeId,
-        source: Source,
+        source: ClientAddress,
         login: Option<StrBytes>,
         out: &mut Vec<Output>,
     ) {

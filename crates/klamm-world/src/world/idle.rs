@@ -9,7 +9,7 @@
 use std::time::Duration;
 
 use klamm_client::Client;
-use klamm_node::idle::{IdleHeartbeat, IdlePeers, IdleTraffic, first_from};
+use klamm_node::idle::{IdleHeartbeat, IdlePeers, IdleTraffic, next_occurrence};
 use klamm_node::{CallId, NodeId, Timestamp, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::ApiKey;
@@ -47,7 +47,7 @@ enum Kind {
 impl Lap {
     /// Returns the time of the next message after all cycles before `until` are skipped.
     fn next_from(&self, until: Timestamp) -> Timestamp {
-        first_from(self.next, self.period, until)
+        next_occurrence(self.next, self.period, until)
     }
 
     /// Returns the latest time up to `until` at which no message of this cycle is in transit.

@@ -78,7 +78,7 @@ impl World {
                 let incoming = Incoming {
                     reply_to: ReplyTo::Node { node: from, call },
                     origin: match asker {
-                        Some(asker) => Origin::Forwarded { by: from, asker },
+                        Some(asker) => Origin::Forwarded { by: from, client: asker },
                         None => Origin::Node(from),
                     },
                     api_version,

@@ -101,7 +101,7 @@ impl World {
             }
             self.listen_to_effect(node, &effect);
             match effect {
-                Effect::Send { to, call, api_version, request, timeout_ms, asker } => {
+                Effect::Send { to, call, api_version, request, timeout_ms, client: asker } => {
                     self.open_call(slot, to, call, timeout_ms);
                     let incarnation = self.incarnation(to);
                     let body = Body::Request { call, incarnation, api_version, asker, request };
@@ -135,17 +135,17 @@ impl World {
                     self.faults.answers.remove(&to);
                     self.disconnect_caller(node, to, out);
                 }
-                Effect::Refuse { to, response, after, cause } => {
+                Effect::FailAuthentication { to, response, after, cause } => {
                     self.faults.answers.remove(&to);
                     self.tell_refusal(to, cause, out);
                     let dismiss = Event::Dismiss { broker: node, to, response };
                     self.schedule.push(self.now, self.now + after, dismiss);
                 }
-                Effect::TokenRefused { to, cause, missing } => {
+                Effect::TokenRejected { to, cause, unknown_key: missing } => {
                     self.tell_refusal(to, Some(cause), out);
                     out.extend(missing.map(|(url, key)| Output::KeyMissing { url, key }));
                 }
-                Effect::Reached { fault, at, partition } => self.reached(node, fault, at, &partition),
+                Effect::BreakpointReached { fault, at, partition } => self.reached(node, fault, at, &partition),
                 Effect::Halt => self.end(node, End::Shutdown, out),
             }
         }

@@ -45,10 +45,10 @@ impl World {
             }
             Effect::Reply { to, response } => self.listen(node, *to, || Traffic::Response(response.clone())),
             Effect::NoReply { to } => self.listen(node, *to, || Traffic::NoResponse),
-            Effect::Refuse { to, response: Some(response), .. } => {
+            Effect::FailAuthentication { to, response: Some(response), .. } => {
                 self.listen(node, *to, || Traffic::Response(response.clone()));
             }
-            Effect::Refuse { to, response: None, .. } | Effect::Close { to } => {
+            Effect::FailAuthentication { to, response: None, .. } | Effect::Close { to } => {
                 self.listen(node, *to, || Traffic::Closed)
             }
             _ => {}

@@ -1,7 +1,7 @@
 //! Validates signed JWTs (`BrokerJwtValidator`, and the defaults of jose4j, which it uses).
 
 use klamm_node::WallTime;
-use klamm_node::config::SignedTokens;
+use klamm_node::config::SignedJwtConfig;
 use serde_json::{Map, Value};
 
 use super::jwks::{Algorithm, Key};
@@ -10,7 +10,7 @@ use super::{Token, JwtValidationError, json, jwks, quote_for_log};
 /// Verifies a JWT's signature and validates its claims. `jwks` is the issuer's key set, or `None`
 /// if it has not been fetched yet.
 pub(super) fn validate(
-    rules: &SignedTokens,
+    rules: &SignedJwtConfig,
     jwks: Option<&str>,
     now: WallTime,
     token: &str,
@@ -49,7 +49,7 @@ pub(super) fn validate(
 struct Claims(Map<String, Value>);
 
 impl Claims {
-    fn validate(&self, rules: &SignedTokens, now: WallTime) -> Result<Token, JwtValidationError> {
+    fn validate(&self, rules: &SignedJwtConfig, now: WallTime) -> Result<Token, JwtValidationError> {
         let invalid = |reason: &str| JwtValidationError::Invalid(reason.to_owned());
         self.check_audience(rules)?;
         let issuer = self.string("iss")?;
@@ -86,7 +86,7 @@ impl Claims {
         Ok(Token { user: user.to_owned(), expires: WallTime(expires.saturating_mul(1000)) })
     }
 
-    fn check_audience(&self, rules: &SignedTokens) -> Result<(), JwtValidationError> {
+    fn check_audience(&self, rules: &SignedJwtConfig) -> Result<(), JwtValidationError> {
         if rules.audiences.is_empty() {
             return Ok(());
         }

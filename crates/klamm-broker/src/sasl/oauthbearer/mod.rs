@@ -7,7 +7,7 @@ mod jwks;
 mod jwt_validator;
 mod unsecured;
 
-use klamm_node::config::TokenRules;
+use klamm_node::config::JwtValidatorConfig;
 use klamm_node::{Ctx, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
@@ -62,10 +62,10 @@ impl Exchange {
             return Err(AuthenticationError::Acknowledged(challenge));
         }
         let InitialResponse { authorization_id, token } = InitialResponse::parse(message)?;
-        let (checked, source) = match TokenRules::read(services.config.layers(), listener) {
-            Ok(TokenRules::Unsecured(rules)) => (unsecured::validate(&rules, ctx.wall, &token), None),
-            Ok(TokenRules::Signed(rules)) => {
-                let source = StrBytes::from(rules.keys.clone());
+        let (checked, source) = match JwtValidatorConfig::read(services.config.layers(), listener) {
+            Ok(JwtValidatorConfig::Unsecured(rules)) => (unsecured::validate(&rules, ctx.wall, &token), None),
+            Ok(JwtValidatorConfig::Signed(rules)) => {
+                let source = StrBytes::from(rules.jwks_url.clone());
                 let keys = keys.get(&source).map(|keys| &**keys);
                 (jwt_validator::validate(&rules, keys, ctx.wall, &token), Some(source))
             }

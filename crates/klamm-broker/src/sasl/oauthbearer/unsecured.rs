@@ -2,7 +2,7 @@
 //! (`OAuthBearerUnsecuredValidatorCallbackHandler`, `OAuthBearerUnsecuredJws`).
 
 use klamm_node::WallTime;
-use klamm_node::config::UnsecuredTokens;
+use klamm_node::config::UnsecuredJwtConfig;
 use serde_json::Value;
 
 use super::{Token, JwtValidationError, json};
@@ -16,7 +16,7 @@ enum Claim {
 }
 
 /// Validates an unsecured token's claims.
-pub(super) fn validate(rules: &UnsecuredTokens, now: WallTime, token: &str) -> Result<Token, JwtValidationError> {
+pub(super) fn validate(rules: &UnsecuredJwtConfig, now: WallTime, token: &str) -> Result<Token, JwtValidationError> {
     let invalid = |reason: &str| JwtValidationError::Invalid(reason.to_owned());
     let parts: Vec<&str> = token.split('.').take(4).collect();
     let [header, payload, signature] = parts[..] else { return Err(invalid("it does not have three parts")) };

@@ -1,7 +1,7 @@
 //! Breakpoints. Most hold the message that leaves or reaches the named point. The others hold a
 //! continuation inside the broker.
 
-use klamm_node::pause::PausePoint;
+use klamm_node::breakpoint::PausePoint;
 use klamm_node::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 

@@ -111,7 +111,7 @@ fn apis(page: &mut String) {
 
 /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-node kafka_versions_page`.
 #[test]
-fn the_kafka_versions_page_is_written_from_the_tables() {
+fn kafka_versions_page_is_up_to_date() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/kafka-versions.md");
     #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {

@@ -3,26 +3,26 @@
 use klamm_wire::ErrorCode;
 
 use super::super::TransactionEvent;
-use super::words::{List, count};
+use super::phrases::{List, count};
 
 /// `broker` is the transaction coordinator or the partition leader.
 pub(super) fn clause(broker: &str, event: &TransactionEvent) -> String {
     match event {
         TransactionEvent::MarkerAppended { partition, offset, producer_id, committed, .. } => {
-            let ended = if *committed { "a commit" } else { "an abort" };
+            let marker = if *committed { "a commit" } else { "an abort" };
             format!(
-                "{broker} appended {ended} marker for producer {producer_id} to {partition} at offset \
+                "{broker} appended {marker} marker for producer {producer_id} to {partition} at offset \
                  {offset}"
             )
         }
         TransactionEvent::TransactionVerified { partition, producer_id, error, .. } => {
-            let answer = match error {
+            let result = match error {
                 ErrorCode::None => "verified".to_owned(),
                 error => format!("verification failed with {error}"),
             };
             format!(
                 "{broker} checked with the coordinator that {partition} is part of the transaction of \
-                 producer {producer_id}: {answer}"
+                 producer {producer_id}: {result}"
             )
         }
         TransactionEvent::TransactionState { transactional_id, to, cause, .. } => {

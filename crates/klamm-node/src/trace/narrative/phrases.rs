@@ -36,8 +36,8 @@ pub fn replicas(ids: &[NodeId]) -> String {
 }
 
 /// Formats a count with its noun, such as `1 record` or `2 records`.
-pub(super) fn count(number: usize, what: &str) -> String {
-    if number == 1 { format!("1 {what}") } else { format!("{number} {what}s") }
+pub(super) fn count(number: usize, noun: &str) -> String {
+    if number == 1 { format!("1 {noun}") } else { format!("{number} {noun}s") }
 }
 
 /// Formats the offset range `from..end`, such as `offset 10` or `offsets 10 to 11`.
@@ -46,7 +46,7 @@ pub(super) fn offsets(from: i64, end: i64) -> String {
 }
 
 /// Refers to a node by role and id, such as `broker 1`.
-pub(super) fn by(role: &str, node: Option<NodeId>) -> String {
+pub(super) fn node_name(role: &str, node: Option<NodeId>) -> String {
     node.map_or_else(|| format!("a {role}"), |node| format!("{role} {node}"))
 }
 
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_and_times_read_as_people_write_them() {
+    fn lists_and_durations_are_formatted() {
         let lists = [&[][..], &[1], &[1, 2], &[1, 2, 3]].map(|ids| List(ids).to_string());
         assert_eq!(lists, ["none", "1", "1 and 2", "1, 2 and 3"]);
         let times = [0, 99, 100, 9_250, 30_000, 61_001].map(|at| seconds(Duration::from_millis(at)));

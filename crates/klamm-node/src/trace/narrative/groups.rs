@@ -1,7 +1,7 @@
 //! Describes group events.
 
 use super::super::GroupEvent;
-use super::words::{List, count};
+use super::phrases::{List, count};
 
 /// `broker` is the coordinator.
 pub(super) fn clause(broker: &str, event: &GroupEvent) -> String {

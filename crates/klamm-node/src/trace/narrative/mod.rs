@@ -8,17 +8,17 @@ mod groups;
 mod kinds;
 mod share;
 mod transactions;
-pub mod words;
+pub mod phrases;
 
 use std::time::Duration;
 
-use self::words::seconds;
+use self::phrases::seconds;
 use super::{EventKind, TraceEvent};
 use crate::ids::NodeId;
 use crate::time::Timestamp;
 
 /// The minimum delay between a cause and its effect that the narrative mentions.
-const NOTABLE: Duration = Duration::from_millis(100);
+const MIN_MENTIONED_DELAY: Duration = Duration::from_millis(100);
 
 impl TraceEvent {
     /// Describes the event in one sentence, such as `Broker 1 advanced the high watermark of
@@ -43,7 +43,7 @@ impl TraceEvent {
 
 /// The parts of an event that a narrative needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Scene {
+pub struct NarrativeEvent {
     pub at: Timestamp,
     /// The node that recorded the event.
     pub node: Option<NodeId>,
@@ -53,7 +53,7 @@ pub struct Scene {
     pub sentence: String,
 }
 
-impl From<&TraceEvent> for Scene {
+impl From<&TraceEvent> for NarrativeEvent {
     fn from(event: &TraceEvent) -> Self {
         Self { at: event.at, node: event.node, kind: Some(event.kind.kind()), sentence: event.sentence() }
     }
@@ -61,22 +61,22 @@ impl From<&TraceEvent> for Scene {
 
 /// Describes a causal chain with one sentence per event, starting at the root cause. Each sentence
 /// starts with a connective that links it to the previous one.
-pub fn story(chain: &[Scene]) -> Vec<String> {
-    let befores = std::iter::once(None).chain(chain.iter().map(Some));
-    let tell = |(before, scene): (Option<&Scene>, &Scene)| match before {
-        Some(before) => joined(before, scene),
-        None => scene.sentence.clone(),
+pub fn narrate(chain: &[NarrativeEvent]) -> Vec<String> {
+    let causes = std::iter::once(None).chain(chain.iter().map(Some));
+    let describe = |(cause, event): (Option<&NarrativeEvent>, &NarrativeEvent)| match cause {
+        Some(cause) => link_to_cause(cause, event),
+        None => event.sentence.clone(),
     };
-    befores.zip(chain).map(tell).collect()
+    causes.zip(chain).map(describe).collect()
 }
 
 /// Returns the sentence of `effect`, prefixed with a connective that links it to `cause`.
-fn joined(cause: &Scene, effect: &Scene) -> String {
+fn link_to_cause(cause: &NarrativeEvent, effect: &NarrativeEvent) -> String {
     let later = effect.at.since(cause.at);
     let link = match effect.kind {
         Some(kind) if is_reaction(kind) && effect.node == cause.node => "So ".to_owned(),
         Some(kind) if is_reaction(kind) => "As a result, ".to_owned(),
-        _ if later >= NOTABLE => format!("{} later, ", seconds(later)),
+        _ if later >= MIN_MENTIONED_DELAY => format!("{} later, ", seconds(later)),
         _ => "Then ".to_owned(),
     };
     let mut sentence = effect.sentence.clone();
@@ -108,19 +108,19 @@ mod tests {
     use crate::ids::TopicPartition;
     use crate::trace::{EventId, TraceKind};
 
-    fn scene(at: u64, node: i32, kind: TraceKind) -> Scene {
+    fn event(at: u64, node: i32, kind: TraceKind) -> NarrativeEvent {
         let at = Timestamp::from_millis(at);
-        Scene::from(&TraceEvent { id: EventId(1), cause: None, at, node: Some(NodeId(node)), kind })
+        NarrativeEvent::from(&TraceEvent { id: EventId(1), cause: None, at, node: Some(NodeId(node)), kind })
     }
 
     #[test]
-    fn a_chain_reads_as_a_story() {
+    fn causal_chain_is_narrated_with_connectives() {
         let partition = TopicPartition::new("orders", 0);
         let appended = || TraceKind::Appended { partition: partition.clone(), from: 10, to: 12 };
         let moved = TraceKind::HighWatermarkMoved { partition: partition.clone(), from: 10, to: 12 };
-        let chain = [scene(5, 1, appended()), scene(5, 3, appended()), scene(6, 1, moved)];
+        let chain = [event(5, 1, appended()), event(5, 3, appended()), event(6, 1, moved)];
         assert_eq!(
-            story(&chain),
+            narrate(&chain),
             [
                 "Broker 1 appended offsets 10 to 11 to orders-0.",
                 "As a result, broker 3 appended offsets 10 to 11 to orders-0.",
@@ -130,16 +130,16 @@ mod tests {
     }
 
     #[test]
-    fn what_a_deadline_sets_off_happens_later() {
+    fn timer_triggered_event_mentions_delay() {
         let fenced = TraceKind::BrokerFenced { broker: NodeId(2), cause: "session timed out" };
         let leads = TraceKind::BecameLeader {
             partition: TopicPartition::new("orders", 0),
             epoch: 1,
             start_offset: 12,
         };
-        let chain = [scene(0, 2, TraceKind::NodeStarted), scene(9_250, 100, fenced), scene(9_250, 3, leads)];
+        let chain = [event(0, 2, TraceKind::NodeStarted), event(9_250, 100, fenced), event(9_250, 3, leads)];
         assert_eq!(
-            story(&chain),
+            narrate(&chain),
             [
                 "Node 2 started.",
                 "9.25 s later, the controller fenced broker 2, because it sent no heartbeat within \
@@ -148,6 +148,6 @@ mod tests {
                  offset 12.",
             ]
         );
-        assert_eq!(story(&[]), Vec::<String>::new());
+        assert_eq!(narrate(&[]), Vec::<String>::new());
     }
 }

@@ -2,15 +2,15 @@
 //! can follow a connective.
 
 use super::super::TraceKind;
-use super::words::{List, because, by, count, offsets, replicas};
+use super::phrases::{List, because, node_name, count, offsets, replicas};
 use super::{clients, groups, share, transactions};
 use crate::ids::{NodeId, TopicPartition};
 
 /// Describes an event, without a final period. `node` recorded the event. `role` is used to refer
 /// to it if the event does not imply whether it is a broker or a controller.
 pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> String {
-    let (broker, controller) = (|| by("broker", node), || by("controller", node));
-    let any = || by(role, node);
+    let (broker, controller) = (|| node_name("broker", node), || node_name("controller", node));
+    let any = || node_name(role, node);
     match kind {
         TraceKind::NodeStarted => format!("{} started", any()),
         TraceKind::NodeStopped { cause } => stopped(&any(), cause),
@@ -46,15 +46,15 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
         }
         TraceKind::QuorumState { from, to, epoch, leader, cause } => {
             let leader = leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
-            let went =
+            let transition =
                 if from == to { format!("remained {to}") } else { format!("changed from {from} to {to}") };
-            format!("{} {went} in the metadata quorum (epoch {epoch}{leader}): {cause}", controller())
+            format!("{} {transition} in the metadata quorum (epoch {epoch}{leader}): {cause}", controller())
         }
         TraceKind::VoteAnswered { candidate, epoch, pre_vote, granted, cause } => {
             let vote = if *pre_vote { "pre-vote" } else { "vote" };
-            let gave = if *granted { "granted" } else { "rejected" };
+            let outcome = if *granted { "granted" } else { "rejected" };
             format!(
-                "{} {gave} controller {candidate}'s {vote} request for epoch {epoch}: {cause}",
+                "{} {outcome} controller {candidate}'s {vote} request for epoch {epoch}: {cause}",
                 controller()
             )
         }
@@ -256,7 +256,7 @@ fn isr_changed(partition: &TopicPartition, from: &[NodeId], to: &[NodeId], cause
         here.iter().copied().filter(|id| !there.contains(id)).collect()
     };
     let (left, joined) = (only(from, to), only(to, from));
-    let did = match (&left[..], &joined[..]) {
+    let action = match (&left[..], &joined[..]) {
         _ if from.is_empty() => format!("set the initial ISR of {partition} to {}", List(to)),
         (left, []) => {
             format!("removed {} from the ISR of {partition} (now {})", replicas(left), List(to))
@@ -266,23 +266,23 @@ fn isr_changed(partition: &TopicPartition, from: &[NodeId], to: &[NodeId], cause
         }
         _ => format!("changed the ISR of {partition} from {} to {}", List(from), List(to)),
     };
-    format!("the controller {did}{}", because(cause))
+    format!("the controller {action}{}", because(cause))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn told(node: i32, kind: &TraceKind) -> String {
+    fn describe(node: i32, kind: &TraceKind) -> String {
         clause(("node", Some(NodeId(node))), kind)
     }
 
     #[test]
-    fn a_change_of_the_isr_says_who_came_and_who_went() {
+    fn isr_change_names_added_and_removed_replicas() {
         let change = |from: &[i32], to: &[i32], cause| {
             let ids = |ids: &[i32]| ids.iter().copied().map(NodeId).collect();
             let partition = TopicPartition::new("t", 0);
-            told(
+            describe(
                 100,
                 &TraceKind::IsrChanged { partition, from: ids(from), to: ids(to), partition_epoch: 1, cause },
             )
@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_leads_without_a_replica_that_may() {
+    fn election_is_described_with_and_without_leader() {
         let elected = |leader| TraceKind::LeaderElected {
             partition: TopicPartition::new("t", 0),
             leader: NodeId(leader),
@@ -315,12 +315,12 @@ mod tests {
             cause: "controlled shutdown",
         };
         assert_eq!(
-            told(100, &elected(-1)),
+            describe(100, &elected(-1)),
             "the controller left t-0 without a leader in leader epoch 3, because a broker is shutting \
              down gracefully. No replica was eligible"
         );
         assert_eq!(
-            told(100, &elected(2)),
+            describe(100, &elected(2)),
             "the controller elected broker 2 as the leader of t-0 in leader epoch 3, because a broker \
              is shutting down gracefully"
         );

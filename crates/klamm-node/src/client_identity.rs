@@ -7,11 +7,11 @@ use crate::principal::Principal;
 /// The client host of in-process requests, which are made on behalf of the code that started the
 /// cluster and are always authorized. A request that arrives on a listener has a real address
 /// instead.
-pub const OWNER_HOST: &str = "klamm";
+pub const IN_PROCESS_HOST: &str = "klamm";
 
 /// The client that sent a request. Authorization and quotas are based on it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Asker {
+pub struct ClientIdentity {
     /// The principal of the connection.
     pub principal: Principal,
     /// The client's host as Kafka prints it, without the leading slash.

@@ -12,16 +12,16 @@ const SIGNED: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerVa
 
 /// The token validation settings of a listener.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum TokenRules {
+pub enum JwtValidatorConfig {
     /// Unsecured (unsigned) JWTs (`OAuthBearerUnsecuredValidatorCallbackHandler`).
-    Unsecured(UnsecuredTokens),
+    Unsecured(UnsecuredJwtConfig),
     /// JWTs signed by an OAuth issuer (`OAuthBearerValidatorCallbackHandler`).
-    Signed(SignedTokens),
+    Signed(SignedJwtConfig),
 }
 
 /// The validation settings for unsecured JWTs.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct UnsecuredTokens {
+pub struct UnsecuredJwtConfig {
     /// The name of the claim that contains the principal.
     pub principal_claim: String,
     /// The name of the claim that contains the scopes.
@@ -34,9 +34,9 @@ pub struct UnsecuredTokens {
 
 /// The validation settings for signed JWTs.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SignedTokens {
+pub struct SignedJwtConfig {
     /// The URL of the issuer's JWKS.
-    pub keys: String,
+    pub jwks_url: String,
     /// The JWKS refresh interval in milliseconds.
     pub refresh_ms: i64,
     /// The initial and maximum backoff between attempts to fetch the JWKS, in milliseconds.
@@ -53,7 +53,7 @@ pub struct SignedTokens {
     pub sub_claim: String,
 }
 
-impl TokenRules {
+impl JwtValidatorConfig {
     /// Reads the settings of a listener.
     ///
     /// # Errors
@@ -61,12 +61,12 @@ impl TokenRules {
     /// Returns an error if Kafka would not start with this configuration, or if it names a callback
     /// handler class that is not one of Kafka's.
     pub fn read(config: &BrokerConfig, listener: &str) -> Result<Self, ConfigError> {
-        match config.set_for(listener, HANDLER).map(str::trim) {
+        match config.listener_property(listener, HANDLER).map(str::trim) {
             None | Some(UNSECURED) => {
-                UnsecuredTokens::read(config.set_for(listener, "oauthbearer.sasl.jaas.config"))
+                UnsecuredJwtConfig::read(config.listener_property(listener, "oauthbearer.sasl.jaas.config"))
                     .map(Self::Unsecured)
             }
-            Some(SIGNED) => SignedTokens::read(config, listener).map(Self::Signed),
+            Some(SIGNED) => SignedJwtConfig::read(config, listener).map(Self::Signed),
             Some(other) => Err(ConfigError::Rule(format!(
                 "listener.name.{}.{HANDLER}={other}: klamm has {SIGNED}, and without a class it takes unsecured tokens",
                 listener.to_lowercase()
@@ -75,7 +75,7 @@ impl TokenRules {
     }
 }
 
-impl UnsecuredTokens {
+impl UnsecuredJwtConfig {
     fn read(jaas: Option<&str>) -> Result<Self, ConfigError> {
         let options = jaas.map(token_options).transpose()?.unwrap_or_default();
         let option = |name: &str| {
@@ -106,28 +106,28 @@ fn valid_scope(scope: &str) -> Result<String, ConfigError> {
     Err(ConfigError::Rule(format!("unsecuredValidatorRequiredScope: {scope:?} is no scope")))
 }
 
-impl SignedTokens {
+impl SignedJwtConfig {
     /// Reads the settings used by `BrokerJwtValidator` and `RefreshingHttpsJwks`.
     fn read(config: &BrokerConfig, listener: &str) -> Result<Self, ConfigError> {
         let text = |key| {
-            let value: Option<String> = config.get_for(listener, OAUTHBEARER, key);
+            let value: Option<String> = config.get_for_listener(listener, OAUTHBEARER, key);
             value.map(|value| value.trim().to_owned()).filter(|value| !value.is_empty())
         };
-        let needs = |key: &str, what: &str, or: &str| {
+        let missing_key = |key: &str, what: &str, or: &str| {
             ConfigError::Rule(format!("signed tokens need {key}: {what}{or} (listener {listener})"))
         };
-        let keys = text(broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_URL).ok_or_else(|| {
-            needs(
+        let jwks_url = text(broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_URL).ok_or_else(|| {
+            missing_key(
                 broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_URL.name(),
                 "where the keys are that they are signed with",
                 "",
             )
         })?;
-        let audiences = config.get_for(listener, OAUTHBEARER, broker::SASL_OAUTHBEARER_EXPECTED_AUDIENCE);
+        let audiences = config.get_for_listener(listener, OAUTHBEARER, broker::SASL_OAUTHBEARER_EXPECTED_AUDIENCE);
         let any_audience =
-            config.get_for(listener, OAUTHBEARER, broker::SASL_OAUTHBEARER_ALLOW_UNVERIFIED_AUDIENCE);
+            config.get_for_listener(listener, OAUTHBEARER, broker::SASL_OAUTHBEARER_ALLOW_UNVERIFIED_AUDIENCE);
         if audiences.is_empty() && !any_audience {
-            return Err(needs(
+            return Err(missing_key(
                 broker::SASL_OAUTHBEARER_EXPECTED_AUDIENCE.name(),
                 "whom they are for",
                 ", or sasl.oauthbearer.allow.unverified.audience=true",
@@ -135,29 +135,29 @@ impl SignedTokens {
         }
         let issuer = text(broker::SASL_OAUTHBEARER_EXPECTED_ISSUER);
         let any_issuer =
-            config.get_for(listener, OAUTHBEARER, broker::SASL_OAUTHBEARER_ALLOW_UNVERIFIED_ISSUER);
+            config.get_for_listener(listener, OAUTHBEARER, broker::SASL_OAUTHBEARER_ALLOW_UNVERIFIED_ISSUER);
         if issuer.is_none() && !any_issuer {
-            return Err(needs(
+            return Err(missing_key(
                 broker::SASL_OAUTHBEARER_EXPECTED_ISSUER.name(),
                 "who signs them",
                 ", or sasl.oauthbearer.allow.unverified.issuer=true",
             ));
         }
-        let number = |key| config.get_for(listener, OAUTHBEARER, key);
+        let number = |key| config.get_for_listener(listener, OAUTHBEARER, key);
         let refresh_ms = number(broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_REFRESH_MS);
         if refresh_ms <= 0 {
             let key = broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_REFRESH_MS.name();
             return Err(ConfigError::Rule(format!("{key}={refresh_ms} must be more than 0")));
         }
         let claim = |key| {
-            let name: String = config.get_for(listener, OAUTHBEARER, key);
+            let name: String = config.get_for_listener(listener, OAUTHBEARER, key);
             match name.trim() {
                 "" => Err(ConfigError::Rule(format!("{} names no claim", key.name()))),
                 name => Ok(name.to_owned()),
             }
         };
         Ok(Self {
-            keys,
+            jwks_url,
             refresh_ms,
             retry_backoff_ms: (
                 number(broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_RETRY_BACKOFF_MS),
@@ -165,7 +165,7 @@ impl SignedTokens {
             ),
             audiences,
             issuer,
-            clock_skew_seconds: config.get_for(
+            clock_skew_seconds: config.get_for_listener(
                 listener,
                 OAUTHBEARER,
                 broker::SASL_OAUTHBEARER_CLOCK_SKEW_SECONDS,
@@ -182,41 +182,41 @@ mod tests {
 
     const MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required";
 
-    fn read(set: &[(&str, &str)]) -> Result<TokenRules, String> {
+    fn read(set: &[(&str, &str)]) -> Result<JwtValidatorConfig, String> {
         let set = set.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
         let config = BrokerConfig::new(set).unwrap();
-        TokenRules::read(&config, "OUT").map_err(|error| error.to_string())
+        JwtValidatorConfig::read(&config, "OUT").map_err(|error| error.to_string())
     }
 
-    fn unsecured(jaas: &str) -> Result<TokenRules, String> {
+    fn unsecured(jaas: &str) -> Result<JwtValidatorConfig, String> {
         read(&[("listener.name.out.oauthbearer.sasl.jaas.config", jaas)])
     }
 
     #[test]
     fn unsecured_tokens_need_no_configuration() {
-        let Ok(TokenRules::Unsecured(usual)) = read(&[]) else { panic!("expected unsecured JWT settings") };
-        assert_eq!((&*usual.principal_claim, &*usual.scope_claim, usual.clock_skew_ms), ("sub", "scope", 0));
+        let Ok(JwtValidatorConfig::Unsecured(defaults)) = read(&[]) else { panic!("expected unsecured JWT settings") };
+        assert_eq!((&*defaults.principal_claim, &*defaults.scope_claim, defaults.clock_skew_ms), ("sub", "scope", 0));
         let set = format!(
             "{MODULE} unsecuredValidatorPrincipalClaimName=\"email\" unsecuredValidatorRequiredScope=\" a  b \" \
              unsecuredValidatorAllowableClockSkewMs=\"3000\";"
         );
-        let Ok(TokenRules::Unsecured(rules)) = unsecured(&set) else {
+        let Ok(JwtValidatorConfig::Unsecured(rules)) = unsecured(&set) else {
             panic!("expected unsecured JWT settings")
         };
         assert_eq!(rules.principal_claim, "email");
         assert_eq!((rules.required_scope, rules.clock_skew_ms), (vec!["a".to_owned(), "b".to_owned()], 3000));
-        for (wrong, why) in [
+        for (option, expected) in [
             ("unsecuredValidatorAllowableClockSkewMs=\"-1\"", "no number of milliseconds"),
             ("unsecuredValidatorRequiredScope=\"a\\\\b\"", "no scope"),
         ] {
-            let said = unsecured(&format!("{MODULE} {wrong};")).unwrap_err();
-            assert!(said.contains(why), "{said}");
+            let error = unsecured(&format!("{MODULE} {option};")).unwrap_err();
+            assert!(error.contains(expected), "{error}");
         }
         assert!(unsecured("alice").unwrap_err().contains("another form"));
     }
 
     #[test]
-    fn signed_tokens_need_what_kafka_needs() {
+    fn signed_jwts_require_jwks_audience_and_issuer() {
         let mut set = vec![("listener.name.out.oauthbearer.sasl.server.callback.handler.class", SIGNED)];
         for (key, value) in [
             ("sasl.oauthbearer.jwks.endpoint.url", "file:///keys.json"),
@@ -224,11 +224,11 @@ mod tests {
             ("sasl.oauthbearer.expected.issuer", "https://issuer"),
         ] {
             let missing = key.strip_prefix("listener.name.out.").unwrap_or(key);
-            let said = read(&set).unwrap_err();
-            assert!(said.contains(missing), "{said}");
+            let error = read(&set).unwrap_err();
+            assert!(error.contains(missing), "{error}");
             set.push((key, value));
         }
-        let Ok(TokenRules::Signed(rules)) = read(&set) else { panic!("expected signed JWT settings") };
+        let Ok(JwtValidatorConfig::Signed(rules)) = read(&set) else { panic!("expected signed JWT settings") };
         assert_eq!(rules.audiences, ["kafka", "klamm"]);
         assert_eq!((rules.clock_skew_seconds, rules.refresh_ms), (30, 3_600_000));
         set[0].1 = "com.example.Validator";

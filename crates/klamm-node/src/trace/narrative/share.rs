@@ -1,7 +1,7 @@
 //! Describes share group events.
 
 use super::super::ShareEvent;
-use super::words::{count, offsets};
+use super::phrases::{count, offsets};
 
 /// `broker` is the partition leader or the share coordinator.
 pub(super) fn clause(broker: &str, event: &ShareEvent) -> String {

@@ -3,12 +3,12 @@
 use super::{broker_keys, topic_key};
 
 /// Names longer than this many bytes get no suggestion. No key is this long.
-const LONGEST: usize = 200;
+const MAX_NAME_LEN: usize = 200;
 
 /// Suggests a broker key for `name`. For a topic key, this is the broker key that provides its
 /// default. Otherwise it is the key with the smallest edit distance, if that is small enough.
-pub fn nearest(name: &str) -> Option<&'static str> {
-    if name.len() > LONGEST {
+pub fn suggest_key(name: &str) -> Option<&'static str> {
+    if name.len() > MAX_NAME_LEN {
         return None;
     }
     if let Some(synonym) = topic_key(name).and_then(|key| key.synonyms.first())
@@ -19,14 +19,14 @@ pub fn nearest(name: &str) -> Option<&'static str> {
     let tolerated = (name.chars().count() / 3).max(2);
     broker_keys()
         .into_iter()
-        .map(|key| (edits(name, key.name), key.name))
+        .map(|key| (edit_distance(name, key.name), key.name))
         .min()
         .filter(|(distance, _)| *distance <= tolerated)
         .map(|(_, key)| key)
 }
 
 /// Returns the Levenshtein distance between two strings.
-pub fn edits(a: &str, b: &str) -> usize {
+pub fn edit_distance(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
     let mut row: Vec<usize> = (0..=b.len()).collect();
     for (i, x) in a.chars().enumerate() {
@@ -43,16 +43,16 @@ pub fn edits(a: &str, b: &str) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use super::nearest;
+    use super::suggest_key;
 
     #[test]
-    fn suggests_what_was_meant() {
-        assert_eq!(nearest("min.insync.replica"), Some("min.insync.replicas"));
-        assert_eq!(nearest("num.partition"), Some("num.partitions"));
-        assert_eq!(nearest("auto.create.topic.enable"), Some("auto.create.topics.enable"));
-        assert_eq!(nearest("retention.ms"), Some("log.retention.ms"));
-        assert_eq!(nearest("xyzzy"), None);
-        assert_eq!(nearest(""), None);
-        assert_eq!(nearest(&"num.partitions".repeat(1_000_000)), None);
+    fn misspelled_keys_get_suggestions() {
+        assert_eq!(suggest_key("min.insync.replica"), Some("min.insync.replicas"));
+        assert_eq!(suggest_key("num.partition"), Some("num.partitions"));
+        assert_eq!(suggest_key("auto.create.topic.enable"), Some("auto.create.topics.enable"));
+        assert_eq!(suggest_key("retention.ms"), Some("log.retention.ms"));
+        assert_eq!(suggest_key("xyzzy"), None);
+        assert_eq!(suggest_key(""), None);
+        assert_eq!(suggest_key(&"num.partitions".repeat(1_000_000)), None);
     }
 }

@@ -8,7 +8,7 @@ use crate::address::host_port;
 
 /// The address that a client connects from.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Source {
+pub struct ClientAddress {
     /// The host as Kafka prints it, without the leading slash.
     pub host: StrBytes,
     /// The port, if known.
@@ -16,7 +16,7 @@ pub struct Source {
 }
 
 /// Formats `HOST:PORT`, or only the host if the port is unknown.
-impl Display for Source {
+impl Display for ClientAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.port {
             Some(port) => f.write_str(&host_port(&self.host, port)),
@@ -25,13 +25,13 @@ impl Display for Source {
     }
 }
 
-impl From<StrBytes> for Source {
+impl From<StrBytes> for ClientAddress {
     fn from(host: StrBytes) -> Self {
         Self { host, port: None }
     }
 }
 
-impl From<&'static str> for Source {
+impl From<&'static str> for ClientAddress {
     fn from(host: &'static str) -> Self {
         StrBytes::from_static_str(host).into()
     }

@@ -91,33 +91,33 @@ impl FromStr for PausePoint {
 
 /// The armed breakpoints of one node. If there are none, checking a location costs one branch.
 #[derive(Debug, Clone, Default)]
-pub struct Pauses {
-    armed: Vec<Armed>,
+pub struct Breakpoints {
+    armed: Vec<ArmedBreakpoint>,
 }
 
 #[derive(Debug, Clone)]
-struct Armed {
+struct ArmedBreakpoint {
     fault: u32,
     at: PausePoint,
     partition: Option<TopicPartition>,
     /// The number of hits to ignore before pausing.
     skip: u32,
     /// The partitions paused at this breakpoint.
-    held: SortedSet<TopicPartition>,
+    paused: SortedSet<TopicPartition>,
 }
 
 /// The result of reaching a breakpoint location.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Pause {
+pub enum BreakpointAction {
     /// Continue.
-    No,
+    Continue,
     /// Pause, and report to the world that the breakpoint with this fault id was hit.
-    Arrived(u32),
+    Hit(u32),
     /// Stay paused. The hit has already been reported.
-    Held,
+    StayPaused,
 }
 
-impl Pauses {
+impl Breakpoints {
     /// Returns whether no breakpoint is armed.
     pub const fn is_empty(&self) -> bool {
         self.armed.is_empty()
@@ -125,62 +125,62 @@ impl Pauses {
 
     /// Arms a breakpoint that pauses from the `nth` hit on.
     pub fn arm(&mut self, fault: u32, at: PausePoint, partition: Option<TopicPartition>, nth: u32) {
-        self.armed.push(Armed { fault, at, partition, skip: nth.saturating_sub(1), held: SortedSet::new() });
+        self.armed.push(ArmedBreakpoint { fault, at, partition, skip: nth.saturating_sub(1), paused: SortedSet::new() });
     }
 
     /// Disarms a breakpoint. Returns its location and the partitions that were paused there.
     pub fn disarm(&mut self, fault: u32) -> Option<(PausePoint, SortedSet<TopicPartition>)> {
         let armed = self.armed.iter().position(|armed| armed.fault == fault);
-        armed.map(|armed| self.armed.remove(armed)).map(|armed| (armed.at, armed.held))
+        armed.map(|armed| self.armed.remove(armed)).map(|armed| (armed.at, armed.paused))
     }
 
     /// Discards the paused state of a partition whose work will not resume. The next time that the
     /// partition reaches this location counts as a new hit.
-    pub fn give_up(&mut self, at: PausePoint, partition: &TopicPartition) {
+    pub fn abandon(&mut self, at: PausePoint, partition: &TopicPartition) {
         for armed in self.armed.iter_mut().filter(|armed| armed.at == at) {
-            armed.held.remove(partition);
+            armed.paused.remove(partition);
         }
     }
 
     /// Checks whether a partition that has reached a location must pause.
-    pub fn arrive(&mut self, at: PausePoint, partition: &TopicPartition) -> Pause {
+    pub fn check(&mut self, at: PausePoint, partition: &TopicPartition) -> BreakpointAction {
         for armed in &mut self.armed {
             if armed.at != at || armed.partition.as_ref().is_some_and(|only| only != partition) {
                 continue;
             }
-            if armed.held.contains(partition) {
-                return Pause::Held;
+            if armed.paused.contains(partition) {
+                return BreakpointAction::StayPaused;
             }
             if armed.skip > 0 {
                 armed.skip -= 1;
                 continue;
             }
-            armed.held.insert(partition.clone());
-            return Pause::Arrived(armed.fault);
+            armed.paused.insert(partition.clone());
+            return BreakpointAction::Hit(armed.fault);
         }
-        Pause::No
+        BreakpointAction::Continue
     }
 
     /// Like [`Breakpoints::check`], but also reports a new hit to the world. Returns whether to
     /// pause.
-    pub fn tell(&mut self, ctx: &mut Ctx<'_>, at: PausePoint, partition: &TopicPartition) -> bool {
-        match self.arrive(at, partition) {
-            Pause::No => false,
-            Pause::Held => true,
-            Pause::Arrived(fault) => {
-                ctx.effects.push(Effect::Reached { fault, at, partition: partition.clone() });
+    pub fn check_and_report(&mut self, ctx: &mut Ctx<'_>, at: PausePoint, partition: &TopicPartition) -> bool {
+        match self.check(at, partition) {
+            BreakpointAction::Continue => false,
+            BreakpointAction::StayPaused => true,
+            BreakpointAction::Hit(fault) => {
+                ctx.effects.push(Effect::BreakpointReached { fault, at, partition: partition.clone() });
                 true
             }
         }
     }
 
     /// Returns whether a partition is paused at a location.
-    pub fn holds(&self, at: PausePoint, partition: &TopicPartition) -> bool {
-        self.armed.iter().any(|armed| armed.at == at && armed.held.contains(partition))
+    pub fn is_paused(&self, at: PausePoint, partition: &TopicPartition) -> bool {
+        self.armed.iter().any(|armed| armed.at == at && armed.paused.contains(partition))
     }
 
     /// Returns the number of partitions paused at a breakpoint.
-    pub fn held(&self, fault: u32) -> usize {
-        self.armed.iter().filter(|armed| armed.fault == fault).map(|armed| armed.held.len()).sum()
+    pub fn paused_count(&self, fault: u32) -> usize {
+        self.armed.iter().filter(|armed| armed.fault == fault).map(|armed| armed.paused.len()).sum()
     }
 }

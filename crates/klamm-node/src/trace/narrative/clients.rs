@@ -1,7 +1,7 @@
 //! Describes the events of simulated clients.
 
 use super::super::ClientDid;
-use super::words::count;
+use super::phrases::count;
 
 pub(super) fn clause(event: &ClientDid) -> String {
     match event {
@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn attempts_are_counted() {
+    fn attempt_numbers_are_formatted_as_ordinals() {
         let times = [1, 2, 3, 4, 11, 12, 13, 21, 112].map(nth).join(" ").replace(" time", "");
         assert_eq!(times, "1st 2nd 3rd 4th 11th 12th 13th 21st 112th");
     }

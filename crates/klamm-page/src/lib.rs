@@ -7,7 +7,7 @@ mod plain;
 mod start;
 
 pub use plain::plain;
-pub use start::Start;
+pub use start::StartData;
 
 use std::io::Read as _;
 use std::path::PathBuf;
@@ -16,66 +16,66 @@ use std::{env, fs, io};
 use flate2::read::GzDecoder;
 
 /// The embedded, gzipped HTML file. It is empty if the web UI was not built.
-static INSIDE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/page"));
+static EMBEDDED: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/page"));
 
 /// The environment variable that names a file to use instead of the embedded one.
-const VARIABLE: &str = "KLAMM_PAGE";
+const PAGE_VAR: &str = "KLAMM_PAGE";
 
 /// The placeholder in the HTML that is replaced with the start data.
-const SLOT: &str = r#"<script type="application/json" id="start">null</script>"#;
+const START_PLACEHOLDER: &str = r#"<script type="application/json" id="start">null</script>"#;
 
 /// The reason why the web UI is not available.
 #[derive(Debug)]
-pub enum Missing {
+pub enum PageError {
     /// This build does not embed the web UI.
-    NotInside,
+    NotEmbedded,
     /// The file that `KLAMM_PAGE` names cannot be read.
-    Unread(PathBuf, io::Error),
+    Unreadable(PathBuf, io::Error),
     /// The file that `KLAMM_PAGE` names is not klamm's studio.
-    Other(PathBuf),
+    NotStudio(PathBuf),
 }
 
-impl std::fmt::Display for Missing {
+impl std::fmt::Display for PageError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::NotInside => write!(
+            Self::NotEmbedded => write!(
                 f,
                 "this klamm was built without the web UI; build it with `cargo xtask studio` in the \
-                 klamm repository, and set {VARIABLE}=FILE to the resulting file"
+                 klamm repository, and set {PAGE_VAR}=FILE to the resulting file"
             ),
-            Self::Unread(file, error) => {
-                write!(f, "cannot read {VARIABLE} file {}: {error}", file.display())
+            Self::Unreadable(file, error) => {
+                write!(f, "cannot read {PAGE_VAR} file {}: {error}", file.display())
             }
-            Self::Other(file) => write!(
+            Self::NotStudio(file) => write!(
                 f,
-                "{VARIABLE} file {} is not klamm's studio; build the studio with `cargo xtask studio`",
+                "{PAGE_VAR} file {} is not klamm's studio; build the studio with `cargo xtask studio`",
                 file.display()
             ),
         }
     }
 }
 
-impl std::error::Error for Missing {}
+impl std::error::Error for PageError {}
 
 /// Returns the studio's HTML, set up to show `start` when it is opened.
 ///
 /// # Errors
 ///
 /// Returns an error if the web UI is not available.
-pub fn page(start: &Start<'_>) -> Result<String, Missing> {
-    let page = match env::var_os(VARIABLE).filter(|file| !file.is_empty()).map(PathBuf::from) {
+pub fn page(start: &StartData<'_>) -> Result<String, PageError> {
+    let page = match env::var_os(PAGE_VAR).filter(|file| !file.is_empty()).map(PathBuf::from) {
         Some(file) => match fs::read_to_string(&file) {
-            Ok(page) if page.contains(SLOT) => page,
-            Ok(_) => return Err(Missing::Other(file)),
-            Err(error) => return Err(Missing::Unread(file, error)),
+            Ok(page) if page.contains(START_PLACEHOLDER) => page,
+            Ok(_) => return Err(PageError::NotStudio(file)),
+            Err(error) => return Err(PageError::Unreadable(file, error)),
         },
-        None if INSIDE.is_empty() => return Err(Missing::NotInside),
+        None if EMBEDDED.is_empty() => return Err(PageError::NotEmbedded),
         None => {
             let mut page = String::new();
-            let read = GzDecoder::new(INSIDE).read_to_string(&mut page);
-            read.map_err(|error| Missing::Unread(PathBuf::from("(embedded)"), error))?;
+            let read = GzDecoder::new(EMBEDDED).read_to_string(&mut page);
+            read.map_err(|error| PageError::Unreadable(PathBuf::from("(embedded)"), error))?;
             page
         }
     };
-    Ok(page.replacen(SLOT, &SLOT.replace("null", &start.json()), 1))
+    Ok(page.replacen(START_PLACEHOLDER, &START_PLACEHOLDER.replace("null", &start.json()), 1))
 }

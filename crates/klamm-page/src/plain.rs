@@ -12,18 +12,18 @@ const HEAD: &str = r#"<!doctype html>
 "#;
 
 /// Renders an HTML page with a title and sections, each given as a heading and preformatted text.
-pub fn plain(title: &str, texts: &[(&str, &str)]) -> String {
-    let title = escaped(title);
+pub fn plain(title: &str, sections: &[(&str, &str)]) -> String {
+    let title = escape_html(title);
     let mut page = format!("{HEAD}<title>{title}</title>\n<h1>{title}</h1>\n");
-    for (what, text) in texts {
+    for (heading, text) in sections {
         // HTML ignores a newline directly after `<pre>`, so add one to preserve a leading newline
         // in the text.
-        let _ = writeln!(page, "<h2>{}</h2>\n<pre>\n{}</pre>", escaped(what), escaped(text));
+        let _ = writeln!(page, "<h2>{}</h2>\n<pre>\n{}</pre>", escape_html(heading), escape_html(text));
     }
     page
 }
 
-fn escaped(text: &str) -> String {
+fn escape_html(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_stays_text() {
+    fn html_is_escaped() {
         let page = plain("a <b>", &[("&amp;", "\n</pre><script>")]);
         assert!(page.contains("<h1>a &lt;b&gt;</h1>"), "{page}");
         assert!(page.ends_with("<h2>&amp;amp;</h2>\n<pre>\n\n&lt;/pre&gt;&lt;script&gt;</pre>\n"), "{page}");

@@ -10,7 +10,7 @@ use flate2::write::GzEncoder;
 
 /// The data that the web UI shows on startup. The studio's `start.ts` reads it.
 #[derive(Debug, Clone, Copy)]
-pub enum Start<'a> {
+pub enum StartData<'a> {
     /// The running cluster whose control API served the web UI.
     Served,
     /// A scenario, opened at its last step.
@@ -26,7 +26,7 @@ pub enum Start<'a> {
         name: &'a str,
         recording: &'a [u8],
         /// The test's failure message.
-        said: Option<&'a str>,
+        failure_message: Option<&'a str>,
     },
     /// The results of completed scenario runs.
     Reports {
@@ -35,7 +35,7 @@ pub enum Start<'a> {
     },
 }
 
-impl Start<'_> {
+impl StartData<'_> {
     /// Returns JSON that is safe to embed in a script element.
     pub(crate) fn json(&self) -> String {
         match self {
@@ -43,11 +43,11 @@ impl Start<'_> {
             Self::Text { name, text } => {
                 object(&[("engine", Some("text")), ("name", Some(name)), ("text", Some(text))])
             }
-            Self::Recorded { name, recording, said } => object(&[
+            Self::Recorded { name, recording, failure_message } => object(&[
                 ("engine", Some("recorded")),
                 ("name", Some(name)),
-                ("said", *said),
-                ("recording", Some(&packed(recording))),
+                ("said", *failure_message),
+                ("recording", Some(&gzip_base64(recording))),
             ]),
             // In JSON, `<` can only occur inside strings, where it can be escaped.
             Self::Reports { reports } => {
@@ -58,10 +58,10 @@ impl Start<'_> {
 }
 
 /// Compresses bytes with gzip and encodes them as base64.
-fn packed(bytes: &[u8]) -> String {
+fn gzip_base64(bytes: &[u8]) -> String {
     let mut gzip = GzEncoder::new(Vec::new(), Compression::default());
-    let packed = gzip.write_all(bytes).and_then(|()| gzip.finish());
-    BASE64_STANDARD.encode(packed.expect("writing to a Vec cannot fail"))
+    let gzip_base64 = gzip.write_all(bytes).and_then(|()| gzip.finish());
+    BASE64_STANDARD.encode(gzip_base64.expect("writing to a Vec cannot fail"))
 }
 
 fn object(fields: &[(&str, Option<&str>)]) -> String {
@@ -72,15 +72,15 @@ fn object(fields: &[(&str, Option<&str>)]) -> String {
             json.push(',');
         }
         let _ = write!(json, "\"{name}\":\"");
-        for letter in value.chars() {
-            match letter {
-                '"' | '\\' => json.extend(['\\', letter]),
+        for character in value.chars() {
+            match character {
+                '"' | '\\' => json.extend(['\\', character]),
                 // Escape `<`, because `</script` ends a script element and `<!--` starts a comment
                 // in it.
                 '<' | '\u{0}'..='\u{1f}' | '\u{2028}' | '\u{2029}' => {
-                    let _ = write!(json, "\\u{:04x}", u32::from(letter));
+                    let _ = write!(json, "\\u{:04x}", u32::from(character));
                 }
-                _ => json.push(letter),
+                _ => json.push(character),
             }
         }
         json.push('"');
@@ -93,8 +93,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_stays_text() {
-        let start = Start::Text { name: "a \"b\" \\", text: "</script>\n<!-- \u{7}" };
+    fn strings_are_escaped_for_script_element() {
+        let start = StartData::Text { name: "a \"b\" \\", text: "</script>\n<!-- \u{7}" };
         let json = start.json();
         let expected =
             r#"{"engine":"text","name":"a \"b\" \\","text":"\u003c/script>\u000a\u003c!-- \u0007"}"#;
@@ -102,14 +102,14 @@ mod tests {
     }
 
     #[test]
-    fn reports_are_no_markup_either() {
-        let start = Start::Reports { reports: r#"{"runs":["</script>"]}"# };
+    fn reports_are_escaped_for_script_element() {
+        let start = StartData::Reports { reports: r#"{"runs":["</script>"]}"# };
         assert_eq!(start.json(), r#"{"engine":"reports","reports":{"runs":["\u003c/script>"]}}"#);
     }
 
     #[test]
-    fn what_is_not_known_is_not_there() {
-        let start = Start::Recorded { name: "t", recording: b"", said: None };
+    fn absent_fields_are_omitted() {
+        let start = StartData::Recorded { name: "t", recording: b"", failure_message: None };
         assert!(start.json().starts_with(r#"{"engine":"recorded","name":"t","recording":"H4s"#));
     }
 }

@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use klamm_failure::last_panic;
 use klamm_node::{EventKind, TraceEvent};
-use klamm_page::{Missing, Start};
+use klamm_page::{PageError, StartData};
 use klamm_server::{NotKept, Server};
 
 /// The maximum number of events in a text-only report.
@@ -42,7 +42,7 @@ impl Report {
                 return Ok(format!("the cluster's final state was written to {}", file.display()));
             }
         };
-        match klamm_page::page(&Start::Recorded { name: self.0.test_name(), recording: &recording, said: failure_message }) {
+        match klamm_page::page(&StartData::Recorded { name: self.0.test_name(), recording: &recording, failure_message }) {
             Ok(page) => {
                 let file = self.0.write_file("html", page.as_bytes())?;
                 Ok(format!("the cluster report was written to {}; open it in a browser", file.display()))
@@ -50,7 +50,7 @@ impl Report {
             Err(missing) => {
                 let file = self.0.write_file("klamm", &recording)?;
                 let reason = match missing {
-                    Missing::NotInside => String::new(),
+                    PageError::NotEmbedded => String::new(),
                     _ => format!(" ({missing})"),
                 };
                 Ok(format!("to view the cluster's history, run: klamm view {}{reason}", file.display()))

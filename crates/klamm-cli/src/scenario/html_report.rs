@@ -1,6 +1,6 @@
 //! The HTML report of `klamm scenario run --html`.
 
-use klamm_page::{Missing, Start};
+use klamm_page::{PageError, StartData};
 use klamm_scenario::report::{html, json};
 use klamm_scenario::{Report, syntax};
 
@@ -12,17 +12,17 @@ pub(super) fn render(run: &Run, files: &[NamedText], reports: &[Report]) -> Resu
     let json;
     let start = match files {
         // Embed the source only if it contains no passwords.
-        [(name, text)] if run.is_reproducible_from_source() && !syntax::has_secrets(text) => Start::Text { name, text },
+        [(name, text)] if run.is_reproducible_from_source() && !syntax::has_secrets(text) => StartData::Text { name, text },
         _ => {
             json = json::render(reports).to_string();
-            Start::Reports { reports: &json }
+            StartData::Reports { reports: &json }
         }
     };
     match klamm_page::page(&start) {
         Ok(page) => Ok(page),
         // A build with only a Rust toolchain does not include the studio, so fall back to the basic
         // report.
-        Err(Missing::NotInside) => Ok(html::render(reports)),
+        Err(PageError::NotEmbedded) => Ok(html::render(reports)),
         Err(missing) => Err(UsageError(missing.to_string())),
     }
 }

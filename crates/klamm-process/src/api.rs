@@ -8,7 +8,7 @@ use tinyjson::JsonValue;
 use crate::error::Error;
 use crate::json::Json as _;
 use crate::process::{Process, lock};
-use crate::see::World;
+use crate::status::World;
 
 /// A control API client, and the process that serves the API.
 #[derive(Debug)]
@@ -30,7 +30,7 @@ impl Api {
     }
 
     /// Records an error as the latest one and returns it.
-    pub(crate) fn failed(&self, error: Error) -> Error {
+    pub(crate) fn record_error(&self, error: Error) -> Error {
         *lock(&self.last_error) = Some(error.clone());
         error
     }
@@ -48,35 +48,35 @@ impl Api {
     }
 
     /// Posts a JSON object and returns the response body.
-    pub(crate) fn send(&self, path: &str, object: String) -> Result<Vec<u8>, Error> {
+    pub(crate) fn post_json(&self, path: &str, object: String) -> Result<Vec<u8>, Error> {
         let request = self.request(Method::Post, path).with_body(object);
-        self.ask(request.with_header("Content-Type", "application/json"))
+        self.execute(request.with_header("Content-Type", "application/json"))
     }
 
     /// Posts lines of the scenario language.
-    pub(crate) fn tell(&self, path: &str, lines: &str) -> Result<JsonValue, Error> {
+    pub(crate) fn post_steps(&self, path: &str, lines: &str) -> Result<JsonValue, Error> {
         let request = self.request(Method::Post, path).with_body(lines);
         self.json(request.with_header("Content-Type", "text/plain"))
     }
 
     /// Downloads a file.
-    pub(crate) fn file(&self, path: &str) -> Result<Vec<u8>, Error> {
-        self.ask(self.request(Method::Get, path))
+    pub(crate) fn download(&self, path: &str) -> Result<Vec<u8>, Error> {
+        self.execute(self.request(Method::Get, path))
     }
 
     /// Applies an action such as `crash` or `stop` to a node's process.
-    pub(crate) fn act(&self, node: i32, what: &str) -> Result<(), Error> {
-        self.post(&format!("/v1/nodes/{node}/{what}")).map(drop)
+    pub(crate) fn act(&self, node: i32, action: &str) -> Result<(), Error> {
+        self.post(&format!("/v1/nodes/{node}/{action}")).map(drop)
     }
 
     /// Runs steps, one per line.
     pub(crate) fn run(&self, steps: &str) -> Result<(), Error> {
-        let outcome = self.tell("/v1/steps", steps)?;
+        let outcome = self.post_steps("/v1/steps", steps)?;
         if outcome.at("held").is_true() {
             return Ok(());
         }
-        let message = outcome.at("message").text().unwrap_or("a step failed").trim();
-        Err(self.failed(Error::Failed(message.to_owned())))
+        let message = outcome.at("message").as_text().unwrap_or("a step failed").trim();
+        Err(self.record_error(Error::Failed(message.to_owned())))
     }
 
     /// Fetches a snapshot of the cluster.
@@ -89,40 +89,40 @@ impl Api {
     }
 
     fn json(&self, request: Request) -> Result<JsonValue, Error> {
-        let answer = String::from_utf8(self.ask(request)?).unwrap_or_default();
-        let unread = |error| Error::Dead(format!("the control API returned invalid JSON: {error}"));
-        answer.trim_end().parse().map_err(unread)
+        let response = String::from_utf8(self.execute(request)?).unwrap_or_default();
+        let invalid_json = |error| Error::Dead(format!("the control API returned invalid JSON: {error}"));
+        response.trim_end().parse().map_err(invalid_json)
     }
 
-    fn ask(&self, request: Request) -> Result<Vec<u8>, Error> {
-        let answer = request.send().map_err(|_| Error::Dead(self.process.trouble()))?;
-        if answer.status_code < 400 {
-            return Ok(answer.into_bytes());
+    fn execute(&self, request: Request) -> Result<Vec<u8>, Error> {
+        let response = request.send().map_err(|_| Error::Dead(self.process.failure_reason()))?;
+        if response.status_code < 400 {
+            return Ok(response.into_bytes());
         }
-        let text = String::from_utf8_lossy(answer.as_bytes());
-        let refusal = text.trim_end().parse().unwrap_or(JsonValue::Null);
-        Err(self.failed(Error::Refused {
-            name: refusal.at("error").text().unwrap_or("UNKNOWN_SERVER_ERROR").to_owned(),
-            message: refusal.at("message").text().unwrap_or(&text).to_owned(),
+        let text = String::from_utf8_lossy(response.as_bytes());
+        let error_body = text.trim_end().parse().unwrap_or(JsonValue::Null);
+        Err(self.record_error(Error::Refused {
+            name: error_body.at("error").as_text().unwrap_or("UNKNOWN_SERVER_ERROR").to_owned(),
+            message: error_body.at("message").as_text().unwrap_or(&text).to_owned(),
         }))
     }
 }
 
 /// Percent-encodes a name as a path segment.
-pub(crate) fn part(name: &str) -> String {
-    let part = |byte: u8| match byte {
+pub(crate) fn path_segment(name: &str) -> String {
+    let path_segment = |byte: u8| match byte {
         b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' => char::from(byte).to_string(),
         _ => format!("%{byte:02X}"),
     };
-    name.bytes().map(part).collect()
+    name.bytes().map(path_segment).collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::part;
+    use super::path_segment;
 
     #[test]
-    fn any_name_is_one_part_of_a_path() {
-        assert_eq!(part("a/b ö?.log-1"), "a%2Fb%20%C3%B6%3F.log-1");
+    fn names_are_percent_encoded_as_one_segment() {
+        assert_eq!(path_segment("a/b ö?.log-1"), "a%2Fb%20%C3%B6%3F.log-1");
     }
 }

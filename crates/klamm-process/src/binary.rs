@@ -12,7 +12,7 @@ use crate::error::Error;
 /// The version of this crate, which the binary's version should match.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-const HOW_TO_GET_IT: &str = "install it with `cargo install --path crates/klamm-cli` in a checkout of \
+const INSTALL_HINT: &str = "install it with `cargo install --path crates/klamm-cli` in a checkout of \
      klamm, then add it to the PATH or set the environment variable KLAMM to its path";
 
 /// Returns the binary that `KLAMM` names, or else `klamm` on the `PATH`.
@@ -24,29 +24,29 @@ fn find_in(named: Option<OsString>, path: Option<OsString>) -> Result<PathBuf, E
     let named = named.filter(|name| !name.is_empty());
     let name = named.as_deref().unwrap_or_else(|| OsStr::new("klamm"));
     let found = if Path::new(name).components().count() > 1 {
-        Some(PathBuf::from(name)).filter(|file| is_program(file))
+        Some(PathBuf::from(name)).filter(|file| is_executable(file))
     } else {
-        let folders = path.iter().flat_map(env::split_paths);
-        folders.map(|folder| folder.join(name)).find(|file| is_program(file))
+        let dirs = path.iter().flat_map(env::split_paths);
+        dirs.map(|dir| dir.join(name)).find(|file| is_executable(file))
     };
     found.ok_or_else(|| {
         Error::NoBinary(match &named {
             Some(named) => format!(
                 "the environment variable KLAMM is set to {}, which is not an executable file; \
-                 {HOW_TO_GET_IT}",
+                 {INSTALL_HINT}",
                 named.display()
             ),
-            None => format!("klamm was not found on the PATH; {HOW_TO_GET_IT}"),
+            None => format!("klamm was not found on the PATH; {INSTALL_HINT}"),
         })
     })
 }
 
-fn is_program(file: &Path) -> bool {
+fn is_executable(file: &Path) -> bool {
     file.metadata().is_ok_and(|found| found.is_file() && found.permissions().mode() & 0o111 != 0)
 }
 
 /// Prints a warning, once per process, if the binary's version differs from this crate's.
-pub(crate) fn compare(program: &str) {
+pub(crate) fn warn_on_version_mismatch(program: &str) {
     static ONCE: Once = Once::new();
     if let Some(warning) = warning(program) {
         ONCE.call_once(|| eprintln!("warning: {warning}"));
@@ -55,10 +55,10 @@ pub(crate) fn compare(program: &str) {
 
 /// Adds the version warning to a startup error if the binary's version differs, because that may be
 /// the cause.
-pub(crate) fn explain(program: &Path, error: Error) -> Error {
-    let told = Command::new(program).arg("--version").output();
-    let told = told.map(|told| String::from_utf8_lossy(&told.stdout).into_owned()).unwrap_or_default();
-    match told.trim().strip_prefix("klamm ").and_then(warning) {
+pub(crate) fn add_version_hint(program: &Path, error: Error) -> Error {
+    let output = Command::new(program).arg("--version").output();
+    let output = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
+    match output.trim().strip_prefix("klamm ").and_then(warning) {
         Some(warning) => Error::Start(format!("{error}\n{warning}")),
         None => error,
     }
@@ -81,25 +81,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_variable_comes_before_the_path() {
-        let folder = env::temp_dir().join(format!("klamm-process-{}", std::process::id()));
-        fs::create_dir_all(&folder).unwrap();
+    fn klamm_variable_takes_precedence_over_path() {
+        let dir = env::temp_dir().join(format!("klamm-process-{}", std::process::id()));
+        fs::create_dir_all(&dir).unwrap();
         for name in ["klamm", "named"] {
-            fs::write(folder.join(name), "#!/bin/sh\n").unwrap();
-            fs::set_permissions(folder.join(name), fs::Permissions::from_mode(0o700)).unwrap();
+            fs::write(dir.join(name), "#!/bin/sh\n").unwrap();
+            fs::set_permissions(dir.join(name), fs::Permissions::from_mode(0o700)).unwrap();
         }
-        let path = Some(folder.clone().into_os_string());
+        let path = Some(dir.clone().into_os_string());
         let found = |named: Option<OsString>| find_in(named, path.clone()).unwrap();
-        assert_eq!(found(None), folder.join("klamm"));
-        assert_eq!(found(Some(OsString::new())), folder.join("klamm"));
-        assert_eq!(found(Some("named".into())), folder.join("named"));
-        assert_eq!(found(Some(folder.join("named").into())), folder.join("named"));
-        fs::remove_dir_all(&folder).unwrap();
+        assert_eq!(found(None), dir.join("klamm"));
+        assert_eq!(found(Some(OsString::new())), dir.join("klamm"));
+        assert_eq!(found(Some("named".into())), dir.join("named"));
+        assert_eq!(found(Some(dir.join("named").into())), dir.join("named"));
+        fs::remove_dir_all(&dir).unwrap();
     }
 
     #[test]
-    fn without_a_program_it_says_how_to_get_one() {
-        for (named, said) in [
+    fn missing_binary_error_includes_install_hint() {
+        for (named, expected) in [
             (None, "klamm was not found on the PATH; install it with `cargo install"),
             (
                 Some("/nowhere/klamm".into()),
@@ -108,12 +108,12 @@ mod tests {
         ] {
             let error = find_in(named, Some("/nowhere".into())).unwrap_err();
             assert_eq!(error.name(), "BINARY_NOT_FOUND");
-            assert!(error.to_string().contains(said), "{error}");
+            assert!(error.to_string().contains(expected), "{error}");
         }
     }
 
     #[test]
-    fn another_version_is_told() {
+    fn version_mismatch_produces_warning() {
         assert_eq!(warning(VERSION), None);
         assert!(warning("9.8.7").is_some_and(|text| text.contains("Use version 9.8.7 of the crate")));
     }

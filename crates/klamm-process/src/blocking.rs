@@ -7,10 +7,10 @@ use crate::cluster;
 use crate::error::Error;
 use crate::ids::{BrokerId, NodeId};
 use crate::node;
-use crate::see::World;
-use crate::steps::{altered, deleted, expected, expected_within};
+use crate::status::World;
+use crate::steps::{alter_user_step, delete_user_step, expect_step, expect_eventually_step};
 use crate::topic::TopicSpec;
-use crate::waiting::{DEFAULT_DEADLINE, new_leader, wait_for};
+use crate::wait::{DEFAULT_TIMEOUT, new_leader, wait_for};
 
 /// A running cluster with blocking methods, returned by
 /// [`Builder::start_blocking`](crate::Builder::start_blocking). Dropping it stops the klamm
@@ -66,7 +66,7 @@ impl Cluster {
     ///
     /// Returns [`Error::Timeout`] after 30 seconds of real time.
     pub fn wait_until(&self, condition: impl FnMut(&World) -> bool) -> Result<(), Error> {
-        self.wait_until_for(DEFAULT_DEADLINE, condition)
+        self.wait_until_for(DEFAULT_TIMEOUT, condition)
     }
 
     /// Like [`Cluster::wait_until`], with a custom timeout in real time.
@@ -76,10 +76,10 @@ impl Cluster {
     /// Returns [`Error::Timeout`] if the timeout expires.
     pub fn wait_until_for(
         &self,
-        deadline: Duration,
+        timeout: Duration,
         mut condition: impl FnMut(&World) -> bool,
     ) -> Result<(), Error> {
-        wait_for(&self.live().api, deadline, |world| condition(world).then_some(()))
+        wait_for(&self.handle().api, timeout, |world| condition(world).then_some(()))
     }
 
     /// Blocks until a broker other than `old` is the partition's leader and has applied the leader
@@ -94,7 +94,7 @@ impl Cluster {
         partition: i32,
         old: impl Into<BrokerId>,
     ) -> Result<NodeId, Error> {
-        self.wait_for_new_leader_for(DEFAULT_DEADLINE, topic, partition, old)
+        self.wait_for_new_leader_for(DEFAULT_TIMEOUT, topic, partition, old)
     }
 
     /// Like [`Cluster::wait_for_new_leader`], with a custom timeout in real time.
@@ -104,13 +104,13 @@ impl Cluster {
     /// See [`cluster::Cluster::wait_for_new_leader`].
     pub fn wait_for_new_leader_for(
         &self,
-        deadline: Duration,
+        timeout: Duration,
         topic: &str,
         partition: i32,
         old: impl Into<BrokerId>,
     ) -> Result<NodeId, Error> {
-        let old = self.known(topic, partition, old)?;
-        wait_for(&self.live().api, deadline, |world| new_leader(world, topic, partition, old))
+        let old = self.validate_broker_and_partition(topic, partition, old)?;
+        wait_for(&self.handle().api, timeout, |world| new_leader(world, topic, partition, old))
     }
 
     /// Creates a topic with the given number of partitions and replication factor. Returns once
@@ -134,7 +134,7 @@ impl Cluster {
     ///
     /// See [`Cluster::create_topic`].
     pub fn create_topic_spec(&self, topic: TopicSpec) -> Result<(), Error> {
-        topic.create(&self.live().api)
+        topic.create(&self.handle().api)
     }
 
     /// Changes a user's SCRAM password.
@@ -143,7 +143,7 @@ impl Cluster {
     ///
     /// See [`cluster::Cluster::alter_user`].
     pub fn alter_user(&self, name: impl Into<String>, password: impl Into<String>) -> Result<(), Error> {
-        self.run(&altered(&name.into(), &password.into()))
+        self.run(&alter_user_step(&name.into(), &password.into()))
     }
 
     /// Deletes a user's SCRAM credentials.
@@ -152,7 +152,7 @@ impl Cluster {
     ///
     /// See [`cluster::Cluster::delete_user`].
     pub fn delete_user(&self, name: &str) -> Result<(), Error> {
-        self.run(&deleted(name))
+        self.run(&delete_user_step(name))
     }
 
     /// Runs steps of the scenario language, one per line, and stops at the first failure.
@@ -161,7 +161,7 @@ impl Cluster {
     ///
     /// See [`cluster::Cluster::run`].
     pub fn run(&self, steps: &str) -> Result<(), Error> {
-        self.live().api.run(steps)
+        self.handle().api.run(steps)
     }
 
     /// Checks expectations of the scenario language against the current state. Give one per line,
@@ -171,7 +171,7 @@ impl Cluster {
     ///
     /// Returns [`Error::Failed`], with the actual state, if an expectation is not met.
     pub fn expect(&self, expectations: &str) -> Result<(), Error> {
-        self.run(&expected(expectations))
+        self.run(&expect_step(expectations))
     }
 
     /// Blocks until all expectations are met at the same time, for at most `within` of cluster
@@ -181,7 +181,7 @@ impl Cluster {
     ///
     /// See [`Cluster::expect`].
     pub fn expect_within(&self, within: Duration, expectations: &str) -> Result<(), Error> {
-        self.run(&expected_within(within, expectations))
+        self.run(&expect_eventually_step(within, expectations))
     }
 
     /// Stops the cluster. This is the same as dropping it.
@@ -220,7 +220,7 @@ macro_rules! node {
             ///
             /// Returns an error if the cluster is no longer running.
             pub fn stop(&self) -> Result<(), Error> {
-                self.live.api.act(self.id, "stop")
+                self.handle.api.act(self.id, "stop")
             }
 
             /// Kills the node's process without a leadership handover. All written data survives.
@@ -229,7 +229,7 @@ macro_rules! node {
             ///
             /// Returns an error if the cluster is no longer running.
             pub fn crash(&self) -> Result<(), Error> {
-                self.live.api.act(self.id, "crash")
+                self.handle.api.act(self.id, "crash")
             }
 
             /// Simulates a power loss on the node. Only flushed data is guaranteed to survive.
@@ -238,7 +238,7 @@ macro_rules! node {
             ///
             /// Returns an error if the cluster is no longer running.
             pub fn power_loss(&self) -> Result<(), Error> {
-                self.live.api.act(self.id, "power-loss")
+                self.handle.api.act(self.id, "power-loss")
             }
 
             /// Restarts the node with its existing disk and port. A running node is shut down
@@ -248,7 +248,7 @@ macro_rules! node {
             ///
             /// Returns an error if the node fails to start.
             pub fn restart(&self) -> Result<(), Error> {
-                self.live.api.act(self.id, "restart")
+                self.handle.api.act(self.id, "restart")
             }
         }
     };

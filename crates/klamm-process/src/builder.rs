@@ -9,13 +9,13 @@ use klamm_failure::Report;
 use tinyjson::JsonValue;
 
 use crate::api::Api;
-use crate::beside::beside;
+use crate::spawn_blocking::spawn_blocking;
 use crate::binary;
 use crate::blocking;
 use crate::cluster::Cluster;
 use crate::error::Error;
 use crate::json::Json as _;
-use crate::live::Live;
+use crate::cluster_handle::ClusterHandle;
 use crate::process::Process;
 use crate::topic::TopicSpec;
 
@@ -31,7 +31,7 @@ pub struct Builder {
     topics: Vec<TopicSpec>,
     /// Whether to run `klamm proxy` instead of `klamm serve`.
     is_proxy: bool,
-    says_port: bool,
+    has_port: bool,
     report: Option<bool>,
     faults_must_fire: bool,
     start_timeout: Duration,
@@ -43,7 +43,7 @@ impl Default for Builder {
             arguments: Vec::new(),
             topics: Vec::new(),
             is_proxy: false,
-            says_port: false,
+            has_port: false,
             report: None,
             faults_must_fire: false,
             start_timeout: Duration::from_secs(30),
@@ -68,19 +68,19 @@ impl Builder {
     ///
     /// Broker ids count up from 1, or from [`Builder::first_broker_id`].
     pub fn brokers(self, brokers: u16) -> Self {
-        self.with("brokers", brokers)
+        self.with_flag("brokers", brokers)
     }
 
     /// Sets the id of the first broker, which must be at least 0. The other brokers get consecutive
     /// ids. The default is 1.
     pub fn first_broker_id(self, id: i32) -> Self {
-        self.with("first-broker-id", id)
+        self.with_flag("first-broker-id", id)
     }
 
     /// Sets the number of controllers, which must be 1 or 3. The default is 1. Controller ids are
     /// 100, 101 and 102.
     pub fn controllers(self, controllers: u16) -> Self {
-        self.with("controllers", controllers)
+        self.with_flag("controllers", controllers)
     }
 
     /// Adds a topic to create at startup, with the given number of partitions and replication
@@ -105,14 +105,14 @@ impl Builder {
     /// Loads an unmodified Kafka `server.properties` file. Other builder settings override the
     /// file.
     pub fn properties(self, file: impl Into<PathBuf>) -> Self {
-        self.with_path("properties", file.into())
+        self.with_path_flag("properties", file.into())
     }
 
     /// Sets a server property on every broker, using Kafka's name for it.
     ///
     /// If Kafka has no such property, startup fails with an error that suggests the closest name.
     pub fn config(self, key: impl Into<String>, value: impl Into<String>) -> Self {
-        self.with("config", format_args!("{}={}", key.into(), value.into()))
+        self.with_flag("config", format_args!("{}={}", key.into(), value.into()))
     }
 
     /// Sets the security protocol between clients and brokers.
@@ -120,7 +120,7 @@ impl Builder {
     /// For TLS, the cluster generates its own certificate authority. [`Cluster::client_config`]
     /// returns the matching client configuration.
     pub fn secure(self, protocol: SecurityProtocol) -> Self {
-        self.with(
+        self.with_flag(
             "secure",
             match protocol {
                 SecurityProtocol::SaslPlaintext => "sasl_plaintext",
@@ -135,36 +135,36 @@ impl Builder {
     /// The security protocol is `SASL_PLAINTEXT` unless [`Builder::secure`] sets another.
     /// [`Cluster::client_config`] returns the user's client configuration.
     pub fn user(self, name: impl Into<String>, password: impl Into<String>) -> Self {
-        self.with("user", format_args!("{}:{}", name.into(), password.into()))
+        self.with_flag("user", format_args!("{}:{}", name.into(), password.into()))
     }
 
     /// Sets the Kafka release to emulate, such as `3.6`, including its APIs, features, defaults and
     /// behavior. The default is the latest release.
     pub fn kafka_version(self, version: impl Into<String>) -> Self {
-        self.with("kafka-version", version.into())
+        self.with_flag("kafka-version", version.into())
     }
 
     /// Turns one legacy replication or controller behavior on or off, regardless of the Kafka
     /// release. For example, `elr=off` disables eligible leader replicas, and `truncate_to_hw`
     /// enables the old truncation to the high watermark.
     pub fn era(self, switch: impl Into<String>) -> Self {
-        self.with("era", switch.into())
+        self.with_flag("era", switch.into())
     }
 
     /// Sets the brokers' racks, in order of broker id.
     pub fn racks<R: Into<String>>(self, racks: impl IntoIterator<Item = R>) -> Self {
         let racks: Vec<String> = racks.into_iter().map(Into::into).collect();
-        self.with("racks", racks.join(","))
+        self.with_flag("racks", racks.join(","))
     }
 
     /// Stores the logs in a directory, in Kafka's file layout. By default, logs are kept in memory.
     pub fn data_dir(self, path: impl Into<PathBuf>) -> Self {
-        self.with_path("data-dir", path.into())
+        self.with_path_flag("data-dir", path.into())
     }
 
     /// Records the run to a file, which `klamm replay` can replay.
     pub fn record(self, path: impl Into<PathBuf>) -> Self {
-        self.with_path("record", path.into())
+        self.with_path_flag("record", path.into())
     }
 
     /// Enables or disables the failure report.
@@ -183,24 +183,24 @@ impl Builder {
     /// Sets the first broker's port. The other brokers use the following ports. By default, each
     /// broker binds any free port.
     pub fn port(mut self, port: u16) -> Self {
-        self.says_port = true;
-        self.with("port", port)
+        self.has_port = true;
+        self.with_flag("port", port)
     }
 
     /// Sets the first controller's port. The other controllers use the following ports. By default,
     /// each controller binds any free port.
     pub fn controller_port(self, port: u16) -> Self {
-        self.with("controller-port", port)
+        self.with_flag("controller-port", port)
     }
 
     /// Sets the address to listen on. The default is 127.0.0.1.
     pub fn host(self, host: impl Into<String>) -> Self {
-        self.with("host", host.into())
+        self.with_flag("host", host.into())
     }
 
     /// Sets the host that brokers advertise to clients. The default is the listen address.
     pub fn advertise(self, host: impl Into<String>) -> Self {
-        self.with("advertise", host.into())
+        self.with_flag("advertise", host.into())
     }
 
     /// Runs a fault-injection proxy in front of the existing Kafka cluster at `bootstrap_servers`,
@@ -210,7 +210,7 @@ impl Builder {
     /// can be combined with it.
     pub fn upstream(mut self, bootstrap_servers: impl Into<String>) -> Self {
         self.is_proxy = true;
-        self.with("upstream", bootstrap_servers.into())
+        self.with_flag("upstream", bootstrap_servers.into())
     }
 
     /// Panics when the cluster is dropped if any injected fault never fired, because such a fault
@@ -240,10 +240,10 @@ impl Builder {
     /// Returns [`Error::NoBinary`] if the klamm binary is not found. Returns [`Error::Start`] if
     /// the configuration is invalid, a port is in use, or the cluster does not become ready.
     pub async fn start(self) -> Result<Cluster, Error> {
-        let (report, faults_must_fire) = (self.report_of_this_test(), self.faults_must_fire);
-        let keeps_report = report.is_some();
-        let (api, ready) = beside(move || self.serve(keeps_report)).await?;
-        Ok(Cluster::new(Live::new(api, ready, report, faults_must_fire)))
+        let (report, faults_must_fire) = (self.report_for_current_test(), self.faults_must_fire);
+        let report_enabled = report.is_some();
+        let (api, ready) = spawn_blocking(move || self.spawn(report_enabled)).await?;
+        Ok(Cluster::new(ClusterHandle::new(api, ready, report, faults_must_fire)))
     }
 
     /// Like [`Builder::start`], but blocks and returns a cluster with blocking methods.
@@ -252,17 +252,17 @@ impl Builder {
     ///
     /// See [`Builder::start`].
     pub fn start_blocking(self) -> Result<blocking::Cluster, Error> {
-        let (report, faults_must_fire) = (self.report_of_this_test(), self.faults_must_fire);
-        let (api, ready) = self.serve(report.is_some())?;
-        Ok(blocking::Cluster::new(Cluster::new(Live::new(api, ready, report, faults_must_fire))))
+        let (report, faults_must_fire) = (self.report_for_current_test(), self.faults_must_fire);
+        let (api, ready) = self.spawn(report.is_some())?;
+        Ok(blocking::Cluster::new(Cluster::new(ClusterHandle::new(api, ready, report, faults_must_fire))))
     }
 
-    fn with(mut self, name: &str, value: impl Display) -> Self {
+    fn with_flag(mut self, name: &str, value: impl Display) -> Self {
         self.arguments.push(format!("--{name}={value}").into());
         self
     }
 
-    fn with_path(mut self, name: &str, path: PathBuf) -> Self {
+    fn with_path_flag(mut self, name: &str, path: PathBuf) -> Self {
         let mut argument = OsString::from(format!("--{name}="));
         argument.push(path);
         self.arguments.push(argument);
@@ -270,31 +270,31 @@ impl Builder {
     }
 
     /// Creates the report for the current thread's test, if reports are enabled.
-    fn report_of_this_test(&self) -> Option<Report> {
+    fn report_for_current_test(&self) -> Option<Report> {
         (!self.is_proxy && klamm_failure::is_enabled(self.report)).then(Report::for_current_test)
     }
 
     /// Starts the klamm process and creates the remaining topics.
-    fn serve(mut self, keeps_report: bool) -> Result<(Api, JsonValue), Error> {
+    fn spawn(mut self, report_enabled: bool) -> Result<(Api, JsonValue), Error> {
         let program = binary::find()?;
-        let (plain, others): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut self.topics).into_iter().partition(TopicSpec::is_plain);
+        let (plain, with_configs): (Vec<_>, Vec<_>) =
+            std::mem::take(&mut self.topics).into_iter().partition(TopicSpec::fits_cli_argument);
         for TopicSpec { name, partitions, replication, .. } in plain {
-            self = self.with("topic", format_args!("{name}:{partitions}:{replication}"));
+            self = self.with_flag("topic", format_args!("{name}:{partitions}:{replication}"));
         }
-        if !self.says_port {
-            self = self.with("port", 0);
+        if !self.has_port {
+            self = self.with_flag("port", 0);
         }
-        if keeps_report {
+        if report_enabled {
             self.arguments.push("--report".into());
         }
         self.arguments.insert(0, if self.is_proxy { "proxy" } else { "serve" }.into());
         let started = Process::start(&program, &self.arguments, self.start_timeout);
-        let (process, ready) = started.map_err(|error| binary::explain(&program, error))?;
-        let api = Api::new(ready.at("http").words(), process);
-        let about = api.get("/v1/cluster")?;
-        binary::compare(&about.at("klamm_version").words());
-        others.iter().try_for_each(|topic| topic.create(&api))?;
+        let (process, ready) = started.map_err(|error| binary::add_version_hint(&program, error))?;
+        let api = Api::new(ready.at("http").string_or_empty(), process);
+        let cluster_info = api.get("/v1/cluster")?;
+        binary::warn_on_version_mismatch(&cluster_info.at("klamm_version").string_or_empty());
+        with_configs.iter().try_for_each(|topic| topic.create(&api))?;
         Ok((api, ready))
     }
 }

@@ -7,7 +7,7 @@ use tinyjson::JsonValue;
 use crate::api::Api;
 use crate::json::{Json as _, object};
 use crate::line::time;
-use crate::must;
+use crate::or_panic;
 
 /// A cluster's clock. It follows real time from startup until it is paused, scaled or advanced.
 #[derive(Debug, Clone, Copy)]
@@ -19,7 +19,7 @@ impl Clock<'_> {
     /// Returns the cluster time elapsed since startup.
     #[track_caller]
     pub fn elapsed(&self) -> Duration {
-        let clock = must(self.api.get("/v1/clock"));
+        let clock = or_panic(self.api.get("/v1/clock"));
         Duration::from_secs_f64(clock.at("elapsed_ms").get().copied().unwrap_or(0.0_f64) / 1e3)
     }
 
@@ -55,7 +55,7 @@ impl Clock<'_> {
     }
 
     #[track_caller]
-    fn set<const N: usize>(&self, what: &str, to: [(&str, JsonValue); N]) {
-        must(self.api.send(&format!("/v1/clock/{what}"), object(to)));
+    fn set<const N: usize>(&self, action: &str, fields: [(&str, JsonValue); N]) {
+        or_panic(self.api.post_json(&format!("/v1/clock/{action}"), object(fields)));
     }
 }

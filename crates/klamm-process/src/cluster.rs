@@ -8,15 +8,15 @@ use crate::builder::Builder;
 use crate::clock::Clock;
 use crate::error::Error;
 use crate::ids::{BrokerId, NodeId};
-use crate::json::{Json as _, sorted};
-use crate::live::Live;
+use crate::json::{Json as _, collect_map};
+use crate::cluster_handle::ClusterHandle;
 use crate::node::{Broker, Controller};
-use crate::see::{NodeRole, World};
+use crate::status::{NodeRole, World};
 
 /// A running cluster with async methods. Dropping it stops the klamm process.
 #[derive(Debug)]
 pub struct Cluster {
-    live: Live,
+    handle: ClusterHandle,
 }
 
 impl Cluster {
@@ -25,30 +25,30 @@ impl Cluster {
         Builder::default()
     }
 
-    pub(crate) const fn new(live: Live) -> Self {
-        Self { live }
+    pub(crate) const fn new(handle: ClusterHandle) -> Self {
+        Self { handle }
     }
 
-    pub(crate) const fn live(&self) -> &Live {
-        &self.live
+    pub(crate) const fn handle(&self) -> &ClusterHandle {
+        &self.handle
     }
 
     /// Returns the brokers' addresses for a client's `bootstrap.servers`, such as
     /// `127.0.0.1:40001,127.0.0.1:40002`.
     pub fn bootstrap_servers(&self) -> String {
-        self.live.ready.at("bootstrap").words()
+        self.handle.startup_info.at("bootstrap").string_or_empty()
     }
 
     /// Returns the controllers' addresses for `bootstrap.controllers`, which clients use to connect
     /// to controllers directly.
     pub fn bootstrap_controllers(&self) -> String {
-        self.live.ready.at("bootstrap_controllers").words()
+        self.handle.startup_info.at("bootstrap_controllers").string_or_empty()
     }
 
     /// Returns the base URL of the HTTP control API, for features that this crate has no method
     /// for. The path `/v1/openapi.json` describes all endpoints.
     pub fn control_address(&self) -> &str {
-        &self.live.api.address
+        &self.handle.api.address
     }
 
     /// Returns the client configuration for a user added with [`Builder::user`], with librdkafka's
@@ -63,13 +63,13 @@ impl Cluster {
     /// Returns [`Error::NoUser`] if the user does not exist.
     pub fn client_config(&self, user: &str) -> Result<BTreeMap<String, String>, Error> {
         let no_user = || Error::NoUser { user: user.to_owned() };
-        let stem = self.live.ready.at("client_files").at(user).text().ok_or_else(no_user)?;
+        let stem = self.handle.startup_info.at("client_files").at(user).as_text().ok_or_else(no_user)?;
         let file = format!("{stem}-librdkafka.json");
-        let unreadable = |why: &dyn std::fmt::Display| Error::Dead(format!("cannot read {file}: {why}"));
+        let unreadable = |reason: &dyn std::fmt::Display| Error::Dead(format!("cannot read {file}: {reason}"));
         let text = std::fs::read_to_string(&file).map_err(|error| unreadable(&error))?;
         let config: JsonValue = text.trim().parse().map_err(|error| unreadable(&error))?;
         let JsonValue::Object(config) = config else { return Err(unreadable(&"expected a JSON object")) };
-        Ok(sorted(config.into_iter().map(|(key, value)| (key, value.words()))))
+        Ok(collect_map(config.into_iter().map(|(key, value)| (key, value.string_or_empty()))))
     }
 
     /// Returns the broker with this id.
@@ -79,14 +79,14 @@ impl Cluster {
     /// Returns [`Error::NoBroker`] if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         let BrokerId(id) = id.into();
-        let brokers = self.live.ready.at("brokers").each();
-        let Some(broker) = brokers.iter().find(|broker| broker.at("id").id() == id) else {
-            let all = brokers.iter().map(|broker| broker.at("id").id()).collect();
+        let brokers = self.handle.startup_info.at("brokers").elements();
+        let Some(broker) = brokers.iter().find(|broker| broker.at("id").int_or_minus_one() == id) else {
+            let all = brokers.iter().map(|broker| broker.at("id").int_or_minus_one()).collect();
             return Err(Error::NoBroker { broker: id, all });
         };
-        let (host, port) = (broker.at("host").words(), broker.at("port").id());
+        let (host, port) = (broker.at("host").string_or_empty(), broker.at("port").int_or_minus_one());
         let address = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
-        Ok(Broker { live: &self.live, id, address })
+        Ok(Broker { handle: &self.handle, id, address })
     }
 
     /// Returns the controller with this id. Controller ids are 100, 101 and 102 by default.
@@ -96,11 +96,11 @@ impl Cluster {
     /// Returns [`Error::NoController`] if the controller does not exist.
     pub fn controller(&self, id: impl Into<BrokerId>) -> Result<Controller<'_>, Error> {
         let BrokerId(id) = id.into();
-        let nodes = self.live.api.world()?.nodes().into_iter();
+        let nodes = self.handle.api.world()?.nodes().into_iter();
         let all = nodes.filter(|node| node.role == NodeRole::Controller).map(|node| node.node.0);
         let all: Vec<_> = all.collect();
         if all.contains(&id) {
-            Ok(Controller { live: &self.live, id })
+            Ok(Controller { handle: &self.handle, id })
         } else {
             Err(Error::NoController { controller: id, all })
         }
@@ -114,7 +114,7 @@ impl Cluster {
 
     /// Returns the cluster's clock, to pause, advance or speed up time.
     pub fn clock(&self) -> Clock<'_> {
-        Clock { api: &self.live.api }
+        Clock { api: &self.handle.api }
     }
 
     /// Stops the cluster. This is the same as dropping it.

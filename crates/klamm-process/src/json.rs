@@ -11,21 +11,21 @@ pub(crate) trait Json {
     /// Returns an object's field, or null.
     fn at(&self, name: &str) -> &JsonValue;
     /// Returns an array's elements, or an empty slice.
-    fn each(&self) -> &[JsonValue];
+    fn elements(&self) -> &[JsonValue];
     /// Returns the value if it is a string.
-    fn text(&self) -> Option<&str>;
+    fn as_text(&self) -> Option<&str>;
     /// Returns a number as an integer. Offsets are far too small to lose precision as floats.
     fn number(&self) -> Option<i64>;
     /// Returns `true` if the value is the boolean `true`.
     fn is_true(&self) -> bool;
 
     /// Returns the string, or an empty string.
-    fn words(&self) -> String {
-        self.text().unwrap_or_default().to_owned()
+    fn string_or_empty(&self) -> String {
+        self.as_text().unwrap_or_default().to_owned()
     }
 
     /// Returns the number as an `i32`, or Kafka's sentinel -1 if it is missing or out of range.
-    fn id(&self) -> i32 {
+    fn int_or_minus_one(&self) -> i32 {
         self.number().and_then(|number| number.try_into().ok()).unwrap_or(-1)
     }
 }
@@ -38,14 +38,14 @@ impl Json for JsonValue {
         }
     }
 
-    fn each(&self) -> &[JsonValue] {
+    fn elements(&self) -> &[JsonValue] {
         match self {
             Self::Array(values) => values,
             _ => &[],
         }
     }
 
-    fn text(&self) -> Option<&str> {
+    fn as_text(&self) -> Option<&str> {
         self.get::<String>().map(String::as_str)
     }
 
@@ -60,7 +60,7 @@ impl Json for JsonValue {
 
 /// Builds a `BTreeMap` by insertion. `collect` instantiates a sort for each type, which takes
 /// longer to compile than the rest of this crate.
-pub(crate) fn sorted<K: Ord, V>(entries: impl Iterator<Item = (K, V)>) -> BTreeMap<K, V> {
+pub(crate) fn collect_map<K: Ord, V>(entries: impl Iterator<Item = (K, V)>) -> BTreeMap<K, V> {
     let mut map = BTreeMap::new();
     for (key, value) in entries {
         map.insert(key, value);

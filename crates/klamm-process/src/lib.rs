@@ -41,7 +41,7 @@
 //! [control API]: Cluster::control_address
 
 mod api;
-mod beside;
+mod spawn_blocking;
 mod binary;
 pub mod blocking;
 mod builder;
@@ -52,15 +52,15 @@ mod fault;
 mod ids;
 mod json;
 mod line;
-mod live;
-mod looking;
+mod cluster_handle;
+mod inspect;
 mod node;
 mod process;
 mod report;
-mod see;
+mod status;
 mod steps;
 mod topic;
-mod waiting;
+mod wait;
 
 pub use builder::{Builder, SecurityProtocol};
 pub use clock::Clock;
@@ -72,7 +72,7 @@ pub use fault::{
 };
 pub use ids::{BrokerId, NodeId, Peer, TopicPartition};
 pub use node::{Broker, Controller};
-pub use see::{
+pub use status::{
     GroupStatus, GroupView, NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus, StoredRecord,
     World,
 };
@@ -80,7 +80,7 @@ pub use topic::TopicSpec;
 
 /// Unwraps a result for the methods that panic instead of returning an error.
 #[track_caller]
-fn must<T>(result: Result<T, Error>) -> T {
+fn or_panic<T>(result: Result<T, Error>) -> T {
     match result {
         Ok(value) => value,
         Err(error) => panic!("{error}"),

@@ -10,8 +10,8 @@ use crate::ids::Peer;
 pub(crate) struct Line(String);
 
 impl Line {
-    pub(crate) fn new(word: &str) -> Self {
-        Self(word.to_owned())
+    pub(crate) fn new(keyword: &str) -> Self {
+        Self(keyword.to_owned())
     }
 
     /// Appends an argument. A string that is not a plain word must be [`quoted`].
@@ -74,14 +74,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_has_what_needs_quotes_in_them() {
+    fn strings_and_node_lists_are_quoted() {
         let line = Line::new("fault").arg(&"Produce").prop("topic", &quoted("a \"b\"")).prop("nth", &1);
         assert_eq!(line.text(), r#"fault Produce topic="a \"b\"" nth=1"#);
         assert_eq!([nodes(&[]), nodes(&[2]), nodes(&[1, 2])], ["none", "2", "\"1,2\""]);
     }
 
     #[test]
-    fn a_time_has_the_unit_that_it_needs() {
+    fn duration_uses_nanoseconds_only_when_needed() {
         assert_eq!(time(Duration::from_secs(10)), "10000ms");
         assert_eq!(time(Duration::from_micros(1_500)), "1500000ns");
     }

@@ -1,15 +1,15 @@
 //! Brokers and controllers, and the methods that control their processes.
 
-use crate::beside::beside;
+use crate::spawn_blocking::spawn_blocking;
 use crate::error::Error;
 use crate::json::Json as _;
-use crate::live::Live;
-use crate::must;
+use crate::cluster_handle::ClusterHandle;
+use crate::or_panic;
 
 /// A broker of a running cluster.
 #[derive(Debug, Clone)]
 pub struct Broker<'a> {
-    pub(crate) live: &'a Live,
+    pub(crate) handle: &'a ClusterHandle,
     pub(crate) id: i32,
     pub(crate) address: String,
 }
@@ -17,7 +17,7 @@ pub struct Broker<'a> {
 /// A controller of a running cluster.
 #[derive(Debug, Clone)]
 pub struct Controller<'a> {
-    pub(crate) live: &'a Live,
+    pub(crate) handle: &'a ClusterHandle,
     pub(crate) id: i32,
 }
 
@@ -40,7 +40,7 @@ macro_rules! node {
             /// Returns `true` if the node's process is running.
             #[track_caller]
             pub fn is_up(&self) -> bool {
-                must(self.live.api.get(&format!("/v1/nodes/{}", self.id))).at("up").is_true()
+                or_panic(self.handle.api.get(&format!("/v1/nodes/{}", self.id))).at("up").is_true()
             }
 
             /// Shuts the node down gracefully. It hands over its leaderships first.
@@ -81,8 +81,8 @@ macro_rules! node {
             }
 
             async fn act(&self, what: &'static str) -> Result<(), Error> {
-                let (api, id) = (self.live.api.clone(), self.id);
-                beside(move || api.act(id, what)).await
+                let (api, id) = (self.handle.api.clone(), self.id);
+                spawn_blocking(move || api.act(id, what)).await
             }
         }
     };

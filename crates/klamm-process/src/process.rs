@@ -13,13 +13,13 @@ use tinyjson::JsonValue;
 use crate::error::Error;
 
 /// The timeout for a graceful shutdown, after which the process is killed.
-const PATIENCE: Duration = Duration::from_secs(5);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long to wait for the exit status and the last output of a process that may have exited.
-const MOMENT: Duration = Duration::from_secs(1);
+const EXIT_WAIT: Duration = Duration::from_secs(1);
 /// The number of bytes to keep from the end of the process's stderr.
-const KEPT: usize = 1 << 16;
+const STDERR_TAIL_BYTES: usize = 1 << 16;
 /// The polling interval while waiting for the process.
-const PAUSE: Duration = Duration::from_millis(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 const SIGTERM: i32 = 15;
 
@@ -34,7 +34,7 @@ unsafe extern "C" {
 pub(crate) struct Process {
     child: Mutex<Child>,
     /// The tail of the process's stderr, which `reader` fills until the process exits.
-    said: Arc<Mutex<Vec<u8>>>,
+    stderr_tail: Arc<Mutex<Vec<u8>>>,
     reader: JoinHandle<()>,
     /// Kept open while the process runs, because it may write more.
     _stdout: Option<BufReader<ChildStdout>>,
@@ -54,21 +54,21 @@ impl Process {
             .spawn()
             .map_err(|error| Error::Start(format!("cannot start {}: {error}", program.display())))?;
         let (stdout, stderr) = (child.stdout.take().map(BufReader::new), child.stderr.take());
-        let said = Arc::default();
-        let kept = Arc::clone(&said);
-        let reader = std::thread::spawn(move || stderr.into_iter().for_each(|stderr| keep(stderr, &kept)));
-        let mut process = Self { child: Mutex::new(child), said, reader, _stdout: None };
+        let output = Arc::default();
+        let reader_output = Arc::clone(&output);
+        let reader = std::thread::spawn(move || stderr.into_iter().for_each(|stderr| read_tail(stderr, &reader_output)));
+        let mut process = Self { child: Mutex::new(child), stderr_tail: output, reader, _stdout: None };
         let line = std::thread::spawn(move || {
             let (mut line, mut stdout) = (String::new(), stdout);
             // A read error leaves the line empty, which fails to parse below.
             let _ = stdout.as_mut().map(|stdout| stdout.read_line(&mut line));
             (line, stdout)
         });
-        if !holds_within(timeout, || line.is_finished()) {
+        if !poll_until(timeout, || line.is_finished()) {
             process.stop();
             return Err(Error::Start(format!(
                 "klamm did not become ready within {timeout:?}. {}",
-                process.last_words()
+                process.final_output()
             )));
         }
         let (line, stdout) = line.join().unwrap_or_default();
@@ -77,36 +77,36 @@ impl Process {
             Ok(ready) => Ok((process, ready)),
             Err(_) => {
                 process.stop();
-                let said = [line.trim(), &process.last_words()].join(" ");
-                Err(Error::Start(format!("{} failed to start a cluster: {}", program.display(), said.trim())))
+                let output = [line.trim(), &process.final_output()].join(" ");
+                Err(Error::Start(format!("{} failed to start a cluster: {}", program.display(), output.trim())))
             }
         }
     }
 
     /// Returns a message that explains why the process does not respond.
-    pub(crate) fn trouble(&self) -> String {
-        let ended = self.ends_within(MOMENT);
-        if !ended {
+    pub(crate) fn failure_reason(&self) -> String {
+        let exited = self.exits_within(EXIT_WAIT);
+        if !exited {
             return format!("the cluster (process {}) does not respond", lock(&self.child).id());
         }
         let status = lock(&self.child).wait().map_or_else(|error| error.to_string(), |it| it.to_string());
-        let said = self.last_words();
+        let output = self.final_output();
         format!(
             "the cluster is no longer running: its process exited with {status}; start a new cluster. \
-             {said}"
+             {output}"
         )
     }
 
     /// Stops the process, gracefully if possible.
     pub(crate) fn stop(&self) {
-        if self.ends_within(Duration::ZERO) {
+        if self.exits_within(Duration::ZERO) {
             return;
         }
         // The process has not been reaped yet, so its pid cannot have been reused.
         if let Ok(pid) = i32::try_from(lock(&self.child).id()) {
             kill(pid, SIGTERM);
         }
-        if !self.ends_within(PATIENCE) {
+        if !self.exits_within(SHUTDOWN_TIMEOUT) {
             let mut child = lock(&self.child);
             // The only possible error means that the process has already exited.
             let _ = child.kill();
@@ -114,15 +114,15 @@ impl Process {
         }
     }
 
-    fn ends_within(&self, patience: Duration) -> bool {
-        holds_within(patience, || !matches!(lock(&self.child).try_wait(), Ok(None)))
+    fn exits_within(&self, timeout: Duration) -> bool {
+        poll_until(timeout, || !matches!(lock(&self.child).try_wait(), Ok(None)))
     }
 
     /// Returns the tail of stderr after the process has exited.
-    fn last_words(&self) -> String {
+    fn final_output(&self) -> String {
         // Use a timeout, because a child of the process may still hold the pipe open.
-        holds_within(MOMENT, || self.reader.is_finished());
-        String::from_utf8_lossy(&lock(&self.said)).trim().to_owned()
+        poll_until(EXIT_WAIT, || self.reader.is_finished());
+        String::from_utf8_lossy(&lock(&self.stderr_tail)).trim().to_owned()
     }
 }
 
@@ -133,19 +133,19 @@ impl Drop for Process {
 }
 
 /// Reads stderr until it closes, keeping only the tail.
-fn keep(mut stderr: ChildStderr, said: &Mutex<Vec<u8>>) {
-    let mut more = [0; 4096];
-    while let Ok(count @ 1..) = stderr.read(&mut more) {
-        let mut said = lock(said);
-        said.extend_from_slice(&more[..count]);
-        let surplus = said.len().saturating_sub(KEPT);
-        said.drain(..surplus);
+fn read_tail(mut stderr: ChildStderr, output: &Mutex<Vec<u8>>) {
+    let mut buffer = [0; 4096];
+    while let Ok(count @ 1..) = stderr.read(&mut buffer) {
+        let mut output = lock(output);
+        output.extend_from_slice(&buffer[..count]);
+        let surplus = output.len().saturating_sub(STDERR_TAIL_BYTES);
+        output.drain(..surplus);
     }
 }
 
 /// Returns `true` if the condition becomes true within the timeout.
-fn holds_within(patience: Duration, mut condition: impl FnMut() -> bool) -> bool {
-    let deadline = Instant::now() + patience;
+fn poll_until(timeout: Duration, mut condition: impl FnMut() -> bool) -> bool {
+    let deadline = Instant::now() + timeout;
     loop {
         if condition() {
             return true;
@@ -153,7 +153,7 @@ fn holds_within(patience: Duration, mut condition: impl FnMut() -> bool) -> bool
         if Instant::now() >= deadline {
             return false;
         }
-        std::thread::sleep(PAUSE);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 

@@ -10,33 +10,33 @@ use crate::error::Error;
 use crate::json::object;
 
 /// The maximum length of the failure message, in characters. Some assertions print whole data sets.
-const LONGEST: usize = 20_000;
+const MAX_MESSAGE_CHARS: usize = 20_000;
 
 /// Writes the report and prints its path. Errors are only printed, so that they do not hide the
 /// test's own failure. `failure_message` is the reason for the failure if the test has not panicked
 /// yet.
-pub(crate) fn leave(api: &Api, report: Option<&Report>, said: Option<String>) {
+pub(crate) fn write(api: &Api, report: Option<&Report>, failure_message: Option<String>) {
     let Some(report) = report else { return };
-    let said = said.or_else(klamm_failure::last_panic);
+    let failure_message = failure_message.or_else(klamm_failure::last_panic);
     // A second panic that unwinds out of a destructor aborts the process.
-    let _ = catch_unwind(AssertUnwindSafe(|| match save(api, report, said) {
+    let _ = catch_unwind(AssertUnwindSafe(|| match save(api, report, failure_message) {
         Ok(line) => eprintln!("klamm: {line}"),
-        Err(why) => eprintln!("klamm: failed to write the cluster report: {why}"),
+        Err(error) => eprintln!("klamm: failed to write the cluster report: {error}"),
     }));
 }
 
-fn save(api: &Api, report: &Report, said: Option<String>) -> Result<String, String> {
-    let said = said.map(|said| said.chars().take(LONGEST).collect::<String>());
-    let said = said.map_or(JsonValue::Null, JsonValue::from);
-    let about = object([("name", report.test_name().to_owned().into()), ("said", said)]);
-    let file = |ending, bytes: &[u8]| report.write_file(ending, bytes).map_err(|error| error.to_string());
-    match api.send("/v1/report", about) {
+fn save(api: &Api, report: &Report, failure_message: Option<String>) -> Result<String, String> {
+    let failure_message = failure_message.map(|failure_message| failure_message.chars().take(MAX_MESSAGE_CHARS).collect::<String>());
+    let failure_message = failure_message.map_or(JsonValue::Null, JsonValue::from);
+    let body = object([("name", report.test_name().to_owned().into()), ("said", failure_message)]);
+    let file = |extension, bytes: &[u8]| report.write_file(extension, bytes).map_err(|error| error.to_string());
+    match api.post_json("/v1/report", body) {
         Ok(page) => {
             let file = file("html", &page)?;
             Ok(format!("the cluster report was written to {}; open it in a browser", file.display()))
         }
         Err(Error::Refused { name, .. }) if name == "PAGE_MISSING" => {
-            let recording = api.file("/v1/report/recording");
+            let recording = api.download("/v1/report/recording");
             let file = file("klamm", &recording.map_err(|error| error.to_string())?)?;
             Ok(format!("to view the cluster's history, run: klamm view {}", file.display()))
         }

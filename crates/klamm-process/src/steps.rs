@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::beside::beside;
+use crate::spawn_blocking::spawn_blocking;
 use crate::cluster::Cluster;
 use crate::error::Error;
 use crate::line::{quoted, time};
@@ -30,8 +30,8 @@ impl Cluster {
     ///
     /// See [`Cluster::create_topic`].
     pub async fn create_topic_spec(&self, topic: TopicSpec) -> Result<(), Error> {
-        let api = self.live().api.clone();
-        beside(move || topic.create(&api)).await
+        let api = self.handle().api.clone();
+        spawn_blocking(move || topic.create(&api)).await
     }
 
     /// Changes a user's SCRAM password.
@@ -47,7 +47,7 @@ impl Cluster {
         name: impl Into<String>,
         password: impl Into<String>,
     ) -> Result<(), Error> {
-        self.run(&altered(&name.into(), &password.into())).await
+        self.run(&alter_user_step(&name.into(), &password.into())).await
     }
 
     /// Deletes a user's SCRAM credentials. Authenticated connections are not affected until their
@@ -57,7 +57,7 @@ impl Cluster {
     ///
     /// Returns an error if the user does not exist.
     pub async fn delete_user(&self, name: &str) -> Result<(), Error> {
-        self.run(&deleted(name)).await
+        self.run(&delete_user_step(name)).await
     }
 
     /// Runs steps of the scenario language, such as `crash 1`. Give one step per line. The run
@@ -68,8 +68,8 @@ impl Cluster {
     /// Returns [`Error::Refused`] if a line is invalid, in which case no step is run. Returns
     /// [`Error::Failed`] if a step fails.
     pub async fn run(&self, steps: &str) -> Result<(), Error> {
-        let (api, steps) = (self.live().api.clone(), steps.to_owned());
-        beside(move || api.run(&steps)).await
+        let (api, steps) = (self.handle().api.clone(), steps.to_owned());
+        spawn_blocking(move || api.run(&steps)).await
     }
 
     /// Checks expectations of the scenario language against the current state. Give one per line,
@@ -79,7 +79,7 @@ impl Cluster {
     ///
     /// Returns [`Error::Failed`], with the actual state, if an expectation is not met.
     pub async fn expect(&self, expectations: &str) -> Result<(), Error> {
-        self.run(&expected(expectations)).await
+        self.run(&expect_step(expectations)).await
     }
 
     /// Waits until all expectations are met at the same time, for at most `within` of cluster time.
@@ -88,22 +88,22 @@ impl Cluster {
     ///
     /// See [`Cluster::expect`].
     pub async fn expect_within(&self, within: Duration, expectations: &str) -> Result<(), Error> {
-        self.run(&expected_within(within, expectations)).await
+        self.run(&expect_eventually_step(within, expectations)).await
     }
 }
 
-pub(crate) fn altered(user: &str, password: &str) -> String {
+pub(crate) fn alter_user_step(user: &str, password: &str) -> String {
     format!("alter-user {} password={}", quoted(user), quoted(password))
 }
 
-pub(crate) fn deleted(user: &str) -> String {
+pub(crate) fn delete_user_step(user: &str) -> String {
     format!("delete-user {}", quoted(user))
 }
 
-pub(crate) fn expected(expectations: &str) -> String {
+pub(crate) fn expect_step(expectations: &str) -> String {
     format!("expect {{\n{expectations}\n}}")
 }
 
-pub(crate) fn expected_within(within: Duration, expectations: &str) -> String {
+pub(crate) fn expect_eventually_step(within: Duration, expectations: &str) -> String {
     format!("expect-eventually within={} {{\n{expectations}\n}}", time(within))
 }

@@ -35,7 +35,7 @@ impl TopicSpec {
     }
 
     /// Returns `true` if the topic can be passed as a `--topic` argument.
-    pub(crate) fn is_plain(&self) -> bool {
+    pub(crate) fn fits_cli_argument(&self) -> bool {
         self.config.is_empty() && self.partitions >= 0 && self.replication >= 0
     }
 
@@ -48,6 +48,6 @@ impl TopicSpec {
             ("replication_factor", count(self.replication.into())),
             ("configs", JsonValue::Object(configs.collect())),
         ]);
-        api.send("/v1/topics", topic).map(drop)
+        api.post_json("/v1/topics", topic).map(drop)
     }
 }

@@ -6,28 +6,28 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::handle::{FaultHandle, FaultStatus, inject};
 use crate::api::Api;
-use crate::beside::beside;
+use crate::spawn_blocking::spawn_blocking;
 use crate::error::Error;
 use crate::ids::BrokerId;
 use crate::line::{Line, named, quoted};
-use crate::live::Live;
-use crate::waiting::{DEFAULT_DEADLINE, wait_for};
+use crate::cluster_handle::ClusterHandle;
+use crate::wait::{DEFAULT_TIMEOUT, wait_for};
 
 /// A builder for a breakpoint. It has no effect until it is armed.
 #[derive(Debug, Clone)]
 #[must_use = "a breakpoint has no effect until arm() is called"]
 pub struct BreakpointBuilder<'a> {
-    live: &'a Live,
+    handle: &'a ClusterHandle,
     line: Line,
 }
 
 impl<'a> BreakpointBuilder<'a> {
-    pub(super) fn new(live: &'a Live, point: &str) -> Self {
+    pub(super) fn new(handle: &'a ClusterHandle, point: &str) -> Self {
         // The scenario language requires a unique name for each breakpoint, which identifies it for
         // healing.
         static COUNT: AtomicU32 = AtomicU32::new(1);
         let name = format!("breakpoint-{}", COUNT.fetch_add(1, Ordering::Relaxed));
-        Self { live, line: Line::new("breakpoint").arg(&name).arg(&quoted(point)) }
+        Self { handle, line: Line::new("breakpoint").arg(&name).arg(&quoted(point)) }
     }
 
     /// Restricts the breakpoint to this node.
@@ -57,12 +57,12 @@ impl<'a> BreakpointBuilder<'a> {
     /// Returns [`Error::Refused`], which lists the valid names, if the name is unknown.
     #[track_caller]
     pub fn arm(self) -> Result<ArmedBreakpoint<'a>, Error> {
-        let fault = inject(self.live, self.line.text())?;
-        Ok(ArmedBreakpoint { api: &self.live.api, fault })
+        let fault = inject(self.handle, self.line.text())?;
+        Ok(ArmedBreakpoint { api: &self.handle.api, fault })
     }
 
     fn with(self, name: &str, value: impl Display) -> Self {
-        Self { live: self.live, line: self.line.prop(name, &value) }
+        Self { handle: self.handle, line: self.line.prop(name, &value) }
     }
 }
 
@@ -93,7 +93,7 @@ impl<'a> ArmedBreakpoint<'a> {
     /// Returns [`Error::Timeout`] after 30 seconds of real time.
     pub async fn reached(self) -> Result<(), Error> {
         let (api, id) = (self.api.clone(), self.fault.id().0);
-        beside(move || reached(&api, id)).await
+        spawn_blocking(move || reached(&api, id)).await
     }
 
     /// Blocks until the breakpoint holds at least one operation.
@@ -114,5 +114,5 @@ impl<'a> ArmedBreakpoint<'a> {
 
 fn reached(api: &Api, fault: u32) -> Result<(), Error> {
     let holds = || api.get(&format!("/v1/faults/{fault}")).is_ok_and(|it| FaultStatus::read(&it).held > 0);
-    wait_for(api, DEFAULT_DEADLINE, |_| holds().then_some(()))
+    wait_for(api, DEFAULT_TIMEOUT, |_| holds().then_some(()))
 }

@@ -8,8 +8,8 @@ use super::request::RequestRule;
 use crate::error::Error;
 use crate::ids::BrokerId;
 use crate::line::{Line, named, nodes, quoted};
-use crate::live::Live;
-use crate::must;
+use crate::cluster_handle::ClusterHandle;
+use crate::or_panic;
 
 /// The entry point for injecting, listing and healing a cluster's faults.
 ///
@@ -17,19 +17,19 @@ use crate::must;
 /// fails the test when the cluster is dropped.
 #[derive(Debug, Clone, Copy)]
 pub struct Faults<'a> {
-    pub(super) live: &'a Live,
+    pub(super) handle: &'a ClusterHandle,
 }
 
 impl<'a> Faults<'a> {
     /// Starts a rule for the requests of one API. Add filters, then call an action to inject the
     /// fault.
     pub fn on(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
-        RequestRule { live: self.live, line: Line::new("fault").arg(&api.into().name()) }
+        RequestRule { handle: self.handle, line: Line::new("fault").arg(&api.into().name()) }
     }
 
     /// Starts a rule for the requests of any API.
     pub fn on_any_request(self) -> RequestRule<'a> {
-        RequestRule { live: self.live, line: Line::new("fault") }
+        RequestRule { handle: self.handle, line: Line::new("fault") }
     }
 
     /// Injects any fault, given as a step of the scenario language such as `disk 1 full=#true`.
@@ -39,7 +39,7 @@ impl<'a> Faults<'a> {
     /// Returns [`Error::Refused`] if the fault is invalid, in which case it has no effect.
     #[track_caller]
     pub fn inject(self, step: &str) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, step)
+        inject(self.handle, step)
     }
 
     /// Moves a partition's leadership to another in-sync replica immediately.
@@ -48,7 +48,7 @@ impl<'a> Faults<'a> {
     ///
     /// Returns an error if the replica is not in the ISR or is already the leader.
     pub fn move_leader(self, topic: &str, partition: i32, to: impl Into<BrokerId>) -> Result<(), Error> {
-        self.now("move-leader", &[&named(topic, partition), &to.into().0])
+        self.run_step("move-leader", &[&named(topic, partition), &to.into().0])
     }
 
     /// Moves a group's coordinator to another broker immediately.
@@ -58,7 +58,7 @@ impl<'a> Faults<'a> {
     /// Returns an error if the group does not exist, or if the broker has no in-sync replica of the
     /// group's `__consumer_offsets` partition.
     pub fn move_coordinator(self, group: &str, to: impl Into<BrokerId>) -> Result<(), Error> {
-        self.now("move-coordinator", &[&quoted(group), &to.into().0])
+        self.run_step("move-coordinator", &[&quoted(group), &to.into().0])
     }
 
     /// Freezes a partition's ISR until the fault is healed.
@@ -68,7 +68,7 @@ impl<'a> Faults<'a> {
     /// Returns an error if the partition does not exist.
     #[track_caller]
     pub fn hold_isr(self, topic: &str, partition: i32) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, Line::new("hold-isr").arg(&named(topic, partition)).text())
+        inject(self.handle, Line::new("hold-isr").arg(&named(topic, partition)).text())
     }
 
     /// Makes the controller set a partition's ISR, regardless of what the replicas contain.
@@ -77,7 +77,7 @@ impl<'a> Faults<'a> {
     ///
     /// Returns an error if `isr` includes a broker that is not a replica, or omits the leader.
     pub fn set_isr(self, topic: &str, partition: i32, isr: &[i32]) -> Result<(), Error> {
-        self.now("set-isr", &[&named(topic, partition), &nodes(isr)])
+        self.run_step("set-isr", &[&named(topic, partition), &nodes(isr)])
     }
 
     /// Rolls a new log segment on every replica of a partition.
@@ -86,7 +86,7 @@ impl<'a> Faults<'a> {
     ///
     /// Returns an error if the partition does not exist.
     pub fn roll_now(self, topic: &str, partition: i32) -> Result<(), Error> {
-        self.now("roll", &[&named(topic, partition)])
+        self.run_step("roll", &[&named(topic, partition)])
     }
 
     /// Applies retention on every replica of a partition immediately.
@@ -95,7 +95,7 @@ impl<'a> Faults<'a> {
     ///
     /// Returns an error if the partition does not exist.
     pub fn apply_retention_now(self, topic: &str, partition: i32) -> Result<(), Error> {
-        self.now("apply-retention", &[&named(topic, partition)])
+        self.run_step("apply-retention", &[&named(topic, partition)])
     }
 
     /// Compacts all segments except the active one on every replica of a partition, regardless of
@@ -105,7 +105,7 @@ impl<'a> Faults<'a> {
     ///
     /// Returns an error if the partition does not exist or its topic is not compacted.
     pub fn compact_now(self, topic: &str, partition: i32) -> Result<(), Error> {
-        self.now("compact", &[&named(topic, partition)])
+        self.run_step("compact", &[&named(topic, partition)])
     }
 
     /// Makes a group's coordinator start a rebalance.
@@ -114,7 +114,7 @@ impl<'a> Faults<'a> {
     ///
     /// Returns an error if the group does not exist or has no members.
     pub fn force_rebalance(self, group: &str) -> Result<(), Error> {
-        self.now("force-rebalance", &[&quoted(group)])
+        self.run_step("force-rebalance", &[&quoted(group)])
     }
 
     /// Makes a group's coordinator expire a member's session. `member` is the member id or the
@@ -124,13 +124,13 @@ impl<'a> Faults<'a> {
     ///
     /// Returns an error if the group or the member does not exist.
     pub fn expire_member(self, group: &str, member: &str) -> Result<(), Error> {
-        self.now("expire-member", &[&quoted(group), &quoted(member)])
+        self.run_step("expire-member", &[&quoted(group), &quoted(member)])
     }
 
     /// Returns all injected faults, including those that have ended.
     #[track_caller]
     pub fn list(self) -> Vec<FaultStatus> {
-        must(self.live.faults())
+        or_panic(self.handle.faults())
     }
 
     /// Returns the faults that have not fired.
@@ -147,19 +147,19 @@ impl<'a> Faults<'a> {
     /// line that injected the fault.
     #[track_caller]
     pub fn assert_all_fired(self) {
-        let inert = must(self.live.inert_faults());
+        let inert = or_panic(self.handle.unfired_faults());
         assert!(inert.is_empty(), "{} faults never fired:\n  {}", inert.len(), inert.join("\n  "));
     }
 
     /// Heals all faults and releases everything that they hold.
     #[track_caller]
     pub fn heal_all(self) {
-        must(self.live.api.delete("/v1/faults"));
+        or_panic(self.handle.api.delete("/v1/faults"));
     }
 
     /// Runs a step that takes effect immediately and leaves nothing to heal.
-    fn now(self, word: &str, args: &[&dyn Display]) -> Result<(), Error> {
-        let line = args.iter().fold(Line::new(word), |line, arg| line.arg(arg));
-        self.live.api.run(line.text())
+    fn run_step(self, keyword: &str, args: &[&dyn Display]) -> Result<(), Error> {
+        let line = args.iter().fold(Line::new(keyword), |line, arg| line.arg(arg));
+        self.handle.api.run(line.text())
     }
 }

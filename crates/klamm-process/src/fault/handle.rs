@@ -6,8 +6,8 @@ use tinyjson::JsonValue;
 
 use crate::error::Error;
 use crate::json::Json as _;
-use crate::live::Live;
-use crate::must;
+use crate::cluster_handle::ClusterHandle;
+use crate::or_panic;
 
 /// The id of an injected fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -34,7 +34,7 @@ impl FaultStatus {
         let count = |name| value.at(name).number().unwrap_or_default();
         Self {
             id: FaultId(count("id").try_into().unwrap_or_default()),
-            fault: value.at("text").words(),
+            fault: value.at("text").string_or_empty(),
             armed: value.at("armed").is_true(),
             fired: count("fired").try_into().unwrap_or_default(),
             held: count("held").try_into().unwrap_or_default(),
@@ -53,7 +53,7 @@ impl fmt::Display for FaultStatus {
 #[derive(Debug, Clone, Copy)]
 #[must_use = "use the handle to check whether the fault fired or to heal it, or drop it explicitly"]
 pub struct FaultHandle<'a> {
-    live: &'a Live,
+    handle: &'a ClusterHandle,
     id: u32,
 }
 
@@ -85,17 +85,17 @@ impl FaultHandle<'_> {
     /// ended.
     #[track_caller]
     pub fn heal(self) {
-        must(self.live.heal(self.id));
+        or_panic(self.handle.heal(self.id));
     }
 
     #[track_caller]
     fn status(self) -> FaultStatus {
-        FaultStatus::read(&must(self.live.api.get(&format!("/v1/faults/{}", self.id))))
+        FaultStatus::read(&or_panic(self.handle.api.get(&format!("/v1/faults/{}", self.id))))
     }
 }
 
 /// Injects a fault given as a line of the scenario language.
 #[track_caller]
-pub(super) fn inject<'a>(live: &'a Live, line: &str) -> Result<FaultHandle<'a>, Error> {
-    Ok(FaultHandle { live, id: live.inject(line)? })
+pub(super) fn inject<'a>(handle: &'a ClusterHandle, line: &str) -> Result<FaultHandle<'a>, Error> {
+    Ok(FaultHandle { handle, id: handle.inject(line)? })
 }

@@ -21,23 +21,23 @@ use crate::cluster::Cluster;
 impl Cluster {
     /// Returns the entry point for injecting, listing and healing faults.
     pub const fn faults(&self) -> Faults<'_> {
-        Faults { live: self.live() }
+        Faults { handle: self.handle() }
     }
 
     /// Returns the network, to inject faults between nodes or between nodes and clients.
     pub const fn network(&self) -> Network<'_> {
-        Network { live: self.live() }
+        Network { handle: self.handle() }
     }
 
     /// Returns a broker or controller, to inject node faults. The first controller's id is 100 by
     /// default.
     pub const fn node(&self, id: i32) -> Node<'_> {
-        Node { live: self.live(), id }
+        Node { handle: self.handle(), id }
     }
 
     /// Starts configuring a breakpoint, which holds a node at a named point such as
     /// `after_append_before_ack`.
     pub fn breakpoint(&self, name: &str) -> BreakpointBuilder<'_> {
-        BreakpointBuilder::new(self.live(), name)
+        BreakpointBuilder::new(self.handle(), name)
     }
 }

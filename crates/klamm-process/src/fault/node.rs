@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::handle::{FaultHandle, inject};
 use crate::error::Error;
 use crate::line::{Line, time};
-use crate::live::Live;
+use crate::cluster_handle::ClusterHandle;
 use crate::node::Broker;
 
 /// The kind of invalid TLS certificate that a broker presents.
@@ -26,7 +26,7 @@ pub enum WrongCertificate {
 /// apply to the node in its current state.
 #[derive(Debug, Clone, Copy)]
 pub struct Node<'a> {
-    pub(super) live: &'a Live,
+    pub(super) handle: &'a ClusterHandle,
     pub(super) id: i32,
 }
 
@@ -41,22 +41,22 @@ impl<'a> Node<'a> {
 
     /// Resumes the node's paused process.
     pub fn resume(self) -> Result<(), Error> {
-        self.live.api.act(self.id, "resume")
+        self.handle.api.act(self.id, "resume")
     }
 
     /// Kills the node's process.
     pub fn crash(self) -> Result<(), Error> {
-        self.live.api.act(self.id, "crash")
+        self.handle.api.act(self.id, "crash")
     }
 
     /// Simulates a power loss on the node's machine.
     pub fn power_loss(self) -> Result<(), Error> {
-        self.live.api.act(self.id, "power-loss")
+        self.handle.api.act(self.id, "power-loss")
     }
 
     /// Starts the node again.
     pub fn start(self) -> Result<(), Error> {
-        self.live.api.act(self.id, "start")
+        self.handle.api.act(self.id, "start")
     }
 
     /// Adds a delay to each of the node's processing steps.
@@ -69,8 +69,8 @@ impl<'a> Node<'a> {
     /// fault removes the offset.
     #[track_caller]
     pub fn wall_clock(self, millis: i64) -> Result<FaultHandle<'a>, Error> {
-        let way = if millis < 0 { "behind" } else { "ahead" };
-        self.fault(&self.line("skew").prop(way, &time(Duration::from_millis(millis.unsigned_abs()))))
+        let direction = if millis < 0 { "behind" } else { "ahead" };
+        self.fault(&self.line("skew").prop(direction, &time(Duration::from_millis(millis.unsigned_abs()))))
     }
 
     /// Makes both of the node's clocks drift by `ppm` parts per million. A negative value slows
@@ -80,13 +80,13 @@ impl<'a> Node<'a> {
         self.fault(&self.line("drift").prop("ppm", &ppm))
     }
 
-    fn line(self, word: &str) -> Line {
-        Line::new(word).arg(&self.id)
+    fn line(self, keyword: &str) -> Line {
+        Line::new(keyword).arg(&self.id)
     }
 
     #[track_caller]
     fn fault(self, line: &Line) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, line.text())
+        inject(self.handle, line.text())
     }
 }
 
@@ -94,7 +94,7 @@ impl<'a> Node<'a> {
 impl<'a> Broker<'a> {
     /// Returns the broker as a `Node`, which offers all node faults.
     pub const fn node(&self) -> Node<'a> {
-        Node { live: self.live, id: self.id }
+        Node { handle: self.handle, id: self.id }
     }
 
     /// Pauses the broker's process, like `SIGSTOP`. When it is resumed, it acts on stale state, as
@@ -133,11 +133,11 @@ impl<'a> Broker<'a> {
     /// [`Builder::secure`](crate::Builder::secure).
     #[track_caller]
     pub fn wrong_certificate(&self, wrong: WrongCertificate) -> Result<FaultHandle<'a>, Error> {
-        let what = match wrong {
+        let keyword = match wrong {
             WrongCertificate::UnknownAuthority => "unknown-authority",
             WrongCertificate::OtherHost => "other-host",
         };
-        self.node().fault(&self.node().line("wrong-certificate").arg(&what))
+        self.node().fault(&self.node().line("wrong-certificate").arg(&keyword))
     }
 
     /// Makes the controller expire the broker's session, once.

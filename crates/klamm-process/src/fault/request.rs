@@ -5,7 +5,7 @@ use std::fmt::Display;
 use super::handle::{FaultHandle, inject};
 use crate::error::Error;
 use crate::line::Line;
-use crate::live::Live;
+use crate::cluster_handle::ClusterHandle;
 
 /// A builder for a request fault. Add filters to select requests, then call an action method to
 /// inject the fault. A request must match every filter.
@@ -17,19 +17,19 @@ use crate::live::Live;
 #[derive(Debug, Clone)]
 #[must_use = "a rule has no effect until an action is called, such as error() or drop_response()"]
 pub struct RequestRule<'a> {
-    pub(super) live: &'a Live,
+    pub(super) handle: &'a ClusterHandle,
     pub(super) line: Line,
 }
 
 impl<'a> RequestRule<'a> {
     /// Adds a filter.
     pub(super) fn with(self, name: &str, value: impl Display) -> Self {
-        Self { live: self.live, line: self.line.prop(name, &value) }
+        Self { handle: self.handle, line: self.line.prop(name, &value) }
     }
 
     /// Adds the action and injects the fault.
     #[track_caller]
     pub(super) fn then(self, name: &str, value: impl Display) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, self.line.prop(name, &value).text())
+        inject(self.handle, self.line.prop(name, &value).text())
     }
 }

@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use klamm_process::{ApiKey, Error, ErrorCode, Peer};
 
-use crate::built;
+use crate::local_binary;
 
 /// Runs a closure and returns its panic message.
-fn panic(what: impl FnOnce()) -> String {
-    *catch_unwind(AssertUnwindSafe(what)).unwrap_err().downcast::<String>().unwrap()
+fn panic_message(f: impl FnOnce()) -> String {
+    *catch_unwind(AssertUnwindSafe(f)).unwrap_err().downcast::<String>().unwrap()
 }
 
 #[test]
-fn an_order_whose_acknowledgement_is_lost_is_written_once() -> Result<(), Error> {
-    let cluster = built::cluster().topic("orders", 1, 3).start_blocking()?;
+fn idempotent_producer_writes_once_after_lost_acknowledgement() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("orders", 1, 3).start_blocking()?;
     let lost = cluster.faults().on(ApiKey::Produce).topic("orders").nth(1).close_after()?;
     cluster.run("producer shop idempotence=#true retries=5\nproduce shop book")?;
     assert_eq!((lost.fired(), lost.is_armed()), (1, false));
@@ -24,50 +24,50 @@ fn an_order_whose_acknowledgement_is_lost_is_written_once() -> Result<(), Error>
 }
 
 #[test]
-fn a_request_is_answered_with_an_error() -> Result<(), Error> {
-    let cluster = built::cluster().topic("t", 1, 3).start_blocking()?;
+fn error_fault_fails_requests_until_healed() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
     let leader = cluster.partition("t", 0)?.leader.expect("a new topic has leaders");
     let produces = cluster.faults().on(ApiKey::Produce).from_clients().to(leader);
-    let refused = produces.error(ErrorCode::NotEnoughReplicas)?;
+    let fault = produces.error(ErrorCode::NotEnoughReplicas)?;
     cluster.run("producer p acks=all retries=0\nproduce p a error=NOT_ENOUGH_REPLICAS")?;
-    refused.heal();
+    fault.heal();
     cluster.run("produce p b")
 }
 
 #[test]
-fn a_fault_that_has_to_fire_fails_its_test() -> Result<(), Error> {
-    let cluster = built::cluster().topic("t", 1, 3).faults_must_fire().start_blocking()?;
+fn unfired_fault_panics_with_faults_must_fire() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("t", 1, 3).faults_must_fire().start_blocking()?;
     let _ = cluster.faults().on(ApiKey::Produce).topic("t").drop_answer()?;
     let _ = cluster.faults().on(ApiKey::Fetch).client_id("nobody").may_not_fire().drop_request()?;
     assert!(cluster.expect("partition t-0 high-watermark=7").is_err());
-    let said = panic(|| drop(cluster));
-    assert!(said.starts_with("1 fault never fired:\n  fault 0 (Produce about t: drop the answer)"), "{said}");
-    assert!(said.contains(&format!(", injected at {}:", file!())), "{said}");
+    let message = panic_message(|| drop(cluster));
+    assert!(message.starts_with("1 fault never fired:\n  fault 0 (Produce about t: drop the answer)"), "{message}");
+    assert!(message.contains(&format!(", injected at {}:", file!())), "{message}");
     // The panic includes the last error, in case the test returned early with it.
-    assert!(said.contains("high watermark"), "{said}");
+    assert!(message.contains("high watermark"), "{message}");
     Ok(())
 }
 
 #[test]
-fn a_fault_need_not_fire_unless_that_is_asked_for() -> Result<(), Error> {
-    let cluster = built::cluster().topic("t", 1, 3).start_blocking()?;
+fn unfired_fault_is_allowed_by_default() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
     let _ = cluster.faults().on(ApiKey::Produce).topic("t").drop_answer()?;
     Ok(())
 }
 
 #[test]
-fn a_test_that_fails_already_fails_for_its_own_reason() {
-    let said = panic(|| {
-        let cluster = built::cluster().faults_must_fire().start_blocking().unwrap();
+fn unfired_fault_does_not_hide_test_panic() {
+    let message = panic_message(|| {
+        let cluster = local_binary::cluster().faults_must_fire().start_blocking().unwrap();
         let _ = cluster.faults().on_any_request().client_id("nobody").drop_answer().unwrap();
         panic!("{}", "an order is lost");
     });
-    assert_eq!(said, "an order is lost");
+    assert_eq!(message, "an order is lost");
 }
 
 #[test]
-fn nodes_and_their_network_have_faults() -> Result<(), Error> {
-    let cluster = built::cluster().topic("t", 1, 3).start_blocking()?;
+fn node_and_network_faults_can_be_injected_and_healed() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
     let cut = cluster.network().cut(3, Peer::Anyone)?;
     cluster.clock().advance(Duration::from_secs(35));
     cluster.expect_within(Duration::from_secs(10), "partition t-0 isr=\"1,2\"")?;
@@ -84,9 +84,9 @@ fn nodes_and_their_network_have_faults() -> Result<(), Error> {
 }
 
 #[test]
-fn a_proxy_stands_before_a_cluster_that_is_there() -> Result<(), Error> {
-    let cluster = built::cluster().topic("t", 1, 3).start_blocking()?;
-    let proxy = built::cluster().upstream(cluster.bootstrap_servers()).start_blocking()?;
+fn proxy_injects_faults_in_front_of_existing_cluster() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
+    let proxy = local_binary::cluster().upstream(cluster.bootstrap_servers()).start_blocking()?;
     assert_ne!(proxy.bootstrap_servers(), cluster.bootstrap_servers());
     assert_eq!(proxy.partition("t", 0)?.leader, cluster.partition("t", 0)?.leader);
     let lost = proxy.faults().on(ApiKey::Produce).drop_answer()?;
@@ -96,8 +96,8 @@ fn a_proxy_stands_before_a_cluster_that_is_there() -> Result<(), Error> {
 }
 
 #[test]
-fn a_breakpoint_holds_a_node() -> Result<(), Error> {
-    let cluster = built::cluster().topic("t", 1, 3).start_blocking()?;
+fn breakpoint_holds_request_until_released() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
     let held = cluster.breakpoint("after_append_before_ack").partition("t", 0).arm()?;
     let _ = cluster.breakpoint("coordinator_loading").arm()?;
     cluster.run("producer p\nsend p a")?;

@@ -1,13 +1,13 @@
 //! Integration tests that start real klamm processes.
 #![expect(clippy::unwrap_used, reason = "tests and their helpers may unwrap")]
 
-mod awaiting;
-mod built;
+mod async_api;
+mod local_binary;
 mod faults;
-mod first;
+mod basics;
 mod install;
-mod looking;
+mod inspect;
 mod process;
 mod report;
-mod secured;
-mod wrong;
+mod security;
+mod errors;

@@ -8,15 +8,15 @@ use std::process::{Command, Output};
 use klamm_process::Error;
 use klamm_tests::{PATIENCE, serve, wait_until};
 
-use crate::built;
+use crate::local_binary;
 
 /// The environment variable that marks a test as running in another test's subprocess.
-const INNER: &str = "KLAMM_TEST_INNER";
+const SUBPROCESS_VAR: &str = "KLAMM_TEST_INNER";
 
 /// Returns a command that runs one test of this crate in a subprocess.
-pub(crate) fn alone(test: &str) -> Command {
+pub(crate) fn test_subprocess(test: &str) -> Command {
     let mut run = Command::new(std::env::current_exe().unwrap());
-    run.args(["--exact", test, "--nocapture"]).env(INNER, "1");
+    run.args(["--exact", test, "--nocapture"]).env(SUBPROCESS_VAR, "1");
     run.env("KLAMM_BINARY", serve::binary().unwrap());
     for variable in ["CI", "KLAMM_REPORT", "KLAMM_REPORT_DIR"] {
         run.env_remove(variable);
@@ -25,12 +25,12 @@ pub(crate) fn alone(test: &str) -> Command {
 }
 
 /// Returns `true` if this test runs in another test's subprocess.
-pub(crate) fn is_alone() -> bool {
-    std::env::var_os(INNER).is_some()
+pub(crate) fn is_subprocess() -> bool {
+    std::env::var_os(SUBPROCESS_VAR).is_some()
 }
 
 /// Returns a process's stdout followed by its stderr.
-pub(crate) fn said(output: &Output) -> String {
+pub(crate) fn printed(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr)
 }
 
@@ -39,8 +39,8 @@ fn is_open(address: &str) -> bool {
 }
 
 #[test]
-fn a_cluster_ends_with_its_owner() -> Result<(), Error> {
-    let cluster = built::cluster().brokers(1).start_blocking()?;
+fn dropping_cluster_stops_process() -> Result<(), Error> {
+    let cluster = local_binary::cluster().brokers(1).start_blocking()?;
     let address = cluster.bootstrap_servers();
     assert!(is_open(&address));
     drop(cluster);
@@ -50,8 +50,8 @@ fn a_cluster_ends_with_its_owner() -> Result<(), Error> {
 
 #[test]
 fn a_process_that_dies() -> Result<(), Error> {
-    let cluster = built::cluster().brokers(1).start_blocking()?;
-    if is_alone() {
+    let cluster = local_binary::cluster().brokers(1).start_blocking()?;
+    if is_subprocess() {
         std::fs::write("address", cluster.bootstrap_servers()).unwrap();
         std::process::abort();
     }
@@ -59,18 +59,18 @@ fn a_process_that_dies() -> Result<(), Error> {
 }
 
 #[test]
-fn a_test_that_is_killed_leaves_no_process() {
+fn klamm_process_exits_when_test_process_aborts() {
     let home = tempfile::tempdir().unwrap();
-    let output = alone("process::a_process_that_dies").current_dir(home.path()).output().unwrap();
-    assert!(!output.status.success(), "{}", said(&output));
+    let output = test_subprocess("process::a_process_that_dies").current_dir(home.path()).output().unwrap();
+    assert!(!output.status.success(), "{}", printed(&output));
     let address = std::fs::read_to_string(home.path().join("address")).unwrap();
     assert_eq!(wait_until(PATIENCE, || (!is_open(&address)).then_some(())), Some(()));
 }
 
 #[test]
 fn a_process_that_is_killed() -> Result<(), Error> {
-    let cluster = built::cluster().topic("t", 1, 3).start_blocking()?;
-    if is_alone() {
+    let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
+    if is_subprocess() {
         let pid = std::fs::read_to_string("pid").unwrap();
         assert!(Command::new("kill").args(["-9", pid.trim()]).status().unwrap().success());
         cluster.clock().pause();
@@ -79,16 +79,16 @@ fn a_process_that_is_killed() -> Result<(), Error> {
 }
 
 #[test]
-fn a_process_that_is_gone_is_told() {
+fn killed_klamm_process_is_reported_at_callers_location() {
     let home = tempfile::tempdir().unwrap();
     let program = home.path().join("klamm");
     let script = format!("#!/bin/sh\necho $$ > pid\nexec {} \"$@\"\n", serve::binary().unwrap().display());
     std::fs::write(&program, script).unwrap();
     std::fs::set_permissions(&program, Permissions::from_mode(0o700)).unwrap();
-    let mut test = alone("process::a_process_that_is_killed");
+    let mut test = test_subprocess("process::a_process_that_is_killed");
     let output = test.env("KLAMM_BINARY", program).current_dir(home.path()).output().unwrap();
-    let said = said(&output);
-    assert_eq!(output.status.code(), Some(101), "{said}");
-    assert!(said.contains("no longer running: its process exited with signal: 9"), "{said}");
-    assert!(said.contains(&format!("panicked at {}:", file!())), "{said}");
+    let printed = printed(&output);
+    assert_eq!(output.status.code(), Some(101), "{printed}");
+    assert!(printed.contains("no longer running: its process exited with signal: 9"), "{printed}");
+    assert!(printed.contains(&format!("panicked at {}:", file!())), "{printed}");
 }

@@ -5,9 +5,9 @@ use std::fmt;
 
 use tinyjson::JsonValue;
 
-use super::{GroupStatus, NodeStatus, PartitionStatus, node, place};
+use super::{GroupStatus, NodeStatus, PartitionStatus, node, topic_partition};
 use crate::ids::{NodeId, TopicPartition};
-use crate::json::{Json as _, sorted};
+use crate::json::{Json as _, collect_map};
 
 /// A snapshot of a cluster's nodes, partitions and groups. Its `Display` output is a human-readable
 /// summary.
@@ -26,14 +26,14 @@ impl World {
     pub(crate) fn read(value: &JsonValue) -> Self {
         let cluster = value.at("cluster");
         let partitions =
-            value.at("topics").each().iter().flat_map(|topic| topic.at("partitions").each().iter());
-        let group = |group: &JsonValue| (group.at("id").words(), GroupStatus::read(group));
+            value.at("topics").elements().iter().flat_map(|topic| topic.at("partitions").elements().iter());
+        let group = |group: &JsonValue| (group.at("id").string_or_empty(), GroupStatus::read(group));
         Self {
             active_controller: node(cluster.at("active_controller")),
             ready: cluster.at("ready").is_true(),
-            nodes: cluster.at("nodes").each().iter().map(NodeStatus::read).collect(),
-            partitions: partitions.map(|at| (place(at), PartitionStatus::read(at))).collect(),
-            groups: sorted(value.at("groups").each().iter().map(group)),
+            nodes: cluster.at("nodes").elements().iter().map(NodeStatus::read).collect(),
+            partitions: partitions.map(|at| (topic_partition(at), PartitionStatus::read(at))).collect(),
+            groups: collect_map(value.at("groups").elements().iter().map(group)),
             connections: value
                 .at("connections")
                 .number()
@@ -44,15 +44,15 @@ impl World {
 
     /// Returns a partition's status, or `None` if it does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {
-        let is_meant = |at: &TopicPartition| at.topic == topic && at.partition == partition;
-        self.partitions.iter().find(|(at, _)| is_meant(at)).map(|(_, status)| status.clone())
+        let is_match = |topic_partition: &TopicPartition| topic_partition.topic == topic && topic_partition.partition == partition;
+        self.partitions.iter().find(|(topic_partition, _)| is_match(topic_partition)).map(|(_, status)| status.clone())
     }
 
     /// Returns the partition count of every topic, including Kafka's internal topics.
     pub fn topics(&self) -> BTreeMap<String, i32> {
         let mut topics = BTreeMap::new();
-        for (at, _) in &self.partitions {
-            *topics.entry(at.topic.clone()).or_default() += 1;
+        for (topic_partition, _) in &self.partitions {
+            *topics.entry(topic_partition.topic.clone()).or_default() += 1;
         }
         topics
     }
@@ -94,8 +94,8 @@ impl fmt::Display for World {
         for node in &self.nodes {
             writeln!(f, "{} {}  {}", node.role, node.node, node.state)?;
         }
-        for (at, partition) in self.partitions.iter().filter(|(at, _)| !at.topic.starts_with("__")) {
-            writeln!(f, "{at}  {partition}")?;
+        for (topic_partition, partition) in self.partitions.iter().filter(|(topic_partition, _)| !topic_partition.topic.starts_with("__")) {
+            writeln!(f, "{topic_partition}  {partition}")?;
         }
         for (id, GroupStatus { group, .. }) in &self.groups {
             let members = group.members.len();

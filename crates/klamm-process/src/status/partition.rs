@@ -7,7 +7,7 @@ use tinyjson::JsonValue;
 
 use super::{node, offset};
 use crate::ids::NodeId;
-use crate::json::{Json as _, sorted};
+use crate::json::{Json as _, collect_map};
 
 /// The status of a partition, as seen by the controller and by each replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -48,16 +48,16 @@ pub struct ReplicaStatus {
 
 impl PartitionStatus {
     pub(crate) fn read(value: &JsonValue) -> Self {
-        let nodes = |value: &JsonValue| value.each().iter().filter_map(node).collect();
+        let nodes = |value: &JsonValue| value.elements().iter().filter_map(node).collect();
         let log = |log: &JsonValue| Some((node(log.at("broker"))?, ReplicaStatus::read(log)));
         Self {
             leader: node(value.at("leader")),
-            leader_epoch: value.at("leader_epoch").id(),
-            partition_epoch: value.at("partition_epoch").id(),
+            leader_epoch: value.at("leader_epoch").int_or_minus_one(),
+            partition_epoch: value.at("partition_epoch").int_or_minus_one(),
             replicas: nodes(value.at("replicas")),
             isr: nodes(value.at("isr")),
             elr: nodes(value.at("elr")),
-            logs: sorted(value.at("logs").each().iter().filter_map(log)),
+            logs: collect_map(value.at("logs").elements().iter().filter_map(log)),
         }
     }
 
@@ -85,7 +85,7 @@ impl PartitionStatus {
 impl ReplicaStatus {
     fn read(value: &JsonValue) -> Self {
         Self {
-            leader_epoch: value.at("leader_epoch").id(),
+            leader_epoch: value.at("leader_epoch").int_or_minus_one(),
             log_start: offset(value.at("log_start")),
             log_end: offset(value.at("log_end")),
             high_watermark: offset(value.at("high_watermark")),

@@ -1,14 +1,14 @@
 //! Methods that inspect a cluster.
 
-use crate::api::part;
+use crate::api::path_segment;
 use crate::cluster::Cluster;
 use crate::error::Error;
 use crate::json::Json as _;
-use crate::must;
-use crate::see::{PartitionStatus, StoredRecord, World};
+use crate::or_panic;
+use crate::status::{PartitionStatus, StoredRecord, World};
 
 /// The number of records to fetch per request.
-const PAGE: usize = 1_000;
+const PAGE_SIZE: usize = 1_000;
 
 impl Cluster {
     /// Returns a partition's state: the leader, epochs and ISR according to the controller, and the
@@ -18,7 +18,7 @@ impl Cluster {
     ///
     /// Returns [`Error::NoPartition`] if the partition does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Result<PartitionStatus, Error> {
-        let found = self.live().api.get(&partition_path(topic, partition));
+        let found = self.handle().api.get(&partition_path(topic, partition));
         Ok(PartitionStatus::read(&found.map_err(|error| no_partition(error, topic, partition))?))
     }
 
@@ -33,11 +33,11 @@ impl Cluster {
         let (path, mut all) = (partition_path(topic, partition), Vec::<StoredRecord>::new());
         loop {
             let from = all.last().map_or(0, |last| last.offset + 1);
-            let page = self.live().api.get(&format!("{path}/records?from={from}&limit={PAGE}"));
+            let page = self.handle().api.get(&format!("{path}/records?from={from}&limit={PAGE_SIZE}"));
             let page = page.map_err(|error| no_partition(error, topic, partition))?;
-            let page = page.each();
+            let page = page.elements();
             all.extend(page.iter().map(StoredRecord::read));
-            if page.len() < PAGE {
+            if page.len() < PAGE_SIZE {
                 return Ok(all);
             }
         }
@@ -53,7 +53,7 @@ impl Cluster {
     /// Returns [`Error::Refused`] if the name or a tag is unknown. The message suggests a similar
     /// name or lists the valid tags.
     pub fn metric(&self, name: &str) -> Result<f64, Error> {
-        let metric = self.live().api.get(&format!("/v1/metrics/{}", part(name)))?;
+        let metric = self.handle().api.get(&format!("/v1/metrics/{}", path_segment(name)))?;
         Ok(metric.at("value").get().copied().unwrap_or_default())
     }
 
@@ -66,12 +66,12 @@ impl Cluster {
     /// Returns a snapshot of the cluster.
     #[track_caller]
     pub fn snapshot(&self) -> World {
-        must(self.live().api.world())
+        or_panic(self.handle().api.world())
     }
 }
 
 fn partition_path(topic: &str, partition: i32) -> String {
-    format!("/v1/topics/{}/partitions/{partition}", part(topic))
+    format!("/v1/topics/{}/partitions/{partition}", path_segment(topic))
 }
 
 fn no_partition(error: Error, topic: &str, partition: i32) -> Error {

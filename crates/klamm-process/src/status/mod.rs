@@ -21,8 +21,8 @@ fn node(value: &JsonValue) -> Option<NodeId> {
     Some(NodeId(value.number()?.try_into().ok()?))
 }
 
-fn place(value: &JsonValue) -> TopicPartition {
-    TopicPartition::new(value.at("topic").words(), value.at("partition").id())
+fn topic_partition(value: &JsonValue) -> TopicPartition {
+    TopicPartition::new(value.at("topic").string_or_empty(), value.at("partition").int_or_minus_one())
 }
 
 /// Returns an offset, or -1 if it is missing.

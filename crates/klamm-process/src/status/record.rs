@@ -25,7 +25,7 @@ impl StoredRecord {
     pub(crate) fn read(value: &JsonValue) -> Self {
         Self {
             offset: offset(value.at("offset")),
-            leader_epoch: value.at("leader_epoch").id(),
+            leader_epoch: value.at("leader_epoch").int_or_minus_one(),
             control: value.at("control").is_true(),
             key: bytes(value.at("key"), value.at("key_base64")),
             value: bytes(value.at("value"), value.at("value_base64")),
@@ -36,7 +36,7 @@ impl StoredRecord {
 /// Returns the bytes of a key or value. The API sends them as a string, and also as base64 if they
 /// are not valid UTF-8.
 fn bytes(text: &JsonValue, encoded: &JsonValue) -> Option<Vec<u8>> {
-    encoded.text().and_then(base64::decode).or_else(|| Some(text.text()?.as_bytes().to_vec()))
+    encoded.as_text().and_then(base64::decode).or_else(|| Some(text.as_text()?.as_bytes().to_vec()))
 }
 
 #[cfg(test)]
@@ -44,7 +44,7 @@ mod tests {
     use super::StoredRecord;
 
     #[test]
-    fn a_value_is_text_or_bytes_or_nothing() {
+    fn value_is_read_from_string_base64_or_null() {
         let read = |text: &str| StoredRecord::read(&text.parse().unwrap()).value;
         assert_eq!(read(r#"{ "value": "a book" }"#).as_deref(), Some(&b"a book"[..]));
         assert_eq!(read(r#"{ "value": "\ufffd", "value_base64": "/wA=" }"#), Some(vec![255, 0]));

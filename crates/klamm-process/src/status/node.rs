@@ -49,14 +49,14 @@ pub enum NodeState {
 impl NodeStatus {
     pub(crate) fn read(value: &JsonValue) -> Self {
         Self {
-            node: NodeId(value.at("id").id()),
-            role: if value.at("role").text() == Some("controller") {
+            node: NodeId(value.at("id").int_or_minus_one()),
+            role: if value.at("role").as_text() == Some("controller") {
                 NodeRole::Controller
             } else {
                 NodeRole::Broker
             },
             up: value.at("up").is_true(),
-            state: match value.at("state").text() {
+            state: match value.at("state").as_text() {
                 Some("down") => NodeState::Down,
                 Some("paused") => NodeState::Paused,
                 Some("waiting") => NodeState::Waiting,

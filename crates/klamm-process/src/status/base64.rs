@@ -28,7 +28,7 @@ mod tests {
     use super::decode;
 
     #[test]
-    fn reads_what_rfc_4648_shows() {
+    fn decodes_rfc_4648_test_vectors() {
         for (text, bytes) in [("", ""), ("Zg==", "f"), ("Zm8=", "fo"), ("Zm9v", "foo"), ("Zm9vYmE=", "fooba")]
         {
             assert_eq!(decode(text).as_deref(), Some(bytes.as_bytes()), "{text}");

@@ -3,16 +3,16 @@
 use std::time::{Duration, Instant};
 
 use crate::api::Api;
-use crate::beside::beside;
+use crate::spawn_blocking::spawn_blocking;
 use crate::cluster::Cluster;
 use crate::error::Error;
 use crate::ids::{BrokerId, NodeId};
-use crate::see::World;
+use crate::status::World;
 
 /// The timeout of [`Cluster::wait_until`].
-pub(crate) const DEFAULT_DEADLINE: Duration = Duration::from_secs(30);
+pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The interval at which a condition is polled.
-const PAUSE: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 impl Cluster {
     /// Waits until `condition` returns `true` for a snapshot of the cluster. The condition is
@@ -22,7 +22,7 @@ impl Cluster {
     ///
     /// Returns [`Error::Timeout`] after 30 seconds of real time.
     pub async fn wait_until(&self, condition: impl FnMut(&World) -> bool) -> Result<(), Error> {
-        self.wait_until_for(DEFAULT_DEADLINE, condition).await
+        self.wait_until_for(DEFAULT_TIMEOUT, condition).await
     }
 
     /// Like [`Cluster::wait_until`], with a custom timeout in real time.
@@ -32,30 +32,30 @@ impl Cluster {
     /// Returns [`Error::Timeout`] if the timeout expires.
     pub async fn wait_until_for(
         &self,
-        deadline: Duration,
+        timeout: Duration,
         mut condition: impl FnMut(&World) -> bool,
     ) -> Result<(), Error> {
-        self.wait_for(deadline, |world| condition(world).then_some(())).await
+        self.wait_for(timeout, |world| condition(world).then_some(())).await
     }
 
     async fn wait_for<T>(
         &self,
-        deadline: Duration,
-        mut look: impl FnMut(&World) -> Option<T>,
+        timeout: Duration,
+        mut check: impl FnMut(&World) -> Option<T>,
     ) -> Result<T, Error> {
-        let until = Deadline::after(deadline);
+        let until = Deadline::after(timeout);
         let mut pause = Duration::ZERO;
         loop {
-            let api = self.live().api.clone();
+            let api = self.handle().api.clone();
             let next = move || {
                 std::thread::sleep(pause);
                 api.world()
             };
-            let world = beside(next).await?;
-            if let Some(ended) = until.judge(&self.live().api, &world, look(&world)) {
-                return ended;
+            let world = spawn_blocking(next).await?;
+            if let Some(result) = until.outcome(&self.handle().api, &world, check(&world)) {
+                return result;
             }
-            pause = PAUSE;
+            pause = POLL_INTERVAL;
         }
     }
 
@@ -76,7 +76,7 @@ impl Cluster {
         partition: i32,
         old: impl Into<BrokerId>,
     ) -> Result<NodeId, Error> {
-        self.wait_for_new_leader_for(DEFAULT_DEADLINE, topic, partition, old).await
+        self.wait_for_new_leader_for(DEFAULT_TIMEOUT, topic, partition, old).await
     }
 
     /// Like [`Cluster::wait_for_new_leader`], with a custom timeout in real time.
@@ -86,17 +86,17 @@ impl Cluster {
     /// See [`Cluster::wait_for_new_leader`].
     pub async fn wait_for_new_leader_for(
         &self,
-        deadline: Duration,
+        timeout: Duration,
         topic: &str,
         partition: i32,
         old: impl Into<BrokerId>,
     ) -> Result<NodeId, Error> {
-        let old = self.known(topic, partition, old)?;
-        self.wait_for(deadline, |world| new_leader(world, topic, partition, old)).await
+        let old = self.validate_broker_and_partition(topic, partition, old)?;
+        self.wait_for(timeout, |world| new_leader(world, topic, partition, old)).await
     }
 
     /// Checks that the broker and the partition exist, and returns the broker's id.
-    pub(crate) fn known(
+    pub(crate) fn validate_broker_and_partition(
         &self,
         topic: &str,
         partition: i32,
@@ -117,16 +117,16 @@ pub(crate) fn new_leader(world: &World, topic: &str, partition: i32, old: NodeId
 /// The blocking counterpart of [`Cluster::wait_until_for`].
 pub(crate) fn wait_for<T>(
     api: &Api,
-    deadline: Duration,
-    mut look: impl FnMut(&World) -> Option<T>,
+    timeout: Duration,
+    mut check: impl FnMut(&World) -> Option<T>,
 ) -> Result<T, Error> {
-    let until = Deadline::after(deadline);
+    let until = Deadline::after(timeout);
     loop {
         let world = api.world()?;
-        if let Some(ended) = until.judge(api, &world, look(&world)) {
-            return ended;
+        if let Some(result) = until.outcome(api, &world, check(&world)) {
+            return result;
         }
-        std::thread::sleep(PAUSE);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -142,8 +142,8 @@ impl Deadline {
     }
 
     /// Returns the result of the wait, or `None` if it should continue.
-    fn judge<T>(&self, api: &Api, world: &World, found: Option<T>) -> Option<Result<T, Error>> {
-        let late = || api.failed(Error::Timeout { after: self.after, state: world.to_string() });
-        found.map(Ok).or_else(|| (Instant::now() >= self.end).then(|| Err(late())))
+    fn outcome<T>(&self, api: &Api, world: &World, found: Option<T>) -> Option<Result<T, Error>> {
+        let timeout_error = || api.record_error(Error::Timeout { after: self.after, state: world.to_string() });
+        found.map(Ok).or_else(|| (Instant::now() >= self.end).then(|| Err(timeout_error())))
     }
 }

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use tinyjson::JsonValue;
 
-use super::{offset, place};
+use super::{offset, topic_partition};
 use crate::ids::{NodeId, TopicPartition};
-use crate::json::{Json as _, sorted};
+use crate::json::{Json as _, collect_map};
 
 /// A group and its coordinator.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -40,20 +40,20 @@ pub struct GroupView {
 
 impl GroupStatus {
     pub(crate) fn read(value: &JsonValue) -> Self {
-        let members = || value.at("members").each().iter().map(|member| (member.at("id").words(), member));
+        let members = || value.at("members").elements().iter().map(|member| (member.at("id").string_or_empty(), member));
         let assigned =
-            |member: &JsonValue| member.at("assigned").each().iter().map(place).collect::<Vec<_>>();
-        let offsets = value.at("offsets").each().iter();
+            |member: &JsonValue| member.at("assigned").elements().iter().map(topic_partition).collect::<Vec<_>>();
+        let offsets = value.at("offsets").elements().iter();
         Self {
-            coordinator: NodeId(value.at("coordinator").id()),
+            coordinator: NodeId(value.at("coordinator").int_or_minus_one()),
             group: GroupView {
-                kind: value.at("kind").words(),
-                state: value.at("state").words(),
-                generation: value.at("generation").id(),
-                protocol: value.at("protocol").text().map(str::to_owned),
-                members: sorted(members().map(|(id, member)| (id, member.at("client_id").words()))),
-                assigned: sorted(members().map(|(id, member)| (id, assigned(member)))),
-                offsets: sorted(offsets.map(|at| (place(at), offset(at.at("offset"))))),
+                kind: value.at("kind").string_or_empty(),
+                state: value.at("state").string_or_empty(),
+                generation: value.at("generation").int_or_minus_one(),
+                protocol: value.at("protocol").as_text().map(str::to_owned),
+                members: collect_map(members().map(|(id, member)| (id, member.at("client_id").string_or_empty()))),
+                assigned: collect_map(members().map(|(id, member)| (id, assigned(member)))),
+                offsets: collect_map(offsets.map(|at| (topic_partition(at), offset(at.at("offset"))))),
             },
         }
     }

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use klamm_process::{Error, NodeId};
 
-use crate::built;
+use crate::local_binary;
 
 #[test]
-fn orders_survive_the_loss_of_a_leader() -> Result<(), Error> {
-    let cluster = built::cluster().topic("orders", 6, 3).start_blocking()?;
+fn leader_crash_fails_over_and_recovers() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("orders", 6, 3).start_blocking()?;
     assert_eq!(cluster.bootstrap_servers().split(',').count(), 3);
     let leader = cluster.partition("orders", 0)?.leader.expect("a new topic has leaders");
     cluster.broker(leader)?.crash()?;
@@ -22,8 +22,8 @@ fn orders_survive_the_loss_of_a_leader() -> Result<(), Error> {
 }
 
 #[test]
-fn the_words_of_scenarios_are_carried_out() -> Result<(), Error> {
-    let cluster = built::cluster().topic("t", 1, 3).config("min.insync.replicas", "2").start_blocking()?;
+fn scenario_steps_and_expectations_run() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("t", 1, 3).config("min.insync.replicas", "2").start_blocking()?;
     cluster.run("producer p acks=all\nproduce p a b\nsettle")?;
     cluster.expect("log 1 \"a@0\" \"b@0\"\npartition t-0 isr=\"1,2,3\"")?;
     cluster.run("crash 3\nadvance 10s")?;
@@ -33,8 +33,8 @@ fn the_words_of_scenarios_are_carried_out() -> Result<(), Error> {
 }
 
 #[test]
-fn a_clock_is_in_its_owners_hands() -> Result<(), Error> {
-    let cluster = built::cluster().brokers(1).start_blocking()?;
+fn clock_can_be_paused_advanced_and_scaled() -> Result<(), Error> {
+    let cluster = local_binary::cluster().brokers(1).start_blocking()?;
     let clock = cluster.clock();
     clock.pause();
     let before = clock.elapsed();
@@ -46,8 +46,8 @@ fn a_clock_is_in_its_owners_hands() -> Result<(), Error> {
 }
 
 #[test]
-fn controllers_are_nodes_too() -> Result<(), Error> {
-    let cluster = built::cluster().controllers(3).start_blocking()?;
+fn active_controller_crash_fails_over() -> Result<(), Error> {
+    let cluster = local_binary::cluster().controllers(3).start_blocking()?;
     let active = cluster.active_controller().expect("a ready cluster has an active controller");
     cluster.controller(active)?.crash()?;
     cluster.clock().advance(Duration::from_secs(10));

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use klamm_process::Error;
 
-use crate::built;
+use crate::local_binary;
 
 #[test]
-fn what_is_not_there_is_told_with_what_is() -> Result<(), Error> {
-    let cluster = built::cluster().topic("orders", 2, 3).start_blocking()?;
+fn not_found_errors_include_hints() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("orders", 2, 3).start_blocking()?;
     let error = cluster.partition("order", 0).unwrap_err();
     assert_eq!(error.name(), "UNKNOWN_TOPIC_OR_PARTITION");
     assert!(
@@ -31,20 +31,20 @@ fn what_is_not_there_is_told_with_what_is() -> Result<(), Error> {
 }
 
 #[test]
-fn an_expectation_that_fails_says_what_there_is() -> Result<(), Error> {
-    let cluster = built::cluster().topic("t", 1, 3).start_blocking()?;
+fn failed_expectation_shows_actual_state() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
     cluster.run("producer p\nproduce p a")?;
     let error = cluster.expect("partition t-0 log-end=7").unwrap_err();
-    let Error::Failed(said) = &error else { panic!("{error:?}") };
-    assert!(said.contains('7') && said.contains("actual"), "{said}");
+    let Error::Failed(message) = &error else { panic!("{error:?}") };
+    assert!(message.contains('7') && message.contains("actual"), "{message}");
     let error = cluster.wait_until_for(Duration::ZERO, |_| false).unwrap_err();
     assert!(error.to_string().contains("log end 1  high watermark 1"), "{error}");
     Ok(())
 }
 
 #[test]
-fn a_start_that_cannot_be_says_why() {
-    let error = built::cluster().config("min.insync.replica", "2").start_blocking().unwrap_err();
+fn startup_error_includes_reason() {
+    let error = local_binary::cluster().config("min.insync.replica", "2").start_blocking().unwrap_err();
     assert!(error.to_string().contains("did you mean min.insync.replicas?"), "{error}");
     assert_eq!(error.name(), "START_FAILED");
 }

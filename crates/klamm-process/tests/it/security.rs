@@ -2,12 +2,12 @@
 
 use klamm_process::{Error, SecurityProtocol};
 
-use crate::built;
+use crate::local_binary;
 
 #[test]
-fn a_user_is_told_how_to_connect() -> Result<(), Error> {
+fn client_config_returns_sasl_and_tls_settings() -> Result<(), Error> {
     let cluster =
-        built::cluster().secure(SecurityProtocol::SaslSsl).user("alice", "secret").start_blocking()?;
+        local_binary::cluster().secure(SecurityProtocol::SaslSsl).user("alice", "secret").start_blocking()?;
     let config = cluster.client_config("alice")?;
     assert_eq!(config["bootstrap.servers"], cluster.bootstrap_servers());
     assert_eq!(config["security.protocol"], "SASL_SSL");

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use klamm_process::Error;
 
-use crate::built;
+use crate::local_binary;
 
 struct Parked(Thread);
 
@@ -20,11 +20,11 @@ impl Wake for Parked {
 
 /// A minimal executor. The `Send` bound checks that the future also works on multi-threaded
 /// runtimes.
-fn run<T>(what: impl Future<Output = T> + Send) -> T {
+fn block_on<T>(future: impl Future<Output = T> + Send) -> T {
     let waker = Waker::from(Arc::new(Parked(std::thread::current())));
-    let mut what = pin!(what);
+    let mut future = pin!(future);
     loop {
-        match what.as_mut().poll(&mut Context::from_waker(&waker)) {
+        match future.as_mut().poll(&mut Context::from_waker(&waker)) {
             Poll::Ready(result) => return result,
             Poll::Pending => std::thread::park(),
         }
@@ -32,9 +32,9 @@ fn run<T>(what: impl Future<Output = T> + Send) -> T {
 }
 
 #[test]
-fn a_cluster_needs_no_runtime_of_its_own() -> Result<(), Error> {
-    run(async {
-        let cluster = built::cluster().topic("orders", 1, 3).start().await?;
+fn async_api_works_on_any_executor() -> Result<(), Error> {
+    block_on(async {
+        let cluster = local_binary::cluster().topic("orders", 1, 3).start().await?;
         let leader = cluster.partition("orders", 0)?.leader.expect("a new topic has leaders");
         cluster.broker(leader)?.crash().await?;
         cluster.clock().advance(Duration::from_secs(10));

@@ -2,12 +2,12 @@
 
 use klamm_process::{Error, NodeRole, TopicPartition, TopicSpec};
 
-use crate::built;
+use crate::local_binary;
 
 #[test]
-fn topics_groups_and_metrics_are_there_to_see() -> Result<(), Error> {
+fn snapshot_shows_topics_nodes_and_groups() -> Result<(), Error> {
     let accounts = TopicSpec::new("accounts", 1, 3).config("cleanup.policy", "compact");
-    let cluster = built::cluster().topic("orders", 2, 3).topic_spec(accounts).start_blocking()?;
+    let cluster = local_binary::cluster().topic("orders", 2, 3).topic_spec(accounts).start_blocking()?;
     cluster.create_topic("late", 1, 1)?;
     // The first rebalance starts three seconds after the first member joins.
     cluster.clock().scale(1_000.0);
@@ -29,8 +29,8 @@ fn topics_groups_and_metrics_are_there_to_see() -> Result<(), Error> {
 }
 
 #[test]
-fn a_long_log_is_read_to_its_end() -> Result<(), Error> {
-    let cluster = built::cluster().topic("t", 1, 1).start_blocking()?;
+fn records_reads_all_pages_of_a_long_log() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("t", 1, 1).start_blocking()?;
     cluster.run("producer p\nproduce p count=2100 batch=#true")?;
     let records = cluster.records("t", 0)?;
     assert!(records.iter().map(|record| record.offset).eq(0..2_100));

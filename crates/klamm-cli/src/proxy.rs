@@ -62,7 +62,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let mut shutdown = ShutdownSignal::install(parent)?;
     log_to_stderr();
     let settings = ProxySettings {
-        access: security(arguments.command_config.as_deref())?,
+        security: security(arguments.command_config.as_deref())?,
         upstream: arguments.upstream,
         host: arguments.host,
         advertise: arguments.advertise,

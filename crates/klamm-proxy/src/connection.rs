@@ -20,72 +20,72 @@ use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedWriteHalf;
 use tokio::time::sleep;
 
-use crate::doors::Role;
-use crate::faults::Way;
-use crate::frames::{Broken, Header, Reader, send};
+use crate::listeners::Role;
+use crate::faults::Delivery;
+use crate::frames::{ReadError, Header, FrameReader, send};
 use crate::proxy::Shared;
 use crate::{upstream, versions};
 
 /// The reason that a connection ended.
 #[derive(Debug)]
-enum End {
+enum Disconnect {
     /// A peer or a fault closed it.
     Closed,
     /// An unrecoverable protocol error.
-    Wrong(String),
+    ProtocolError(String),
 }
 
-impl From<Broken> for End {
-    fn from(error: Broken) -> Self {
+impl From<ReadError> for Disconnect {
+    fn from(error: ReadError) -> Self {
         match error {
-            Broken::Frame(error) => Self::Wrong(error.to_string()),
-            Broken::Socket(_) => Self::Closed,
+            ReadError::Frame(error) => Self::ProtocolError(error.to_string()),
+            ReadError::Socket(_) => Self::Closed,
         }
     }
 }
 
-impl From<std::io::Error> for End {
+impl From<std::io::Error> for Disconnect {
     fn from(_: std::io::Error) -> Self {
         Self::Closed
     }
 }
 
 /// Proxies a client that connected to a node's listener, until either side disconnects.
-pub(crate) async fn run(shared: Arc<Shared>, place: (Role, NodeId), client: TcpStream, peer: SocketAddr) {
-    let Some(target) = shared.doors.target(place) else { return };
-    let broker = match upstream::connect(&target, &shared.access).await {
+pub(crate) async fn run(shared: Arc<Shared>, node_key: (Role, NodeId), client: TcpStream, peer: SocketAddr) {
+    let Some(target) = shared.listeners.target(node_key) else { return };
+    let broker = match upstream::connect(&target, &shared.security).await {
         Ok(broker) => broker,
-        Err(error) => return shared.doors.missed(place, Some(&error)),
+        Err(error) => return shared.listeners.record_connect_result(node_key, Some(&error)),
     };
-    shared.doors.missed(place, None);
+    shared.listeners.record_connect_result(node_key, None);
     // A failure to set `TCP_NODELAY` only costs latency.
     let _ = client.set_nodelay(true);
-    let (id, reset) = shared.doors.enter(place.1);
+    let (id, reset) = shared.listeners.register(node_key.1);
     let (client, to_client) = client.into_split();
     let mut connection = Connection {
         shared: shared.clone(),
-        role: place.0,
-        node: place.1,
+        role: node_key.0,
+        node: node_key.1,
         id,
         target,
-        client: Reader::new(client),
+        client: FrameReader::new(client),
         to_client,
-        broker: Reader::new(broker),
-        tokens: 0,
+        broker: FrameReader::new(broker),
+        pending_tokens: 0,
     };
     let end = tokio::select! {
-        end = connection.follow() => end,
+        end = connection.forward_requests() => end,
         () = reset.notified() => {
             for socket in [connection.to_client.as_ref(), connection.broker.stream.socket()] {
                 // Send a TCP reset to both ends, discarding any data in flight.
                 let _ = SockRef::from(socket).set_linger(Some(Duration::ZERO));
             }
-            Err(End::Closed)
+            Err(Disconnect::Closed)
         }
     };
-    shared.doors.leave(id);
-    if let Err(End::Wrong(why)) = end {
-        tracing::warn!("closed the connection from {peer} to node {}: {why}", place.1);
+    shared.listeners.unregister(id);
+    if let Err(Disconnect::ProtocolError(reason)) = end {
+        tracing::warn!("closed the connection from {peer} to node {}: {reason}", node_key.1);
     }
 }
 
@@ -96,59 +96,59 @@ struct Connection {
     id: ConnectionId,
     /// The node's upstream address.
     target: String,
-    client: Reader,
+    client: FrameReader,
     to_client: OwnedWriteHalf,
-    broker: Reader<AsyncStream>,
+    broker: FrameReader<AsyncStream>,
     /// The number of upcoming frames that are raw SASL tokens instead of requests.
-    tokens: u8,
+    pending_tokens: u8,
 }
 
 impl Connection {
-    async fn follow(&mut self) -> Result<Infallible, End> {
+    async fn forward_requests(&mut self) -> Result<Infallible, Disconnect> {
         loop {
             let request = tokio::select! {
-                frame = self.client.frame() => frame?.ok_or(End::Closed)?,
-                () = self.broker.gone() => return Err(End::Closed),
+                frame = self.client.frame() => frame?.ok_or(Disconnect::Closed)?,
+                () = self.broker.closed() => return Err(Disconnect::Closed),
             };
-            if self.tokens > 0 {
-                self.pass_token(request).await?;
+            if self.pending_tokens > 0 {
+                self.forward_token(request).await?;
                 continue;
             }
             let header = Header::read(&request)
-                .ok_or_else(|| End::Wrong("the client sent data that is not a Kafka request".to_owned()))?;
-            let has_addresses = addresses::has_any(header.number, header.version);
+                .ok_or_else(|| Disconnect::ProtocolError("the client sent data that is not a Kafka request".to_owned()))?;
+            let has_addresses = addresses::has_any(header.raw_api_key, header.version);
             if has_addresses.is_none() && header.api != Some(ApiKey::ApiVersions) {
-                return Err(End::Wrong(format!(
+                return Err(Disconnect::ProtocolError(format!(
                     "API {} version {} is newer than klamm supports, so the broker addresses in its \
                      response cannot be rewritten; use a version advertised in ApiVersions",
-                    header.number, header.version
+                    header.raw_api_key, header.version
                 )));
             }
-            self.travel(Messages::Requests, request.len()).await?;
-            self.serve(&header, request, has_addresses == Some(true)).await?;
+            self.apply_network_faults(Messages::Requests, request.len()).await?;
+            self.forward_request(&header, request, has_addresses == Some(true)).await?;
         }
     }
 
     /// Forwards a raw SASL token and its response. Request faults do not apply to tokens.
-    async fn pass_token(&mut self, token: Bytes) -> Result<(), End> {
-        self.tokens -= 1;
-        self.travel(Messages::Requests, token.len()).await?;
+    async fn forward_token(&mut self, token: Bytes) -> Result<(), Disconnect> {
+        self.pending_tokens -= 1;
+        self.apply_network_faults(Messages::Requests, token.len()).await?;
         send(&mut self.broker.stream, token).await?;
-        let answer = self.hear().await?;
-        self.answer(answer).await
+        let response = self.read_response().await?;
+        self.respond(response).await
     }
 
     /// Reads the next frame from the broker.
-    async fn hear(&mut self) -> Result<Bytes, End> {
+    async fn read_response(&mut self) -> Result<Bytes, Disconnect> {
         tokio::select! {
-            frame = self.broker.frame() => frame?.ok_or(End::Closed),
-            () = self.client.gone() => Err(End::Closed),
+            frame = self.broker.frame() => frame?.ok_or(Disconnect::Closed),
+            () = self.client.closed() => Err(Disconnect::Closed),
         }
     }
 
     /// Forwards a request to the broker, and its response to the client.
-    async fn serve(&mut self, header: &Header, request: Bytes, has_addresses: bool) -> Result<(), End> {
-        let asked = Asked {
+    async fn forward_request(&mut self, header: &Header, request: Bytes, has_addresses: bool) -> Result<(), Disconnect> {
+        let request_info = Asked {
             api: header.api,
             client_id: header.client_id.as_ref(),
             connection: Some(self.id),
@@ -156,106 +156,106 @@ impl Connection {
             to: self.node,
         };
         let is_fetch = header.api == Some(ApiKey::Fetch);
-        let looks = self.shared.faults.look_at_topics(&asked);
-        let decoded = if is_fetch || looks { decode_request(request.clone()).ok() } else { None };
+        let needs_topics = self.shared.faults.needs_topics(&request_info);
+        let decoded = if is_fetch || needs_topics { decode_request(request.clone()).ok() } else { None };
         let decoded = decoded.map(|decoded| decoded.request);
-        let struck = self.strike(&asked, decoded.as_ref(), looks).await;
-        match struck {
-            Some((_, RequestAction::Error(error))) => return self.refuse(header, request, error).await,
-            Some((_, RequestAction::CloseBefore)) => return Err(End::Closed),
-            Some((_, RequestAction::Drop)) => return self.fall_silent().await,
+        let matched = self.match_fault(&request_info, decoded.as_ref(), needs_topics).await;
+        match matched {
+            Some((_, RequestAction::Error(error))) => return self.respond_with_error(header, request, error).await,
+            Some((_, RequestAction::CloseBefore)) => return Err(Disconnect::Closed),
+            Some((_, RequestAction::Drop)) => return self.blackhole().await,
             Some((_, RequestAction::Delay(by))) => self.wait(sleep(by)).await?,
             Some((id, RequestAction::Hold)) => self.hold(id).await?,
             _ => {}
         }
-        let tokens = bare_tokens(header, &request)?;
+        let tokens = raw_token_count(header, &request)?;
         send(&mut self.broker.stream, request).await?;
-        if header.is_unanswered {
-            return match struck {
+        if header.expects_no_response {
+            return match matched {
                 Some((id, RequestAction::CloseAfter)) => {
-                    self.shared.faults.fired(id);
-                    Err(End::Closed)
+                    self.shared.faults.record_fired(id);
+                    Err(Disconnect::Closed)
                 }
                 _ => Ok(()),
             };
         }
-        let answer = self.hear().await?;
+        let response = self.read_response().await?;
         // The error code follows the correlation id.
-        if answer.get(4..6) == Some(&[0, 0]) {
-            self.tokens = tokens;
+        if response.get(4..6) == Some(&[0, 0]) {
+            self.pending_tokens = tokens;
         }
         if let Some(Request::Fetch(fetch)) = &decoded {
-            self.remember(header.version, fetch, &answer);
+            self.track_fetch_session(header.version, fetch, &response);
         }
-        let answer = if has_addresses {
-            self.rewrite(header, answer)?
+        let response = if has_addresses {
+            self.rewrite(header, response)?
         } else if header.api == Some(ApiKey::ApiVersions) {
-            versions::limited(header.version, answer)
+            versions::restrict(header.version, response)
         } else {
-            answer
+            response
         };
-        match struck.filter(|(id, action)| action.is_of_answer() && !self.shared.faults.is_healed(*id)) {
-            Some((id, action)) => self.answer_struck(header, answer, id, action).await,
-            None => self.answer(answer).await,
+        match matched.filter(|(id, action)| action.is_of_answer() && !self.shared.faults.is_healed(*id)) {
+            Some((id, action)) => self.respond_with_fault(header, response, id, action).await,
+            None => self.respond(response).await,
         }
     }
 
     /// Returns the fault that applies to this request, if any.
-    async fn strike(
+    async fn match_fault(
         &self,
-        asked: &Asked<'_>,
+        request_info: &Asked<'_>,
         request: Option<&Request>,
-        looks: bool,
+        needs_topics: bool,
     ) -> Option<(FaultId, RequestAction)> {
-        let whole = match request {
-            Some(Request::Fetch(fetch)) if looks => {
-                Some(Request::Fetch(self.shared.sessions.whole(self.node, fetch)))
+        let full = match request {
+            Some(Request::Fetch(fetch)) if needs_topics => {
+                Some(Request::Fetch(self.shared.sessions.expand(self.node, fetch)))
             }
             _ => None,
         };
-        let request = whole.as_ref().or(request).filter(|_| looks);
+        let request = full.as_ref().or(request).filter(|_| needs_topics);
         let ids = match request {
-            Some(request) => self.shared.topics.of(request, &self.target, &self.shared.access).await,
+            Some(request) => self.shared.topics.resolve(request, &self.target, &self.shared.security).await,
             None => Default::default(),
         };
-        self.shared.faults.strike(asked, |on| match request {
+        self.shared.faults.match_request(request_info, |on| match request {
             Some(request) => on.is_about(request, |topic| ids.get(topic).copied()),
             None => !on.names_topics(),
         })
     }
 
     /// Responds with an error on behalf of the broker.
-    async fn refuse(&mut self, header: &Header, request: Bytes, error: ErrorCode) -> Result<(), End> {
+    async fn respond_with_error(&mut self, header: &Header, request: Bytes, error: ErrorCode) -> Result<(), Disconnect> {
         // Without a response to carry the error, close the connection, as Kafka does.
-        if header.is_unanswered {
-            return Err(End::Closed);
+        if header.expects_no_response {
+            return Err(Disconnect::Closed);
         }
-        let decoded = decode_request(request).map_err(|error| End::Wrong(error.to_string()))?;
-        let answer = error_response(&decoded.request, header.version, error).ok_or(End::Closed)?;
+        let decoded = decode_request(request).map_err(|error| Disconnect::ProtocolError(error.to_string()))?;
+        let response = error_response(&decoded.request, header.version, error).ok_or(Disconnect::Closed)?;
         let (api, id) = (decoded.header.api_key, decoded.header.correlation_id);
-        let frame = encode_response(api, header.version, id, &answer);
-        let frame = Bytes::from(frame.map_err(|error| End::Wrong(error.to_string()))?.concat());
-        self.answer(frame.slice(4..)).await
+        let frame = encode_response(api, header.version, id, &response);
+        let frame = Bytes::from(frame.map_err(|error| Disconnect::ProtocolError(error.to_string()))?.concat());
+        self.respond(frame.slice(4..)).await
     }
 
     /// Sends a response to the client, subject to network faults.
-    async fn answer(&mut self, answer: Bytes) -> Result<(), End> {
-        self.travel(Messages::Answers, answer.len()).await?;
-        Ok(send(&mut self.to_client, answer).await?)
+    async fn respond(&mut self, response: Bytes) -> Result<(), Disconnect> {
+        self.apply_network_faults(Messages::Answers, response.len()).await?;
+        Ok(send(&mut self.to_client, response).await?)
     }
 
-    async fn answer_struck(
+    async fn respond_with_fault(
         &mut self,
         header: &Header,
-        answer: Bytes,
+        response: Bytes,
         id: FaultId,
         action: RequestAction,
-    ) -> Result<(), End> {
+    ) -> Result<(), Disconnect> {
         let damage = match action {
             RequestAction::Throttle(by) => {
-                let Some(answer) = throttled(header, &answer, by) else { return self.answer(answer).await };
-                self.shared.faults.fired(id);
-                self.answer(answer).await?;
+                let Some(response) = throttled(header, &response, by) else { return self.respond(response).await };
+                self.shared.faults.record_fired(id);
+                self.respond(response).await?;
                 // Like a broker, mute the channel for the throttle time (KIP-219).
                 return self.wait(sleep(by)).await;
             }
@@ -264,35 +264,35 @@ impl Connection {
                 Damage::Corrupt { byte, mask: if mask == 0 { 0xff } else { mask } }
             }
             action => {
-                self.shared.faults.fired(id);
+                self.shared.faults.record_fired(id);
                 match action {
                     RequestAction::DelayAnswer(by) => self.wait(sleep(by)).await?,
                     RequestAction::HoldAnswer => self.hold(id).await?,
-                    RequestAction::DropAnswer => return self.fall_silent().await,
-                    _ => return Err(End::Closed),
+                    RequestAction::DropAnswer => return self.blackhole().await,
+                    _ => return Err(Disconnect::Closed),
                 }
-                return self.answer(answer).await;
+                return self.respond(response).await;
             }
         };
-        self.shared.faults.fired(id);
-        let len = u32::try_from(answer.len()).unwrap_or(u32::MAX);
-        let mut frame = [&len.to_be_bytes(), &answer[..]].concat();
+        self.shared.faults.record_fired(id);
+        let len = u32::try_from(response.len()).unwrap_or(u32::MAX);
+        let mut frame = [&len.to_be_bytes(), &response[..]].concat();
         let closes = damage.apply(&mut frame);
-        self.travel(Messages::Answers, frame.len()).await?;
+        self.apply_network_faults(Messages::Answers, frame.len()).await?;
         tokio::io::AsyncWriteExt::write_all(&mut self.to_client, &frame).await?;
-        if closes { Err(End::Closed) } else { Ok(()) }
+        if closes { Err(Disconnect::Closed) } else { Ok(()) }
     }
 
     /// Rewrites the broker addresses in a response to the proxy's listeners.
-    fn rewrite(&self, header: &Header, answer: Bytes) -> Result<Bytes, End> {
-        let role = self.role.named(header.number);
+    fn rewrite(&self, header: &Header, response: Bytes) -> Result<Bytes, Disconnect> {
+        let role = self.role.of_listed_nodes(header.raw_api_key);
         let mut failure = None;
-        let rewritten = addresses::rewrite(header.number, header.version, &answer, &mut |address| match self
+        let rewritten = addresses::rewrite(header.raw_api_key, header.version, &response, &mut |address| match self
             .shared
-            .doors
-            .front(&self.shared, role, address)
+            .listeners
+            .advertised_address(&self.shared, role, address)
         {
-            Ok(told) => Some(told),
+            Ok(advertised) => Some(advertised),
             Err(error) => {
                 failure = Some(error);
                 None
@@ -300,64 +300,64 @@ impl Connection {
         });
         match (rewritten, failure) {
             (_, Some(error)) => {
-                Err(End::Wrong(format!("cannot open a listener for a broker in the response: {error}")))
+                Err(Disconnect::ProtocolError(format!("cannot open a listener for a broker in the response: {error}")))
             }
-            (Err(error), None) => Err(End::Wrong(format!(
+            (Err(error), None) => Err(Disconnect::ProtocolError(format!(
                 "the node sent a malformed response to API {}: {error}",
-                header.number
+                header.raw_api_key
             ))),
-            (Ok(rewritten), None) => Ok(rewritten.unwrap_or(answer)),
+            (Ok(rewritten), None) => Ok(rewritten.unwrap_or(response)),
         }
     }
 
     /// Records the fetch session named in a Fetch response.
-    fn remember(&self, version: i16, fetch: &FetchRequest, answer: &[u8]) {
+    fn track_fetch_session(&self, version: i16, fetch: &FetchRequest, response: &[u8]) {
         // The session id follows the correlation id, the tagged fields of a flexible header, the
         // throttle time and the error code.
         let at = if version >= 12 { 11 } else { 10 };
         if version >= 7
-            && let Some(session) = answer.get(at..).and_then(<[u8]>::first_chunk)
+            && let Some(session) = response.get(at..).and_then(<[u8]>::first_chunk)
         {
-            self.shared.sessions.answered(self.node, fetch, i32::from_be_bytes(*session));
+            self.shared.sessions.on_response(self.node, fetch, i32::from_be_bytes(*session));
         }
     }
 
     /// Applies network faults to a message: delays, holds or drops it.
-    async fn travel(&mut self, kind: Messages, bytes: usize) -> Result<(), End> {
+    async fn apply_network_faults(&mut self, kind: Messages, bytes: usize) -> Result<(), Disconnect> {
         loop {
-            match self.shared.faults.passage(self.node, kind, bytes) {
-                Way::Open(Duration::ZERO) => return Ok(()),
-                Way::Open(later) => return self.wait(sleep(later)).await,
-                Way::Held(id) => self.hold(id).await?,
-                Way::Lost => self.fall_silent().await?,
+            match self.shared.faults.delivery(self.node, kind, bytes) {
+                Delivery::Delayed(Duration::ZERO) => return Ok(()),
+                Delivery::Delayed(delay) => return self.wait(sleep(delay)).await,
+                Delivery::Held(id) => self.hold(id).await?,
+                Delivery::Lost => self.blackhole().await?,
             }
         }
     }
 
     /// Waits until a fault is healed.
-    async fn hold(&mut self, id: FaultId) -> Result<(), End> {
+    async fn hold(&mut self, id: FaultId) -> Result<(), Disconnect> {
         let shared = self.shared.clone();
         self.wait(shared.faults.hold(id)).await
     }
 
     /// Waits for `until`, or until the client disconnects.
-    async fn wait(&mut self, until: impl Future<Output = ()>) -> Result<(), End> {
+    async fn wait(&mut self, until: impl Future<Output = ()>) -> Result<(), Disconnect> {
         tokio::select! {
             () = until => Ok(()),
-            () = self.client.gone() => Err(End::Closed),
+            () = self.client.closed() => Err(Disconnect::Closed),
         }
     }
 
     /// Discards everything that the client sends, until it disconnects.
-    async fn fall_silent(&mut self) -> Result<(), End> {
+    async fn blackhole(&mut self) -> Result<(), Disconnect> {
         self.client.drain().await;
-        Err(End::Closed)
+        Err(Disconnect::Closed)
     }
 }
 
 /// Returns the number of raw SASL tokens that follow a successful request. Only SaslHandshake v0 is
 /// followed by any.
-fn bare_tokens(header: &Header, request: &Bytes) -> Result<u8, End> {
+fn raw_token_count(header: &Header, request: &Bytes) -> Result<u8, Disconnect> {
     if header.api != Some(ApiKey::SaslHandshake) || header.version > 0 {
         return Ok(0);
     }
@@ -365,19 +365,19 @@ fn bare_tokens(header: &Header, request: &Bytes) -> Result<u8, End> {
         Ok(Request::SaslHandshake(handshake)) => match &*handshake.mechanism {
             "PLAIN" | "OAUTHBEARER" => Ok(1),
             "SCRAM-SHA-256" | "SCRAM-SHA-512" => Ok(2),
-            other => Err(End::Wrong(format!(
+            other => Err(Disconnect::ProtocolError(format!(
                 "SASL mechanism {other} is not supported with SaslHandshake v0 (clients older than \
                  Kafka 1.0), because the proxy cannot distinguish its tokens from requests"
             ))),
         },
-        _ => Err(End::Wrong("malformed SaslHandshake request".to_owned())),
+        _ => Err(Disconnect::ProtocolError("malformed SaslHandshake request".to_owned())),
     }
 }
 
 /// Returns the response with `throttle_time_ms` set, or `None` if it has no such field.
-fn throttled(header: &Header, answer: &Bytes, by: Duration) -> Option<Bytes> {
+fn throttled(header: &Header, response: &Bytes, by: Duration) -> Option<Bytes> {
     let (api, version) = (header.api?, header.version);
-    let (correlation_id, mut kind) = decode_response(api, version, answer.clone()).ok()?;
+    let (correlation_id, mut kind) = decode_response(api, version, response.clone()).ok()?;
     let millis = i32::try_from(by.as_millis()).unwrap_or(i32::MAX);
     let response = if let ResponseKind::Fetch(fetch) = &mut kind {
         fetch.throttle_time_ms = millis;

@@ -13,21 +13,21 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 /// The hint appended to errors about unsupported faults.
-const CAN: &str = "a proxy can only inject faults into client requests and responses, and cut, slow or \
+const PROXY_LIMITS: &str = "a proxy can only inject faults into client requests and responses, and cut, slow or \
      reset links between clients and brokers";
 
 /// All injected faults, including those that have ended.
 #[derive(Debug)]
 pub(crate) struct Faults {
     seed: u64,
-    began: Instant,
-    all: Mutex<All>,
+    started_at: Instant,
+    state: Mutex<State>,
     /// Wakes held messages when a fault is healed.
     changed: watch::Sender<()>,
 }
 
 #[derive(Debug, Default)]
-struct All {
+struct State {
     faults: BTreeMap<FaultId, Entry>,
     network: NetworkRules,
 }
@@ -42,9 +42,9 @@ struct Entry {
 
 /// The effect of network faults on a message.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Way {
+pub(crate) enum Delivery {
     /// Delivered after this delay.
-    Open(Duration),
+    Delayed(Duration),
     /// Held until this fault is healed.
     Held(FaultId),
     Lost,
@@ -52,61 +52,61 @@ pub(crate) enum Way {
 
 impl Faults {
     pub(crate) fn new(seed: u64) -> Self {
-        Self { seed, began: Instant::now(), all: Mutex::default(), changed: watch::Sender::new(()) }
+        Self { seed, started_at: Instant::now(), state: Mutex::default(), changed: watch::Sender::new(()) }
     }
 
     /// Arms a fault under the next free id. If `done` is set, the fault is instantaneous and is
     /// recorded as fired and ended.
     pub(crate) fn arm(&self, fault: Fault, done: bool) -> FaultId {
-        let mut all = self.all.lock();
-        let id = next_id(&all);
+        let mut state = self.state.lock();
+        let id = next_id(&state);
         if let (Fault::Network(fault), false) = (&fault, done) {
-            all.network.arm(id, fault.clone());
+            state.network.arm(id, fault.clone());
         }
         let status = FaultStatus { id, fault, armed: !done, fired: done.into(), held: 0 };
-        all.faults.insert(id, Entry { status, is_healed: false, aim: Aim::new(self.seed, id) });
+        state.faults.insert(id, Entry { status, is_healed: false, aim: Aim::new(self.seed, id) });
         id
     }
 
     pub(crate) fn next_id(&self) -> FaultId {
-        next_id(&self.all.lock())
+        next_id(&self.state.lock())
     }
 
     pub(crate) fn heal(&self, id: FaultId) -> Result<(), FaultError> {
-        let mut all = self.all.lock();
-        let entry = all.faults.get_mut(&id).ok_or(FaultError::NoFault(id))?;
+        let mut state = self.state.lock();
+        let entry = state.faults.get_mut(&id).ok_or(FaultError::NoFault(id))?;
         if !entry.status.armed {
             return Err(FaultError::Over(id));
         }
         entry.status.armed = false;
         entry.is_healed = true;
-        all.network.disarm(id);
+        state.network.disarm(id);
         self.changed.send_replace(());
         Ok(())
     }
 
     pub(crate) fn statuses(&self) -> Vec<FaultStatus> {
-        self.all.lock().faults.values().map(|entry| entry.status.clone()).collect()
+        self.state.lock().faults.values().map(|entry| entry.status.clone()).collect()
     }
 
     /// Returns whether a fault that may match the request filters by topic, so that the request
     /// must be decoded.
-    pub(crate) fn look_at_topics(&self, asked: &Asked<'_>) -> bool {
-        let all = self.all.lock();
-        all.requests().any(|(on, _)| on.names_topics() && on.fits(asked))
+    pub(crate) fn needs_topics(&self, request_info: &Asked<'_>) -> bool {
+        let state = self.state.lock();
+        state.requests().any(|(on, _)| on.names_topics() && on.fits(request_info))
     }
 
     /// Returns the first armed fault that matches the request. A request fault counts as fired now,
     /// and a response fault [when the response arrives](Self::record_fired).
-    pub(crate) fn strike(
+    pub(crate) fn match_request(
         &self,
-        asked: &Asked<'_>,
-        is_about: impl Fn(&RequestMatch) -> bool,
+        request_info: &Asked<'_>,
+        matches_topics: impl Fn(&RequestMatch) -> bool,
     ) -> Option<(FaultId, RequestAction)> {
-        let mut all = self.all.lock();
-        for (id, Entry { status, aim, .. }) in &mut all.faults {
+        let mut state = self.state.lock();
+        for (id, Entry { status, aim, .. }) in &mut state.faults {
             let Fault::Request(fault) = &status.fault else { continue };
-            if !status.armed || aim.is_used_up(&fault.on) || !fault.on.fits(asked) || !is_about(&fault.on) {
+            if !status.armed || aim.is_used_up(&fault.on) || !fault.on.fits(request_info) || !matches_topics(&fault.on) {
                 continue;
             }
             if !aim.hits(&fault.on) {
@@ -122,35 +122,35 @@ impl Faults {
 
     /// Returns whether the fault has been healed, for example between a request and its response.
     pub(crate) fn is_healed(&self, id: FaultId) -> bool {
-        self.all.lock().faults.get(&id).is_none_or(|entry| entry.is_healed)
+        self.state.lock().faults.get(&id).is_none_or(|entry| entry.is_healed)
     }
 
     /// Counts a response that a fault has affected.
-    pub(crate) fn fired(&self, id: FaultId) {
-        if let Some(entry) = self.all.lock().faults.get_mut(&id) {
+    pub(crate) fn record_fired(&self, id: FaultId) {
+        if let Some(entry) = self.state.lock().faults.get_mut(&id) {
             entry.status.fired += 1;
         }
     }
 
     /// Applies the network faults to a message of `bytes` bytes between a client and a broker.
-    pub(crate) fn passage(&self, broker: NodeId, kind: Messages, bytes: usize) -> Way {
-        let now = Timestamp(u64::try_from(self.began.elapsed().as_nanos()).unwrap_or(u64::MAX));
-        let way = if kind == Messages::Requests { (OUTSIDE, broker) } else { (broker, OUTSIDE) };
-        let mut all = self.all.lock();
-        let All { faults, network } = &mut *all;
+    pub(crate) fn delivery(&self, broker: NodeId, kind: Messages, bytes: usize) -> Delivery {
+        let now = Timestamp(u64::try_from(self.started_at.elapsed().as_nanos()).unwrap_or(u64::MAX));
+        let direction = if kind == Messages::Requests { (OUTSIDE, broker) } else { (broker, OUTSIDE) };
+        let mut state = self.state.lock();
+        let State { faults, network } = &mut *state;
         let mut fired = |id| {
             if let Some(entry) = faults.get_mut(&id) {
                 entry.status.fired += 1;
             }
         };
-        match network.passage((now, self.seed), way, kind, || bytes as u64) {
-            Passage::Arrives(later) => {
-                later.iter().for_each(|(id, _)| fired(*id));
-                Way::Open(later.iter().map(|(_, by)| *by).sum())
+        match network.passage((now, self.seed), direction, kind, || bytes as u64) {
+            Passage::Arrives(delays) => {
+                delays.iter().for_each(|(id, _)| fired(*id));
+                Delivery::Delayed(delays.iter().map(|(_, by)| *by).sum())
             }
             Passage::Stopped(id, fate) => {
                 fired(id);
-                if fate == Fate::Held { Way::Held(id) } else { Way::Lost }
+                if fate == Fate::Held { Delivery::Held(id) } else { Delivery::Lost }
             }
         }
     }
@@ -167,13 +167,13 @@ impl Faults {
     }
 
     fn count_held(&self, id: FaultId, change: impl Fn(usize) -> usize) {
-        if let Some(entry) = self.all.lock().faults.get_mut(&id) {
+        if let Some(entry) = self.state.lock().faults.get_mut(&id) {
             entry.status.held = change(entry.status.held);
         }
     }
 }
 
-impl All {
+impl State {
     fn requests(&self) -> impl Iterator<Item = (&RequestMatch, RequestAction)> {
         self.faults.values().filter(|entry| entry.status.armed).filter_map(|entry| {
             match &entry.status.fault {
@@ -184,8 +184,8 @@ impl All {
     }
 }
 
-fn next_id(all: &All) -> FaultId {
-    FaultId(all.faults.last_key_value().map_or(0, |(id, _)| id.0.saturating_add(1)))
+fn next_id(state: &State) -> FaultId {
+    FaultId(state.faults.last_key_value().map_or(0, |(id, _)| id.0.saturating_add(1)))
 }
 
 /// A guard that counts a message as held by a fault.
@@ -205,8 +205,8 @@ impl Drop for Held<'_> {
 }
 
 /// Checks that a proxy in front of these brokers can inject the fault.
-pub(crate) fn check(fault: &Fault, brokers: &[NodeId]) -> Result<(), FaultError> {
-    let refuse = |why: String| Err(FaultError::Senseless(why));
+pub(crate) fn validate_fault(fault: &Fault, brokers: &[NodeId]) -> Result<(), FaultError> {
+    let invalid = |reason: String| Err(FaultError::Senseless(reason));
     let known = |node: NodeId| {
         if brokers.contains(&node) {
             return Ok(());
@@ -217,15 +217,15 @@ pub(crate) fn check(fault: &Fault, brokers: &[NodeId]) -> Result<(), FaultError>
     match fault {
         Fault::Request(fault) => {
             if fault.on.count == Some(0) {
-                return refuse("the fault's request count must be at least 1".to_owned());
+                return invalid("the fault's request count must be at least 1".to_owned());
             }
             if matches!(fault.on.from, Some(RequestOrigin::Nodes | RequestOrigin::Node(_))) {
-                return refuse(format!("cannot inject faults into requests sent by brokers; {CAN}"));
+                return invalid(format!("cannot inject faults into requests sent by brokers; {PROXY_LIMITS}"));
             }
             if let (RequestAction::Error(_), Some(api)) = (fault.action, fault.on.api)
                 && !Api::of(api).served
             {
-                return refuse(format!(
+                return invalid(format!(
                     "klamm cannot build an error response for {api:?}; drop the request or close the \
                      connection instead"
                 ));
@@ -240,16 +240,16 @@ pub(crate) fn check(fault: &Fault, brokers: &[NodeId]) -> Result<(), FaultError>
             | NetworkFault::Reset { link },
         ) => {
             if let Fault::Network(NetworkFault::Bandwidth { bytes_per_second: 0, .. }) = fault {
-                return refuse("bandwidth must be greater than 0; use a cut to block the link".to_owned());
+                return invalid("bandwidth must be greater than 0; use a cut to block the link".to_owned());
             }
             let Link { from, to, .. } = *link;
             match (from, to) {
                 (Peer::Clients | Peer::Anyone, Peer::Node(node))
                 | (Peer::Node(node), Peer::Clients | Peer::Anyone) => known(node),
                 (Peer::Clients | Peer::Anyone, Peer::Anyone) | (Peer::Anyone, Peer::Clients) => Ok(()),
-                _ => refuse(format!("{link} does not pass through this proxy; {CAN}")),
+                _ => invalid(format!("{link} does not pass through this proxy; {PROXY_LIMITS}")),
             }
         }
-        _ => refuse(format!("`{fault}` requires klamm's own brokers; {CAN}")),
+        _ => invalid(format!("`{fault}` requires klamm's own brokers; {PROXY_LIMITS}")),
     }
 }

@@ -17,7 +17,7 @@ const CHUNK: usize = 256 << 10;
 
 /// An error while reading frames.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Broken {
+pub(crate) enum ReadError {
     #[error(transparent)]
     Frame(#[from] FrameError),
     #[error(transparent)]
@@ -26,20 +26,20 @@ pub(crate) enum Broken {
 
 /// A reader of size-prefixed frames.
 #[derive(Debug)]
-pub(crate) struct Reader<S = OwnedReadHalf> {
+pub(crate) struct FrameReader<S = OwnedReadHalf> {
     pub(crate) stream: S,
     buffer: BytesMut,
     ended: bool,
 }
 
-impl<S: AsyncRead + Unpin> Reader<S> {
+impl<S: AsyncRead + Unpin> FrameReader<S> {
     pub(crate) fn new(stream: S) -> Self {
         Self { stream, buffer: BytesMut::new(), ended: false }
     }
 
     /// Returns the next frame without its size prefix, or `None` if the peer has closed the
     /// connection. Cancel safe.
-    pub(crate) async fn frame(&mut self) -> Result<Option<Bytes>, Broken> {
+    pub(crate) async fn frame(&mut self) -> Result<Option<Bytes>, ReadError> {
         loop {
             if let Some(frame) = split_frame(&mut self.buffer, MAX_FRAME)? {
                 return Ok(Some(frame));
@@ -54,7 +54,7 @@ impl<S: AsyncRead + Unpin> Reader<S> {
     }
 
     /// Completes once the peer has closed the connection and all of its frames have been consumed.
-    pub(crate) async fn gone(&mut self) {
+    pub(crate) async fn closed(&mut self) {
         while !self.ended {
             if self.buffer.len() >= CHUNK {
                 return pending().await;
@@ -98,29 +98,29 @@ pub(crate) async fn send(to: &mut (impl AsyncWrite + Unpin), frame: Bytes) -> io
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Header {
     /// The numeric API key.
-    pub(crate) number: i16,
+    pub(crate) raw_api_key: i16,
     /// The API, if klamm knows it.
     pub(crate) api: Option<ApiKey>,
     pub(crate) version: i16,
     pub(crate) client_id: Option<StrBytes>,
     /// Whether the request gets no response, which is true of Produce with `acks=0`.
-    pub(crate) is_unanswered: bool,
+    pub(crate) expects_no_response: bool,
 }
 
 impl Header {
     /// Parses the header. Returns `None` if the frame is not a request.
     pub(crate) fn read(frame: &Bytes) -> Option<Self> {
         let mut rest = frame.clone();
-        let (number, version) = (rest.try_get_i16().ok()?, rest.try_get_i16().ok()?);
+        let (raw_api_key, version) = (rest.try_get_i16().ok()?, rest.try_get_i16().ok()?);
         rest.try_get_i32().ok()?;
         let client_id = match usize::try_from(rest.try_get_i16().ok()?) {
             Ok(len) if len <= rest.len() => Some(StrBytes::from_utf8(rest.split_to(len)).ok()?),
             Ok(_) => return None,
             Err(_) => None,
         };
-        let api = ApiKey::try_from(number).ok();
-        let is_unanswered = api == Some(ApiKey::Produce) && acks(version, &rest)? == 0;
-        Some(Self { number, api, version, client_id, is_unanswered })
+        let api = ApiKey::try_from(raw_api_key).ok();
+        let expects_no_response = api == Some(ApiKey::Produce) && acks(version, &rest)? == 0;
+        Some(Self { raw_api_key, api, version, client_id, expects_no_response })
     }
 }
 
@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_produce_without_answer_is_known_in_every_version() {
+    fn acks_0_is_detected_in_every_produce_version() {
         for version in 3..=13 {
             for (acks, id) in [(0, None), (-1, None), (0, Some("t")), (1, Some("transactional"))] {
                 let id = id.map(|id| TransactionalId(id.to_owned().into()));
@@ -164,7 +164,7 @@ mod tests {
                 };
                 let frame = encode_request(&header, &Request::Produce(request)).unwrap().slice(4..);
                 let read = Header::read(&frame).unwrap();
-                assert_eq!((read.is_unanswered, read.client_id), (acks == 0, client_id), "v{version}");
+                assert_eq!((read.expects_no_response, read.client_id), (acks == 0, client_id), "v{version}");
             }
         }
         assert_eq!(Header::read(&Bytes::from_static(b"\0\x03\0\0\0\0\0\0\0\x09abc")), None);

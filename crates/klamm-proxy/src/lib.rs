@@ -11,13 +11,13 @@
 //! - `faults.rs` decides which fault, if any, applies to each message.
 
 mod connection;
-mod doors;
+mod listeners;
 mod faults;
 mod frames;
 mod proxy;
 mod sessions;
 mod settings;
-mod topics;
+mod topic_names;
 mod upstream;
 mod versions;
 

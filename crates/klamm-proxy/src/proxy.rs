@@ -10,15 +10,15 @@ use klamm_server::BrokerEndpoint;
 use klamm_world::fault::{Fault, FaultError, FaultId, FaultStatus, NetworkFault};
 use tokio::sync::watch;
 
-use crate::doors::{Doors, Role};
-use crate::faults::{Faults, check};
-use crate::sessions::Sessions;
+use crate::listeners::{Listeners, Role};
+use crate::faults::{Faults, validate_fault};
+use crate::sessions::FetchSessions;
 use crate::settings::{ProxyError, ProxySettings};
-use crate::topics::Topics;
+use crate::topic_names::TopicNames;
 use crate::upstream;
 
 /// Timeouts for diagnosing why a broker rejected the proxy's connection.
-const A_MOMENT: Timeouts = Timeouts { connect: Duration::from_secs(2), request: Duration::from_secs(2) };
+const DIAGNOSIS_TIMEOUTS: Timeouts = Timeouts { connect: Duration::from_secs(2), request: Duration::from_secs(2) };
 
 /// A proxy in front of a cluster. Dropping it closes its listeners and all connections.
 #[derive(Debug)]
@@ -33,11 +33,11 @@ pub struct Proxy {
 #[derive(Debug)]
 pub(crate) struct Shared {
     /// The security settings for the upstream cluster.
-    pub(crate) access: ClientSecurityConfig,
-    pub(crate) doors: Doors,
+    pub(crate) security: ClientSecurityConfig,
+    pub(crate) listeners: Listeners,
     pub(crate) faults: Faults,
-    pub(crate) sessions: Sessions,
-    pub(crate) topics: Topics,
+    pub(crate) sessions: FetchSessions,
+    pub(crate) topics: TopicNames,
 }
 
 impl Proxy {
@@ -53,37 +53,37 @@ impl Proxy {
                 .rsplit_once(':')
                 .is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok())
         };
-        if let Some(wrong) = addresses.iter().find(|address| !is_address(address)) {
-            return Err(ProxyError::Address((*wrong).to_owned()));
+        if let Some(invalid) = addresses.iter().find(|address| !is_address(address)) {
+            return Err(ProxyError::Address((*invalid).to_owned()));
         }
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let doors = Doors::new(settings, runtime.handle().clone())?;
+        let listeners = Listeners::new(settings, runtime.handle().clone())?;
         let brokers = runtime.block_on(async {
-            let mut why = String::new();
+            let mut reason = String::new();
             for address in &addresses {
-                match upstream::brokers(address, &settings.access).await {
+                match upstream::brokers(address, &settings.security).await {
                     Ok(brokers) => return Ok(brokers),
-                    Err(error) => why = error,
+                    Err(error) => reason = error,
                 }
             }
-            Err(why)
+            Err(reason)
         });
-        let brokers = brokers.map_err(|why| {
+        let brokers = brokers.map_err(|reason| {
             // A broker closes unauthenticated connections without an error, so probe it for the
             // reason.
-            let told = Channel::diagnose_no_response(addresses[0], &settings.access, A_MOMENT);
-            let why = told.map_or(why, |failure| failure.to_string());
-            ProxyError::Upstream { at: settings.upstream.clone(), why }
+            let diagnosis = Channel::diagnose_no_response(addresses[0], &settings.security, DIAGNOSIS_TIMEOUTS);
+            let reason = diagnosis.map_or(reason, |failure| failure.to_string());
+            ProxyError::Upstream { at: settings.upstream.clone(), reason }
         })?;
         let shared = Arc::new(Shared {
-            access: settings.access.clone(),
-            doors,
+            security: settings.security.clone(),
+            listeners,
             faults: Faults::new(settings.seed),
-            sessions: Sessions::default(),
-            topics: Topics::default(),
+            sessions: FetchSessions::default(),
+            topics: TopicNames::default(),
         });
         for broker in &brokers {
-            shared.doors.front(&shared, Role::Broker, broker)?;
+            shared.listeners.advertised_address(&shared, Role::Broker, broker)?;
         }
         let (stop, mut stopped) = watch::channel(false);
         let thread = std::thread::Builder::new().name("klamm proxy".to_owned()).spawn(move || {
@@ -100,13 +100,13 @@ impl Proxy {
     }
 
     /// Returns the security settings for the upstream cluster.
-    pub fn access(&self) -> &ClientSecurityConfig {
-        &self.shared.access
+    pub fn security(&self) -> &ClientSecurityConfig {
+        &self.shared.security
     }
 
     /// Returns the advertised endpoint of each broker, sorted by id.
     pub fn brokers(&self) -> Vec<BrokerEndpoint> {
-        self.shared.doors.brokers()
+        self.shared.listeners.brokers()
     }
 
     /// Returns the advertised endpoints as a `bootstrap.servers` value.
@@ -117,7 +117,7 @@ impl Proxy {
 
     /// Returns the number of open client connections.
     pub fn connections(&self) -> usize {
-        self.shared.doors.connections()
+        self.shared.listeners.connections()
     }
 
     /// Validates a fault without injecting it.
@@ -127,7 +127,7 @@ impl Proxy {
     /// Returns an error if the fault is invalid or not supported by a proxy.
     pub fn check_fault(&self, fault: &Fault) -> Result<(), FaultError> {
         let brokers: Vec<_> = self.brokers().iter().map(|broker| NodeId(broker.id)).collect();
-        check(fault, &brokers)
+        validate_fault(fault, &brokers)
     }
 
     /// Injects a fault.
@@ -139,7 +139,7 @@ impl Proxy {
         let fault = fault.into();
         self.check_fault(&fault)?;
         if let Fault::Network(NetworkFault::Reset { link }) = fault {
-            self.shared.doors.reset(link);
+            self.shared.listeners.reset(link);
             return Ok(self.shared.faults.arm(fault, true));
         }
         Ok(self.shared.faults.arm(fault, false))

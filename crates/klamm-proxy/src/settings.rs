@@ -10,7 +10,7 @@ pub struct ProxySettings {
     pub upstream: String,
     /// The security settings for the upstream cluster. TLS applies to every connection, and the
     /// SASL credentials only to the proxy's own requests.
-    pub access: ClientSecurityConfig,
+    pub security: ClientSecurityConfig,
     /// The address to listen on.
     pub host: String,
     /// The host advertised to clients. Defaults to the listen address.
@@ -24,10 +24,10 @@ pub struct ProxySettings {
 
 impl ProxySettings {
     /// Returns settings for a proxy in front of `upstream`, on free loopback ports.
-    pub fn before(upstream: impl Into<String>) -> Self {
+    pub fn new(upstream: impl Into<String>) -> Self {
         Self {
             upstream: upstream.into(),
-            access: ClientSecurityConfig::default(),
+            security: ClientSecurityConfig::default(),
             host: "127.0.0.1".to_owned(),
             advertise: None,
             port: 0,
@@ -46,11 +46,11 @@ pub enum ProxyError {
     #[error("invalid address {0:?}: expected HOST:PORT, or a comma-separated list of them")]
     Address(String),
     /// The upstream cluster is unreachable.
-    #[error("cannot connect to a Kafka broker at {at}: {why}")]
+    #[error("cannot connect to a Kafka broker at {at}: {reason}")]
     Upstream {
         /// The upstream addresses.
         at: String,
-        why: String,
+        reason: String,
     },
     /// The runtime or its thread cannot be created.
     #[error("cannot start the proxy: {0}")]

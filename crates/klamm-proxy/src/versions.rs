@@ -8,16 +8,16 @@ use klamm_wire::record::varint;
 /// With this error, the response is in version 0 regardless of the request version (KIP-511).
 const UNSUPPORTED_VERSION: i16 = 35;
 /// The size of an entry: API key, minimum version and maximum version.
-const ENTRY: usize = 6;
+const ENTRY_SIZE: usize = 6;
 
 /// Removes versions that are newer than the known response schemas from an ApiVersions response.
 /// Returns the response unchanged if there are none, or if it is malformed.
-pub(crate) fn limited(version: i16, answer: Bytes) -> Bytes {
-    rewrite(version, &answer).unwrap_or(answer)
+pub(crate) fn restrict(version: i16, response: Bytes) -> Bytes {
+    rewrite(version, &response).unwrap_or(response)
 }
 
-fn rewrite(version: i16, answer: &[u8]) -> Option<Bytes> {
-    let (head, mut rest) = answer.split_at_checked(6)?;
+fn rewrite(version: i16, response: &[u8]) -> Option<Bytes> {
+    let (head, mut rest) = response.split_at_checked(6)?;
     let error = i16::from_be_bytes([head[4], head[5]]);
     let is_compact = version >= 3 && error != UNSUPPORTED_VERSION;
     let count = if is_compact {
@@ -30,7 +30,7 @@ fn rewrite(version: i16, answer: &[u8]) -> Option<Bytes> {
     let (mut entries, mut kept, mut is_changed) = (BytesMut::new(), 0, false);
     for _ in 0..count {
         let whole = rest;
-        let (entry, after) = rest.split_at_checked(ENTRY)?;
+        let (entry, after) = rest.split_at_checked(ENTRY_SIZE)?;
         rest = after;
         if is_compact {
             for _ in 0..varint::read_unsigned(&mut rest)? {
@@ -39,7 +39,7 @@ fn rewrite(version: i16, answer: &[u8]) -> Option<Bytes> {
                 rest = rest.get(len..)?;
             }
         }
-        let tags = &whole[ENTRY..whole.len() - rest.len()];
+        let tags = &whole[ENTRY_SIZE..whole.len() - rest.len()];
         let number = |at: usize| i16::from_be_bytes([entry[at], entry[at + 1]]);
         let (min, max) = (number(2), number(4));
         let known = addresses::versions(number(0)).map_or(-1, |versions| *versions.end());
@@ -74,39 +74,39 @@ mod tests {
 
     use super::*;
 
-    fn answer(version: i16, error: i16, apis: &[(i16, i16, i16)]) -> Bytes {
+    fn response(version: i16, error: i16, apis: &[(i16, i16, i16)]) -> Bytes {
         let entry = |(key, min, max): &(i16, i16, i16)| {
             ApiVersion::default().with_api_key(*key).with_min_version(*min).with_max_version(*max)
         };
-        let mut answer = ApiVersionsResponse::default()
+        let mut response = ApiVersionsResponse::default()
             .with_error_code(error)
             .with_api_keys(apis.iter().map(entry).collect());
         if version >= 3 {
             let feature = SupportedFeatureKey::default().with_name("f".to_owned().into()).with_max_version(3);
-            answer = answer.with_supported_features(vec![feature]);
+            response = response.with_supported_features(vec![feature]);
         }
-        let kind = ResponseKind::ApiVersions(answer);
+        let kind = ResponseKind::ApiVersions(response);
         Bytes::from(encode_response(ApiKey::ApiVersions, version, 9, &kind.into()).unwrap().concat())
             .slice(4..)
     }
 
     #[test]
-    fn only_versions_that_are_not_known_are_taken_out() {
+    fn only_unknown_versions_are_removed() {
         for version in 0..=4 {
-            let known = answer(version, 0, &[(0, 0, 13), (3, 0, 13), (12, 0, 4)]);
-            assert_eq!(limited(version, known.clone()), known, "v{version}");
-            let newer = answer(version, 0, &[(0, 0, 13), (3, 0, 99), (12, 5, 6), (999, 0, 0)]);
-            let limited = limited(version, newer);
-            assert_eq!(limited, answer(version, 0, &[(0, 0, 13), (3, 0, 13)]), "v{version}");
-            decode_response(ApiKey::ApiVersions, version, limited).unwrap();
+            let known = response(version, 0, &[(0, 0, 13), (3, 0, 13), (12, 0, 4)]);
+            assert_eq!(restrict(version, known.clone()), known, "v{version}");
+            let newer = response(version, 0, &[(0, 0, 13), (3, 0, 99), (12, 5, 6), (999, 0, 0)]);
+            let restrict = restrict(version, newer);
+            assert_eq!(restrict, response(version, 0, &[(0, 0, 13), (3, 0, 13)]), "v{version}");
+            decode_response(ApiKey::ApiVersions, version, restrict).unwrap();
         }
     }
 
     #[test]
-    fn an_answer_to_a_version_that_the_broker_does_not_know_is_in_version_0() {
-        let refused = answer(0, UNSUPPORTED_VERSION, &[(18, 0, 99)]);
-        assert_eq!(limited(7, refused), answer(0, UNSUPPORTED_VERSION, &[(18, 0, 5)]));
-        let cut_off = Bytes::from_static(b"\0\0\0\x01\0\0\0\0\0\x09\0");
-        assert_eq!(limited(0, cut_off.clone()), cut_off);
+    fn unsupported_version_response_is_parsed_as_v0() {
+        let unsupported = response(0, UNSUPPORTED_VERSION, &[(18, 0, 99)]);
+        assert_eq!(restrict(7, unsupported), response(0, UNSUPPORTED_VERSION, &[(18, 0, 5)]));
+        let truncated = Bytes::from_static(b"\0\0\0\x01\0\0\0\0\0\x09\0");
+        assert_eq!(restrict(0, truncated.clone()), truncated);
     }
 }

@@ -36,7 +36,7 @@ fn a_client_that_sends_rubbish_is_closed_and_others_are_served() {
 fn a_proxy_needs_a_kafka_behind_it_and_a_port_of_its_own() {
     let refused = |settings: &ProxySettings| Proxy::start(settings).unwrap_err().to_string();
     for address in ["", "here", "here:", ":9092", "here:http"] {
-        let said = refused(&ProxySettings::before(address));
+        let said = refused(&ProxySettings::new(address));
         assert_eq!(
             said,
             format!("invalid address {address:?}: expected HOST:PORT, or a comma-separated list of them")
@@ -49,13 +49,13 @@ fn a_proxy_needs_a_kafka_behind_it_and_a_port_of_its_own() {
         let (mut stream, _) = listener.accept().unwrap();
         stream.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n").unwrap();
     });
-    let said = refused(&ProxySettings::before(&*at));
+    let said = refused(&ProxySettings::new(&*at));
     web.join().unwrap();
     assert!(
         said.starts_with(&format!("cannot connect to a Kafka broker at {at}: invalid frame size")),
         "{said}"
     );
-    let said = refused(&ProxySettings::before(&*at));
+    let said = refused(&ProxySettings::new(&*at));
     assert!(
         said.starts_with(&format!("cannot connect to a Kafka broker at {at}: Connection refused")),
         "{said}"
@@ -63,7 +63,7 @@ fn a_proxy_needs_a_kafka_behind_it_and_a_port_of_its_own() {
 
     let (cluster, proxy) = begin();
     let taken = proxy.brokers()[0].port;
-    let settings = ProxySettings { port: taken, ..ProxySettings::before(cluster.bootstrap_servers()) };
+    let settings = ProxySettings { port: taken, ..ProxySettings::new(cluster.bootstrap_servers()) };
     let said = refused(&settings);
     assert!(said.starts_with(&format!("cannot listen on 127.0.0.1:{taken}: ")), "{said}");
 }

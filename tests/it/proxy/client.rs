@@ -22,7 +22,7 @@ const SILENCE: Duration = Duration::from_millis(300);
 /// Starts three klamm brokers and a proxy in front of them.
 pub(super) fn begin() -> (Cluster, Proxy) {
     let cluster = Cluster::builder().brokers(3).topic(TOPIC, 3, 1).start_blocking().unwrap();
-    let proxy = Proxy::start(&ProxySettings::before(cluster.bootstrap_servers())).unwrap();
+    let proxy = Proxy::start(&ProxySettings::new(cluster.bootstrap_servers())).unwrap();
     (cluster, proxy)
 }
 

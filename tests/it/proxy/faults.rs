@@ -179,7 +179,7 @@ fn clients_are_cut_from_one_broker_slowed_and_reset() {
 fn chances_are_drawn_from_the_seed() {
     let cluster = Cluster::builder().brokers(1).start_blocking().unwrap();
     let hits = |seed| {
-        let settings = ProxySettings { seed, ..ProxySettings::before(cluster.bootstrap_servers()) };
+        let settings = ProxySettings { seed, ..ProxySettings::new(cluster.bootstrap_servers()) };
         let proxy = Proxy::start(&settings).unwrap();
         let half = RequestMatch::any().chance(Chance::percent(50));
         let fault = proxy.inject(half.then(RequestAction::Error(ErrorCode::RequestTimedOut))).unwrap();

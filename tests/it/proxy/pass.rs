@@ -142,7 +142,7 @@ fn a_broker_that_joins_later_or_moves_is_reached_through_the_proxy() {
         let brokers = brokers.clone();
         std::thread::spawn(move || pretend(listener, brokers));
     }
-    let proxy = Proxy::start(&ProxySettings::before(format!("127.0.0.1:{}", ports[0]))).unwrap();
+    let proxy = Proxy::start(&ProxySettings::new(format!("127.0.0.1:{}", ports[0]))).unwrap();
     let first = address(&proxy, 1);
     let seen = |at: &str| {
         let ResponseKind::Metadata(seen) = Client::to(at).ask(9, MetadataRequest::default()).answer() else {

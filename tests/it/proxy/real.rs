@@ -31,7 +31,7 @@ fn begin(programs: &[&str]) -> Option<(ApacheKafka, Proxy)> {
         }
     }
     let kafka = ApacheKafka::start(&KafkaSettings::default()).unwrap();
-    let proxy = Proxy::start(&ProxySettings::before(kafka.bootstrap())).unwrap();
+    let proxy = Proxy::start(&ProxySettings::new(kafka.bootstrap())).unwrap();
     Some((kafka, proxy))
 }
 

@@ -42,9 +42,9 @@ impl ProxyBackend {
     ///
     /// Returns an error if the cluster does not respond.
     pub(super) fn new(proxy: Arc<Proxy>) -> Result<Self, String> {
-        let inspector = Remote::open(proxy.upstream(), proxy.access())?;
+        let inspector = Remote::open(proxy.upstream(), proxy.security())?;
         Ok(Self {
-            sockets: Sockets::entering(proxy.access().without_tls()),
+            sockets: Sockets::entering(proxy.security().without_tls()),
             proxy,
             started_at: Instant::now(),
             inspector,
@@ -120,7 +120,7 @@ impl Theatre for ProxyBackend {
     }
 
     fn hang_up(&mut self) {
-        self.sockets = Sockets::entering(self.proxy.access().without_tls());
+        self.sockets = Sockets::entering(self.proxy.security().without_tls());
         self.skipped = Duration::ZERO;
     }
 

@@ -94,7 +94,7 @@ impl Proxied {
     ///
     /// Returns an error if the cluster does not respond.
     pub(crate) fn new(proxy: Arc<Proxy>) -> Result<Self, String> {
-        let cluster = Mutex::new(Remote::open(proxy.upstream(), proxy.access())?);
+        let cluster = Mutex::new(Remote::open(proxy.upstream(), proxy.security())?);
         let step_queue = StepQueue::new(ProxyBackend::new(proxy.clone())?, || false);
         Ok(Self { proxy, cluster, step_queue })
     }

@@ -11,16 +11,16 @@ use crate::upstream;
 
 /// A cache of topic names by id. An id is never reused for another topic.
 #[derive(Debug, Default)]
-pub(crate) struct Topics(Mutex<BTreeMap<Uuid, StrBytes>>);
+pub(crate) struct TopicNames(Mutex<BTreeMap<Uuid, StrBytes>>);
 
-impl Topics {
+impl TopicNames {
     /// Returns the name and id of each topic that a request refers to by id. Unknown ids are looked
     /// up on `broker`.
-    pub(crate) async fn of(
+    pub(crate) async fn resolve(
         &self,
         request: &Request,
         broker: &str,
-        access: &ClientSecurityConfig,
+        security: &ClientSecurityConfig,
     ) -> BTreeMap<StrBytes, Uuid> {
         let mut ids = Vec::new();
         is_about(request, &mut |topic, _| {
@@ -34,7 +34,7 @@ impl Topics {
             ids.iter().filter(|id| !names.contains_key(id)).copied().collect()
         };
         if !unknown.is_empty() {
-            match upstream::names(broker, access, &unknown).await {
+            match upstream::topic_names(broker, security, &unknown).await {
                 Ok(found) => self.0.lock().extend(found),
                 Err(error) => {
                     tracing::warn!(

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use clap::Subcommand;
 use klamm_scenario::report::{json, text};
 use klamm_scenario::syntax;
-use klamm_scenario::{Mistakes, Options};
+use klamm_scenario::{ScenarioErrors, Options};
 use klamm_server::Visit;
 
 use klamm_theatre::{Remote, Served};
@@ -143,7 +143,7 @@ fn read(paths: &[PathBuf]) -> Result<Vec<NamedText>, Vec<NamedText>> {
 /// Reports why nothing was run, as text or JSON.
 fn report_failure(json: bool, file: Option<&str>, message: &str) -> std::io::Result<()> {
     if json {
-        return print_line(&json::unread([(file, message)]).to_string());
+        return print_line(&json::read_errors([(file, message)]).to_string());
     }
     print_error(&file.map_or_else(|| message.to_owned(), |file| format!("{file}: {message}")));
     Ok(())
@@ -153,16 +153,16 @@ fn report_failure(json: bool, file: Option<&str>, message: &str) -> std::io::Res
 fn report_unreadable(json: bool, unreadable: &[(String, String)]) -> std::io::Result<()> {
     if json {
         let unreadable = unreadable.iter().map(|(file, message)| (Some(&**file), &**message));
-        return print_line(&json::unread(unreadable).to_string());
+        return print_line(&json::read_errors(unreadable).to_string());
     }
     unreadable.iter().for_each(|(file, message)| print_error(&format!("{file}: {message}")));
     Ok(())
 }
 
 /// Reports the diagnostics of invalid files, as text or JSON.
-fn report_diagnostics(json: bool, diagnostics: &[Mistakes]) -> std::io::Result<()> {
+fn report_diagnostics(json: bool, diagnostics: &[ScenarioErrors]) -> std::io::Result<()> {
     if json {
-        return print_line(&json::mistakes(diagnostics).to_string());
+        return print_line(&json::diagnostics(diagnostics).to_string());
     }
     diagnostics.iter().for_each(print_diagnostics);
     Ok(())
@@ -283,11 +283,11 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
             };
             for report in &reports {
                 runs += 1;
-                failed += usize::from(!report.held());
+                failed += usize::from(!report.passed());
                 if run.json {
                     continue;
                 }
-                if is_single_run || !report.held() {
+                if is_single_run || !report.passed() {
                     print_line(&text::render(report, style))?;
                     if round > 0 {
                         print_line(&format!(
@@ -351,6 +351,6 @@ fn print_error(text: &str) {
     eprintln!("klamm: {text}");
 }
 
-pub(crate) fn print_diagnostics(diagnostics: &Mistakes) {
+pub(crate) fn print_diagnostics(diagnostics: &ScenarioErrors) {
     eprint!("{}", diagnostics.render(output::has_colours(&std::io::stderr())));
 }

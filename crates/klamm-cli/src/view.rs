@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use klamm_page::StartData;
-use klamm_scenario::Mistakes;
+use klamm_scenario::ScenarioErrors;
 use klamm_world::recording::RecordingReader;
 
 use crate::errors::UsageError;
@@ -91,7 +91,7 @@ fn show(page: &Path) -> anyhow::Result<()> {
 
 /// Reads a file and detects its type from its contents. The inner error holds the diagnostics of an
 /// invalid scenario.
-fn content(path: &Path) -> Result<Result<Content, Mistakes>, UsageError> {
+fn content(path: &Path) -> Result<Result<Content, ScenarioErrors>, UsageError> {
     let name = path.display();
     let mut bytes = Vec::new();
     let read = File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));

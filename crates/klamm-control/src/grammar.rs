@@ -1,7 +1,7 @@
 //! Generates JSON schemas from the scenario language's grammar table, so that new keywords are
 //! documented automatically.
 
-use klamm_scenario::syntax::grammar::{Count, Kind, Place, Word, words};
+use klamm_scenario::syntax::grammar::{Count, Kind, Scope, Keyword, keywords};
 use klamm_wire::ErrorCode;
 use serde_json::{Map, Value, json};
 
@@ -11,11 +11,11 @@ pub(crate) const STEP: &str = "Step";
 pub(crate) const TIME: &str = r"^[0-9]+(\.[0-9]{1,9})?(ns|us|ms|s|m|h|d)$";
 /// The scopes in which a keyword can appear, each with the name and description of the schema that
 /// accepts any line in it.
-const SCOPES: [(Place, &str, &str); 4] = [
-    (Place::Step, STEP, "A step of the scenario language."),
-    (Place::Expect, "Expectation", "A condition that is checked in an `expect` step."),
-    (Place::Topic, "PartitionLine", "The replica placement of one partition of a new topic."),
-    (Place::PowerLoss, "KeepsLine", "The part of a partition's log that survives a power loss."),
+const SCOPES: [(Scope, &str, &str); 4] = [
+    (Scope::Step, STEP, "A step of the scenario language."),
+    (Scope::Expect, "Expectation", "A condition that is checked in an `expect` step."),
+    (Scope::Topic, "PartitionLine", "The replica placement of one partition of a new topic."),
+    (Scope::PowerLoss, "KeepsLine", "The part of a partition's log that survives a power loss."),
 ];
 /// Results that a step can expect in addition to Kafka's error names, such as when it has received
 /// no response.
@@ -31,11 +31,11 @@ pub(crate) fn schema_ref(name: &str) -> Value {
 pub(crate) fn schemas() -> Map<String, Value> {
     let mut schemas = Map::new();
     for (scope, suffix, description) in SCOPES {
-        let is_in_scope = |keyword: &&Word| {
-            keyword.is_live() && (keyword.place == scope || (scope, keyword.place) == (Place::Step, Place::Head))
+        let is_in_scope = |keyword: &&Keyword| {
+            keyword.is_live() && (keyword.scope == scope || (scope, keyword.scope) == (Scope::Step, Scope::Head))
         };
         let mut any = Vec::new();
-        for keyword in words().filter(is_in_scope) {
+        for keyword in keywords().filter(is_in_scope) {
             let name = format!("{}{suffix}", pascal(keyword.name));
             any.push(schema_ref(&name));
             schemas.insert(name, line_schema(keyword));
@@ -60,7 +60,7 @@ fn kind_name(kind: Kind) -> String {
 }
 
 /// Returns the schema of a line that starts with this keyword.
-fn line_schema(keyword: &Word) -> Value {
+fn line_schema(keyword: &Keyword) -> Value {
     let is_variadic = |count| matches!(count, Count::Some | Count::Any);
     let fixed = keyword.args.iter().take_while(|arg| !is_variadic(arg.count));
     let fixed: Vec<_> =

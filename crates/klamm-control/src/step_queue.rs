@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use klamm_scenario::Session;
-use klamm_scenario::theatre::Theatre;
+use klamm_scenario::backend::Backend;
 use parking_lot::Mutex;
 
 use crate::request::ApiRequest;
@@ -16,7 +16,7 @@ const CANCEL_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// A scenario backend whose steps can be cancelled.
-pub(crate) trait CancellableBackend: Theatre + Send + 'static {
+pub(crate) trait CancellableBackend: Backend + Send + 'static {
     /// Sets the cancellation flag for the next steps. They are abandoned once it is set.
     fn set_cancel_flag(&mut self, cancelled: Arc<AtomicBool>);
 }
@@ -33,7 +33,7 @@ struct Inner<T> {
 
 impl<T: CancellableBackend> StepQueue<T> {
     pub(crate) fn new(backend: T, is_dead: impl Fn() -> bool + Send + Sync + 'static) -> Self {
-        let session = Mutex::new(Session::begin(backend));
+        let session = Mutex::new(Session::start(backend));
         Self(Arc::new(Inner { session, is_polling: AtomicBool::new(false), is_dead: Box::new(is_dead) }))
     }
 
@@ -48,14 +48,14 @@ impl<T: CancellableBackend> StepQueue<T> {
                 None => {}
             }
         };
-        session.stage().set_cancel_flag(request.cancelled.clone());
+        session.backend().set_cancel_flag(request.cancelled.clone());
         let result = run(&mut session);
         if request.is_cancelled() {
             session.end();
         }
         // The request is complete, so background work must not use its cancellation flag.
-        session.stage().set_cancel_flag(Arc::default());
-        if session.go_on() && !self.0.is_polling.swap(true, Ordering::Relaxed) {
+        session.backend().set_cancel_flag(Arc::default());
+        if session.poll() && !self.0.is_polling.swap(true, Ordering::Relaxed) {
             self.poll_clients();
         }
         Some(result)
@@ -70,7 +70,7 @@ impl<T: CancellableBackend> StepQueue<T> {
                 // If the session is locked, the running step polls the clients. Clear the flag
                 // while holding the lock, so that the next step sees that no thread is polling.
                 if let Some(mut session) = queue.session.try_lock()
-                    && ((queue.is_dead)() || !session.go_on())
+                    && ((queue.is_dead)() || !session.poll())
                 {
                     queue.is_polling.store(false, Ordering::Relaxed);
                     return;

@@ -7,11 +7,11 @@ use miette::{Diagnostic, LabeledSpan, NamedSource, SourceCode};
 use crate::line::Span;
 
 /// Source lines are not shown if one is longer than this many bytes.
-const MAX_SHOWN: usize = 1_000;
+const MAX_LINE_LEN: usize = 1_000;
 
 /// One error in a scenario's source.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Mistake {
+pub struct ScenarioError {
     /// The error message.
     pub message: String,
     /// The location in the source.
@@ -22,7 +22,7 @@ pub struct Mistake {
     pub help: Option<String>,
 }
 
-impl Mistake {
+impl ScenarioError {
     pub(crate) fn new(message: impl Into<String>, span: Span, label: impl Into<String>) -> Self {
         Self { message: message.into(), span, label: label.into(), help: None }
     }
@@ -33,13 +33,13 @@ impl Mistake {
     }
 
     /// Adds a help text with the closest known name, or else the list of known names.
-    pub(crate) fn suggest<'a>(self, word: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
+    pub(crate) fn suggest<'a>(self, given: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
         let known: Vec<_> = known.into_iter().collect();
-        match crate::syntax::nearest::nearest(word, known.iter().copied()) {
+        match crate::syntax::nearest::nearest(given, known.iter().copied()) {
             Some(nearest) => self.help(format!("did you mean `{nearest}`?")),
             // A list this long would not be read.
             None if known.is_empty() || known.len() > 40 => {
-                match known.iter().find(|known| known.starts_with(word) && !word.is_empty()) {
+                match known.iter().find(|known| known.starts_with(given) && !given.is_empty()) {
                     Some(longer) => self.help(format!("did you mean `{longer}`?")),
                     None => self,
                 }
@@ -49,7 +49,7 @@ impl Mistake {
     }
 }
 
-impl fmt::Display for Mistake {
+impl fmt::Display for ScenarioError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.message)
     }
@@ -58,41 +58,41 @@ impl fmt::Display for Mistake {
 /// All errors in one scenario, rendered with their source lines. Nothing in the scenario was run.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{name} is not a valid scenario: {} {}", .mistakes.len(), if .mistakes.len() == 1 { "error" } else { "errors" })]
-pub struct Mistakes {
+pub struct ScenarioErrors {
     name: String,
     source_code: NamedSource<String>,
-    mistakes: Vec<Shown>,
+    diagnostics: Vec<SourcedError>,
 }
 
 #[derive(Debug, Clone)]
-struct Shown {
-    mistake: Mistake,
+struct SourcedError {
+    diagnostic: ScenarioError,
     source_code: NamedSource<String>,
     /// `file:line:column`, used if the source is not shown.
-    place: Option<String>,
+    location: Option<String>,
 }
 
-impl Mistakes {
-    pub(crate) fn new(name: &str, text: &str, mut mistakes: Vec<Mistake>) -> Self {
-        let text = &*crate::syntax::secrets::hide(text);
-        mistakes.sort_by_key(|mistake| mistake.span.start);
-        mistakes.dedup();
+impl ScenarioErrors {
+    pub(crate) fn new(name: &str, text: &str, mut diagnostics: Vec<ScenarioError>) -> Self {
+        let text = &*crate::syntax::secrets::redact(text);
+        diagnostics.sort_by_key(|diagnostic| diagnostic.span.start);
+        diagnostics.dedup();
         let source_code = NamedSource::new(name, text.to_owned());
-        let long = text.lines().any(|line| line.len() > MAX_SHOWN);
-        let shown = |mistake: Mistake| {
-            let place = long.then(|| {
-                let (line, column) = place(text, mistake.span.start);
+        let long = text.lines().any(|line| line.len() > MAX_LINE_LEN);
+        let sourced = |diagnostic: ScenarioError| {
+            let location = long.then(|| {
+                let (line, column) = location(text, diagnostic.span.start);
                 format!("{name}:{line}:{column}")
             });
-            Shown { mistake, source_code: source_code.clone(), place }
+            SourcedError { diagnostic, source_code: source_code.clone(), location }
         };
-        let mistakes = mistakes.into_iter().map(shown).collect();
-        Self { name: name.to_owned(), source_code, mistakes }
+        let diagnostics = diagnostics.into_iter().map(sourced).collect();
+        Self { name: name.to_owned(), source_code, diagnostics }
     }
 
     /// Returns the errors in source order.
-    pub fn iter(&self) -> impl ExactSizeIterator<Item = &Mistake> {
-        self.mistakes.iter().map(|shown| &shown.mistake)
+    pub fn iter(&self) -> impl ExactSizeIterator<Item = &ScenarioError> {
+        self.diagnostics.iter().map(|sourced| &sourced.diagnostic)
     }
 
     /// Returns the name of the source.
@@ -101,11 +101,11 @@ impl Mistakes {
     }
 
     /// Returns each error with its 1-based line and column.
-    pub fn places(&self) -> impl Iterator<Item = (usize, usize, &Mistake)> {
+    pub fn with_locations(&self) -> impl Iterator<Item = (usize, usize, &ScenarioError)> {
         let text = self.source_code.inner();
-        self.iter().map(move |mistake| {
-            let (line, column) = place(text, mistake.span.start);
-            (line, column, mistake)
+        self.iter().map(move |diagnostic| {
+            let (line, column) = location(text, diagnostic.span.start);
+            (line, column, diagnostic)
         })
     }
 
@@ -118,9 +118,9 @@ impl Mistakes {
         };
         let handler = miette::GraphicalReportHandler::new_themed(theme).with_width(120).with_links(false);
         let mut out = String::new();
-        for shown in &self.mistakes {
+        for sourced in &self.diagnostics {
             // Writing to a `String` cannot fail.
-            let _ = handler.render_report(&mut out, shown);
+            let _ = handler.render_report(&mut out, sourced);
             out.push('\n');
         }
         out
@@ -128,44 +128,44 @@ impl Mistakes {
 }
 
 /// Returns the 1-based line and column of a byte offset.
-fn place(text: &str, at: usize) -> (usize, usize) {
+fn location(text: &str, at: usize) -> (usize, usize) {
     let before = text.get(..at).unwrap_or(text);
     let line = 1 + before.matches('\n').count();
     (line, 1 + before.rsplit('\n').next().unwrap_or_default().chars().count())
 }
 
-impl Diagnostic for Mistakes {
+impl Diagnostic for ScenarioErrors {
     fn source_code(&self) -> Option<&dyn SourceCode> {
         Some(&self.source_code)
     }
 
     fn related<'a>(&'a self) -> Option<Box<dyn Iterator<Item = &'a dyn Diagnostic> + 'a>> {
-        Some(Box::new(self.mistakes.iter().map(|shown| shown as &dyn Diagnostic)))
+        Some(Box::new(self.diagnostics.iter().map(|sourced| sourced as &dyn Diagnostic)))
     }
 }
 
-impl fmt::Display for Shown {
+impl fmt::Display for SourcedError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.place {
-            Some(place) => write!(f, "{place}: {}", self.mistake),
-            None => self.mistake.fmt(f),
+        match &self.location {
+            Some(location) => write!(f, "{location}: {}", self.diagnostic),
+            None => self.diagnostic.fmt(f),
         }
     }
 }
 
-impl std::error::Error for Shown {}
+impl std::error::Error for SourcedError {}
 
-impl Diagnostic for Shown {
+impl Diagnostic for SourcedError {
     fn source_code(&self) -> Option<&dyn SourceCode> {
-        self.place.is_none().then_some(&self.source_code as &dyn SourceCode)
+        self.location.is_none().then_some(&self.source_code as &dyn SourceCode)
     }
 
     fn labels(&self) -> Option<Box<dyn Iterator<Item = LabeledSpan> + '_>> {
-        let Mistake { span, label, .. } = &self.mistake;
+        let ScenarioError { span, label, .. } = &self.diagnostic;
         Some(Box::new(std::iter::once(LabeledSpan::new(Some(label.clone()), span.start, span.len.max(1)))))
     }
 
     fn help<'a>(&'a self) -> Option<Box<dyn fmt::Display + 'a>> {
-        self.mistake.help.as_ref().map(|help| Box::new(help) as Box<dyn fmt::Display>)
+        self.diagnostic.help.as_ref().map(|help| Box::new(help) as Box<dyn fmt::Display>)
     }
 }

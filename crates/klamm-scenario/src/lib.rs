@@ -5,7 +5,7 @@
 //! with [`Scenario::to_kdl`]. [`run()`] validates the whole scenario first, so an invalid file has
 //! no effect, and then runs it in virtual time.
 
-mod chronicle;
+mod timeline;
 mod error;
 mod expect;
 mod line;
@@ -14,14 +14,14 @@ pub mod report;
 mod run;
 mod step;
 pub mod syntax;
-pub mod theatre;
+pub mod backend;
 
-pub use chronicle::{Chronicle, newest, weight_of};
-pub use error::{Mistake, Mistakes};
+pub use timeline::{Timeline, records_per_log, importance_of};
+pub use error::{ScenarioError, ScenarioErrors};
 pub use line::{Line, Scenario, Span, Spanned, Value};
 pub use plan::ClusterSpec;
 pub use report::Report;
-pub use run::{Asked, Opening, Options, Rehearsal, Session, Setting, Stage, Unopened};
+pub use run::{Requirement, OpenOptions, Options, IncrementalRunner, Session, RunSetup, SimulatedBackend, OpenError};
 pub use syntax::parse;
 
 /// Validates a scenario without running it.
@@ -29,7 +29,7 @@ pub use syntax::parse;
 /// # Errors
 ///
 /// Returns all errors in the scenario.
-pub fn check(name: &str, text: &str) -> Result<(), Mistakes> {
+pub fn check(name: &str, text: &str) -> Result<(), ScenarioErrors> {
     let scenario = parse(name, text)?;
     plan::plan(name, text, &scenario).map(drop)
 }
@@ -40,10 +40,10 @@ pub fn check(name: &str, text: &str) -> Result<(), Mistakes> {
 /// # Errors
 ///
 /// Returns all errors in the scenario, and every line that needs more than client access.
-pub fn check_portable(name: &str, text: &str) -> Result<(), Mistakes> {
+pub fn check_portable(name: &str, text: &str) -> Result<(), ScenarioErrors> {
     let scenario = parse(name, text)?;
     plan::plan(name, text, &scenario)?;
-    plan::portable::check(name, text, &scenario, plan::portable::Reach::Direct)
+    plan::portable::check(name, text, &scenario, plan::portable::ClusterAccess::Direct)
 }
 
 /// Runs a scenario, calling `open` to create the backend for each run.
@@ -51,12 +51,12 @@ pub fn check_portable(name: &str, text: &str) -> Result<(), Mistakes> {
 /// # Errors
 ///
 /// Returns all errors in the scenario. In that case nothing was run.
-pub fn run_in<T: theatre::Theatre>(
+pub fn run_in<T: backend::Backend>(
     name: &str,
     text: &str,
     options: Options,
-    open: impl FnMut(&Setting<'_>) -> Result<T, String>,
-) -> Result<Vec<Report>, Mistakes> {
+    open: impl FnMut(&RunSetup<'_>) -> Result<T, String>,
+) -> Result<Vec<Report>, ScenarioErrors> {
     let scenario = parse(name, text)?;
     let plan = plan::plan(name, text, &scenario)?;
     Ok(run::run_in(name, text, &plan, options, open))
@@ -67,7 +67,7 @@ pub fn run_in<T: theatre::Theatre>(
 /// # Errors
 ///
 /// Returns all errors in the scenario. In that case nothing was run.
-pub fn run(name: &str, text: &str, options: Options) -> Result<Vec<Report>, Mistakes> {
+pub fn run(name: &str, text: &str, options: Options) -> Result<Vec<Report>, ScenarioErrors> {
     let scenario = parse(name, text)?;
     let plan = plan::plan(name, text, &scenario)?;
     Ok(run::run(name, text, &plan, options))

@@ -27,7 +27,7 @@ pub struct Span {
 #[derive(Debug, Clone)]
 pub struct Line {
     /// The keyword, such as `crash`, `expect` or `topic`.
-    pub word: String,
+    pub keyword: String,
     /// The location of the keyword.
     pub span: Span,
     /// The arguments, in order.
@@ -70,8 +70,8 @@ impl PartialEq for Scenario {
 
 impl PartialEq for Line {
     fn eq(&self, other: &Self) -> bool {
-        (&self.word, &self.args, &self.props, &self.block)
-            == (&other.word, &other.args, &other.props, &other.block)
+        (&self.keyword, &self.args, &self.props, &self.block)
+            == (&other.keyword, &other.args, &other.props, &other.block)
     }
 }
 
@@ -83,9 +83,9 @@ impl PartialEq for Spanned {
 
 impl Line {
     /// Creates a line with only a keyword.
-    pub fn new(word: impl Into<String>) -> Self {
+    pub fn new(keyword: impl Into<String>) -> Self {
         Self {
-            word: word.into(),
+            keyword: keyword.into(),
             span: Span::default(),
             args: Vec::new(),
             props: Vec::new(),

@@ -35,13 +35,13 @@ pub(crate) enum Step {
     /// Stops a background load and waits for its results.
     EndLoad { client: String, within: Option<Duration> },
     /// Runs an operation on a simulated consumer.
-    Member { client: String, op: ConsumerOp, error: String, wait: bool, patience: Duration },
+    Member { client: String, op: ConsumerOp, error: String, wait: bool, timeout: Duration },
     /// Sends a raw request with a member's identity.
-    Claim(Claim),
+    MemberRequest(MemberRequest),
     /// Kills a consumer's process.
-    EndMember(String),
+    KillMember(String),
     /// Declares a share consumer.
-    ShareConsumer { name: String, group: String, login: Option<Credentials> },
+    ShareConsumer { name: String, group: String, credentials: Option<Credentials> },
     /// Runs an operation on a share consumer.
     Share(ShareStep),
     /// Advances time by a duration.
@@ -61,7 +61,7 @@ pub(crate) enum Step {
     /// Sets the latency of a link.
     Link { from: NodeId, to: NodeId, latency: Duration, jitter: Duration, one_way: bool },
     /// Sends an admin request.
-    Admin { ask: Admin, error: String, wait: bool },
+    Admin { op: AdminOp, error: String, wait: bool },
     /// Manually aborts an open transaction in a partition, optionally the one that starts at
     /// `start`.
     AbortTransaction { partition: TopicPartition, start: Option<i64>, error: String },
@@ -101,7 +101,7 @@ pub(crate) struct ProducerSpec {
     pub(crate) request_timeout: Duration,
     pub(crate) delivery_timeout: Duration,
     pub(crate) transactional: Option<TransactionalSpec>,
-    pub(crate) login: Option<Credentials>,
+    pub(crate) credentials: Option<Credentials>,
 }
 
 /// The transaction settings of a producer.
@@ -130,7 +130,7 @@ pub(crate) enum Transaction {
         partition: TopicPartition,
         group: String,
         offset: i64,
-        of: Metadata,
+        of: GroupMetadata,
     },
     /// Writes this producer epoch to the transaction log.
     WriteEpoch(i16),
@@ -138,7 +138,7 @@ pub(crate) enum Transaction {
 
 /// The group member on whose behalf an offset is committed (`ConsumerGroupMetadata`).
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(crate) struct Metadata {
+pub(crate) struct GroupMetadata {
     /// The consumer to take the metadata from.
     pub(crate) consumer: Option<String>,
     /// Overrides for the consumer's values.
@@ -155,7 +155,7 @@ pub(crate) struct ConsumerSpec {
     pub(crate) rack: Option<String>,
     pub(crate) member: MemberSpec,
     pub(crate) request_timeout: Duration,
-    pub(crate) login: Option<Credentials>,
+    pub(crate) credentials: Option<Credentials>,
 }
 
 /// The offset reset policy and group settings of a consumer.
@@ -167,7 +167,7 @@ pub(crate) struct MemberSpec {
 
 /// A raw request with a member's identity, sent without involving the member's own client.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Claim {
+pub(crate) struct MemberRequest {
     pub(crate) client: String,
     /// Overrides the member's generation.
     pub(crate) generation: Option<i32>,
@@ -181,7 +181,7 @@ pub(crate) struct Claim {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ShareStep {
     pub(crate) client: String,
-    pub(crate) what: ShareWhat,
+    pub(crate) action: ShareAction,
     pub(crate) error: String,
     pub(crate) within: Duration,
 }
@@ -191,7 +191,7 @@ pub(crate) const RENEW: i8 = 4;
 
 /// An operation of a share consumer.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ShareWhat {
+pub(crate) enum ShareAction {
     Join(Vec<String>),
     Leave,
     Poll(TopicPartition),
@@ -226,7 +226,7 @@ pub(crate) struct Send {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TransactionStep {
     pub(crate) client: String,
-    pub(crate) what: Transaction,
+    pub(crate) action: Transaction,
     pub(crate) error: String,
     pub(crate) retry: bool,
     pub(crate) wait: bool,
@@ -275,7 +275,7 @@ pub(crate) struct LoadSpec {
 pub(crate) struct ListOffsets {
     pub(crate) client: String,
     pub(crate) partition: TopicPartition,
-    pub(crate) moment: Moment,
+    pub(crate) offset_spec: OffsetSpec,
     pub(crate) broker: Option<NodeId>,
     pub(crate) epoch: Option<i32>,
     pub(crate) offset: Option<i64>,
@@ -284,7 +284,7 @@ pub(crate) struct ListOffsets {
 
 /// The offset to look up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Moment {
+pub(crate) enum OffsetSpec {
     Earliest,
     Latest,
     MaxTimestamp,
@@ -294,7 +294,7 @@ pub(crate) enum Moment {
 
 /// An admin operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Admin {
+pub(crate) enum AdminOp {
     CreateTopic(TopicSpec),
     DeleteTopic(String),
     AddPartitions {

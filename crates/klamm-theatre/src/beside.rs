@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use klamm_access::ClientSecurityConfig;
 use klamm_node::{NodeId, Timestamp};
-use klamm_scenario::theatre::{Answer, Theatre, Ticket, Wire};
+use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};
 use klamm_server::{BrokerEndpoint, ClientCertificates, Server, block_on};
 use klamm_wire::{ApiKey, Request};
 use klamm_world::login::{Credentials, Mechanism};
@@ -106,7 +106,7 @@ impl Beside {
     }
 }
 
-impl Wire for Beside {
+impl Transport for Beside {
     fn now(&self) -> Timestamp {
         Timestamp::ZERO + self.server.elapsed() + self.skipped
     }
@@ -116,18 +116,18 @@ impl Wire for Beside {
         self.server.look(|world| world.settings().wall_epoch.millis()) + now.as_millis()
     }
 
-    fn ask(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
+    fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let server = &self.server;
         let endpoints = endpoints(server, self.users.contains(&client)).unwrap_or_else(|| server.brokers());
         self.sockets.ask_one_of(endpoints, client, broker, (key, version), &request)
     }
 
-    fn answer(&mut self, ticket: Ticket) -> Option<Answer> {
+    fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
         self.sockets.pump();
         self.sockets.answer(ticket)
     }
 
-    fn give_up(&mut self, ticket: Ticket) {
+    fn cancel(&mut self, ticket: Ticket) {
         self.sockets.give_up(ticket);
     }
 
@@ -140,8 +140,8 @@ impl Wire for Beside {
     }
 }
 
-impl Theatre for Beside {
-    fn look<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R> {
+impl Backend for Beside {
+    fn with_world<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R> {
         Some(self.server.look(f))
     }
 
@@ -166,14 +166,14 @@ impl Theatre for Beside {
         true
     }
 
-    fn leap(&mut self, to: Timestamp) -> bool {
+    fn jump_to(&mut self, to: Timestamp) -> bool {
         let gone = &self.gone;
         self.server.advance_clock_while(to.since(self.now()), || !gone.load(Ordering::Relaxed));
         self.sockets.pump();
         !self.is_given_up()
     }
 
-    fn is_over(&mut self, until: Timestamp) -> bool {
+    fn is_cancelled(&mut self, until: Timestamp) -> bool {
         let over = self.is_given_up();
         if over {
             self.skipped += until.since(self.now());
@@ -181,7 +181,7 @@ impl Theatre for Beside {
         over
     }
 
-    fn hang_up(&mut self) {
+    fn disconnect_all(&mut self) {
         self.sockets = sockets(&self.server);
         self.faults.clear();
         self.users.clear();
@@ -215,33 +215,33 @@ impl Theatre for Beside {
         }
     }
 
-    fn let_log_in(&mut self, client: u32) -> bool {
+    fn use_sasl_listener(&mut self, client: u32) -> bool {
         self.users.insert(client);
         endpoints(&self.server, true).is_some()
     }
 
-    fn anybody(&self) -> Option<Credentials> {
+    fn default_credentials(&self) -> Option<Credentials> {
         let user = self.server.users()?.first().filter(|_| endpoints(&self.server, false).is_none())?;
         let (name, password) = (user.name.clone().into(), user.password.clone().into());
         let mechanism = Mechanism::of(self.server.mechanism(None)).unwrap_or(Mechanism::Plain);
         Some(Credentials { mechanism, user: name, password, renews: true })
     }
 
-    fn name_client(&mut self, client: u32, name: &str) {
+    fn set_client_id(&mut self, client: u32, name: &str) {
         self.sockets.name(client, name);
     }
 
-    fn take_trouble(&mut self) -> Vec<String> {
+    fn take_problems(&mut self) -> Vec<String> {
         let mut trouble = std::mem::take(&mut self.trouble);
         trouble.extend(self.server.death().map(|why| format!("the cluster has terminated: {why}")));
         trouble
     }
 
-    fn take_refusals(&mut self) -> Vec<String> {
+    fn take_rejected_faults(&mut self) -> Vec<String> {
         std::mem::take(&mut self.refusals)
     }
 
-    fn leeway(&self) -> Duration {
+    fn tolerance(&self) -> Duration {
         self.scaled(LEEWAY)
     }
 
@@ -249,7 +249,7 @@ impl Theatre for Beside {
         self.server.look(|world| world.fault(self.named(id)))
     }
 
-    fn breath(&self) -> Duration {
+    fn propagation_delay(&self) -> Duration {
         self.scaled(Duration::from_millis(5))
     }
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant, SystemTime};
 use klamm_access::{ClientSecurityConfig, Channel, Timeouts};
 use klamm_metadata::LeaderRecoveryState;
 use klamm_node::{NodeId, Timestamp};
-use klamm_scenario::theatre::{Answer, Theatre, Ticket, Wire};
+use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::metadata_response::MetadataResponseBroker;
 use klamm_wire::messages::{MetadataRequest, MetadataResponse, ResponseKind, TopicName};
@@ -98,7 +98,7 @@ impl Remote {
             while asked.elapsed() < PATIENCE {
                 sockets.pump();
                 match sockets.answer(ticket) {
-                    Some(Answer::Response(response)) => return Some(*response),
+                    Some(RequestOutcome::Response(response)) => return Some(*response),
                     Some(_) => break,
                     None => std::thread::sleep(PAUSE),
                 }
@@ -108,7 +108,7 @@ impl Remote {
     }
 }
 
-impl Wire for Remote {
+impl Transport for Remote {
     fn now(&self) -> Timestamp {
         Timestamp(u64::try_from(self.began.elapsed().as_nanos()).unwrap_or(u64::MAX))
     }
@@ -118,16 +118,16 @@ impl Wire for Remote {
         i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
     }
 
-    fn ask(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
+    fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let address = self.addresses.get_mut().get(&broker).cloned().unwrap_or_default();
         self.sockets.get_mut().ask(client, broker, &address, (key, version), &request)
     }
 
-    fn answer(&mut self, ticket: Ticket) -> Option<Answer> {
+    fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
         self.sockets.get_mut().answer(ticket)
     }
 
-    fn give_up(&mut self, ticket: Ticket) {
+    fn cancel(&mut self, ticket: Ticket) {
         self.sockets.get_mut().give_up(ticket);
     }
 
@@ -140,8 +140,8 @@ impl Wire for Remote {
     }
 }
 
-impl Theatre for Remote {
-    fn look<R>(&self, _: impl FnOnce(&World) -> R) -> Option<R> {
+impl Backend for Remote {
+    fn with_world<R>(&self, _: impl FnOnce(&World) -> R) -> Option<R> {
         None
     }
 
@@ -161,15 +161,15 @@ impl Theatre for Remote {
         // The portability check has already rejected every step that issues a command.
     }
 
-    fn name_client(&mut self, client: u32, name: &str) {
+    fn set_client_id(&mut self, client: u32, name: &str) {
         self.sockets.get_mut().name(client, name);
     }
 
-    fn take_trouble(&mut self) -> Vec<String> {
+    fn take_problems(&mut self) -> Vec<String> {
         Vec::new()
     }
 
-    fn take_refusals(&mut self) -> Vec<String> {
+    fn take_rejected_faults(&mut self) -> Vec<String> {
         Vec::new()
     }
 

@@ -11,8 +11,8 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
 use klamm_node::{ConnectionId, NodeId, Timestamp, WallTime};
-use klamm_scenario::Setting;
-use klamm_scenario::theatre::{Answer, Theatre, Ticket, Wire};
+use klamm_scenario::RunSetup;
+use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};
 use klamm_server::{Followed, Mirror, Server, ServerSettings, Visit};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{BrokerSpec, Command, Input, LinkSettings, World, WorldSettings};
@@ -51,7 +51,7 @@ enum Way {
 }
 
 /// Returns the world settings for a run.
-fn settings(setting: &Setting<'_>) -> WorldSettings {
+fn settings(setting: &RunSetup<'_>) -> WorldSettings {
     let cluster = setting.cluster;
     let broker = |id: i32| BrokerSpec {
         node: NodeId(id),
@@ -67,8 +67,8 @@ fn settings(setting: &Setting<'_>) -> WorldSettings {
             .collect(),
         config: cluster.configs.clone(),
         link: LinkSettings {
-            latency: cluster.latency + setting.slower.latency,
-            jitter: cluster.jitter + setting.slower.jitter,
+            latency: cluster.latency + setting.link_delay.latency,
+            jitter: cluster.jitter + setting.link_delay.jitter,
         },
         wall_epoch: WallTime(WALL_EPOCH),
         trace_capacity: TRACE_CAPACITY,
@@ -94,7 +94,7 @@ impl Way {
 
 impl Served {
     /// Starts a cluster in this process.
-    pub fn here(setting: &Setting<'_>) -> Result<Self, String> {
+    pub fn here(setting: &RunSetup<'_>) -> Result<Self, String> {
         let world = settings(setting);
         let (follow, told) = channel();
         let racks: Vec<_> = world
@@ -102,7 +102,7 @@ impl Served {
             .iter()
             .map(|broker| broker.rack.as_deref().unwrap_or_default().to_owned())
             .collect();
-        let logins = setting.cluster.logins.then(|| LOGINS.parse()).transpose()?;
+        let logins = setting.cluster.sasl_listener.then(|| LOGINS.parse()).transpose()?;
         let eras = world.eras.old().map(|(era, on)| format!("{era}={}", if on { "on" } else { "off" }));
         let server = Server::start(ServerSettings {
             brokers: u16::try_from(world.brokers.len()).map_err(|error| error.to_string())?,
@@ -125,7 +125,7 @@ impl Served {
     }
 
     /// Resets and connects to the cluster at a `--scenario-port` address.
-    pub fn behind(door: &str, setting: &Setting<'_>) -> Result<Self, String> {
+    pub fn behind(door: &str, setting: &RunSetup<'_>) -> Result<Self, String> {
         Self::begin(Way::Door(Visit::begin(door, &settings(setting))?))
     }
 
@@ -254,7 +254,7 @@ impl Served {
             if let Some(ticket) = ticket(correlation_id)
                 && sockets.is_waiting(ticket)
             {
-                sockets.end(ticket, Answer::Nothing);
+                sockets.end(ticket, RequestOutcome::NoResponse);
             }
         }
         arrived
@@ -303,7 +303,7 @@ impl Served {
                 return true;
             }
             if let Some(answer) = self.sockets.answer(ticket)
-                && !matches!(answer, Answer::Closed)
+                && !matches!(answer, RequestOutcome::Disconnected)
             {
                 // The server responded without involving the world, which does not support this API
                 // version.
@@ -327,7 +327,7 @@ fn ticket(correlation_id: i32) -> Option<Ticket> {
     u64::try_from(correlation_id).ok().map(Ticket)
 }
 
-impl Wire for Served {
+impl Transport for Served {
     fn now(&self) -> Timestamp {
         self.mirror.world().now()
     }
@@ -336,7 +336,7 @@ impl Wire for Served {
         self.mirror.world().settings().wall_epoch.millis() + self.now().as_millis()
     }
 
-    fn ask(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
+    fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let ticket = self.sockets.ticket();
         if self.send(ticket, client, broker, (key, version), &request) {
             if let Some(connection) = self.seen.came_by.take() {
@@ -344,16 +344,16 @@ impl Wire for Served {
             }
             self.sync();
         } else {
-            self.sockets.end(ticket, Answer::Closed);
+            self.sockets.end(ticket, RequestOutcome::Disconnected);
         }
         ticket
     }
 
-    fn answer(&mut self, ticket: Ticket) -> Option<Answer> {
+    fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
         self.sockets.answer(ticket)
     }
 
-    fn give_up(&mut self, ticket: Ticket) {
+    fn cancel(&mut self, ticket: Ticket) {
         let connection = self.seen.taken.get(&correlation_id(ticket)).copied();
         let connection = connection.filter(|_| self.sockets.is_waiting(ticket));
         self.sockets.give_up(ticket);
@@ -382,8 +382,8 @@ impl Wire for Served {
     }
 }
 
-impl Theatre for Served {
-    fn look<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R> {
+impl Backend for Served {
+    fn with_world<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R> {
         Some(f(self.mirror.world()))
     }
 
@@ -411,23 +411,23 @@ impl Theatre for Served {
         self.play(now, Input::Command(command));
     }
 
-    fn let_log_in(&mut self, client: u32) -> bool {
+    fn use_sasl_listener(&mut self, client: u32) -> bool {
         self.users.insert(client);
         !self.logins.is_empty()
     }
 
-    fn name_client(&mut self, client: u32, name: &str) {
+    fn set_client_id(&mut self, client: u32, name: &str) {
         self.sockets.name(client, name);
     }
 
-    fn take_trouble(&mut self) -> Vec<String> {
+    fn take_problems(&mut self) -> Vec<String> {
         // The backend's own failures are permanent.
         let mut trouble = self.trouble.clone();
         trouble.append(&mut self.seen.trouble);
         trouble
     }
 
-    fn take_refusals(&mut self) -> Vec<String> {
+    fn take_rejected_faults(&mut self) -> Vec<String> {
         std::mem::take(&mut self.seen.refusals)
     }
 }

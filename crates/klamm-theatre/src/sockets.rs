@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::{Buf as _, BytesMut};
 use klamm_access::{ClientSecurityConfig, Channel, ConnectionError, Timeouts};
 use klamm_node::NodeId;
-use klamm_scenario::theatre::{Answer, Ticket};
+use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_server::BrokerEndpoint;
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::ResponseKind;
@@ -34,7 +34,7 @@ pub struct Sockets {
     connections: BTreeMap<(u32, NodeId), Connection>,
     next_ticket: u64,
     next_connection: u64,
-    answers: BTreeMap<Ticket, Answer>,
+    answers: BTreeMap<Ticket, RequestOutcome>,
 }
 
 #[derive(Debug)]
@@ -83,7 +83,7 @@ impl Sockets {
     ) -> Ticket {
         let ticket = self.ticket();
         if !self.send(ticket, client, broker, address, (key, version), request) {
-            self.answers.insert(ticket, Answer::Closed);
+            self.answers.insert(ticket, RequestOutcome::Disconnected);
         }
         ticket
     }
@@ -181,12 +181,12 @@ impl Sockets {
     }
 
     /// Takes the outcome of a request, if it has completed.
-    pub fn answer(&mut self, ticket: Ticket) -> Option<Answer> {
+    pub fn answer(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
         self.answers.remove(&ticket)
     }
 
     /// Completes a request that the broker will not respond to.
-    pub(crate) fn end(&mut self, ticket: Ticket, answer: Answer) {
+    pub(crate) fn end(&mut self, ticket: Ticket, answer: RequestOutcome) {
         for connection in self.connections.values_mut() {
             connection.unanswered.retain(|unanswered| *unanswered != ticket);
             connection.open.retain(|_, (open, ..)| *open != ticket);
@@ -220,7 +220,7 @@ impl Sockets {
         // keep the connection.
         let _ = SockRef::from(connection.channel.socket()).set_linger(Some(Duration::ZERO));
         let tickets = connection.open.into_values().map(|(ticket, ..)| ticket).chain(connection.unanswered);
-        self.answers.extend(tickets.map(|ticket| (ticket, Answer::Closed)));
+        self.answers.extend(tickets.map(|ticket| (ticket, RequestOutcome::Disconnected)));
     }
 }
 
@@ -255,7 +255,7 @@ impl Connection {
 
     /// Reads the available data and returns `true` if there was any. Returns an error if the
     /// connection is closed or the data is invalid.
-    fn receive(&mut self, answers: &mut BTreeMap<Ticket, Answer>) -> std::io::Result<bool> {
+    fn receive(&mut self, answers: &mut BTreeMap<Ticket, RequestOutcome>) -> std::io::Result<bool> {
         let mut any = false;
         let mut chunk = [0; 1 << 16];
         loop {
@@ -273,7 +273,7 @@ impl Connection {
         }
     }
 
-    fn answers(&mut self, answers: &mut BTreeMap<Ticket, Answer>) -> std::io::Result<()> {
+    fn answers(&mut self, answers: &mut BTreeMap<Ticket, RequestOutcome>) -> std::io::Result<()> {
         while let Some(size) = self.received.first_chunk::<4>() {
             let size = u32::from_be_bytes(*size) as usize;
             if !(4..=MAX_FRAME).contains(&size) {
@@ -287,8 +287,8 @@ impl Connection {
             let correlation_id = frame.first_chunk::<4>().map_or(-1, |id| i32::from_be_bytes(*id));
             let Some((ticket, key, version)) = self.open.remove(&correlation_id) else { continue };
             let answer = match decode_response(key, version, frame) {
-                Ok((_, kind)) => Answer::Response(Box::new(response(kind))),
-                Err(_) => Answer::Closed,
+                Ok((_, kind)) => RequestOutcome::Response(Box::new(response(kind))),
+                Err(_) => RequestOutcome::Disconnected,
             };
             answers.insert(ticket, answer);
         }

@@ -6,8 +6,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use klamm_node::Timestamp;
 use klamm_scenario::report::json;
-use klamm_scenario::theatre::Theatre as _;
-use klamm_scenario::{Mistakes, Opening, Unopened};
+use klamm_scenario::backend::Backend as _;
+use klamm_scenario::{ScenarioErrors, OpenOptions, OpenError};
 use klamm_shapes::{About, Why, partition};
 use klamm_world::Question;
 use serde_json::{Value, json};
@@ -36,16 +36,16 @@ impl Refusal {
     }
 }
 
-impl From<Mistakes> for Refusal {
-    fn from(mistakes: Mistakes) -> Self {
+impl From<ScenarioErrors> for Refusal {
+    fn from(mistakes: ScenarioErrors) -> Self {
         Self(json!({ "error": mistakes.to_string(), "mistakes": listed(Some(&mistakes)) }))
     }
 }
 
-impl From<Unopened> for Refusal {
-    fn from(error: Unopened) -> Self {
+impl From<OpenError> for Refusal {
+    fn from(error: OpenError) -> Self {
         match error {
-            Unopened::Wrong(mistakes) => mistakes.into(),
+            OpenError::Invalid(mistakes) => mistakes.into(),
             other => Self::new(other),
         }
     }
@@ -61,8 +61,8 @@ fn question(name: Option<&str>, about: About, group: Option<String>) -> Result<Q
     }
 }
 
-fn listed(mistakes: Option<&Mistakes>) -> Value {
-    json::mistakes(mistakes)["mistakes"].take()
+fn listed(mistakes: Option<&ScenarioErrors>) -> Value {
+    json::diagnostics(mistakes)["mistakes"].take()
 }
 
 impl Engine {
@@ -89,18 +89,18 @@ impl Engine {
             }
             Request::Look { session } => {
                 let session = &mut self.play(session)?.session;
-                let passed = session.passed();
-                json!(session.stage().look(|world| look::look(world, passed)))
+                let passed = session.elapsed();
+                json!(session.backend().with_world(|world| look::look(world, passed)))
             }
             Request::Trace { session, after } => {
-                let stage = self.play(session)?.session.stage();
-                json!({ "events": stage.look(|world| look::trace(world, after)) })
+                let stage = self.play(session)?.session.backend();
+                json!({ "events": stage.with_world(|world| look::trace(world, after)) })
             }
             Request::Why { session, partition, about, group } => {
                 let name = partition.clone().or_else(|| group.clone()).unwrap_or_default();
                 let question = question(partition.as_deref(), about, group)?;
-                let stage = self.play(session)?.session.stage();
-                let answer = stage.look(|world| world.why(&question)).flatten();
+                let stage = self.play(session)?.session.backend();
+                let answer = stage.with_world(|world| world.why(&question)).flatten();
                 let unknown = || {
                     Refusal::new(format!(
                         "session {session} has no partition or group {name:?}; use `look` to list them"
@@ -110,7 +110,7 @@ impl Engine {
             }
             Request::Moment { name, text, seed, run, step } => {
                 let steps = step.saturating_add(1);
-                let opening = Opening { options: options(seed), run, steps, last_messages: true };
+                let opening = OpenOptions { options: options(seed), run, steps, last_messages: true };
                 self.texts.moment(&name, &text, opening)?
             }
             Request::Replay { name, recording, ends } => {

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use klamm_node::Timestamp;
-use klamm_scenario::report::{Row, json};
-use klamm_scenario::{Mistakes, Session, Stage, Unopened, newest};
+use klamm_scenario::report::{TimelineEntry, json};
+use klamm_scenario::{ScenarioErrors, Session, SimulatedBackend, OpenError, records_per_log};
 use klamm_world::World;
 use serde_json::{Value, json};
 
@@ -15,7 +15,7 @@ use crate::request::Open;
 const NAME: &str = "steps";
 
 pub(crate) struct Play {
-    pub(crate) session: Session<Stage>,
+    pub(crate) session: Session<SimulatedBackend>,
     origin: Origin,
     /// The scripts that were run, in order. Running them again reproduces the cluster.
     texts: Vec<String>,
@@ -30,38 +30,38 @@ enum Origin {
 }
 
 impl Play {
-    pub(crate) fn open(open: Open) -> Result<(Self, Vec<Row>), Unopened> {
+    pub(crate) fn open(open: Open) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
         Self::begin(Origin::Text(open))
     }
 
     /// Starts a session from a past state of a cluster.
-    pub(crate) fn fork(world: World) -> Result<Self, Unopened> {
+    pub(crate) fn fork(world: World) -> Result<Self, OpenError> {
         Ok(Self::begin(Origin::World(Rc::new(world)))?.0)
     }
 
-    fn begin(origin: Origin) -> Result<(Self, Vec<Row>), Unopened> {
+    fn begin(origin: Origin) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
         let (session, rows) = match &origin {
             Origin::Text(open) => Session::open(&open.name, &open.text, open.opening())?,
             Origin::World(world) => {
-                let mut stage = Stage::of(world.fork().map_err(|error| Unopened::Down(error.to_string()))?);
-                stage.watch_network();
+                let mut stage = SimulatedBackend::from_world(world.fork().map_err(|error| OpenError::SetupFailed(error.to_string()))?);
+                stage.capture_messages();
                 // Keep the time base of the original run.
-                (Session::take_over(stage, Timestamp::ZERO, newest(world)), Vec::new())
+                (Session::attach(stage, Timestamp::ZERO, records_per_log(world)), Vec::new())
             }
         };
         Ok((Self { session, origin, texts: Vec::new() }, rows))
     }
 
     /// Runs a script. An invalid script has no effect and is not recorded.
-    pub(crate) fn play(&mut self, text: String) -> Result<Vec<Row>, Mistakes> {
-        let rows = self.session.play(NAME, &text)?;
+    pub(crate) fn play(&mut self, text: String) -> Result<Vec<TimelineEntry>, ScenarioErrors> {
+        let rows = self.session.run_steps(NAME, &text)?;
         self.texts.push(text);
         Ok(rows)
     }
 
     /// Returns a new session in the state after the first `to` scripts, or `None` if fewer were
     /// run.
-    pub(crate) fn back(&self, to: usize) -> Option<Result<Self, Unopened>> {
+    pub(crate) fn back(&self, to: usize) -> Option<Result<Self, OpenError>> {
         let texts = self.texts.get(..to)?;
         let again = || {
             let (mut play, _) = Self::begin(self.origin.clone())?;
@@ -79,19 +79,19 @@ impl Play {
 
     /// Builds the response for steps that have run: their timeline entries and the cluster state.
     /// With `messages`, includes the captured network messages.
-    pub(crate) fn outcome(&mut self, rows: &[Row], messages: bool) -> Value {
+    pub(crate) fn outcome(&mut self, rows: &[TimelineEntry], messages: bool) -> Value {
         let mut outcome = json!({
             "held": rows.iter().all(|row| row.failures.is_empty()),
-            "rows": json::rows(rows),
+            "rows": json::entries(rows),
             "state": json::state(&self.session.state()),
             "texts": self.texts(),
         });
         if messages {
-            let passed = self.session.passed();
-            outcome["messages"] = json!(film::take(self.session.stage(), passed));
+            let passed = self.session.elapsed();
+            outcome["messages"] = json!(film::take(self.session.backend(), passed));
         } else {
             // Discard them, so that they do not appear in a later response.
-            self.session.stage().take_flights();
+            self.session.backend().take_captured_messages();
         }
         outcome
     }

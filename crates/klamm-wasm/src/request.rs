@@ -1,6 +1,6 @@
 //! The requests of the engine.
 
-use klamm_scenario::{Opening, Options};
+use klamm_scenario::{OpenOptions, Options};
 use klamm_shapes::About;
 use serde::Deserialize;
 
@@ -98,7 +98,7 @@ pub(crate) const fn options(seed: Option<u64>) -> Options {
 }
 
 impl Open {
-    pub(crate) const fn opening(&self) -> Opening {
-        Opening { options: options(self.seed), run: self.run, steps: self.steps, last_messages: false }
+    pub(crate) const fn opening(&self) -> OpenOptions {
+        OpenOptions { options: options(self.seed), run: self.run, steps: self.steps, last_messages: false }
     }
 }

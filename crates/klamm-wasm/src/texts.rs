@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_scenario::report::json;
-use klamm_scenario::{Opening, Options, Rehearsal, Session, Unopened};
+use klamm_scenario::{OpenOptions, Options, IncrementalRunner, Session, OpenError};
 use serde_json::Value;
 
 use crate::moment;
@@ -13,7 +13,7 @@ const MOMENTS: usize = 8;
 
 #[derive(Default)]
 pub(crate) struct Texts {
-    rehearsal: Rehearsal,
+    rehearsal: IncrementalRunner,
     /// The cached details of the last script's steps, by run and step index.
     moments: BTreeMap<(usize, usize), Value>,
 }
@@ -27,23 +27,23 @@ impl Texts {
                 }
                 json::render(self.rehearsal.reports())
             }
-            Err(mistakes) => json::mistakes([&mistakes]),
+            Err(mistakes) => json::diagnostics([&mistakes]),
         }
     }
 
     /// Returns the details of a step that its timeline entry does not include.
-    pub(crate) fn moment(&mut self, name: &str, text: &str, opening: Opening) -> Result<Value, Unopened> {
-        let Opening { options, run, steps, .. } = opening;
+    pub(crate) fn moment(&mut self, name: &str, text: &str, opening: OpenOptions) -> Result<Value, OpenError> {
+        let OpenOptions { options, run, steps, .. } = opening;
         let at = (run, steps.saturating_sub(1));
-        let is_last = self.rehearsal.has(text, options);
+        let is_last = self.rehearsal.is_current(text, options);
         if let Some(known) = self.moments.get(&at).filter(|_| is_last) {
             return Ok(known.clone());
         }
-        let after = if is_last { self.rehearsal.after(run, at.1) } else { None };
+        let after = if is_last { self.rehearsal.backend_after(run, at.1) } else { None };
         let Some((stage, passed)) = after else {
             let mut session = Session::open(name, text, opening)?.0;
-            let passed = session.passed();
-            return Ok(moment::tell(session.stage(), passed));
+            let passed = session.elapsed();
+            return Ok(moment::tell(session.backend(), passed));
         };
         let told = moment::tell(stage, passed);
         self.moments.insert(at, told.clone());

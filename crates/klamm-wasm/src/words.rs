@@ -1,14 +1,14 @@
 //! Exports the grammar as JSON, for the editor's menus and help.
 
-use klamm_scenario::syntax::grammar::{Arg, Prop, Word, words};
+use klamm_scenario::syntax::grammar::{Arg, Prop, Keyword, keywords};
 use serde_json::{Value, json};
 
 /// Returns all keywords, in the order of the reference.
 pub(crate) fn all() -> Value {
-    json!({ "words": words().map(word).collect::<Vec<_>>() })
+    json!({ "words": keywords().map(word).collect::<Vec<_>>() })
 }
 
-fn word(word: &Word) -> Value {
+fn word(word: &Keyword) -> Value {
     let arg = |arg: &Arg| {
         json!({
             "name": arg.name,
@@ -27,7 +27,7 @@ fn word(word: &Word) -> Value {
     };
     json!({
         "name": word.name,
-        "place": name(word.place),
+        "place": name(word.scope),
         "live": word.is_live(),
         "args": word.args.iter().map(arg).collect::<Vec<_>>(),
         "props": word.props.iter().map(prop).collect::<Vec<_>>(),

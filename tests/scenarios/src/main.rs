@@ -27,7 +27,7 @@ use anyhow::{Context as _, Result};
 use clap::Parser;
 use klamm_node::era::{Era, Eras};
 use klamm_scenario::report::text;
-use klamm_scenario::{Asked, Options, Report, Setting};
+use klamm_scenario::{Requirement, Options, Report, RunSetup};
 
 use crate::nodes::{NEWEST, has_jars, release};
 use crate::theatre::Kafka;
@@ -135,8 +135,8 @@ fn one(file: &Path, arguments: &Arguments, counts: &Mutex<[usize; 3]>) -> Result
             count(counts, CANNOT);
         } else if arguments.check {
             say(&format!("supported   {name}"));
-        } else if report.held() {
-            let unseen = match report.unseen {
+        } else if report.passed() {
+            let unseen = match report.skipped {
                 0 => String::new(),
                 unseen => format!(" ({unseen} expectations cannot be observed on Kafka)"),
             };
@@ -168,7 +168,7 @@ fn named(report: &Report) -> String {
 }
 
 /// Returns the reason that a run is unsupported on Kafka, if any.
-fn cannot(setting: &Setting<'_>, longest: Duration) -> Option<String> {
+fn cannot(setting: &RunSetup<'_>, longest: Duration) -> Option<String> {
     let cluster = setting.cluster;
     if !has_jars(cluster.release) {
         return Some(format!("no jars of Kafka {} are known", cluster.release));
@@ -181,12 +181,12 @@ fn cannot(setting: &Setting<'_>, longest: Duration) -> Option<String> {
     if !cluster.latency.is_zero() || !cluster.jitter.is_zero() {
         return Some("initial link latency is not supported".to_owned());
     }
-    setting.asks.iter().find_map(|(line, asked)| {
+    setting.requirements.iter().find_map(|(line, asked)| {
         let reason = match asked {
-            Asked::Fault(fault) => rules::check(fault).err().map(|error| format!("{error}: {fault}"))?,
-            Asked::Link => return None,
-            Asked::Time(time) if *time > longest => format!("waiting {time:?} exceeds --longest"),
-            Asked::Time(_) => return None,
+            Requirement::Fault(fault) => rules::check(fault).err().map(|error| format!("{error}: {fault}"))?,
+            Requirement::Link => return None,
+            Requirement::Time(time) if *time > longest => format!("waiting {time:?} exceeds --longest"),
+            Requirement::Time(_) => return None,
         };
         Some(format!("line {line}: {reason}"))
     })

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use klamm_node::{ConnectionId, NodeId, Timestamp, TopicPartition, WallTime};
-use klamm_scenario::theatre::{Answer, Ticket};
+use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_theatre::Sockets;
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};
 use klamm_world::{ClientId, ClientSpec, ClientOutput, ClientInput, StandaloneClient};
@@ -69,11 +69,11 @@ impl Clients {
             self.open.remove(&ticket);
             let Open { client, connection, correlation_id } = open;
             let heard = match answer {
-                Answer::Response(response) => {
+                RequestOutcome::Response(response) => {
                     ClientInput::Response { connection, correlation_id, response: *response }
                 }
-                Answer::Nothing => continue,
-                Answer::Closed => {
+                RequestOutcome::NoResponse => continue,
+                RequestOutcome::Disconnected => {
                     self.connections.remove(&connection);
                     ClientInput::Disconnected(connection)
                 }

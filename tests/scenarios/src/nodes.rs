@@ -73,7 +73,7 @@ impl Nodes {
             let (listens, listens_inside) = (free_port()?, free_port()?);
             let (door, door_inside) =
                 (door::open(roads, *node, listens)?, door::open(roads, *node, listens_inside)?);
-            let login = match cluster.logins && brokers.contains(node) {
+            let login = match cluster.sasl_listener && brokers.contains(node) {
                 true => {
                     let listens = free_port()?;
                     Some((listens, door::open(roads, *node, listens)?))

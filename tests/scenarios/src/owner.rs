@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use klamm_node::{NodeId, TopicPartition};
-use klamm_scenario::theatre::Theatre as _;
+use klamm_scenario::backend::Backend as _;
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use klamm_wire::messages::elect_leaders_request::TopicPartitions;

@@ -10,8 +10,8 @@ use std::time::{Duration, Instant, SystemTime};
 use bytes::Bytes;
 use klamm_metadata::MetadataImage;
 use klamm_node::{NodeId, Timestamp, TopicPartition, WallTime};
-use klamm_scenario::Setting;
-use klamm_scenario::theatre::{Answer, Sight, Theatre, Ticket, Wire};
+use klamm_scenario::RunSetup;
+use klamm_scenario::backend::{RequestOutcome, Capability, Backend, Ticket, Transport};
 use klamm_theatre::Sockets;
 use klamm_wire::messages::{InitProducerIdRequest, ProducerId, ResponseKind};
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
@@ -58,7 +58,7 @@ pub(crate) struct Kafka {
 }
 
 impl Kafka {
-    pub(crate) fn new(setting: &Setting<'_>) -> anyhow::Result<Self> {
+    pub(crate) fn new(setting: &RunSetup<'_>) -> anyhow::Result<Self> {
         let cluster = setting.cluster;
         let roads = Arc::new(Roads::default());
         Ok(Self {
@@ -202,7 +202,7 @@ impl Kafka {
         while asked.elapsed() < PATIENCE {
             sockets.pump();
             match sockets.answer(ticket) {
-                Some(Answer::Response(response)) => return Some(*response),
+                Some(RequestOutcome::Response(response)) => return Some(*response),
                 Some(_) => return None,
                 None => std::thread::sleep(PAUSE),
             }
@@ -245,7 +245,7 @@ impl Kafka {
     }
 }
 
-impl Wire for Kafka {
+impl Transport for Kafka {
     fn now(&self) -> Timestamp {
         Timestamp(u64::try_from(self.began.elapsed().as_nanos()).unwrap_or(u64::MAX))
     }
@@ -255,18 +255,18 @@ impl Wire for Kafka {
         i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
     }
 
-    fn ask(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
+    fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let nodes = self.nodes.get_mut();
         let addresses = if self.users.contains(&client) { nodes.logins() } else { nodes.addresses() };
         let address = addresses.get(&broker).cloned().unwrap_or_default();
         self.sockets.get_mut().ask(client, broker, &address, (key, version), &request)
     }
 
-    fn answer(&mut self, ticket: Ticket) -> Option<Answer> {
+    fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
         self.sockets.get_mut().answer(ticket)
     }
 
-    fn give_up(&mut self, ticket: Ticket) {
+    fn cancel(&mut self, ticket: Ticket) {
         self.sockets.get_mut().give_up(ticket);
     }
 
@@ -279,8 +279,8 @@ impl Wire for Kafka {
     }
 }
 
-impl Theatre for Kafka {
-    fn look<R>(&self, _: impl FnOnce(&World) -> R) -> Option<R> {
+impl Backend for Kafka {
+    fn with_world<R>(&self, _: impl FnOnce(&World) -> R) -> Option<R> {
         None
     }
 
@@ -328,12 +328,12 @@ impl Theatre for Kafka {
         }
     }
 
-    fn let_log_in(&mut self, client: u32) -> bool {
+    fn use_sasl_listener(&mut self, client: u32) -> bool {
         self.users.insert(client);
         !self.nodes.get_mut().logins().is_empty()
     }
 
-    fn name_client(&mut self, client: u32, name: &str) {
+    fn set_client_id(&mut self, client: u32, name: &str) {
         self.sockets.get_mut().name(client, name);
     }
 
@@ -341,11 +341,11 @@ impl Theatre for Kafka {
         self.clients.add(spec, self.brokers.clone());
     }
 
-    fn ask_client(&mut self, client: ClientId, op: ClientOp) -> Option<OpId> {
+    fn submit_client_op(&mut self, client: ClientId, op: ClientOp) -> Option<OpId> {
         self.with_clients(|clients, now| clients.ask(now, client, op))
     }
 
-    fn end_client(&mut self, client: ClientId) {
+    fn stop_client(&mut self, client: ClientId) {
         self.with_clients(|clients, now| clients.end(now, client));
     }
 
@@ -369,19 +369,19 @@ impl Theatre for Kafka {
         self.describe_groups()
     }
 
-    fn take_trouble(&mut self) -> Vec<String> {
+    fn take_problems(&mut self) -> Vec<String> {
         std::mem::take(&mut self.trouble)
     }
 
-    fn take_refusals(&mut self) -> Vec<String> {
+    fn take_rejected_faults(&mut self) -> Vec<String> {
         Vec::new()
     }
 
-    fn sees(&self, sight: Sight) -> bool {
-        matches!(sight, Sight::Quorum | Sight::Groups)
+    fn can_observe(&self, sight: Capability) -> bool {
+        matches!(sight, Capability::Quorum | Capability::Groups)
     }
 
-    fn leeway(&self) -> Duration {
+    fn tolerance(&self) -> Duration {
         LEEWAY
     }
 
@@ -477,7 +477,7 @@ impl Theatre for Kafka {
         self.paused.contains(&node)
     }
 
-    fn breath(&self) -> Duration {
+    fn propagation_delay(&self) -> Duration {
         Duration::from_millis(300)
     }
 }

@@ -1,7 +1,7 @@
 //! Converts a trace to a run report. The report has events and their causes, but no cluster state.
 
 use klamm_node::Timestamp;
-use klamm_scenario::weight_of;
+use klamm_scenario::importance_of;
 use serde_json::{Value, json};
 
 use crate::trace::file::Entry;
@@ -12,7 +12,7 @@ const MIN_IMPORTANCE: u8 = 2;
 
 /// Returns the report in the format of `klamm scenario run --json`.
 pub(super) fn report(name: &str, entries: &[Entry]) -> String {
-    let importance = |entry: &Entry| entry.kind.parse().ok().and_then(weight_of);
+    let importance = |entry: &Entry| entry.kind.parse().ok().and_then(importance_of);
     let ends_entry = |entry: &Entry| importance(entry) >= Some(MIN_IMPORTANCE) && !is_internal(entry);
     let mut steps: Vec<Value> = entries
         .split_inclusive(ends_entry)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use hyper::StatusCode;
 use klamm_scenario::report::{self, Failure, json, text};
-use klamm_scenario::{Line, Mistakes, Scenario, Session, syntax};
+use klamm_scenario::{Line, ScenarioErrors, Scenario, Session, syntax};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -152,7 +152,7 @@ impl Script {
 }
 
 fn to_scenario_text(lines: Vec<Step>) -> String {
-    Scenario { lines: syntax::typed(lines.into_iter().map(Line::from).collect()) }.to_kdl()
+    Scenario { lines: syntax::convert_durations(lines.into_iter().map(Line::from).collect()) }.to_kdl()
 }
 
 /// The result of running steps.
@@ -170,28 +170,28 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    pub(super) fn from_entries(entries: &[report::Row]) -> Self {
+    pub(super) fn from_entries(entries: &[report::TimelineEntry]) -> Self {
         Self {
             held: entries.iter().all(|entry| entry.failures.is_empty()),
             message: message(entries),
-            steps: json::rows(entries),
+            steps: json::entries(entries),
         }
     }
 }
 
 /// Returns the human-readable failure message if the last step failed.
-pub(super) fn message(entries: &[report::Row]) -> Option<String> {
+pub(super) fn message(entries: &[report::TimelineEntry]) -> Option<String> {
     let last = entries.last().filter(|entry| !entry.failures.is_empty())?;
-    Some(text::rows(std::slice::from_ref(last)).trim_end().to_owned())
+    Some(text::entries(std::slice::from_ref(last)).trim_end().to_owned())
 }
 
-pub(super) fn invalid_steps_error(errors: &Mistakes) -> ApiError {
+pub(super) fn invalid_steps_error(errors: &ScenarioErrors) -> ApiError {
     let mut error = ApiError::new(
         StatusCode::UNPROCESSABLE_ENTITY,
         "INVALID_STEPS",
         errors.render(false).trim().to_owned(),
     );
-    error.mistakes = Some(json::mistakes([errors])["mistakes"].take());
+    error.mistakes = Some(json::diagnostics([errors])["mistakes"].take());
     error
 }
 
@@ -220,10 +220,10 @@ pub(super) struct SessionResult {
 impl From<Vec<Failure>> for SessionResult {
     fn from(failures: Vec<Failure>) -> Self {
         let line = |failure: &Failure| {
-            format!("{}\n    expected  {}\n    actual    {}", failure.what, failure.expected, failure.actual)
+            format!("{}\n    expected  {}\n    actual    {}", failure.subject, failure.expected, failure.actual)
         };
         let lines: Vec<_> = failures.iter().map(line).collect();
-        let to_failed_check = |Failure { what: subject, expected, actual, .. }| FailedCheck { what: subject, expected, actual };
+        let to_failed_check = |Failure { subject, expected, actual, .. }| FailedCheck { what: subject, expected, actual };
         Self {
             held: failures.is_empty(),
             message: (!failures.is_empty()).then(|| lines.join("\n")),
@@ -241,7 +241,7 @@ pub(super) fn routes() -> Vec<Route> {
             Some("steps"),
             |hosted, request, Steps { steps }: Steps| {
                 let text = steps.text();
-                let result = hosted.run_steps(request, |session| session.play("steps", &text))?;
+                let result = hosted.run_steps(request, |session| session.run_steps("steps", &text))?;
                 let entries = result.map_err(|errors| invalid_steps_error(&errors))?;
                 Ok(Outcome::from_entries(&entries))
             },

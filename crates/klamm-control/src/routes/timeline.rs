@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_node::Timestamp;
-use klamm_scenario::Chronicle;
+use klamm_scenario::Timeline;
 use klamm_scenario::report::{self, json};
 use klamm_server::Network;
 use klamm_shapes::messages;
@@ -33,8 +33,8 @@ struct TimelineQuery {
 
 /// Renders a timeline entry as a JSON line. Like entries, messages are timed from the cluster's
 /// start.
-fn line(entry: report::Row, network: Option<&mut Network>) -> String {
-    let mut value = json::rows(&[entry]).remove(0);
+fn line(entry: report::TimelineEntry, network: Option<&mut Network>) -> String {
+    let mut value = json::entries(&[entry]).remove(0);
     if let Some(network) = network {
         value["messages"] = json!(messages(&network.take(), Timestamp::ZERO));
     }
@@ -53,13 +53,13 @@ pub(super) fn routes() -> Vec<Route> {
             let server = hosted.server();
             let mut network = messages.then(|| server.network());
             let events = follow.then(|| server.trace());
-            let (mut timeline, first) = server.look(Chronicle::join);
+            let (mut timeline, first) = server.look(Timeline::attach);
             let initial = line(first, network.as_mut());
             let render_line = move |event| {
                 match event {
-                    Some(event) => timeline.hear([event]),
+                    Some(event) => timeline.on_events([event]),
                     None => {
-                        let entry = server.look(|world| timeline.row(world))?;
+                        let entry = server.look(|world| timeline.poll_entry(world))?;
                         return Some(line(entry, network.as_mut()));
                     }
                 }

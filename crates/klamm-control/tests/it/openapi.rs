@@ -1,7 +1,7 @@
 //! Tests that the OpenAPI description is complete and covers every scenario keyword.
 
 use klamm_control::openapi;
-use klamm_scenario::syntax::grammar::{Place, words};
+use klamm_scenario::syntax::grammar::{Scope, keywords};
 use serde_json::Value;
 
 /// Visits every JSON value with its JSON pointer.
@@ -36,7 +36,7 @@ fn every_ref_resolves() {
 fn every_step_keyword_has_a_schema() {
     let description = openapi();
     let schemas = description["components"]["schemas"].as_object().unwrap();
-    for word in words().filter(|word| word.place == Place::Step && word.is_live()) {
+    for word in keywords().filter(|word| word.scope == Scope::Step && word.is_live()) {
         // An expectation may have the same keyword as a step.
         let mut named = schemas.values().filter(|schema| schema["properties"]["word"]["const"] == word.name);
         let has_doc = |schema: &Value| schema["description"].as_str().unwrap().starts_with(word.doc);

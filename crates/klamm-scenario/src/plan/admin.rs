@@ -1,21 +1,21 @@
 //! Plans admin steps.
 
 use super::Planner;
-use super::read::Read;
+use super::values::LineValues;
 use super::steps::error;
-use crate::error::Mistake;
+use crate::error::ScenarioError;
 use crate::line::Line;
-use crate::step::{Admin, Resource, Step};
+use crate::step::{AdminOp, Resource, Step};
 
 impl Planner<'_> {
     pub(super) fn alter_config(&mut self, line: &Line) -> Option<Step> {
         let resource = match (line.prop_text("group"), line.args.first()) {
             (Some(_), Some(_)) => {
-                self.wrong("cannot alter a topic and a group in one step", line.span, "specify only one");
+                self.report_error("cannot alter a topic and a group in one step", line.span, "specify only one");
                 return None;
             }
             (Some(_), None) if line.get("broker").is_some() => {
-                self.wrong("cannot alter a broker and a group in one step", line.span, "specify only one");
+                self.report_error("cannot alter a broker and a group in one step", line.span, "specify only one");
                 return None;
             }
             (Some(group), None) => Resource::Group(group),
@@ -31,7 +31,7 @@ impl Planner<'_> {
         };
         let configs = line.configs();
         if configs.is_empty() {
-            self.wrong(
+            self.report_error(
                 "`alter-config` requires at least one configuration property",
                 line.span,
                 "for example: alter-config t min.insync.replicas=1",
@@ -43,11 +43,11 @@ impl Planner<'_> {
             Resource::Broker(_) => self.dynamic_configs(line),
             Resource::Group(_) => self.group_configs(line),
         }
-        Some(Step::Admin { ask: Admin::AlterConfig { resource, configs }, error: error(line), wait: true })
+        Some(Step::Admin { op: AdminOp::AlterConfig { resource, configs }, error: error(line), wait: true })
     }
 
-    pub(super) fn ask(&mut self, line: &Line) -> Option<Admin> {
-        Some(match line.word.as_str() {
+    pub(super) fn admin_request(&mut self, line: &Line) -> Option<AdminOp> {
+        Some(match line.keyword.as_str() {
             "add-partitions" => {
                 let topic = line.text(0);
                 let count = line.text(1).parse().ok()?;
@@ -59,36 +59,36 @@ impl Planner<'_> {
                     let before = self.names.topics.insert(topic.clone(), count);
                     if let Some(before) = before.filter(|before| *before >= count) {
                         let span = line.args.get(1).map_or(line.span, |arg| arg.span);
-                        self.wrong(
+                        self.report_error(
                             format!("the partition count of topic `{topic}` is already {before}"),
                             span,
                             "must be greater than the current count",
                         );
                     }
                 }
-                Admin::AddPartitions { topic, count }
+                AdminOp::AddPartitions { topic, count }
             }
             "delete-records" => {
                 let partition = self.partition_at(line, 0)?;
                 // -1 means the high watermark.
                 let before = line.prop_int("before").unwrap_or(-1);
-                Admin::DeleteRecords { partition, before }
+                AdminOp::DeleteRecords { partition, before }
             }
             "metadata" => self.metadata(line),
             "elect" => {
-                let how = line.text(0);
-                if !matches!(how.as_str(), "preferred" | "unclean") {
-                    let mistake =
-                        Mistake::new(format!("unknown election type `{how}`"), line.args[0].span, "unknown");
-                    self.mistakes.push(mistake.suggest(&how, ["preferred", "unclean"]));
+                let election_type = line.text(0);
+                if !matches!(election_type.as_str(), "preferred" | "unclean") {
+                    let diagnostic =
+                        ScenarioError::new(format!("unknown election type `{election_type}`"), line.args[0].span, "unknown");
+                    self.diagnostics.push(diagnostic.suggest(&election_type, ["preferred", "unclean"]));
                 }
-                Admin::Elect { unclean: how == "unclean", partition: self.partition_at(line, 1)? }
+                AdminOp::Elect { unclean: election_type == "unclean", partition: self.partition_at(line, 1)? }
             }
             "reassign" => {
                 let partition = self.partition_at(line, 0)?;
                 let to = self.brokers_prop(line, "to");
                 if to.is_some() == line.prop_flag("cancel").unwrap_or(false) {
-                    self.wrong(
+                    self.report_error(
                         "`reassign` requires either `to` or `cancel`",
                         line.span,
                         "for example: to=\"1,2,4\"",
@@ -96,11 +96,11 @@ impl Planner<'_> {
                     return None;
                 }
                 if let Some(to) = &to {
-                    self.moved(&partition, to);
+                    self.record_reassignment(&partition, to);
                 }
-                Admin::Reassign { partition, to }
+                AdminOp::Reassign { partition, to }
             }
-            _ => Admin::Unregister(self.broker(line, 0)?),
+            _ => AdminOp::Unregister(self.broker(line, 0)?),
         })
     }
 }

@@ -3,8 +3,8 @@
 use klamm_node::config::{self, ConfigKey, Scope, TOPIC_KEYS};
 
 use super::Planner;
-use super::read::Read;
-use crate::error::Mistake;
+use super::values::LineValues;
+use crate::error::ScenarioError;
 use crate::line::{Line, Span};
 
 impl Planner<'_> {
@@ -12,20 +12,20 @@ impl Planner<'_> {
     pub(super) fn server_configs(&mut self, line: &Line) {
         for (name, value) in line.configs() {
             if let Err(error) = config::validate_static_broker_config(&name, &value) {
-                self.wrong(error.to_string(), span_of(line, &name), "invalid server property");
+                self.report_error(error.to_string(), span_of(line, &name), "invalid server property");
             }
         }
     }
 
     /// Validates topic configuration.
     pub(super) fn topic_configs(&mut self, line: &Line) {
-        self.known_configs(line, "a topic", config::topic_key, || {
+        self.validate_configs(line, "a topic", config::topic_key, || {
             TOPIC_KEYS.iter().map(|key| key.name).collect()
         });
     }
 
     pub(super) fn group_configs(&mut self, line: &Line) {
-        self.known_configs(line, "a group", config::group_key, || {
+        self.validate_configs(line, "a group", config::group_key, || {
             config::GROUP_KEYS.iter().map(|key| key.name).collect()
         });
     }
@@ -33,16 +33,16 @@ impl Planner<'_> {
     /// Validates dynamic broker configuration. Kafka accepts unknown keys, for plugins, but here
     /// they would have no effect.
     pub(super) fn dynamic_configs(&mut self, line: &Line) {
-        self.known_configs(line, "a broker", config::broker_key, || {
+        self.validate_configs(line, "a broker", config::broker_key, || {
             let keys = config::broker_keys().into_iter().filter(|key| key.scope != Scope::Managed);
             keys.map(|key| key.name).collect()
         });
     }
 
-    fn known_configs(
+    fn validate_configs(
         &mut self,
         line: &Line,
-        whose: &str,
+        resource: &str,
         find: impl Fn(&str) -> Option<&'static ConfigKey>,
         known: impl Fn() -> Vec<&'static str>,
     ) {
@@ -50,14 +50,14 @@ impl Planner<'_> {
             let span = span_of(line, &name);
             match find(&name).map(|key| key.parse(&value)) {
                 None => {
-                    let mistake = Mistake::new(
-                        format!("{whose} has no configuration key `{name}`"),
+                    let diagnostic = ScenarioError::new(
+                        format!("{resource} has no configuration key `{name}`"),
                         span,
                         "unknown key",
                     );
-                    self.mistakes.push(mistake.suggest(&name, known()));
+                    self.diagnostics.push(diagnostic.suggest(&name, known()));
                 }
-                Some(Err(error)) => self.wrong(error.to_string(), span, "invalid value"),
+                Some(Err(error)) => self.report_error(error.to_string(), span, "invalid value"),
                 Some(Ok(_)) => {}
             }
         }

@@ -3,7 +3,7 @@
 use klamm_node::NodeId;
 
 use super::Planner;
-use super::read::Read as _;
+use super::values::LineValues as _;
 use crate::expect::{ControllerFact, Expectation};
 use crate::line::{Line, Value};
 
@@ -28,9 +28,9 @@ impl Planner<'_> {
         let mut all = Vec::new();
         for arg in &line.args {
             let Value::Int(id) = arg.value else { continue };
-            let controller = self.known_node(id, arg.span)?;
+            let controller = self.resolve_node(id, arg.span)?;
             if !self.names.controllers.contains(&controller) {
-                self.wrong(format!("node {id} is a broker"), arg.span, "expected a controller");
+                self.report_error(format!("node {id} is a broker"), arg.span, "expected a controller");
                 return None;
             }
             all.push(Expectation::Controller { controller, facts: facts.clone() });
@@ -43,7 +43,7 @@ impl Planner<'_> {
         if STATES.contains(&state.as_str()) {
             return Some(state);
         }
-        self.wrong(
+        self.report_error(
             format!("unknown quorum state `{state}`"),
             line.get("state")?.span,
             format!("expected one of: {}", STATES.join(", ")),

@@ -3,8 +3,8 @@
 use klamm_node::{EventKind, TraceKind, TracePattern};
 
 use super::Planner;
-use super::read::Read;
-use crate::error::Mistake;
+use super::values::LineValues;
+use crate::error::ScenarioError;
 use crate::expect::Expectation;
 use crate::line::Line;
 use crate::syntax::nearest::nearest;
@@ -45,14 +45,14 @@ impl Planner<'_> {
                 }
             }
             if events.len() > 2 {
-                self.wrong("`happened-before` takes exactly two events", arg.span, "unexpected third event");
+                self.report_error("`happened-before` takes exactly two events", arg.span, "unexpected third event");
                 return None;
             }
         }
         let [first, second] = <[TracePattern; 2]>::try_from(events)
             .map_err(|_| {
-                self.mistakes.push(
-                    Mistake::new(
+                self.diagnostics.push(
+                    ScenarioError::new(
                         "`happened-before` takes exactly two events",
                         line.span,
                         "missing the second event",
@@ -69,16 +69,16 @@ impl Planner<'_> {
         if let Ok(kind) = name.parse() {
             return Some(kind);
         }
-        let mistake = Mistake::new(
+        let diagnostic = ScenarioError::new(
             format!("unknown trace event `{name}`"),
             line.args.get(at)?.span,
             "unknown event kind",
         );
         let near = nearest(&name, TraceKind::NAMES.iter().copied()).is_some();
-        self.mistakes.push(if near {
-            mistake.suggest(&name, TraceKind::NAMES.iter().copied())
+        self.diagnostics.push(if near {
+            diagnostic.suggest(&name, TraceKind::NAMES.iter().copied())
         } else {
-            mistake.help(format!("expected one of: {}", TraceKind::NAMES.join(", ")))
+            diagnostic.help(format!("expected one of: {}", TraceKind::NAMES.join(", ")))
         });
         None
     }

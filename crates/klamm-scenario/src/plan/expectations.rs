@@ -3,8 +3,8 @@
 use klamm_node::{NodeId, TopicPartition};
 
 use super::Planner;
-use super::read::Read;
-use crate::error::Mistake;
+use super::values::LineValues;
+use crate::error::ScenarioError;
 use crate::expect::{
     BrokerFact, Expectation, GroupFact, MemberFact, PartitionFact, RecordPattern, ReplicaFact,
 };
@@ -17,7 +17,7 @@ const GROUP_STATES: &[&str] =
 impl Planner<'_> {
     pub(super) fn expectations(&mut self, line: &Line) -> Vec<Expectation> {
         if line.block.is_empty() {
-            self.wrong("this block has no expectations", line.span, "empty block");
+            self.report_error("this block has no expectations", line.span, "empty block");
         }
         line.block.iter().flat_map(|child| self.expectation(child)).collect()
     }
@@ -27,8 +27,8 @@ impl Planner<'_> {
     }
 
     fn try_expectation(&mut self, line: &Line) -> Option<Vec<Expectation>> {
-        let before = self.mistakes.len();
-        let all = match line.word.as_str() {
+        let before = self.diagnostics.len();
+        let all = match line.keyword.as_str() {
             "partition" => self.partition_expectation(line),
             "replica" => self.replica(line),
             "log" => self.log(line),
@@ -39,8 +39,8 @@ impl Planner<'_> {
             "load" => self.load_expectation(line),
             "broker" => self.broker_expectation(line),
             "controller" => self.controller(line),
-            "topic" if line.prop_flag("exists") == Some(true) && !self.names.ever.contains(&line.text(0)) => {
-                self.ever_topic(&line.text(0), line.args.first()?.span);
+            "topic" if line.prop_flag("exists") == Some(true) && !self.names.all_topics.contains(&line.text(0)) => {
+                self.check_topic_is_created(&line.text(0), line.args.first()?.span);
                 None
             }
             "topic" => Some(vec![Expectation::Topic {
@@ -51,17 +51,17 @@ impl Planner<'_> {
             "group" => self.group(line),
             "committed" => self.committed(line),
             "position" => {
-                let client = self.known_consumer(line)?;
+                let client = self.resolve_consumer(line)?;
                 let partition = self.partition_at(line, 1)?;
                 Some(vec![Expectation::Position { client, partition, offset: Self::offset_at(line, 2)? }])
             }
             "member" => self.member(line),
             "disconnected" => {
-                let client = self.known_producer(line)?;
+                let client = self.resolve_producer(line)?;
                 Some(vec![Expectation::Disconnected { client, times: line.text(1).parse().unwrap_or(0) }])
             }
             "fired" => {
-                let fault = self.known_fault(line, 0)?;
+                let fault = self.resolve_fault(line, 0)?;
                 Some(vec![Expectation::Fired { fault, times: line.prop_int("times") }])
             }
             "happened" => {
@@ -73,12 +73,12 @@ impl Planner<'_> {
             _ => None,
         };
         let empty = match all.as_deref() {
-            Some([first, ..]) => says_nothing(first),
+            Some([first, ..]) => is_vacuous(first),
             _ => false,
         };
-        if empty && self.mistakes.len() == before {
-            self.wrong(
-                format!("this `{}` has nothing to check", line.word),
+        if empty && self.diagnostics.len() == before {
+            self.report_error(
+                format!("this `{}` has nothing to check", line.keyword),
                 line.span,
                 "add a property to check",
             );
@@ -88,7 +88,7 @@ impl Planner<'_> {
 
     pub(super) fn node_prop(&mut self, line: &Line, name: &str) -> Option<NodeId> {
         let (id, span) = (line.prop_int(name)?, line.get(name)?.span);
-        self.known_node(id, span)
+        self.resolve_node(id, span)
     }
 
     fn partition_expectation(&mut self, line: &Line) -> Option<Vec<Expectation>> {
@@ -143,9 +143,9 @@ impl Planner<'_> {
                 "hosted" => ReplicaFact::Hosted(line.prop_flag(name)?),
                 "epochs" => {
                     let text = line.prop_text(name)?;
-                    let Some(epochs) = epochs(&text) else {
-                        self.mistakes.push(
-                            Mistake::new(
+                    let Some(epochs) = parse_epochs(&text) else {
+                        self.diagnostics.push(
+                            ScenarioError::new(
                                 format!("invalid leader epoch cache {text:?}"),
                                 value.span,
                                 "invalid format",
@@ -164,7 +164,7 @@ impl Planner<'_> {
         }
         let brokers = self.brokers(line);
         if facts.iter().any(|fact| !matches!(fact, ReplicaFact::Hosted(_))) {
-            self.all_may_host(line, &brokers, &partition);
+            self.check_all_may_host(line, &brokers, &partition);
         }
         let each =
             |broker| Expectation::Replica { partition: partition.clone(), broker, facts: facts.clone() };
@@ -184,8 +184,8 @@ impl Planner<'_> {
                 Some((values, epoch)) => match epoch.parse() {
                     Ok(epoch) => (values.to_owned(), Some(epoch)),
                     Err(_) => {
-                        self.mistakes.push(
-                            Mistake::new(
+                        self.diagnostics.push(
+                            ScenarioError::new(
                                 format!("invalid leader epoch `{epoch}`"),
                                 arg.span,
                                 "expected an integer after the @",
@@ -197,11 +197,11 @@ impl Planner<'_> {
                 },
                 None => (text, None),
             };
-            let values = self.named(&values, arg.span);
+            let values = self.expand_record_name(&values, arg.span);
             records.extend(values.into_iter().map(|value| RecordPattern { value, epoch }));
         }
         let from = line.prop_int("from");
-        self.all_may_host(line, &brokers, &partition);
+        self.check_all_may_host(line, &brokers, &partition);
         let each = |broker| Expectation::Log {
             partition: partition.clone(),
             broker,
@@ -211,9 +211,9 @@ impl Planner<'_> {
         Some(brokers.into_iter().map(each).collect())
     }
 
-    fn all_may_host(&mut self, line: &Line, brokers: &[NodeId], partition: &TopicPartition) {
+    fn check_all_may_host(&mut self, line: &Line, brokers: &[NodeId], partition: &TopicPartition) {
         for (broker, arg) in brokers.iter().zip(&line.args) {
-            self.may_host(*broker, partition, arg.span);
+            self.check_may_host(*broker, partition, arg.span);
         }
     }
 
@@ -221,14 +221,14 @@ impl Planner<'_> {
         let partition = self.partition_of(line)?;
         let brokers = self.brokers(line);
         if brokers.len() < 2 {
-            self.wrong("`same-logs` requires at least two brokers", line.span, "add another broker");
+            self.report_error("`same-logs` requires at least two brokers", line.span, "add another broker");
         }
-        self.all_may_host(line, &brokers, &partition);
+        self.check_all_may_host(line, &brokers, &partition);
         Some(vec![Expectation::SameLogs { partition, brokers }])
     }
 
     fn result(&mut self, line: &Line) -> Option<Vec<Expectation>> {
-        let client = self.known_producer(line)?;
+        let client = self.resolve_producer(line)?;
         let records = self.sent_records(line, &client);
         let (error, offset) = (line.prop_text("error"), line.prop_int("offset"));
         let throttle = line.prop_time("throttle");
@@ -236,9 +236,9 @@ impl Planner<'_> {
     }
 
     fn consumed(&mut self, line: &Line) -> Option<Vec<Expectation>> {
-        let client = self.known_consumer(line)?;
+        let client = self.resolve_consumer(line)?;
         let partition = self.partition_of(line)?;
-        let records = self.named_from(line, 1).into_iter().map(|(record, _)| record).collect();
+        let records = self.record_names_from(line, 1).into_iter().map(|(record, _)| record).collect();
         let error = line.prop_text("error");
         Some(vec![Expectation::Consumed { client, partition, records, error }])
     }
@@ -270,7 +270,7 @@ impl Planner<'_> {
                 _ => continue,
             });
         }
-        Some(vec![Expectation::Group { group: self.known_group(line)?, facts }])
+        Some(vec![Expectation::Group { group: self.resolve_group(line)?, facts }])
     }
 
     fn group_state(&mut self, line: &Line) -> Option<String> {
@@ -278,14 +278,14 @@ impl Planner<'_> {
         if GROUP_STATES.contains(&state.as_str()) {
             return Some(state);
         }
-        let mistake =
-            Mistake::new(format!("unknown group state `{state}`"), line.get("state")?.span, "unknown state");
-        self.mistakes.push(mistake.suggest(&state, GROUP_STATES.iter().copied()));
+        let diagnostic =
+            ScenarioError::new(format!("unknown group state `{state}`"), line.get("state")?.span, "unknown state");
+        self.diagnostics.push(diagnostic.suggest(&state, GROUP_STATES.iter().copied()));
         None
     }
 
     fn member(&mut self, line: &Line) -> Option<Vec<Expectation>> {
-        let client = self.known_consumer(line)?;
+        let client = self.resolve_consumer(line)?;
         let mut facts = Vec::new();
         for (name, value) in &line.props {
             facts.push(match name.as_str() {
@@ -297,8 +297,8 @@ impl Planner<'_> {
                     let names = text.split_whitespace().filter(|name| *name != "none");
                     let mut assigned = Vec::new();
                     for name in names {
-                        let Some(partition) = self.known_partition(name, value.span) else {
-                            self.wrong(
+                        let Some(partition) = self.resolve_partition(name, value.span) else {
+                            self.report_error(
                                 format!("unknown partition `{name}`"),
                                 value.span,
                                 "for example: \"t-0 t-1\"",
@@ -321,12 +321,12 @@ impl Planner<'_> {
             Some(Value::Int(offset)) => Some(*offset),
             _ => None,
         };
-        Some(vec![Expectation::Committed { group: self.known_group(line)?, partition, offset }])
+        Some(vec![Expectation::Committed { group: self.resolve_group(line)?, partition, offset }])
     }
 }
 
 /// Returns `true` if an expectation has nothing to check, and so would always pass.
-fn says_nothing(expectation: &Expectation) -> bool {
+fn is_vacuous(expectation: &Expectation) -> bool {
     match expectation {
         Expectation::Partition { facts, .. } => facts.is_empty(),
         Expectation::Replica { facts, .. } => facts.is_empty(),
@@ -346,7 +346,7 @@ fn says_nothing(expectation: &Expectation) -> bool {
 }
 
 /// Parses a leader epoch cache such as `"0@0 1@10"`.
-fn epochs(text: &str) -> Option<Vec<(i32, i64)>> {
+fn parse_epochs(text: &str) -> Option<Vec<(i32, i64)>> {
     if text == "none" {
         return Some(Vec::new());
     }

@@ -7,15 +7,15 @@ use klamm_node::{Eras, NodeId};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 
-use super::portable::{self, Reach};
-use super::runs::never_run;
-use super::{ClusterSpec, Names, Planned, Planner, Run, possible};
-use crate::error::Mistakes;
+use super::portable::{self, ClusterAccess};
+use super::runs::report_unused_blocks;
+use super::{ClusterSpec, Symbols, PlannedStep, Planner, Run, validate};
+use crate::error::ScenarioErrors;
 use crate::syntax::parse;
 
 /// The state of the cluster at the time a fragment is planned, including changes made by others.
 #[derive(Debug)]
-pub(crate) struct Present {
+pub(crate) struct LiveState {
     /// Whether this is an external cluster reached through a proxy.
     pub(crate) is_proxied: bool,
     pub(crate) release: KafkaVersion,
@@ -30,60 +30,60 @@ pub(crate) struct Present {
     /// The named faults, and whether each can still fire.
     pub(crate) faults: SortedMap<String, bool>,
     /// Whether any fault can still fire.
-    pub(crate) broken: bool,
+    pub(crate) has_active_faults: bool,
     /// The time elapsed since the first step.
-    pub(crate) passed: Duration,
+    pub(crate) elapsed: Duration,
 }
 
 /// The steps of one top-level line, and the symbol table after it.
 #[derive(Debug)]
-pub(crate) struct Part {
-    pub(crate) steps: Vec<Planned>,
-    pub(crate) names: Names,
+pub(crate) struct PlannedLine {
+    pub(crate) steps: Vec<PlannedStep>,
+    pub(crate) names: Symbols,
 }
 
-impl Names {
-    fn update(&mut self, present: &Present) {
-        self.reused = true;
-        self.brokers.clone_from(&present.brokers);
-        self.controllers.clone_from(&present.controllers);
-        self.down.clone_from(&present.down);
-        self.paused.clone_from(&present.paused);
+impl Symbols {
+    fn update(&mut self, live: &LiveState) {
+        self.allows_name_reuse = true;
+        self.brokers.clone_from(&live.brokers);
+        self.controllers.clone_from(&live.controllers);
+        self.down.clone_from(&live.down);
+        self.paused.clone_from(&live.paused);
         // Internal topics do not count when a step omits the partition.
-        let own = |topic: &str| topic.starts_with("__");
-        self.topics = present
+        let is_internal = |topic: &str| topic.starts_with("__");
+        self.topics = live
             .topics
             .iter()
-            .filter(|(topic, _)| !own(topic))
+            .filter(|(topic, _)| !is_internal(topic))
             .map(|(name, count)| (name.clone(), *count))
             .collect();
-        self.ever = present.topics.keys().cloned().collect();
+        self.all_topics = live.topics.keys().cloned().collect();
         self.replicas.clear();
-        self.groups.extend(present.groups.keys().cloned());
-        self.joined =
-            present.groups.iter().filter(|(_, joined)| **joined).map(|(name, _)| name.clone()).collect();
-        self.coordinated = present.topics.keys().any(|topic| own(topic));
-        self.faults = present.faults.keys().cloned().collect();
+        self.groups.extend(live.groups.keys().cloned());
+        self.active_groups =
+            live.groups.iter().filter(|(_, joined)| **joined).map(|(name, _)| name.clone()).collect();
+        self.has_coordinators = live.topics.keys().any(|topic| is_internal(topic));
+        self.faults = live.faults.keys().cloned().collect();
         self.armed =
-            present.faults.iter().filter(|(_, armed)| **armed).map(|(name, _)| name.clone()).collect();
-        self.broken = present.broken;
+            live.faults.iter().filter(|(_, armed)| **armed).map(|(name, _)| name.clone()).collect();
+        self.has_active_faults = live.has_active_faults;
     }
 }
 
 /// Plans a fragment line by line. If any line is invalid, none of it may run.
-pub(crate) fn plan(name: &str, text: &str, names: &Names, present: &Present) -> Result<Vec<Part>, Mistakes> {
+pub(crate) fn plan(name: &str, text: &str, names: &Symbols, live: &LiveState) -> Result<Vec<PlannedLine>, ScenarioErrors> {
     let scenario = parse(name, text)?;
-    if present.is_proxied {
-        portable::check(name, text, &scenario, Reach::Proxied)?;
+    if live.is_proxied {
+        portable::check(name, text, &scenario, ClusterAccess::Proxied)?;
     }
-    let (mut mistakes, mut seen) = (Vec::new(), SortedSet::new());
+    let (mut diagnostics, mut used_blocks) = (Vec::new(), SortedSet::new());
     let mut names = names.clone();
-    names.update(present);
-    names.ever.extend(possible::topics(&scenario.lines));
+    names.update(live);
+    names.all_topics.extend(validate::created_topics(&scenario.lines));
     let cluster =
-        ClusterSpec { release: present.release, eras: Eras::of(present.release), ..ClusterSpec::default() };
+        ClusterSpec { release: live.release, eras: Eras::of(live.release), ..ClusterSpec::default() };
     let run = Run {
-        version: Some(present.release.to_string()),
+        version: Some(live.release.to_string()),
         variant: None,
         cluster,
         topics: Vec::new(),
@@ -93,19 +93,19 @@ pub(crate) fn plan(name: &str, text: &str, names: &Names, present: &Present) -> 
     let mut planner = Planner {
         run,
         names,
-        mistakes: &mut mistakes,
-        seen: &mut seen,
+        diagnostics: &mut diagnostics,
+        used_blocks: &mut used_blocks,
         variants: &[],
-        begun: true,
-        passed: present.passed,
+        steps_started: true,
+        elapsed: live.elapsed,
         until: None,
-        known: Names::default(),
+        captured_symbols: Symbols::default(),
     };
     let mut parts = Vec::new();
     for line in &scenario.lines {
         planner.steps(std::slice::from_ref(line));
-        parts.push(Part { steps: std::mem::take(&mut planner.run.steps), names: planner.names.clone() });
+        parts.push(PlannedLine { steps: std::mem::take(&mut planner.run.steps), names: planner.names.clone() });
     }
-    never_run(&scenario.lines, &seen, &mut mistakes);
-    if mistakes.is_empty() { Ok(parts) } else { Err(Mistakes::new(name, text, mistakes)) }
+    report_unused_blocks(&scenario.lines, &used_blocks, &mut diagnostics);
+    if diagnostics.is_empty() { Ok(parts) } else { Err(ScenarioErrors::new(name, text, diagnostics)) }
 }

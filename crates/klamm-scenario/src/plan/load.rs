@@ -3,19 +3,19 @@
 use std::time::Duration;
 
 use super::Planner;
-use super::read::Read;
-use crate::error::Mistake;
+use super::values::LineValues;
+use crate::error::ScenarioError;
 use crate::expect::Expectation;
 use crate::line::Line;
 use crate::step::{LoadSpec, Step};
 
 impl Planner<'_> {
     pub(super) fn load(&mut self, line: &Line) -> Option<Step> {
-        let client = self.known_producer(line)?;
+        let client = self.resolve_producer(line)?;
         if self.names.transactional.contains(&client) {
             let span = line.args.first()?.span;
-            self.mistakes.push(
-                Mistake::new(
+            self.diagnostics.push(
+                ScenarioError::new(
                     format!("`{client}` is a transactional producer"),
                     span,
                     "a load cannot use transactions",
@@ -26,7 +26,7 @@ impl Planner<'_> {
         let every = line.prop_time("every").unwrap_or(Duration::from_millis(100));
         if every < Duration::from_millis(1) {
             let span = line.get("every").map_or(line.span, |value| value.span);
-            self.wrong("a load is limited to 1000 records per second", span, "must be at least 1ms");
+            self.report_error("a load is limited to 1000 records per second", span, "must be at least 1ms");
         }
         let during = line.prop_time("during");
         self.names.loads.insert(client.clone(), during.is_none());
@@ -36,36 +36,36 @@ impl Planner<'_> {
     }
 
     pub(super) fn end_load(&mut self, line: &Line) -> Option<Step> {
-        let client = self.with_load(line)?;
+        let client = self.resolve_load_producer(line)?;
         self.names.loads.insert(client.clone(), false);
         Some(Step::EndLoad { client, within: line.prop_time("within") })
     }
 
     pub(super) fn load_expectation(&mut self, line: &Line) -> Option<Vec<Expectation>> {
-        let client = self.with_load(line)?;
+        let client = self.resolve_load_producer(line)?;
         let [at_least, failed, lost] = ["at-least", "failed", "lost"].map(|name| line.prop_int(name));
         Some(vec![Expectation::Load { client, at_least, failed, lost }])
     }
 
     /// Resolves the producer in the first argument, which must have started a load.
-    fn with_load(&mut self, line: &Line) -> Option<String> {
-        let client = self.known_producer(line)?;
+    fn resolve_load_producer(&mut self, line: &Line) -> Option<String> {
+        let client = self.resolve_producer(line)?;
         if self.names.loads.contains_key(&client) {
             return Some(client);
         }
         let span = line.args.first()?.span;
-        let mistake = Mistake::new(format!("`{client}` has no background load"), span, "no load was started");
-        self.mistakes.push(mistake.help(format!("start one first with `load {client}`")));
+        let diagnostic = ScenarioError::new(format!("`{client}` has no background load"), span, "no load was started");
+        self.diagnostics.push(diagnostic.help(format!("start one first with `load {client}`")));
         None
     }
 
     /// Rejects `settle` during an unbounded load, because the replicas of a growing log never
     /// converge.
-    pub(super) fn can_settle(&mut self, line: &Line) {
-        let going = self.names.loads.iter().find(|(_, goes_on)| **goes_on).map(|(client, _)| client.clone());
-        if let Some(client) = going {
-            self.mistakes.push(
-                Mistake::new(
+    pub(super) fn check_can_settle(&mut self, line: &Line) {
+        let running = self.names.loads.iter().find(|(_, is_running)| **is_running).map(|(client, _)| client.clone());
+        if let Some(client) = running {
+            self.diagnostics.push(
+                ScenarioError::new(
                     format!("the load of `{client}` is still running"),
                     line.span,
                     "the cluster cannot settle",

@@ -5,10 +5,10 @@ use std::time::Duration;
 use klamm_world::scripted::{Assignor, ConsumerOp, GroupProtocol, GroupSettings, OffsetReset, SeekTo};
 
 use super::Planner;
-use super::read::Read;
-use crate::error::Mistake;
+use super::values::LineValues;
+use crate::error::ScenarioError;
 use crate::line::{Line, Value};
-use crate::step::{Claim, MemberSpec, Step};
+use crate::step::{MemberRequest, MemberSpec, Step};
 
 impl Planner<'_> {
     /// Parses the offset reset policy and group settings of a consumer.
@@ -19,9 +19,9 @@ impl Planner<'_> {
             Some("none") => OffsetReset::None,
             Some(other) => {
                 let span = line.get("reset").map_or(line.span, |value| value.span);
-                let mistake =
-                    Mistake::new(format!("invalid value `{other}` for `auto.offset.reset`"), span, "unknown");
-                self.mistakes.push(mistake.suggest(other, ["latest", "earliest", "none"]));
+                let diagnostic =
+                    ScenarioError::new(format!("invalid value `{other}` for `auto.offset.reset`"), span, "unknown");
+                self.diagnostics.push(diagnostic.suggest(other, ["latest", "earliest", "none"]));
                 OffsetReset::Latest
             }
         };
@@ -42,7 +42,7 @@ impl Planner<'_> {
             {
                 if let Some(value) = line.get(name) {
                     let span = value.span;
-                    self.wrong(
+                    self.report_error(
                         format!("`{name}` requires a group, but this consumer has none"),
                         span,
                         "add `group=`",
@@ -61,12 +61,12 @@ impl Planner<'_> {
             "consumer" => {
                 for name in ["session-timeout", "heartbeat"] {
                     if let Some(value) = line.get(name) {
-                        let mistake = Mistake::new(
+                        let diagnostic = ScenarioError::new(
                             format!("with the consumer protocol, `{name}` is set by the coordinator"),
                             value.span,
                             "not a consumer setting",
                         );
-                        self.mistakes.push(mistake.help(
+                        self.diagnostics.push(diagnostic.help(
                             "for example: config group.consumer.session.timeout.ms=45000 group.consumer.heartbeat.interval.ms=5000",
                         ));
                     }
@@ -74,8 +74,8 @@ impl Planner<'_> {
                 GroupProtocol::Consumer
             }
             other => {
-                let mistake = Mistake::new(format!("unknown group protocol `{other}`"), span, "unknown");
-                self.mistakes.push(mistake.suggest(other, ["classic", "consumer"]));
+                let diagnostic = ScenarioError::new(format!("unknown group protocol `{other}`"), span, "unknown");
+                self.diagnostics.push(diagnostic.suggest(other, ["classic", "consumer"]));
                 GroupProtocol::Classic
             }
         }
@@ -98,18 +98,18 @@ impl Planner<'_> {
             (GroupProtocol::Classic, _) => &["range", "cooperative-sticky"],
             (GroupProtocol::Consumer, _) => &["uniform", "range"],
         };
-        let mistake = Mistake::new(format!("unknown assignor `{name}`"), span, "unknown");
-        self.mistakes.push(mistake.suggest(&name, known.iter().copied()));
+        let diagnostic = ScenarioError::new(format!("unknown assignor `{name}`"), span, "unknown");
+        self.diagnostics.push(diagnostic.suggest(&name, known.iter().copied()));
     }
 
     /// Plans a raw request that is sent with a member's identity.
-    pub(super) fn claim(&mut self, line: &Line) -> Option<Step> {
-        let client = self.known_consumer(line)?;
-        self.needs_group(line, &client);
-        let offset = match (line.word.as_str(), line.prop_int("offset")) {
+    pub(super) fn member_request(&mut self, line: &Line) -> Option<Step> {
+        let client = self.resolve_consumer(line)?;
+        self.require_group(line, &client);
+        let offset = match (line.keyword.as_str(), line.prop_int("offset")) {
             ("commit", Some(offset)) => Some((self.partition_at(line, 1)?, offset)),
             ("commit", None) => {
-                self.wrong("this commit requires an offset", line.span, "for example: offset=5");
+                self.report_error("this commit requires an offset", line.span, "for example: offset=5");
                 return None;
             }
             _ => None,
@@ -117,13 +117,13 @@ impl Planner<'_> {
         let generation = line.prop_int("generation").and_then(|generation| i32::try_from(generation).ok());
         let error = line.prop_text("error").unwrap_or_else(|| "NONE".to_owned());
         let wait = self.waits(line);
-        Some(Step::Claim(Claim { client, generation, offset, error, wait }))
+        Some(Step::MemberRequest(MemberRequest { client, generation, offset, error, wait }))
     }
 
     pub(super) fn member_step(&mut self, line: &Line) -> Option<Step> {
-        let client = self.known_consumer(line)?;
-        let (mut error, mut wait, mut patience) = ("NONE".to_owned(), true, Duration::from_secs(60));
-        let op = match line.word.as_str() {
+        let client = self.resolve_consumer(line)?;
+        let (mut error, mut wait, mut timeout) = ("NONE".to_owned(), true, Duration::from_secs(60));
+        let op = match line.keyword.as_str() {
             "subscribe" => {
                 let mut topics = Vec::new();
                 for at in 1..line.args.len() {
@@ -133,8 +133,8 @@ impl Planner<'_> {
                     }
                     topics.push(topic.into());
                 }
-                self.needs_group(line, &client);
-                self.uses_group(&client, true);
+                self.require_group(line, &client);
+                self.record_group_use(&client, true);
                 ConsumerOp::Subscribe(topics)
             }
             "unsubscribe" => ConsumerOp::Unsubscribe,
@@ -147,7 +147,7 @@ impl Planner<'_> {
                 error = line.prop_text("error").unwrap_or(error);
                 wait = line.prop_flag("wait").unwrap_or(true);
                 let within = line.prop_time("within").unwrap_or(Duration::from_secs(5));
-                patience = within + Duration::from_secs(60);
+                timeout = within + Duration::from_secs(60);
                 match line.prop_int("at-least").and_then(|count| u64::try_from(count).ok()) {
                     Some(at_least) if at_least > 0 => ConsumerOp::Poll { at_least, within },
                     _ => ConsumerOp::Poll { at_least: u64::MAX, within },
@@ -155,8 +155,8 @@ impl Planner<'_> {
             }
             "seek" => self.seek(line)?,
             "commit" => {
-                self.needs_group(line, &client);
-                self.uses_group(&client, false);
+                self.require_group(line, &client);
+                self.record_group_use(&client, false);
                 error = line.prop_text("error").unwrap_or(error);
                 wait = self.waits(line);
                 let offsets = match line.prop_int("offset") {
@@ -169,10 +169,10 @@ impl Planner<'_> {
                 Some(_) => Some(self.broker(line, 1)?),
                 None => None,
             }),
-            "end" => return Some(Step::EndMember(client)),
+            "end" => return Some(Step::KillMember(client)),
             _ => return None,
         };
-        Some(Step::Member { client, op, error, wait, patience })
+        Some(Step::Member { client, op, error, wait, timeout })
     }
 
     fn seek(&mut self, line: &Line) -> Option<ConsumerOp> {
@@ -183,7 +183,7 @@ impl Planner<'_> {
             (Some("end"), None) => SeekTo::End,
             (None, Some(offset)) => SeekTo::Offset { offset, leader_epoch: epoch },
             _ => {
-                self.wrong(
+                self.report_error(
                     "`seek` requires one of `to=beginning`, `to=end` and `offset=`",
                     line.span,
                     "missing or invalid target",
@@ -194,12 +194,12 @@ impl Planner<'_> {
         Some(ConsumerOp::Seek { partition, to })
     }
 
-    fn needs_group(&mut self, line: &Line, client: &str) {
-        if !self.names.grouped.contains(client) {
-            let what = format!("`{client}` has no group");
+    fn require_group(&mut self, line: &Line, client: &str) {
+        if !self.names.group_consumers.contains(client) {
+            let message = format!("`{client}` has no group");
             let span = line.args.first().map_or(line.span, |arg| arg.span);
-            self.mistakes.push(
-                Mistake::new(what, span, "not a group member")
+            self.diagnostics.push(
+                ScenarioError::new(message, span, "not a group member")
                     .help(format!("declare it with `consumer {client} group=g`")),
             );
         }
@@ -207,20 +207,20 @@ impl Planner<'_> {
 
     /// Resolves the group in the first argument. It must be a consumer's group, because nothing
     /// else creates one.
-    pub(super) fn known_group(&mut self, line: &Line) -> Option<String> {
+    pub(super) fn resolve_group(&mut self, line: &Line) -> Option<String> {
         let group = line.text(0);
         if self.names.groups.contains(&group) {
             return Some(group);
         }
-        let mistake = Mistake::new(
+        let diagnostic = ScenarioError::new(
             format!("no consumer is in group `{group}`"),
             line.args.first()?.span,
             "unknown group",
         );
-        self.mistakes.push(if self.names.groups.is_empty() {
-            mistake.help(format!("declare one first with `consumer c group={group}`"))
+        self.diagnostics.push(if self.names.groups.is_empty() {
+            diagnostic.help(format!("declare one first with `consumer c group={group}`"))
         } else {
-            mistake.suggest(&group, self.names.groups.iter().map(String::as_str))
+            diagnostic.suggest(&group, self.names.groups.iter().map(String::as_str))
         });
         None
     }

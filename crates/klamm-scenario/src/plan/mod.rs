@@ -13,8 +13,8 @@ mod load;
 mod members;
 mod nodes;
 pub(crate) mod portable;
-mod possible;
-mod read;
+mod validate;
+mod values;
 mod records;
 mod runs;
 mod share;
@@ -30,12 +30,12 @@ use klamm_node::{Eras, NodeId, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 
-use self::read::Read;
-use self::runs::{either, list, never_run};
-pub(crate) use self::users::LOGINS;
-use crate::error::{Mistake, Mistakes};
+use self::values::LineValues;
+use self::runs::{each_or_none, list, report_unused_blocks};
+pub(crate) use self::users::SASL_LISTENER;
+use crate::error::{ScenarioError, ScenarioErrors};
 use crate::line::{Line, Scenario, Span, Value};
-use crate::step::{Admin, Step, TopicSpec};
+use crate::step::{AdminOp, Step, TopicSpec};
 
 /// A validated scenario.
 #[derive(Debug, Clone)]
@@ -56,13 +56,13 @@ pub(crate) struct Run {
     pub(crate) topics: Vec<TopicSpec>,
     /// The requests that create the users and ACLs before the first step, each with the message to
     /// report if it fails.
-    pub(crate) users: Vec<(Admin, String)>,
-    pub(crate) steps: Vec<Planned>,
+    pub(crate) users: Vec<(AdminOp, String)>,
+    pub(crate) steps: Vec<PlannedStep>,
 }
 
 /// A step with its source.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Planned {
+pub(crate) struct PlannedStep {
     pub(crate) step: Step,
     /// The source line, without its block.
     pub(crate) text: String,
@@ -93,7 +93,7 @@ pub struct ClusterSpec {
     /// The enabled legacy behaviors.
     pub eras: Eras,
     /// Whether the cluster has a SASL listener in addition to the plaintext one.
-    pub logins: bool,
+    pub sasl_listener: bool,
 }
 
 impl Default for ClusterSpec {
@@ -108,18 +108,18 @@ impl Default for ClusterSpec {
             configs: SortedMap::new(),
             release: KafkaVersion::NEWEST,
             eras: Eras::NEWEST,
-            logins: false,
+            sasl_listener: false,
         }
     }
 }
 
 /// The symbol table: everything that is declared at some point of the file.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Names {
+pub(crate) struct Symbols {
     brokers: SortedSet<NodeId>,
     controllers: SortedSet<NodeId>,
     topics: SortedMap<String, i32>,
-    producers: SortedMap<String, Sent>,
+    producers: SortedMap<String, SentRecords>,
     /// The producers that have run a background load, and whether an unbounded one is still
     /// running.
     loads: SortedMap<String, bool>,
@@ -133,9 +133,9 @@ pub(crate) struct Names {
     /// The existing ACLs.
     acls: SortedSet<Acl>,
     /// The share consumers.
-    shares: SortedSet<String>,
+    share_consumers: SortedSet<String>,
     /// The consumers that have a group.
-    grouped: SortedSet<String>,
+    group_consumers: SortedSet<String>,
     /// The groups of those consumers.
     groups: SortedSet<String>,
     down: SortedSet<NodeId>,
@@ -144,31 +144,31 @@ pub(crate) struct Names {
     /// chose the placement.
     replicas: SortedMap<TopicPartition, SortedSet<NodeId>>,
     /// Every topic that is created anywhere in the file.
-    ever: SortedSet<String>,
+    all_topics: SortedSet<String>,
     /// The group of each consumer that has one.
     group_of: SortedMap<String, String>,
     /// The groups that have members or committed offsets.
-    joined: SortedSet<String>,
+    active_groups: SortedSet<String>,
     /// Whether any group has been used, so that coordinators exist.
-    coordinated: bool,
+    has_coordinators: bool,
     /// Whether a lasting fault was injected and not all faults are healed.
-    broken: bool,
+    has_active_faults: bool,
     /// The names of all faults.
     faults: SortedSet<String>,
     /// The named faults that are not healed.
     armed: SortedSet<String>,
     /// Whether a fault's name can be reused after that fault has ended.
-    reused: bool,
+    allows_name_reuse: bool,
 }
 
 /// The records that a producer has sent.
 #[derive(Debug, Clone, Default)]
-struct Sent {
+struct SentRecords {
     records: SortedSet<String>,
 }
 
 /// Plans every run of a scenario.
-pub(crate) fn plan(name: &str, text: &str, scenario: &Scenario) -> Result<Plan, Mistakes> {
+pub(crate) fn plan(name: &str, text: &str, scenario: &Scenario) -> Result<Plan, ScenarioErrors> {
     plan_until(name, text, scenario, None).map(|(plan, _)| plan)
 }
 
@@ -178,17 +178,17 @@ pub(crate) fn plan_until(
     text: &str,
     scenario: &Scenario,
     until: Option<usize>,
-) -> Result<(Plan, Vec<Names>), Mistakes> {
-    let mut mistakes = Vec::new();
-    let mut seen = SortedSet::new();
+) -> Result<(Plan, Vec<Symbols>), ScenarioErrors> {
+    let mut diagnostics = Vec::new();
+    let mut used_blocks = SortedSet::new();
     let (mut id, mut title) = (String::new(), String::new());
-    match scenario.lines.iter().find(|line| line.word != "note") {
-        Some(line) if line.word == "scenario" => {
+    match scenario.lines.iter().find(|line| line.keyword != "note") {
+        Some(line) if line.keyword == "scenario" => {
             id = line.text(0);
             title = line.prop_text("title").unwrap_or_default();
         }
-        other => mistakes.push(
-            Mistake::new(
+        other => diagnostics.push(
+            ScenarioError::new(
                 "a scenario must start with a `scenario` line",
                 other.map_or_else(Span::default, |line| line.span),
                 "expected `scenario` before this",
@@ -199,20 +199,20 @@ pub(crate) fn plan_until(
             ),
         ),
     }
-    let versions = list(scenario, "versions", &mut mistakes);
-    let variants = list(scenario, "variants", &mut mistakes);
-    for line in scenario.lines.iter().filter(|line| line.word == "versions") {
+    let versions = list(scenario, "versions", &mut diagnostics);
+    let variants = list(scenario, "variants", &mut diagnostics);
+    for line in scenario.lines.iter().filter(|line| line.keyword == "versions") {
         for version in &line.args {
             if let Value::Text(text) = &version.value
                 && let Err(error) = text.parse::<KafkaVersion>()
             {
-                mistakes.push(Mistake::new(error.to_string(), version.span, "unknown Kafka version"));
+                diagnostics.push(ScenarioError::new(error.to_string(), version.span, "unknown Kafka version"));
             }
         }
     }
-    let (mut runs, mut known) = (Vec::new(), Vec::new());
-    for version in either(&versions) {
-        for variant in either(&variants) {
+    let (mut runs, mut captured_symbols) = (Vec::new(), Vec::new());
+    for version in each_or_none(&versions) {
+        for variant in each_or_none(&variants) {
             let mut planner = Planner {
                 run: Run {
                     version: version.clone(),
@@ -222,53 +222,53 @@ pub(crate) fn plan_until(
                     users: Vec::new(),
                     steps: Vec::new(),
                 },
-                names: Names::default(),
-                mistakes: &mut mistakes,
-                seen: &mut seen,
+                names: Symbols::default(),
+                diagnostics: &mut diagnostics,
+                used_blocks: &mut used_blocks,
                 variants: &variants,
-                begun: false,
-                passed: Duration::ZERO,
+                steps_started: false,
+                elapsed: Duration::ZERO,
                 until,
-                known: Names::default(),
+                captured_symbols: Symbols::default(),
             };
             planner.set_release();
             planner.set_nodes();
-            planner.head(&scenario.lines);
+            planner.header(&scenario.lines);
             planner.set_nodes();
-            planner.names.ever = possible::topics(&scenario.lines);
+            planner.names.all_topics = validate::created_topics(&scenario.lines);
             planner.steps(&scenario.lines);
             runs.push(planner.run);
-            known.push(planner.known);
+            captured_symbols.push(planner.captured_symbols);
         }
     }
-    never_run(&scenario.lines, &seen, &mut mistakes);
-    if mistakes.is_empty() {
-        Ok((Plan { id, title, runs }, known))
+    report_unused_blocks(&scenario.lines, &used_blocks, &mut diagnostics);
+    if diagnostics.is_empty() {
+        Ok((Plan { id, title, runs }, captured_symbols))
     } else {
-        Err(Mistakes::new(name, text, mistakes))
+        Err(ScenarioErrors::new(name, text, diagnostics))
     }
 }
 
 struct Planner<'a> {
     run: Run,
-    names: Names,
-    mistakes: &'a mut Vec<Mistake>,
+    names: Symbols,
+    diagnostics: &'a mut Vec<ScenarioError>,
     /// The offsets of the `profile` and `when` blocks that apply to at least one run.
-    seen: &'a mut SortedSet<usize>,
+    used_blocks: &'a mut SortedSet<usize>,
     variants: &'a [String],
     /// Whether the first step has been seen, which ends the header.
-    begun: bool,
+    steps_started: bool,
     /// A lower bound on the time elapsed since the first step.
-    passed: Duration,
+    elapsed: Duration,
     /// The number of steps after which to capture the symbol table.
     until: Option<usize>,
     /// The symbol table after `until` steps.
-    known: Names,
+    captured_symbols: Symbols,
 }
 
 impl Planner<'_> {
-    fn wrong(&mut self, message: impl Into<String>, span: Span, label: impl Into<String>) {
-        self.mistakes.push(Mistake::new(message, span, label));
+    fn report_error(&mut self, message: impl Into<String>, span: Span, label: impl Into<String>) {
+        self.diagnostics.push(ScenarioError::new(message, span, label));
     }
 
     fn set_release(&mut self) {
@@ -285,9 +285,9 @@ impl Planner<'_> {
     }
 
     /// Reads the cluster definition. This comes first because all other lines refer to it.
-    fn head(&mut self, lines: &[Line]) {
+    fn header(&mut self, lines: &[Line]) {
         for line in lines {
-            match line.word.as_str() {
+            match line.keyword.as_str() {
                 "cluster" => self.cluster(line),
                 "config" => {
                     self.server_configs(line);
@@ -297,11 +297,11 @@ impl Planner<'_> {
                     for arg in &line.args {
                         let Value::Text(text) = &arg.value else { continue };
                         if let Err(error) = self.run.cluster.eras.set(text) {
-                            self.mistakes.push(Mistake::new(error.to_string(), arg.span, "unknown"));
+                            self.diagnostics.push(ScenarioError::new(error.to_string(), arg.span, "unknown"));
                         }
                     }
                 }
-                "profile" | "when" if self.belongs(line) => self.head(&line.block),
+                "profile" | "when" if self.applies(line) => self.header(&line.block),
                 _ => {}
             }
         }
@@ -311,17 +311,17 @@ impl Planner<'_> {
         if let Some(value) = line.get("controllers")
             && matches!(value.value, Value::Int(count) if count != 1 && count != 3)
         {
-            self.wrong(
+            self.report_error(
                 "a cluster must have 1 or 3 controllers",
                 value.span,
                 format!("found {}", value.value),
             );
         }
         let limits = [("brokers", 1, 99), ("controllers", 1, 3)];
-        for (name, least, most) in limits {
+        for (name, min, max) in limits {
             let Some(value) = line.get(name) else { continue };
             let Value::Int(number) = value.value else { continue };
-            if (least..=most).contains(&number) {
+            if (min..=max).contains(&number) {
                 let number = i32::try_from(number).unwrap_or(1);
                 if name == "brokers" {
                     self.run.cluster.brokers = number;
@@ -329,8 +329,8 @@ impl Planner<'_> {
                     self.run.cluster.controllers = number;
                 }
             } else {
-                self.wrong(
-                    format!("`{name}` must be between {least} and {most}"),
+                self.report_error(
+                    format!("`{name}` must be between {min} and {max}"),
                     value.span,
                     format!("found {number}"),
                 );
@@ -359,13 +359,13 @@ impl Planner<'_> {
         }
     }
 
-    fn known_partition(&mut self, text: &str, span: Span) -> Option<TopicPartition> {
-        let (topic, index) = crate::syntax::shape::partition(text)?;
+    fn resolve_partition(&mut self, text: &str, span: Span) -> Option<TopicPartition> {
+        let (topic, index) = crate::syntax::validate::parse_partition(text)?;
         match self.names.topics.get(topic) {
             Some(count) if index < *count => Some(TopicPartition::new(topic.to_owned(), index)),
             Some(count) => {
                 let count = *count;
-                self.wrong(
+                self.report_error(
                     format!("topic `{topic}` has no partition {index}"),
                     span,
                     format!("valid partitions are 0 to {}", count - 1),
@@ -380,14 +380,14 @@ impl Planner<'_> {
     }
 
     fn unknown_topic(&mut self, topic: &str, span: Span) {
-        let mistake = Mistake::new(format!("unknown topic `{topic}`"), span, "not declared");
-        self.mistakes.push(mistake.suggest(topic, self.names.topics.keys().map(String::as_str)));
+        let diagnostic = ScenarioError::new(format!("unknown topic `{topic}`"), span, "not declared");
+        self.diagnostics.push(diagnostic.suggest(topic, self.names.topics.keys().map(String::as_str)));
     }
 
     /// Resolves the partition in an argument, defaulting to the scenario's only partition.
     fn partition_at(&mut self, line: &Line, at: usize) -> Option<TopicPartition> {
         match line.args.get(at) {
-            Some(arg) => self.known_partition(&line.text(at), arg.span),
+            Some(arg) => self.resolve_partition(&line.text(at), arg.span),
             None => self.default_partition(line),
         }
     }
@@ -395,7 +395,7 @@ impl Planner<'_> {
     /// Resolves the partition in a property, defaulting to the scenario's only partition.
     fn partition_prop(&mut self, line: &Line, name: &str) -> Option<TopicPartition> {
         match (line.get(name), line.prop_text(name)) {
-            (Some(value), Some(text)) => self.known_partition(&text, value.span),
+            (Some(value), Some(text)) => self.resolve_partition(&text, value.span),
             _ => self.default_partition(line),
         }
     }
@@ -404,10 +404,10 @@ impl Planner<'_> {
         let only = self.only_partition();
         if only.is_none() {
             // Names are reused only in steps for a running cluster.
-            let place = if self.names.reused { "cluster" } else { "file" };
-            let label = format!("this {place} does not have exactly one partition");
-            self.mistakes.push(
-                Mistake::new("missing partition", line.span, label)
+            let scope = if self.names.allows_name_reuse { "cluster" } else { "file" };
+            let label = format!("this {scope} does not have exactly one partition");
+            self.diagnostics.push(
+                ScenarioError::new("missing partition", line.span, label)
                     .help("name the partition, for example t-0"),
             );
         }

@@ -3,30 +3,30 @@
 use klamm_node::NodeId;
 
 use super::Planner;
-use super::read::Read;
-use crate::error::Mistake;
+use super::values::LineValues;
+use crate::error::ScenarioError;
 use crate::line::{Line, Span, Value};
 
 impl Planner<'_> {
     pub(super) fn broker(&mut self, line: &Line, at: usize) -> Option<NodeId> {
         let arg = line.args.get(at)?;
         let Value::Int(id) = arg.value else { return None };
-        self.known_broker(id, arg.span)
+        self.resolve_broker(id, arg.span)
     }
 
-    pub(super) fn known_broker(&mut self, id: i64, span: Span) -> Option<NodeId> {
+    pub(super) fn resolve_broker(&mut self, id: i64, span: Span) -> Option<NodeId> {
         let node = i32::try_from(id).ok().map(NodeId).filter(|node| self.names.brokers.contains(node));
         if node.is_none() {
             let brokers = self.names.brokers.len();
             let message = format!("broker {id} does not exist");
-            self.mistakes.push(
-                Mistake::new(message, span, "unknown broker").help(format!("the brokers are 1 to {brokers}")),
+            self.diagnostics.push(
+                ScenarioError::new(message, span, "unknown broker").help(format!("the brokers are 1 to {brokers}")),
             );
         }
         node
     }
 
-    pub(super) fn known_node(&mut self, id: i64, span: Span) -> Option<NodeId> {
+    pub(super) fn resolve_node(&mut self, id: i64, span: Span) -> Option<NodeId> {
         let node = i32::try_from(id).ok().map(NodeId);
         let node =
             node.filter(|node| self.names.brokers.contains(node) || self.names.controllers.contains(node));
@@ -38,8 +38,8 @@ impl Planner<'_> {
                     format!("the brokers are 1 to {brokers}, the controllers are 100 to {}", 99 + controllers)
                 }
             };
-            self.mistakes
-                .push(Mistake::new(format!("node {id} does not exist"), span, "unknown node").help(help));
+            self.diagnostics
+                .push(ScenarioError::new(format!("node {id} does not exist"), span, "unknown node").help(help));
         }
         node
     }
@@ -53,12 +53,12 @@ impl Planner<'_> {
             |node: &NodeId| !self.names.brokers.contains(node) && !self.names.controllers.contains(node);
         let Some(node) = node.filter(is_free) else {
             let next = self.names.controllers.iter().map(|node| node.0 + 1).max().unwrap_or(100);
-            let mistake = Mistake::new(
+            let diagnostic = ScenarioError::new(
                 format!("cannot use {id} as the id of a new controller"),
                 arg.span,
                 "already in use, or negative",
             );
-            self.mistakes.push(mistake.help(format!("{next} is available")));
+            self.diagnostics.push(diagnostic.help(format!("{next} is available")));
             return None;
         };
         self.names.controllers.insert(node);
@@ -67,7 +67,7 @@ impl Planner<'_> {
 
     pub(super) fn broker_prop(&mut self, line: &Line, name: &str) -> Option<NodeId> {
         let (id, span) = (line.prop_int(name)?, line.get(name)?.span);
-        self.known_broker(id, span)
+        self.resolve_broker(id, span)
     }
 
     /// Resolves the nodes in the arguments.
@@ -77,7 +77,7 @@ impl Planner<'_> {
             _ => None,
         });
         let ids: Vec<_> = ids.collect();
-        ids.into_iter().filter_map(|(id, span)| self.known_node(id, span)).collect()
+        ids.into_iter().filter_map(|(id, span)| self.resolve_node(id, span)).collect()
     }
 
     /// Resolves the brokers in the arguments.
@@ -87,7 +87,7 @@ impl Planner<'_> {
             _ => None,
         });
         let ids: Vec<_> = ids.collect();
-        ids.into_iter().filter_map(|(id, span)| self.known_broker(id, span)).collect()
+        ids.into_iter().filter_map(|(id, span)| self.resolve_broker(id, span)).collect()
     }
 
     /// Resolves the brokers in a property: `"1,2,3"`, `2` or `none`.
@@ -95,14 +95,14 @@ impl Planner<'_> {
         let value = line.get(name)?;
         let ids = match &value.value {
             Value::Int(id) => vec![*id],
-            Value::Text(text) => crate::syntax::shape::nodes(text)?.into_iter().map(i64::from).collect(),
+            Value::Text(text) => crate::syntax::validate::parse_nodes(text)?.into_iter().map(i64::from).collect(),
             _ => return None,
         };
         let span = value.span;
-        let twice = ids.iter().enumerate().find(|(at, id)| ids[..*at].contains(id));
-        if let Some((_, id)) = twice {
-            self.wrong(format!("broker {id} is listed twice"), span, "duplicate id");
+        let duplicate = ids.iter().enumerate().find(|(at, id)| ids[..*at].contains(id));
+        if let Some((_, id)) = duplicate {
+            self.report_error(format!("broker {id} is listed twice"), span, "duplicate id");
         }
-        Some(ids.into_iter().filter_map(|id| self.known_broker(id, span)).collect())
+        Some(ids.into_iter().filter_map(|id| self.resolve_broker(id, span)).collect())
     }
 }

@@ -1,7 +1,7 @@
 //! Checks that a scenario can run against an external cluster: it may need only client requests,
 //! plus a proxy's faults if there is a proxy.
 
-use crate::error::{Mistake, Mistakes};
+use crate::error::{ScenarioError, ScenarioErrors};
 use crate::line::{Line, Scenario};
 
 /// The keywords that need only client requests.
@@ -48,13 +48,13 @@ const FAULTS: &[&str] = &["fault", "cut", "delay-link", "reset", "await-fired", 
 /// Expectations that a client can check.
 const EXPECTATIONS: &[&str] = &["partition", "topic", "result", "consumed", "disconnected", "load"];
 /// The partition properties that a client can read from metadata.
-const FACTS: &[&str] = &["leader", "leader-epoch", "isr", "replicas"];
+const PARTITION_PROPERTIES: &[&str] = &["leader", "leader-epoch", "isr", "replicas"];
 /// The load properties that a client can observe.
-const LOAD: &[&str] = &["at-least", "failed"];
+const LOAD_PROPERTIES: &[&str] = &["at-least", "failed"];
 
 /// The way in which an external cluster is reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Reach {
+pub(crate) enum ClusterAccess {
     /// Directly, at its listeners.
     Direct,
     /// Through a proxy that can inject faults into client traffic.
@@ -62,74 +62,74 @@ pub(crate) enum Reach {
 }
 
 /// Reports every line that is not supported with the given access.
-pub(crate) fn check(name: &str, text: &str, scenario: &Scenario, reach: Reach) -> Result<(), Mistakes> {
-    let mut mistakes = Vec::new();
-    steps(&scenario.lines, reach, &mut mistakes);
-    if mistakes.is_empty() { Ok(()) } else { Err(Mistakes::new(name, text, mistakes)) }
+pub(crate) fn check(name: &str, text: &str, scenario: &Scenario, access: ClusterAccess) -> Result<(), ScenarioErrors> {
+    let mut diagnostics = Vec::new();
+    check_steps(&scenario.lines, access, &mut diagnostics);
+    if diagnostics.is_empty() { Ok(()) } else { Err(ScenarioErrors::new(name, text, diagnostics)) }
 }
 
-fn steps(lines: &[Line], reach: Reach, mistakes: &mut Vec<Mistake>) {
+fn check_steps(lines: &[Line], access: ClusterAccess, diagnostics: &mut Vec<ScenarioError>) {
     for line in lines {
-        let word = line.word.as_str();
-        let is_proxied = reach == Reach::Proxied;
-        let can_be = STEPS.contains(&word) || is_proxied && FAULTS.contains(&word);
-        if !can_be {
+        let keyword = line.keyword.as_str();
+        let is_proxied = access == ClusterAccess::Proxied;
+        let is_supported = STEPS.contains(&keyword) || is_proxied && FAULTS.contains(&keyword);
+        if !is_supported {
             let message =
-                format!("`{}` needs more than client requests, so it requires a klamm cluster", line.word);
-            let mistake = Mistake::new(message, line.span, "not portable");
-            mistakes.push(match word {
-                _ if is_proxied => mistake.help(format!(
+                format!("`{}` needs more than client requests, so it requires a klamm cluster", line.keyword);
+            let diagnostic = ScenarioError::new(message, line.span, "not portable");
+            diagnostics.push(match keyword {
+                _ if is_proxied => diagnostic.help(format!(
                     "a proxy supports client steps and, between clients and brokers: {}",
                     FAULTS.join(", ")
                 )),
-                "config" | "cluster" | "era" | "versions" | "profile" => mistake.help(
+                "config" | "cluster" | "era" | "versions" | "profile" => diagnostic.help(
                     "configure the external cluster before the run; topic configuration can go in the \
                      `topic` line",
                 ),
-                "settle" => mistake.help("use `expect-eventually` instead"),
-                _ => mistake.help(
+                "settle" => diagnostic.help("use `expect-eventually` instead"),
+                _ => diagnostic.help(
                     "remove this step, run the file without --bootstrap-server, or run it against \
                      `klamm serve --scenario-port` with --scenario-server",
                 ),
             });
         } else if let Some((_, user)) =
-            line.props.iter().find(|(name, _)| name == "user" && CLIENTS.contains(&word))
+            line.props.iter().find(|(name, _)| name == "user" && CLIENTS.contains(&keyword))
         {
-            let mistake = Mistake::new(
+            let diagnostic = ScenarioError::new(
                 "scenario clients can authenticate only to a klamm cluster",
                 user.span,
                 "not portable",
             );
-            mistakes
-                .push(mistake.help("remove `user`, and connect to a listener that does not require SASL"));
-        } else if line.word.starts_with("expect") {
-            expectations(&line.block, reach, mistakes);
+            diagnostics
+                .push(diagnostic.help("remove `user`, and connect to a listener that does not require SASL"));
+        } else if line.keyword.starts_with("expect") {
+            check_expectations(&line.block, access, diagnostics);
         } else {
-            steps(&line.block, reach, mistakes);
+            check_steps(&line.block, access, diagnostics);
         }
     }
 }
 
-fn expectations(lines: &[Line], reach: Reach, mistakes: &mut Vec<Mistake>) {
+fn check_expectations(lines: &[Line], access: ClusterAccess, diagnostics: &mut Vec<ScenarioError>) {
     for line in lines {
-        if reach == Reach::Proxied && line.word == "fired" {
+        if access == ClusterAccess::Proxied && line.keyword == "fired" {
             continue;
         }
-        if !EXPECTATIONS.contains(&line.word.as_str()) {
-            mistakes.push(
-                Mistake::new(format!("a client cannot observe `{}`", line.word), line.span, "not portable")
+        if !EXPECTATIONS.contains(&line.keyword.as_str()) {
+            diagnostics.push(
+                ScenarioError::new(format!("a client cannot observe `{}`", line.keyword), line.span, "not portable")
                     .help(format!("portable expectations: {}", EXPECTATIONS.join(", "))),
             );
         } else {
-            let (of, seen) = match line.word.as_str() {
-                "partition" => ("a partition's", FACTS),
-                "load" => ("a load's", LOAD),
+            let (of, observable) = match line.keyword.as_str() {
+                "partition" => ("a partition's", PARTITION_PROPERTIES),
+                "load" => ("a load's", LOAD_PROPERTIES),
                 _ => continue,
             };
-            for (name, value) in line.props.iter().filter(|(name, _)| !seen.contains(&name.as_str())) {
+            for (name, value) in line.props.iter().filter(|(name, _)| !observable.contains(&name.as_str())) {
                 let message = format!("a client cannot observe {of} `{name}`");
-                let mistake = Mistake::new(message, value.span, "not portable");
-                mistakes.push(mistake.help(format!("portable properties: {}", seen.join(", "))));
+                let diagnostic = ScenarioError::new(message, value.span, "not portable");
+                diagnostics.push(diagnostic.help(format!("portable properties: {}", observable.join(", "))));
             }
         }
     }

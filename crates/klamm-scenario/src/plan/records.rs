@@ -1,8 +1,8 @@
 //! Record names: a single name, or a range such as `r0..r9`.
 
 use super::Planner;
-use super::read::Read;
-use crate::error::Mistake;
+use super::values::LineValues;
+use crate::error::ScenarioError;
 use crate::line::{Line, Span};
 
 /// Maximum number of records in one range.
@@ -10,26 +10,26 @@ const MAX_RANGE: u64 = 100_000;
 
 impl Planner<'_> {
     /// Expands the record names in the arguments from index `first` on, with their locations.
-    pub(super) fn named_from(&mut self, line: &Line, first: usize) -> Vec<(String, Span)> {
+    pub(super) fn record_names_from(&mut self, line: &Line, first: usize) -> Vec<(String, Span)> {
         let mut records = Vec::new();
         for (at, arg) in line.args.iter().enumerate().skip(first) {
-            let names = self.named(&line.text(at), arg.span);
+            let names = self.expand_record_name(&line.text(at), arg.span);
             records.extend(names.into_iter().map(|name| (name, arg.span)));
         }
         records
     }
 
     /// Expands a record name or range.
-    pub(super) fn named(&mut self, text: &str, span: Span) -> Vec<String> {
+    pub(super) fn expand_record_name(&mut self, text: &str, span: Span) -> Vec<String> {
         let Some((prefix, from, to)) = range(text) else { return vec![text.to_owned()] };
         if from > to {
             let message = format!("the range `{text}` is reversed");
-            let right = format!("did you mean `{prefix}{to}..{prefix}{from}`?");
-            self.mistakes.push(Mistake::new(message, span, "empty range").help(right));
+            let suggestion = format!("did you mean `{prefix}{to}..{prefix}{from}`?");
+            self.diagnostics.push(ScenarioError::new(message, span, "empty range").help(suggestion));
             return Vec::new();
         }
         if to - from >= MAX_RANGE {
-            self.wrong(format!("a range can have at most {MAX_RANGE} records"), span, "too many records");
+            self.report_error(format!("a range can have at most {MAX_RANGE} records"), span, "too many records");
             return Vec::new();
         }
         (from..=to).map(|number| format!("{prefix}{number}")).collect()

@@ -3,33 +3,33 @@
 use std::time::Duration;
 
 use super::Planner;
-use super::read::Read;
+use super::values::LineValues;
 use super::steps::error;
-use crate::error::Mistake;
+use crate::error::ScenarioError;
 use crate::expect::Expectation;
 use crate::line::Line;
-use crate::step::{RENEW, ShareStep, ShareWhat, Step};
+use crate::step::{RENEW, ShareStep, ShareAction, Step};
 
 /// The acknowledgement types (`AcknowledgeType`).
-const KINDS: [(&str, i8); 4] = [("accept", 1), ("release", 2), ("reject", 3), ("renew", RENEW)];
+const ACKNOWLEDGE_TYPES: [(&str, i8); 4] = [("accept", 1), ("release", 2), ("reject", 3), ("renew", RENEW)];
 
 impl Planner<'_> {
     pub(super) fn share_consumer(&mut self, line: &Line) -> Option<Step> {
         let name = line.text(0);
         let Some(group) = line.prop_text("group") else {
-            self.wrong("a share consumer requires a group", line.span, "add `group=`");
+            self.report_error("a share consumer requires a group", line.span, "add `group=`");
             return None;
         };
-        if !self.names.shares.insert(name.clone()) {
-            self.wrong(format!("consumer `{name}` is already declared"), line.span, "duplicate name");
+        if !self.names.share_consumers.insert(name.clone()) {
+            self.report_error(format!("consumer `{name}` is already declared"), line.span, "duplicate name");
         }
         self.names.groups.insert(group.clone());
-        Some(Step::ShareConsumer { name, group, login: self.login(line) })
+        Some(Step::ShareConsumer { name, group, credentials: self.credentials(line) })
     }
 
     pub(super) fn share_step(&mut self, line: &Line) -> Option<Step> {
-        let client = self.known_share(line)?;
-        let what = match line.word.as_str() {
+        let client = self.resolve_share_consumer(line)?;
+        let action = match line.keyword.as_str() {
             "share-join" => {
                 let topics: Vec<_> = (1..line.args.len()).map(|at| line.text(at)).collect();
                 for (topic, arg) in topics.iter().zip(&line.args[1..]) {
@@ -37,49 +37,49 @@ impl Planner<'_> {
                         self.unknown_topic(topic, arg.span);
                     }
                 }
-                self.names.coordinated = true;
-                ShareWhat::Join(topics)
+                self.names.has_coordinators = true;
+                ShareAction::Join(topics)
             }
-            "share-leave" => ShareWhat::Leave,
-            "share-poll" => ShareWhat::Poll(self.partition_at(line, 1)?),
+            "share-leave" => ShareAction::Leave,
+            "share-poll" => ShareAction::Poll(self.partition_at(line, 1)?),
             _ => {
-                let how = line.text(1);
-                let Some((_, kind)) = KINDS.iter().find(|(name, _)| *name == how) else {
-                    let mistake = Mistake::new(
-                        format!("unknown acknowledgement type `{how}`"),
+                let type_name = line.text(1);
+                let Some((_, kind)) = ACKNOWLEDGE_TYPES.iter().find(|(name, _)| *name == type_name) else {
+                    let diagnostic = ScenarioError::new(
+                        format!("unknown acknowledgement type `{type_name}`"),
                         line.args.get(1)?.span,
                         "unknown",
                     );
-                    self.mistakes.push(mistake.suggest(&how, KINDS.map(|(name, _)| name)));
+                    self.diagnostics.push(diagnostic.suggest(&type_name, ACKNOWLEDGE_TYPES.map(|(name, _)| name)));
                     return None;
                 };
                 let records = (2..line.args.len()).map(|at| line.text(at)).collect();
-                ShareWhat::Acknowledge { kind: *kind, records }
+                ShareAction::Acknowledge { kind: *kind, records }
             }
         };
         let within = line.prop_time("within").unwrap_or(Duration::from_secs(60));
-        Some(Step::Share(ShareStep { client, what, error: error(line), within }))
+        Some(Step::Share(ShareStep { client, action, error: error(line), within }))
     }
 
     pub(super) fn acquired(&mut self, line: &Line) -> Option<Vec<Expectation>> {
-        let client = self.known_share(line)?;
+        let client = self.resolve_share_consumer(line)?;
         let partition = self.partition_of(line)?;
         let records = (1..line.args.len()).map(|at| line.text(at)).collect();
         let deliveries = line.prop_int("deliveries").and_then(|count| i16::try_from(count).ok());
         Some(vec![Expectation::Acquired { client, partition, records, deliveries }])
     }
 
-    fn known_share(&mut self, line: &Line) -> Option<String> {
+    fn resolve_share_consumer(&mut self, line: &Line) -> Option<String> {
         let name = line.text(0);
-        if self.names.shares.contains(&name) {
+        if self.names.share_consumers.contains(&name) {
             return Some(name);
         }
-        let mistake =
-            Mistake::new(format!("unknown share consumer `{name}`"), line.args.first()?.span, "unknown");
-        self.mistakes.push(if self.names.shares.is_empty() {
-            mistake.help(format!("declare it first with `share-consumer {name} group=g`"))
+        let diagnostic =
+            ScenarioError::new(format!("unknown share consumer `{name}`"), line.args.first()?.span, "unknown");
+        self.diagnostics.push(if self.names.share_consumers.is_empty() {
+            diagnostic.help(format!("declare it first with `share-consumer {name} group=g`"))
         } else {
-            mistake.suggest(&name, self.names.shares.iter().map(String::as_str))
+            diagnostic.suggest(&name, self.names.share_consumers.iter().map(String::as_str))
         });
         None
     }

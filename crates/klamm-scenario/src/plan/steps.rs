@@ -5,12 +5,12 @@ use std::time::Duration;
 use klamm_metadata::quotas::{CONSUMER_BYTE_RATE, CONTROLLER_MUTATION_RATE, PRODUCER_BYTE_RATE};
 use klamm_node::TopicPartition;
 
-use super::read::Read;
-use super::{Planned, Planner};
-use crate::error::Mistake;
+use super::values::LineValues;
+use super::{PlannedStep, Planner};
+use crate::error::ScenarioError;
 use crate::line::{Line, Value};
-use crate::step::{Admin, Consume, ListOffsets, Moment, Send, Step, Wait, When};
-use crate::syntax::grammar::{self, Place};
+use crate::step::{AdminOp, Consume, ListOffsets, OffsetSpec, Send, Step, Wait, When};
+use crate::syntax::grammar::{self, Scope};
 use crate::syntax::time::show;
 
 const MAX_RECORDS: i64 = 100_000;
@@ -18,54 +18,54 @@ const MAX_RECORDS: i64 = 100_000;
 impl Planner<'_> {
     pub(super) fn steps(&mut self, lines: &[Line]) {
         for line in lines {
-            self.know();
+            self.capture_symbols();
             self.check_order(line);
             if let Some(step) = self.step(line) {
                 self.push(line, step);
             }
         }
-        self.know();
+        self.capture_symbols();
     }
 
     /// Captures the symbol table if no more than `until` steps have been planned.
-    fn know(&mut self) {
+    fn capture_symbols(&mut self) {
         if self.until.is_some_and(|until| self.run.steps.len() <= until) {
-            self.known = self.names.clone();
+            self.captured_symbols = self.names.clone();
         }
     }
 
     fn push(&mut self, line: &Line, step: Step) {
-        let block = match line.word.as_str() {
+        let block = match line.keyword.as_str() {
             "at" => Vec::new(),
-            _ => line.block.iter().map(Line::shown).collect(),
+            _ => line.block.iter().map(Line::redacted).collect(),
         };
-        self.run.steps.push(Planned { step, text: line.shown(), block, span: line.span });
+        self.run.steps.push(PlannedStep { step, text: line.redacted(), block, span: line.span });
     }
 
     /// Checks that header lines come before the first step.
     fn check_order(&mut self, line: &Line) {
-        let head = grammar::word(Place::Step, &line.word).is_some_and(|word| word.place == Place::Head);
-        let client = matches!(line.word.as_str(), "producer" | "consumer" | "share-consumer");
-        if !head {
-            self.begun |= !matches!(line.word.as_str(), "note" | "profile" | "when");
-        } else if self.begun && !client {
-            let mistake = Mistake::new(
-                format!("`{}` must come before the first step", line.word),
+        let is_header = grammar::keyword(Scope::Step, &line.keyword).is_some_and(|keyword| keyword.scope == Scope::Head);
+        let client = matches!(line.keyword.as_str(), "producer" | "consumer" | "share-consumer");
+        if !is_header {
+            self.steps_started |= !matches!(line.keyword.as_str(), "note" | "profile" | "when");
+        } else if self.steps_started && !client {
+            let diagnostic = ScenarioError::new(
+                format!("`{}` must come before the first step", line.keyword),
                 line.span,
                 "not allowed after a step",
             );
-            self.mistakes.push(match line.word.as_str() {
-                "topic" => mistake.help("use `create-topic` to create a topic during the run"),
-                "config" => mistake.help("use `alter-config` to change configuration during the run"),
-                "user" => mistake.help("use `alter-user` to set a user's password during the run"),
-                "acl" => mistake.help("use `create-acl` to create ACLs during the run"),
-                _ => mistake,
+            self.diagnostics.push(match line.keyword.as_str() {
+                "topic" => diagnostic.help("use `create-topic` to create a topic during the run"),
+                "config" => diagnostic.help("use `alter-config` to change configuration during the run"),
+                "user" => diagnostic.help("use `alter-user` to set a user's password during the run"),
+                "acl" => diagnostic.help("use `create-acl` to create ACLs during the run"),
+                _ => diagnostic,
             });
         }
     }
 
     fn step(&mut self, line: &Line) -> Option<Step> {
-        Some(match line.word.as_str() {
+        Some(match line.keyword.as_str() {
             "note" => {
                 let prose: Vec<_> = (0..line.args.len()).map(|at| line.text(at)).collect();
                 Step::Note(prose.join("\n"))
@@ -80,7 +80,7 @@ impl Planner<'_> {
                 return None;
             }
             "acl" => {
-                self.first_acls(line)?;
+                self.initial_acls(line)?;
                 return None;
             }
             "alter-user" => self.alter_user(line)?,
@@ -99,32 +99,32 @@ impl Planner<'_> {
             "load" => self.load(line)?,
             "end-load" => self.end_load(line)?,
             "advance" => {
-                self.passed = self.passed.saturating_add(time(line));
+                self.elapsed = self.elapsed.saturating_add(time(line));
                 Step::Advance(time(line))
             }
             "at" => {
-                if time(line) < self.passed {
-                    let message = format!("at least {} has already elapsed at this point", show(self.passed));
-                    self.wrong(message, line.args.first()?.span, "this time is in the past");
+                if time(line) < self.elapsed {
+                    let message = format!("at least {} has already elapsed at this point", show(self.elapsed));
+                    self.report_error(message, line.args.first()?.span, "this time is in the past");
                 }
-                self.passed = self.passed.max(time(line));
+                self.elapsed = self.elapsed.max(time(line));
                 self.push(line, Step::AdvanceTo(time(line)));
                 self.steps(&line.block);
                 return None;
             }
             "settle" => {
-                self.can_settle(line);
+                self.check_can_settle(line);
                 Step::Settle(line.prop_time("within").unwrap_or(Duration::from_secs(60)))
             }
-            "heartbeat" => self.claim(line)?,
-            "commit" if line.get("generation").is_some() => self.claim(line)?,
+            "heartbeat" => self.member_request(line)?,
+            "commit" if line.get("generation").is_some() => self.member_request(line)?,
             "subscribe" | "unsubscribe" | "assign" | "poll" | "seek" | "commit" | "fetch-from" | "end" => {
                 self.member_step(line)?
             }
             "link" => self.link(line)?,
             "create-topic" => {
                 let (topic, wait) = (self.topic(line)?, self.waits(line));
-                Step::Admin { ask: Admin::CreateTopic(topic), error: error(line), wait }
+                Step::Admin { op: AdminOp::CreateTopic(topic), error: error(line), wait }
             }
             "delete-topic" => {
                 let topic = line.text(0);
@@ -132,7 +132,7 @@ impl Planner<'_> {
                 if error(line) == "NONE" && self.names.topics.remove(&topic).is_none() {
                     self.unknown_topic(&topic, line.args[0].span);
                 }
-                Step::Admin { ask: Admin::DeleteTopic(topic), error: error(line), wait: true }
+                Step::Admin { op: AdminOp::DeleteTopic(topic), error: error(line), wait: true }
             }
             "abort-transaction" => Step::AbortTransaction {
                 partition: self.partition_at(line, 0)?,
@@ -142,10 +142,10 @@ impl Planner<'_> {
             "alter-config" => self.alter_config(line)?,
             "alter-quota" => self.alter_quota(line)?,
             "add-partitions" | "delete-records" | "elect" | "metadata" | "reassign" | "unregister" => {
-                Step::Admin { ask: self.ask(line)?, error: error(line), wait: true }
+                Step::Admin { op: self.admin_request(line)?, error: error(line), wait: true }
             }
             "profile" | "when" => {
-                if self.belongs(line) {
+                if self.applies(line) {
                     self.steps(&line.block);
                 }
                 return None;
@@ -155,16 +155,16 @@ impl Planner<'_> {
                 let within = line.prop_time("within").unwrap_or(Duration::from_secs(60));
                 let not_before = line.prop_time("not-before").unwrap_or_default();
                 if not_before > within {
-                    self.wrong("`not-before` is later than `within`", line.span, "this can never pass");
+                    self.report_error("`not-before` is later than `within`", line.span, "this can never pass");
                 }
                 Step::Expect { when: When::Eventually { within, not_before }, all: self.expectations(line) }
             }
             "expect-always" => {
                 let Some(during) = line.prop_time("during") else {
-                    self.wrong("`expect-always` requires `during`", line.span, "for example: during=10s");
+                    self.report_error("`expect-always` requires `during`", line.span, "for example: during=10s");
                     return None;
                 };
-                self.passed = self.passed.saturating_add(during);
+                self.elapsed = self.elapsed.saturating_add(during);
                 Step::Expect { when: When::Always(during), all: self.expectations(line) }
             }
             // Faults, or header keywords, which were handled earlier.
@@ -173,17 +173,17 @@ impl Planner<'_> {
     }
 
     fn send(&mut self, line: &Line) -> Option<Send> {
-        let client = self.known_producer(line)?;
+        let client = self.resolve_producer(line)?;
         let key = line.prop_text("key");
         let to = match &key {
             Some(key) if line.get("to").is_none() => self.partition_of_key(line, key)?,
             _ => self.partition_prop(line, "to")?,
         };
-        let mut records = self.named_from(line, 1);
+        let mut records = self.record_names_from(line, 1);
         if let Some(count) = line.prop_int("count") {
             let span = line.get("count").map_or(line.span, |value| value.span);
             if count > MAX_RECORDS {
-                self.wrong(format!("`count` must be at most {MAX_RECORDS}"), span, "too many records");
+                self.report_error(format!("`count` must be at most {MAX_RECORDS}"), span, "too many records");
                 return None;
             }
             let prefix = line.prop_text("prefix").unwrap_or_else(|| "r".to_owned());
@@ -201,8 +201,8 @@ impl Planner<'_> {
             if line.args.len() > 1 {
                 return None;
             }
-            self.mistakes.push(
-                Mistake::new("no records to send", line.span, "missing records")
+            self.diagnostics.push(
+                ScenarioError::new("no records to send", line.span, "missing records")
                     .help("for example: `send p a b` or `send p count=10`"),
             );
             return None;
@@ -210,8 +210,8 @@ impl Planner<'_> {
         for (record, span) in &records {
             let sent = self.names.producers.get_mut(&client)?;
             if !sent.records.insert(record.clone()) {
-                self.mistakes.push(
-                    Mistake::new(
+                self.diagnostics.push(
+                    ScenarioError::new(
                         format!("`{client}` has already sent a record named `{record}`"),
                         *span,
                         "results are identified by record name",
@@ -237,7 +237,7 @@ impl Planner<'_> {
     }
 
     fn await_results(&mut self, line: &Line) -> Option<Step> {
-        let client = self.known_producer(line)?;
+        let client = self.resolve_producer(line)?;
         let records = self.sent_records(line, &client);
         Some(Step::Await { client, records, wait: wait(line) })
     }
@@ -245,25 +245,25 @@ impl Planner<'_> {
     /// Returns the records named in the arguments, which must have been sent. Ranges are expanded.
     pub(super) fn sent_records(&mut self, line: &Line, client: &str) -> Vec<String> {
         let mut records = Vec::new();
-        for (record, span) in self.named_from(line, 1) {
+        for (record, span) in self.record_names_from(line, 1) {
             let sent = self.names.producers.get(client);
             if sent.is_some_and(|sent| sent.records.contains(&record)) {
                 records.push(record);
             } else {
                 let known: Vec<_> = sent.iter().flat_map(|sent| sent.records.iter()).cloned().collect();
-                let mistake = Mistake::new(
+                let diagnostic = ScenarioError::new(
                     format!("`{client}` has not sent a record named `{record}`"),
                     span,
                     "never sent",
                 );
-                self.mistakes.push(mistake.suggest(&record, known.iter().take(20).map(String::as_str)));
+                self.diagnostics.push(diagnostic.suggest(&record, known.iter().take(20).map(String::as_str)));
             }
         }
         records
     }
 
     fn consume(&mut self, line: &Line) -> Option<Consume> {
-        let client = self.known_consumer(line)?;
+        let client = self.resolve_consumer(line)?;
         let partition = self.partition_at(line, 1)?;
         Some(Consume {
             client,
@@ -279,17 +279,17 @@ impl Planner<'_> {
     }
 
     fn list_offsets(&mut self, line: &Line) -> Option<ListOffsets> {
-        let client = self.known_consumer(line)?;
-        let moment = match line.get("time").map(|value| &value.value) {
-            Some(Value::Time(ago)) => Moment::Ago(*ago),
-            Some(Value::Text(text)) if text == "earliest" => Moment::Earliest,
-            Some(Value::Text(text)) if text == "max-timestamp" => Moment::MaxTimestamp,
-            _ => Moment::Latest,
+        let client = self.resolve_consumer(line)?;
+        let timestamp = match line.get("time").map(|value| &value.value) {
+            Some(Value::Time(ago)) => OffsetSpec::Ago(*ago),
+            Some(Value::Text(text)) if text == "earliest" => OffsetSpec::Earliest,
+            Some(Value::Text(text)) if text == "max-timestamp" => OffsetSpec::MaxTimestamp,
+            _ => OffsetSpec::Latest,
         };
         Some(ListOffsets {
             client,
             partition: self.partition_at(line, 1)?,
-            moment,
+            offset_spec: timestamp,
             broker: self.broker_prop(line, "broker"),
             epoch: line.prop_int("epoch").and_then(|epoch| i32::try_from(epoch).ok()),
             offset: line.prop_int("offset"),
@@ -303,8 +303,8 @@ impl Planner<'_> {
         let wait = line.prop_flag("wait").unwrap_or(true);
         if let Some(error) = line.get("error").filter(|_| !wait) {
             let span = error.span;
-            self.mistakes.push(
-                Mistake::new("`error` cannot be checked with `wait=#false`", span, "never checked")
+            self.diagnostics.push(
+                ScenarioError::new("`error` cannot be checked with `wait=#false`", span, "never checked")
                     .help("remove `wait=#false`, or check the effect with a later expectation"),
             );
         }
@@ -315,7 +315,7 @@ impl Planner<'_> {
         let nodes = self.nodes(line);
         let [from, to] = nodes[..] else { return None };
         if from == to {
-            self.wrong(format!("node {from} has no link to itself"), line.span, "same at both ends");
+            self.report_error(format!("node {from} has no link to itself"), line.span, "same at both ends");
         }
         Some(Step::Link {
             from,
@@ -333,7 +333,7 @@ impl Planner<'_> {
             .map(|(kind, name)| (kind, (name != "<default>").then_some(name)))
             .collect();
         if entity.is_empty() {
-            self.wrong(
+            self.report_error(
                 "`alter-quota` requires a client id or a user",
                 line.span,
                 "add `client-id=` or `user=`",
@@ -345,9 +345,9 @@ impl Planner<'_> {
             .collect();
         if values.is_empty() {
             let example = "for example: alter-quota client-id=p producer_byte_rate=1000";
-            self.wrong("`alter-quota` requires at least one quota value", line.span, example);
+            self.report_error("`alter-quota` requires at least one quota value", line.span, example);
         }
-        Some(Step::Admin { ask: Admin::AlterQuota { entity, values }, error: error(line), wait: true })
+        Some(Step::Admin { op: AdminOp::AlterQuota { entity, values }, error: error(line), wait: true })
     }
 
     pub(super) fn partition_of(&mut self, line: &Line) -> Option<TopicPartition> {

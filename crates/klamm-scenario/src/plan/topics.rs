@@ -3,10 +3,10 @@
 use klamm_node::TopicPartition;
 
 use super::Planner;
-use super::read::Read;
-use crate::error::Mistake;
+use super::values::LineValues;
+use crate::error::ScenarioError;
 use crate::line::Line;
-use crate::step::{Admin, Placement, TopicSpec};
+use crate::step::{AdminOp, Placement, TopicSpec};
 
 /// `num.partitions`: the partition count of an auto-created topic.
 const NUM_PARTITIONS: i32 = 1;
@@ -16,7 +16,7 @@ impl Planner<'_> {
         let name = line.text(0);
         let expects_error = line.prop_text("error").is_some_and(|error| error != "NONE");
         if self.names.topics.contains_key(&name) && !expects_error {
-            self.wrong(format!("topic `{name}` already exists"), line.span, "duplicate name");
+            self.report_error(format!("topic `{name}` already exists"), line.span, "duplicate name");
             return None;
         }
         let placement = self.placement(line)?;
@@ -28,23 +28,23 @@ impl Planner<'_> {
         };
         if !expects_error {
             self.topic_configs(line);
-            self.enough_brokers(line);
+            self.check_replication_factor(line);
             self.names.topics.insert(topic.name.clone(), topic.partitions());
-            self.placed(&topic);
+            self.record_placement(&topic);
         }
         Some(topic)
     }
 
     /// Rejects a replication factor above the broker count. Skipped if the line expects the
     /// controller's error.
-    pub(super) fn enough_brokers(&mut self, line: &Line) {
+    pub(super) fn check_replication_factor(&mut self, line: &Line) {
         let Some(value) = line.get("replication-factor") else { return };
         let brokers = self.names.brokers.len();
         let factor = line.prop_int("replication-factor").and_then(|factor| usize::try_from(factor).ok());
         if factor.is_none_or(|factor| factor < 1 || factor > brokers) {
             let message =
                 format!("the replication factor must be between 1 and {brokers}, the number of brokers");
-            self.wrong(message, value.span, "out of range");
+            self.report_error(message, value.span, "out of range");
         }
     }
 
@@ -56,7 +56,7 @@ impl Planner<'_> {
                 .map(|value| value.span)
                 .or_else(|| line.block.first().map(|child| child.span));
             if let Some(span) = both {
-                self.wrong(
+                self.report_error(
                     "an explicit replica assignment cannot be combined with `replication-factor`",
                     span,
                     "remove this or `replication-factor`",
@@ -75,11 +75,11 @@ impl Planner<'_> {
             let Some(partitions) =
                 usize::try_from(partitions).ok().filter(|count| (1..=10_000).contains(count))
             else {
-                self.wrong("`partitions` must be between 1 and 10000", line.span, "out of range");
+                self.report_error("`partitions` must be between 1 and 10000", line.span, "out of range");
                 return None;
             };
             if replicas.is_empty() {
-                self.wrong("a partition requires at least one replica", line.span, "no replicas");
+                self.report_error("a partition requires at least one replica", line.span, "no replicas");
                 return None;
             }
             return Some(Placement::Manual(vec![replicas; partitions]));
@@ -88,14 +88,14 @@ impl Planner<'_> {
         for (at, child) in line.block.iter().enumerate() {
             let replicas = self.brokers_prop(child, "replicas").unwrap_or_default();
             if child.text(0) != at.to_string() {
-                self.wrong(
+                self.report_error(
                     format!("expected partition {at}"),
                     child.span,
                     "partitions must be listed in order, starting at 0",
                 );
             }
             if replicas.is_empty() {
-                self.wrong(
+                self.report_error(
                     "a partition requires at least one replica",
                     child.span,
                     "for example: replicas=\"1,2\"",
@@ -111,8 +111,8 @@ impl Planner<'_> {
     pub(super) fn partition_of_key(&mut self, line: &Line, key: &str) -> Option<TopicPartition> {
         let mut topics = self.names.topics.iter();
         let (Some((topic, count)), None) = (topics.next(), topics.next()) else {
-            self.mistakes.push(
-                Mistake::new(
+            self.diagnostics.push(
+                ScenarioError::new(
                     "cannot determine the topic for this key",
                     line.span,
                     "this file does not have exactly one topic",
@@ -127,12 +127,12 @@ impl Planner<'_> {
     }
 
     /// Plans a Metadata request. A topic that it auto-creates is declared for later lines.
-    pub(super) fn metadata(&mut self, line: &Line) -> Admin {
+    pub(super) fn metadata(&mut self, line: &Line) -> AdminOp {
         let topic = line.text(0);
         let create = line.prop_flag("create").unwrap_or(false);
         if create {
             self.names.topics.entry(topic.clone()).or_insert(NUM_PARTITIONS);
         }
-        Admin::Metadata { topic, create, broker: self.broker_prop(line, "broker") }
+        AdminOp::Metadata { topic, create, broker: self.broker_prop(line, "broker") }
     }
 }

@@ -5,11 +5,11 @@ use std::time::Duration;
 use klamm_wire::KafkaVersion;
 
 use super::Planner;
-use super::read::Read;
+use super::values::LineValues;
 use super::steps::error;
-use crate::error::Mistake;
+use crate::error::ScenarioError;
 use crate::line::Line;
-use crate::step::{Metadata, Transaction, TransactionStep, TransactionalSpec};
+use crate::step::{GroupMetadata, Transaction, TransactionStep, TransactionalSpec};
 
 impl Planner<'_> {
     /// Returns a producer's transaction settings, if it has a transactional id.
@@ -19,13 +19,13 @@ impl Planner<'_> {
                 if let Some(value) = line.get(name) {
                     let span = value.span;
                     let message = format!("`{name}` requires a transactional producer");
-                    self.wrong(message, span, "add `transactional-id=`");
+                    self.report_error(message, span, "add `transactional-id=`");
                 }
             }
             return None;
         };
         if !idempotent {
-            self.wrong(
+            self.report_error(
                 "a transactional producer must be idempotent",
                 line.span,
                 "Kafka's producer also rejects this",
@@ -35,7 +35,7 @@ impl Planner<'_> {
         let version =
             line.prop_int("transaction-version").unwrap_or(if release >= KafkaVersion::V4_0 { 2 } else { 1 });
         if !matches!(version, 1 | 2) {
-            self.wrong("`transaction-version` must be 1 or 2", line.span, "unsupported version");
+            self.report_error("`transaction-version` must be 1 or 2", line.span, "unsupported version");
         }
         self.names.transactional.insert(line.text(0));
         Some(TransactionalSpec {
@@ -46,15 +46,15 @@ impl Planner<'_> {
         })
     }
 
-    fn group_metadata(&mut self, line: &Line) -> Option<Metadata> {
+    fn group_metadata(&mut self, line: &Line) -> Option<GroupMetadata> {
         let generation = line.prop_int("generation").and_then(|generation| i32::try_from(generation).ok());
-        let mut metadata = Metadata { generation, member: line.prop_text("member"), ..Metadata::default() };
+        let mut metadata = GroupMetadata { generation, member: line.prop_text("member"), ..GroupMetadata::default() };
         if let Some(consumer) = line.prop_text("as") {
             let span = line.get("as").map_or(line.span, |value| value.span);
-            if !self.names.grouped.contains(&consumer) {
-                let mistake =
-                    Mistake::new(format!("`{consumer}` is not a consumer with a group"), span, "unknown");
-                self.mistakes.push(mistake.suggest(&consumer, self.names.grouped.iter().map(String::as_str)));
+            if !self.names.group_consumers.contains(&consumer) {
+                let diagnostic =
+                    ScenarioError::new(format!("`{consumer}` is not a consumer with a group"), span, "unknown");
+                self.diagnostics.push(diagnostic.suggest(&consumer, self.names.group_consumers.iter().map(String::as_str)));
                 return None;
             }
             metadata.consumer = Some(consumer);
@@ -63,21 +63,21 @@ impl Planner<'_> {
     }
 
     pub(super) fn transaction(&mut self, line: &Line) -> Option<TransactionStep> {
-        let client = self.known_producer(line)?;
+        let client = self.resolve_producer(line)?;
         if !self.names.transactional.contains(&client) {
-            let mistake = Mistake::new(
+            let diagnostic = ScenarioError::new(
                 format!("`{client}` is not a transactional producer"),
                 line.args.first()?.span,
                 "not transactional",
             );
-            self.mistakes
-                .push(mistake.help(format!("declare it with `producer {client} transactional-id=T`")));
+            self.diagnostics
+                .push(diagnostic.help(format!("declare it with `producer {client} transactional-id=T`")));
             return None;
         }
-        let what = match line.word.as_str() {
+        let action = match line.keyword.as_str() {
             "send-offset" => {
                 let (Some(group), Some(offset)) = (line.prop_text("group"), line.prop_int("offset")) else {
-                    self.wrong(
+                    self.report_error(
                         "`send-offset` requires `group` and `offset`",
                         line.span,
                         "for example: group=g offset=5",
@@ -94,7 +94,7 @@ impl Planner<'_> {
             "write-epoch" => match i16::try_from(line.text(1).parse::<i64>().unwrap_or(-1)) {
                 Ok(epoch) if epoch >= 0 => Transaction::WriteEpoch(epoch),
                 _ => {
-                    self.wrong(
+                    self.report_error(
                         "a producer epoch must be between 0 and 32767",
                         line.args[1].span,
                         "out of range",
@@ -108,19 +108,19 @@ impl Planner<'_> {
                 "commit" => Transaction::End { commit: true },
                 "abort" => Transaction::End { commit: false },
                 other => {
-                    let mistake = Mistake::new(
+                    let diagnostic = ScenarioError::new(
                         format!("unknown transaction operation `{other}`"),
                         line.args[1].span,
                         "unknown",
                     );
-                    self.mistakes.push(mistake.suggest(other, ["init", "begin", "commit", "abort"]));
+                    self.diagnostics.push(diagnostic.suggest(other, ["init", "begin", "commit", "abort"]));
                     return None;
                 }
             },
         };
         Some(TransactionStep {
             client,
-            what,
+            action,
             error: error(line),
             retry: line.prop_flag("retry").unwrap_or(true),
             wait: line.prop_flag("wait").unwrap_or(true),

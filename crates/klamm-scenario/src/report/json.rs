@@ -5,45 +5,45 @@ use std::time::Duration;
 use klamm_node::{NodeId, Timestamp, TraceEvent};
 use serde_json::{Value, json};
 
-use super::{LogState, PartitionState, Report, Row, State};
-use crate::error::Mistakes;
+use super::{LogState, PartitionState, Report, TimelineEntry, State};
+use crate::error::ScenarioErrors;
 
 /// Renders the runs as one JSON value.
 pub fn render(reports: &[Report]) -> Value {
-    json!({ "held": reports.iter().all(Report::held), "runs": reports.iter().map(run).collect::<Vec<_>>() })
+    json!({ "held": reports.iter().all(Report::passed), "runs": reports.iter().map(run).collect::<Vec<_>>() })
 }
 
 /// Renders validation errors, in place of runs. Lines and columns are 1-based.
-pub fn mistakes<'a>(files: impl IntoIterator<Item = &'a Mistakes>) -> Value {
-    let mistakes = files.into_iter().flat_map(|file| {
-        file.places().map(|(line, column, mistake)| {
+pub fn diagnostics<'a>(files: impl IntoIterator<Item = &'a ScenarioErrors>) -> Value {
+    let diagnostics = files.into_iter().flat_map(|file| {
+        file.with_locations().map(|(line, column, diagnostic)| {
             json!({
                 "file": file.name(),
                 "line": line,
                 "column": column,
-                "message": mistake.message,
-                "label": mistake.label,
-                "help": mistake.help,
+                "message": diagnostic.message,
+                "label": diagnostic.label,
+                "help": diagnostic.help,
             })
         })
     });
-    wrong(mistakes.collect())
+    error_report(diagnostics.collect())
 }
 
 /// Renders errors for unreadable files, in the same format as validation errors. An error without a
 /// file name prevented all files from running.
-pub fn unread<'a>(files: impl IntoIterator<Item = (Option<&'a str>, &'a str)>) -> Value {
-    let mistake = |(file, message)| json!({ "file": file, "line": null, "column": null, "message": message, "label": null, "help": null });
-    wrong(files.into_iter().map(mistake).collect())
+pub fn read_errors<'a>(files: impl IntoIterator<Item = (Option<&'a str>, &'a str)>) -> Value {
+    let diagnostic = |(file, message)| json!({ "file": file, "line": null, "column": null, "message": message, "label": null, "help": null });
+    error_report(files.into_iter().map(diagnostic).collect())
 }
 
-fn wrong(mistakes: Vec<Value>) -> Value {
-    json!({ "held": mistakes.is_empty(), "runs": [], "mistakes": mistakes })
+fn error_report(diagnostics: Vec<Value>) -> Value {
+    json!({ "held": diagnostics.is_empty(), "runs": [], "mistakes": diagnostics })
 }
 
 /// Renders the timeline entries of a session in the same format as those of a run.
-pub fn rows(rows: &[Row]) -> Vec<Value> {
-    rows.iter().map(row).collect()
+pub fn entries(entries: &[TimelineEntry]) -> Vec<Value> {
+    entries.iter().map(entry).collect()
 }
 
 fn run(report: &Report) -> Value {
@@ -54,41 +54,41 @@ fn run(report: &Report) -> Value {
         "version": report.version,
         "variant": report.variant,
         "seed": report.seed,
-        "held": report.held(),
-        "unseen": report.unseen,
-        "steps": report.rows.iter().map(row).collect::<Vec<_>>(),
+        "held": report.passed(),
+        "unseen": report.skipped,
+        "steps": report.entries.iter().map(entry).collect::<Vec<_>>(),
     })
 }
 
-fn row(row: &Row) -> Value {
-    let kind = match row {
-        Row { event: true, .. } => "event",
-        Row { prose: true, .. } => "note",
-        Row { expects: true, .. } => "expectation",
+fn entry(entry: &TimelineEntry) -> Value {
+    let kind = match entry {
+        TimelineEntry { is_event: true, .. } => "event",
+        TimelineEntry { is_note: true, .. } => "note",
+        TimelineEntry { is_expectation: true, .. } => "expectation",
         _ => "step",
     };
-    let failures = row.failures.iter().map(
-        |failure| json!({ "what": failure.what, "expected": failure.expected, "actual": failure.actual, "why": failure.why }),
+    let failures = entry.failures.iter().map(
+        |failure| json!({ "what": failure.subject, "expected": failure.expected, "actual": failure.actual, "why": failure.explanation }),
     );
     json!({
         "kind": kind,
-        "at_ms": millis(row.at),
-        "line": row.line,
-        "text": row.text,
-        "block": row.block,
-        "held": row.failures.is_empty(),
-        "told": row.told,
+        "at_ms": millis(entry.at),
+        "line": entry.line,
+        "text": entry.text,
+        "block": entry.block,
+        "held": entry.failures.is_empty(),
+        "told": entry.client_results,
         "failures": failures.collect::<Vec<_>>(),
-        "trace": row.trace.iter().map(|event| trace(event, row.began)).collect::<Vec<_>>(),
-        "state": state(&row.state),
+        "trace": entry.trace.iter().map(|event| trace(event, entry.started_at)).collect::<Vec<_>>(),
+        "state": state(&entry.state),
     })
 }
 
-fn trace(event: &TraceEvent, began: Timestamp) -> Value {
+fn trace(event: &TraceEvent, started_at: Timestamp) -> Value {
     json!({
         "id": event.id.0,
         "cause": event.cause.map(|cause| cause.0),
-        "at_ms": millis(event.at.since(began)),
+        "at_ms": millis(event.at.since(started_at)),
         "node": event.node.map(|node| node.0),
         "kind": event.kind.name(),
         "text": event.kind.to_string(),
@@ -105,7 +105,7 @@ pub fn state(state: &State) -> Value {
             "fenced": broker.fenced,
             "paused": broker.paused,
             "waiting": broker.waiting,
-            "words": broker.words(),
+            "words": broker.description(),
         })
     });
     let controllers = state.controllers.iter().map(|(id, controller)| {

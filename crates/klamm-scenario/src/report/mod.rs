@@ -2,7 +2,7 @@
 
 pub mod html;
 pub mod json;
-pub(crate) mod look;
+pub(crate) mod state;
 pub mod text;
 
 use std::time::Duration;
@@ -27,18 +27,18 @@ pub struct Report {
     pub seed: u64,
     /// The number of expectations, or properties of one, that were skipped because the backend
     /// cannot observe them.
-    pub unseen: usize,
+    pub skipped: usize,
     /// The steps in order. If the run failed, the last one is the failed step.
-    pub rows: Vec<Row>,
+    pub entries: Vec<TimelineEntry>,
 }
 
 /// A timeline entry: one step, or one event of a run without a scenario.
 #[derive(Debug, Clone)]
-pub struct Row {
+pub struct TimelineEntry {
     /// The time at which the step finished, relative to the first step.
     pub at: Duration,
     /// The start of the first step on the world's clock, which trace events use.
-    pub began: Timestamp,
+    pub started_at: Timestamp,
     /// The 1-based line number in the file.
     pub line: usize,
     /// The source line.
@@ -46,13 +46,13 @@ pub struct Row {
     /// The lines of the block, unless they are steps.
     pub block: Vec<String>,
     /// Whether the entry describes an event instead of a line of a scenario.
-    pub event: bool,
+    pub is_event: bool,
     /// Whether the entry is a note.
-    pub prose: bool,
+    pub is_note: bool,
     /// Whether the entry is an expectation.
-    pub expects: bool,
+    pub is_expectation: bool,
     /// The results that clients received during the step.
-    pub told: Vec<String>,
+    pub client_results: Vec<String>,
     /// The checks that failed.
     pub failures: Vec<Failure>,
     /// The trace events of the step.
@@ -61,19 +61,19 @@ pub struct Row {
     pub state: State,
 }
 
-impl Row {
+impl TimelineEntry {
     /// Creates an entry for a failure before the first step.
     pub(crate) fn failed(failure: Failure) -> Self {
         Self {
             at: Duration::ZERO,
-            began: Timestamp::ZERO,
+            started_at: Timestamp::ZERO,
             line: 0,
             text: String::new(),
             block: Vec::new(),
-            event: false,
-            prose: false,
-            expects: false,
-            told: Vec::new(),
+            is_event: false,
+            is_note: false,
+            is_expectation: false,
+            client_results: Vec::new(),
             failures: vec![failure],
             trace: Vec::new(),
             state: State::default(),
@@ -85,13 +85,13 @@ impl Row {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
     /// The subject of the check.
-    pub what: String,
+    pub subject: String,
     /// The expected value.
     pub expected: String,
     /// The actual value.
     pub actual: String,
     /// An explanation of the actual value, one sentence per line, if klamm has one.
-    pub why: Option<String>,
+    pub explanation: Option<String>,
 }
 
 /// A snapshot of the cluster.
@@ -120,7 +120,7 @@ pub struct BrokerState {
 
 impl BrokerState {
     /// Returns a short description of the state.
-    pub const fn words(self) -> &'static str {
+    pub const fn description(self) -> &'static str {
         match self {
             Self { paused: true, fenced: Some(true), .. } => "paused, fenced",
             Self { paused: true, .. } => "paused",
@@ -177,8 +177,8 @@ pub struct LogState {
 
 impl Report {
     /// Returns `true` if all checks passed.
-    pub fn held(&self) -> bool {
-        self.rows.iter().all(|row| row.failures.is_empty())
+    pub fn passed(&self) -> bool {
+        self.entries.iter().all(|entry| entry.failures.is_empty())
     }
 
     /// Returns a label that distinguishes this run: its Kafka version and variant.

@@ -4,11 +4,11 @@ use std::fmt::Write as _;
 
 use klamm_node::NodeId;
 
-use super::{LogState, PartitionState, Record, Report, Row, State};
+use super::{LogState, PartitionState, Record, Report, TimelineEntry, State};
 use crate::run::time;
 
 /// The number of latest records of a log that are shown individually.
-const SHOWN: usize = 8;
+const MAX_SHOWN_RECORDS: usize = 8;
 
 /// Options for the text report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -27,25 +27,25 @@ pub fn render(report: &Report, style: Style) -> String {
     let name = if name.is_empty() { String::new() } else { format!(" ({name})") };
     let _ = writeln!(out, "{}{name}", paint.bold(&heading(report)));
     let mut before = State::default();
-    for row in &report.rows {
-        render_row(row, &before, style, &mut out);
-        before.clone_from(&row.state);
+    for entry in &report.entries {
+        render_entry(entry, &before, style, &mut out);
+        before.clone_from(&entry.state);
     }
     let _ = writeln!(out, "{}", verdict(report, paint));
-    if report.unseen > 0 {
+    if report.skipped > 0 {
         let _ =
-            writeln!(out, "skipped {} expectations that cannot be observed on this cluster", report.unseen);
+            writeln!(out, "skipped {} expectations that cannot be observed on this cluster", report.skipped);
     }
     out
 }
 
 /// Renders the timeline entries of a session. A failed entry also shows the cluster state and its
 /// trace events.
-pub fn rows(rows: &[Row]) -> String {
+pub fn entries(entries: &[TimelineEntry]) -> String {
     let mut out = String::new();
-    for row in rows {
+    for entry in entries {
         // Compare with the entry's own state, so that partitions are shown only for a failure.
-        render_row(row, &row.state, Style::default(), &mut out);
+        render_entry(entry, &entry.state, Style::default(), &mut out);
     }
     out
 }
@@ -64,58 +64,58 @@ pub fn summary(report: &Report, style: Style) -> String {
 }
 
 fn verdict(report: &Report, paint: Paint) -> String {
-    if report.held() { paint.green("held") } else { paint.red("FAILED") }
+    if report.passed() { paint.green("held") } else { paint.red("FAILED") }
 }
 
-fn render_row(row: &Row, before: &State, style: Style, out: &mut String) {
+fn render_entry(entry: &TimelineEntry, before: &State, style: Style, out: &mut String) {
     let paint = Paint(style.colour);
-    if row.prose {
-        for line in row.text.lines() {
+    if entry.is_note {
+        for line in entry.text.lines() {
             let _ = writeln!(out, "              {}", paint.italic(line));
         }
         return;
     }
-    let mark = match (row.failures.is_empty(), row.expects) {
+    let mark = match (entry.failures.is_empty(), entry.is_expectation) {
         (false, _) => paint.red("✗"),
         (true, true) => paint.green("✓"),
         (true, false) => "·".to_owned(),
     };
-    let _ = writeln!(out, "{:>12}  {mark} {}", format!("+{}", time(row.at)), paint.bold(&row.text));
-    for line in &row.block {
+    let _ = writeln!(out, "{:>12}  {mark} {}", format!("+{}", time(entry.at)), paint.bold(&entry.text));
+    for line in &entry.block {
         let _ = writeln!(out, "                    {line}");
     }
-    for told in &row.told {
-        let _ = writeln!(out, "                  {told}");
+    for result in &entry.client_results {
+        let _ = writeln!(out, "                  {result}");
     }
-    for failure in &row.failures {
-        let place = if row.line > 0 { format!("line {}: ", row.line) } else { String::new() };
-        let _ = writeln!(out, "                {} {place}{}", paint.red("✗"), failure.what);
+    for failure in &entry.failures {
+        let location = if entry.line > 0 { format!("line {}: ", entry.line) } else { String::new() };
+        let _ = writeln!(out, "                {} {location}{}", paint.red("✗"), failure.subject);
         let _ = writeln!(out, "                    expected  {}", paint.green(&indented(&failure.expected)));
         let _ = writeln!(out, "                    actual    {}", paint.red(&indented(&failure.actual)));
-        if let Some(why) = &failure.why {
-            let _ = writeln!(out, "                    why       {}", indented(why));
+        if let Some(explanation) = &failure.explanation {
+            let _ = writeln!(out, "                    why       {}", indented(explanation));
         }
     }
-    for (broker, state) in &row.state.brokers {
+    for (broker, state) in &entry.state.brokers {
         if before
             .brokers
             .get(broker)
-            .map_or_else(|| state.words() != "up", |old| old.words() != state.words())
+            .map_or_else(|| state.description() != "up", |old| old.description() != state.description())
         {
-            let _ = writeln!(out, "                broker {broker}: {}", paint.yellow(state.words()));
+            let _ = writeln!(out, "                broker {broker}: {}", paint.yellow(state.description()));
         }
     }
-    for (name, partition) in &row.state.partitions {
+    for (name, partition) in &entry.state.partitions {
         let old = before.partitions.get(name);
-        if old != Some(partition) || !row.failures.is_empty() {
-            render_partition(&name.to_string(), partition, old, &row.state, paint, out);
+        if old != Some(partition) || !entry.failures.is_empty() {
+            render_partition(&name.to_string(), partition, old, &entry.state, paint, out);
         }
     }
-    if style.trace || !row.failures.is_empty() {
-        for event in &row.trace {
+    if style.trace || !entry.failures.is_empty() {
+        for event in &entry.trace {
             let node = event.node.map_or_else(|| "-".to_owned(), |node| node.to_string());
             let cause = event.cause.map_or_else(String::new, |cause| format!(" (after #{})", cause.0));
-            let at = time(event.at.since(row.began));
+            let at = time(event.at.since(entry.started_at));
             let line = format!("#{} +{at} [{node}] {}{cause}", event.id.0, event.kind);
             let _ = writeln!(out, "                  {}", paint.dim(&line));
         }
@@ -185,7 +185,7 @@ fn render_partition(
 fn render_log(log: &LogState) -> String {
     let mut out = String::new();
     let runs = runs(log);
-    let folded = if runs.len() > SHOWN + 1 { runs.len() - SHOWN } else { 0 };
+    let folded = if runs.len() > MAX_SHOWN_RECORDS + 1 { runs.len() - MAX_SHOWN_RECORDS } else { 0 };
     let (mut at, mut marked) = (0, false);
     while let Some(run) = runs.get(at) {
         let (first, epoch, value) = &run[0];
@@ -222,7 +222,7 @@ fn render_log(log: &LogState) -> String {
 /// the same epoch, on the same side of the high watermark. Every other record forms its own group.
 fn runs(log: &LogState) -> Vec<&[Record]> {
     let follows = |(offset, epoch, value): &Record, (next, same, name): &Record| {
-        let (prefix, number) = numbered(value);
+        let (prefix, number) = split_number(value);
         epoch == same
             && (*offset >= log.high_watermark) == (*next >= log.high_watermark)
             && number
@@ -236,7 +236,7 @@ fn runs(log: &LogState) -> Vec<&[Record]> {
 }
 
 /// Splits a name into its prefix and trailing number.
-fn numbered(name: &str) -> (&str, Option<u64>) {
+fn split_number(name: &str) -> (&str, Option<u64>) {
     let (prefix, digits) = name.split_at(name.trim_end_matches(|c: char| c.is_ascii_digit()).len());
     (prefix, digits.parse().ok())
 }
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_reads_as_a_scenario_writes_it() {
+    fn log_is_rendered_in_scenario_range_syntax() {
         let three = [(0, "r0"), (0, "r1"), (0, "r2")];
         assert_eq!(rendered(&three, 3), "r0..r2@0 ┊");
         // A range never spans the high watermark or an epoch change, and needs at least three
@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn the_beginning_of_a_long_log_is_offsets() {
+    fn start_of_long_log_is_abbreviated_to_offsets() {
         let names: Vec<String> = (0..20).map(|n| format!("{}", char::from(b'a' + n))).collect();
         let records: Vec<_> = names.iter().map(|name| (0, name.as_str())).collect();
         let text = rendered(&records, 2);

@@ -10,9 +10,9 @@ use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::{ErrorCode, Response};
 
-use super::ask;
+use super::requests;
 use crate::step::{Consume, ConsumerSpec};
-use crate::theatre::{Answer, Ticket, Wire};
+use crate::backend::{RequestOutcome, Ticket, Transport};
 
 #[derive(Debug)]
 pub(crate) struct Consumer {
@@ -20,7 +20,7 @@ pub(crate) struct Consumer {
     client: u32,
     partitions: SortedMap<TopicPartition, Position>,
     reading: Option<Reading>,
-    told: Vec<String>,
+    results: Vec<String>,
 }
 
 /// The consumer's progress in one partition.
@@ -35,7 +35,7 @@ pub(crate) struct Position {
 
 #[derive(Debug)]
 struct Reading {
-    what: Consume,
+    step_spec: Consume,
     until: Timestamp,
     read: usize,
     state: State,
@@ -43,24 +43,24 @@ struct Reading {
 
 #[derive(Debug)]
 enum State {
-    Begin,
+    Start,
     Locating(Ticket, usize),
     Fetching(Ticket),
 }
 
 impl Consumer {
     pub(crate) const fn new(client: u32, spec: ConsumerSpec) -> Self {
-        Self { spec, client, partitions: SortedMap::new(), reading: None, told: Vec::new() }
+        Self { spec, client, partitions: SortedMap::new(), reading: None, results: Vec::new() }
     }
 
-    pub(crate) fn consume(&mut self, what: &Consume, now: Timestamp) {
-        let position = self.partitions.entry(what.partition.clone()).or_default();
-        if let Some(from) = what.from {
+    pub(crate) fn consume(&mut self, step_spec: &Consume, now: Timestamp) {
+        let position = self.partitions.entry(step_spec.partition.clone()).or_default();
+        if let Some(from) = step_spec.from {
             position.next = from;
         }
         position.error = None;
         let until = now + self.spec.request_timeout;
-        self.reading = Some(Reading { what: what.clone(), until, read: 0, state: State::Begin });
+        self.reading = Some(Reading { step_spec: step_spec.clone(), until, read: 0, state: State::Start });
     }
 
     pub(crate) fn position(&self, partition: &TopicPartition) -> Option<&Position> {
@@ -68,12 +68,12 @@ impl Consumer {
     }
 
     /// Returns the maximum duration of a read: a Metadata request to each broker, then one Fetch.
-    pub(crate) fn patience(&self, brokers: usize) -> Duration {
+    pub(crate) fn read_timeout(&self, brokers: usize) -> Duration {
         self.spec.request_timeout * u32::try_from(brokers + 1).unwrap_or(u32::MAX)
     }
 
     /// Returns the client number, its `request.timeout.ms`, and whether it uses `read_committed`.
-    pub(crate) const fn asks_as(&self) -> (u32, Duration, bool) {
+    pub(crate) const fn request_settings(&self) -> (u32, Duration, bool) {
         (self.client, self.spec.request_timeout, self.spec.read_committed)
     }
 
@@ -81,133 +81,133 @@ impl Consumer {
         self.reading.is_some()
     }
 
-    pub(crate) fn take_told(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.told)
+    pub(crate) fn take_results(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.results)
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
         self.reading.as_ref().map(|reading| reading.until)
     }
 
-    pub(crate) fn go_on(&mut self, wire: &mut impl Wire) {
-        while self.step(wire) {}
+    pub(crate) fn poll(&mut self, transport: &mut impl Transport) {
+        while self.step(transport) {}
     }
 
-    fn step(&mut self, wire: &mut impl Wire) -> bool {
+    fn step(&mut self, transport: &mut impl Transport) -> bool {
         let Some(reading) = &mut self.reading else { return false };
         match &reading.state {
             // Try the next broker for the metadata.
-            State::Locating(ticket, place)
-                if reading.until <= wire.now() && place + 1 < wire.brokers().len() =>
+            State::Locating(ticket, broker_index)
+                if reading.until <= transport.now() && broker_index + 1 < transport.brokers().len() =>
             {
-                let (ticket, place) = (*ticket, *place);
-                reading.until = wire.now() + self.spec.request_timeout;
-                wire.give_up(ticket);
-                self.locate(place + 1, wire)
+                let (ticket, broker_index) = (*ticket, *broker_index);
+                reading.until = transport.now() + self.spec.request_timeout;
+                transport.cancel(ticket);
+                self.locate(broker_index + 1, transport)
             }
-            _ if reading.until <= wire.now() => {
+            _ if reading.until <= transport.now() => {
                 if let State::Locating(ticket, _) | State::Fetching(ticket) = reading.state {
-                    wire.give_up(ticket);
+                    transport.cancel(ticket);
                 }
-                self.end(ErrorCode::RequestTimedOut.name())
+                self.finish(ErrorCode::RequestTimedOut.name())
             }
-            State::Begin => match reading.what.broker {
-                Some(broker) => self.fetch(broker, wire),
-                None => self.locate(0, wire),
+            State::Start => match reading.step_spec.broker {
+                Some(broker) => self.fetch(broker, transport),
+                None => self.locate(0, transport),
             },
-            State::Locating(ticket, place) => {
-                let place = *place;
-                let Some(answer) = wire.answer(*ticket) else { return false };
-                let Answer::Response(response) = answer else { return self.locate(place + 1, wire) };
-                match ask::leader(&response, reading.what.partition.partition) {
-                    Ok(leader) => self.fetch(leader, wire),
-                    Err(error) => self.end(&error),
+            State::Locating(ticket, broker_index) => {
+                let broker_index = *broker_index;
+                let Some(reply) = transport.poll_response(*ticket) else { return false };
+                let RequestOutcome::Response(response) = reply else { return self.locate(broker_index + 1, transport) };
+                match requests::leader(&response, reading.step_spec.partition.partition) {
+                    Ok(leader) => self.fetch(leader, transport),
+                    Err(error) => self.finish(&error),
                 }
             }
             State::Fetching(ticket) => {
-                let Some(answer) = wire.answer(*ticket) else { return false };
-                let Answer::Response(response) = answer else { return self.end("DISCONNECTED") };
-                self.fetched(*response, wire)
+                let Some(reply) = transport.poll_response(*ticket) else { return false };
+                let RequestOutcome::Response(response) = reply else { return self.finish("DISCONNECTED") };
+                self.on_fetch_response(*response, transport)
             }
         }
     }
 
-    fn locate(&mut self, place: usize, wire: &mut impl Wire) -> bool {
-        let Some(broker) = wire.brokers().get(place).copied() else { return self.end("DISCONNECTED") };
+    fn locate(&mut self, broker_index: usize, transport: &mut impl Transport) -> bool {
+        let Some(broker) = transport.brokers().get(broker_index).copied() else { return self.finish("DISCONNECTED") };
         let Some(reading) = &mut self.reading else { return false };
-        let (key, version) = ask::METADATA;
+        let (key, version) = requests::METADATA;
         let ticket =
-            wire.ask(self.client, broker, key, version, ask::metadata(&reading.what.partition.topic, false));
-        reading.state = State::Locating(ticket, place);
+            transport.send(self.client, broker, key, version, requests::metadata(&reading.step_spec.partition.topic, false));
+        reading.state = State::Locating(ticket, broker_index);
         true
     }
 
-    fn fetch(&mut self, broker: NodeId, wire: &mut impl Wire) -> bool {
+    fn fetch(&mut self, broker: NodeId, transport: &mut impl Transport) -> bool {
         let Some(reading) = &mut self.reading else { return false };
-        let position = self.partitions.entry(reading.what.partition.clone()).or_default();
-        let (key, version) = ask::FETCH;
-        let request = ask::fetch(&ask::Fetch {
-            partition: &reading.what.partition,
+        let position = self.partitions.entry(reading.step_spec.partition.clone()).or_default();
+        let (key, version) = requests::FETCH;
+        let request = requests::fetch(&requests::Fetch {
+            partition: &reading.step_spec.partition,
             offset: position.next,
-            epoch: reading.what.epoch,
-            last_epoch: reading.what.last_epoch,
-            max_wait: reading.what.max_wait,
+            epoch: reading.step_spec.epoch,
+            last_epoch: reading.step_spec.last_epoch,
+            max_wait: reading.step_spec.max_wait,
             read_committed: self.spec.read_committed,
             rack: self.spec.rack.as_deref(),
         });
-        reading.what.broker = Some(broker);
-        reading.state = State::Fetching(wire.ask(self.client, broker, key, version, request));
+        reading.step_spec.broker = Some(broker);
+        reading.state = State::Fetching(transport.send(self.client, broker, key, version, request));
         true
     }
 
-    fn fetched(&mut self, response: Response, wire: &mut impl Wire) -> bool {
+    fn on_fetch_response(&mut self, response: Response, transport: &mut impl Transport) -> bool {
         let Response::Fetch(mut response) = response else {
-            return self.end(ask::refusal(&response).map_or("DISCONNECTED", ErrorCode::name));
+            return self.finish(requests::authentication_error(&response).map_or("DISCONNECTED", ErrorCode::name));
         };
         let partition = response.topics.pop().and_then(|mut topic| topic.partitions.pop());
         let Some(partition) = partition else {
-            let broker = self.reading.as_ref().and_then(|reading| reading.what.broker);
+            let broker = self.reading.as_ref().and_then(|reading| reading.step_spec.broker);
             return match (broker, response.throttle_time_ms) {
                 // The broker delays the next fetch by the throttle time.
                 (Some(broker), by) if by > 0 => {
-                    self.told.push(format!("{} is throttled for {by} ms", self.spec.name));
-                    self.fetch(broker, wire)
+                    self.results.push(format!("{} is throttled for {by} ms", self.spec.name));
+                    self.fetch(broker, transport)
                 }
-                _ => self.end(response.error_code.name()),
+                _ => self.finish(response.error_code.name()),
             };
         };
         if partition.error_code != ErrorCode::None {
-            return self.end(partition.error_code.name());
+            return self.finish(partition.error_code.name());
         }
         if let Some(end) = partition.diverging_epoch.as_ref().filter(|end| end.epoch >= 0) {
-            self.told
+            self.results
                 .push(format!("{}: epoch {} ends at offset {}", self.spec.name, end.epoch, end.end_offset));
-            return self.end("DIVERGING_EPOCH");
+            return self.finish("DIVERGING_EPOCH");
         }
         let preferred = NodeId(partition.preferred_read_replica.0);
         if preferred.0 >= 0
-            && self.reading.as_ref().is_some_and(|reading| reading.what.broker != Some(preferred))
+            && self.reading.as_ref().is_some_and(|reading| reading.step_spec.broker != Some(preferred))
         {
-            self.told.push(format!("{} is redirected to broker {preferred}", self.spec.name));
-            return self.fetch(preferred, wire);
+            self.results.push(format!("{} is redirected to broker {preferred}", self.spec.name));
+            return self.fetch(preferred, transport);
         }
         if !self.read(&partition) {
-            return self.end(ErrorCode::None.name());
+            return self.finish(ErrorCode::None.name());
         }
-        let broker = self.reading.as_ref().and_then(|reading| reading.what.broker);
-        broker.is_some_and(|broker| self.fetch(broker, wire))
+        let broker = self.reading.as_ref().and_then(|reading| reading.step_spec.broker);
+        broker.is_some_and(|broker| self.fetch(broker, transport))
     }
 
     /// Stores the records of a response. Returns `false` if the position did not advance.
-    fn read(&mut self, answer: &FetchPartition) -> bool {
+    fn read(&mut self, reply: &FetchPartition) -> bool {
         let Some(reading) = &mut self.reading else { return false };
-        let Some(position) = self.partitions.get_mut(&reading.what.partition) else { return false };
+        let Some(position) = self.partitions.get_mut(&reading.step_spec.partition) else { return false };
         let before = position.next;
-        let mut aborted: Vec<_> = answer.aborted_transactions.iter().flatten().collect();
+        let mut aborted: Vec<_> = reply.aborted_transactions.iter().flatten().collect();
         aborted.sort_by_key(|txn| std::cmp::Reverse(txn.first_offset));
         // The producers with an aborted transaction, from its first offset to its marker.
         let mut hidden = SortedSet::new();
-        let bytes: Bytes = answer.records.concat().into();
+        let bytes: Bytes = reply.records.concat().into();
         for batch in BatchIter::new(bytes).map_while(Result::ok) {
             let header = &batch.header;
             while let Some(txn) = aborted.pop_if(|txn| txn.first_offset <= header.last_offset()) {
@@ -233,13 +233,13 @@ impl Consumer {
         position.next > before
     }
 
-    fn end(&mut self, error: &str) -> bool {
+    fn finish(&mut self, error: &str) -> bool {
         let Some(reading) = self.reading.take() else { return false };
-        let position = self.partitions.entry(reading.what.partition.clone()).or_default();
+        let position = self.partitions.entry(reading.step_spec.partition.clone()).or_default();
         position.error = Some(error.to_owned());
-        let partition = &reading.what.partition;
-        let from = reading.what.broker.map(|broker| format!(" from broker {broker}")).unwrap_or_default();
-        self.told.push(format!(
+        let partition = &reading.step_spec.partition;
+        let from = reading.step_spec.broker.map(|broker| format!(" from broker {broker}")).unwrap_or_default();
+        self.results.push(format!(
             "{} reads {partition}{from}: {error}, {} records, next offset {}",
             self.spec.name, reading.read, position.next
         ));

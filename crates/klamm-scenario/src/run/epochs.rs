@@ -6,31 +6,31 @@ use klamm_wire::internal::txn::{TransactionLogKey, TransactionLogValue, Transact
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::{Runner, ask};
+use super::{Runner, requests};
 use crate::step::TransactionStep;
-use crate::theatre::{Answer, Theatre};
+use crate::backend::{RequestOutcome, Backend};
 
 /// The topic in which transaction coordinators store their state.
 const STATE_TOPIC: &str = "__transaction_state";
 /// The client id that Kafka allows to write to internal topics (`AdminUtils.ADMIN_CLIENT_ID`).
-const ADMIN_CLIENT: &str = "__admin_client";
+const ADMIN_CLIENT_ID: &str = "__admin_client";
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     /// Writes the transaction log record of a transactional id directly, as an admin client may
     /// (`AdminUtils`). The coordinator sees the new epoch after it reloads its log.
     pub(super) fn write_epoch(&mut self, step: &TransactionStep, epoch: i16) -> String {
         let Some(producer) = self.producers.get(&step.client) else { return String::new() };
         let (Some(spec), Some((producer_id, _))) =
-            (producer.spec().transactional.clone(), producer.identity())
+            (producer.spec().transactional.clone(), producer.id_and_epoch())
         else {
             return ErrorCode::InvalidTxnState.name().to_owned();
         };
-        let partitions = self.stage.topics().get(STATE_TOPIC.as_bytes()).copied().unwrap_or(0);
+        let partitions = self.backend.topics().get(STATE_TOPIC.as_bytes()).copied().unwrap_or(0);
         if partitions == 0 {
             return ErrorCode::UnknownTopicOrPartition.name().to_owned();
         }
         let at = TopicPartition::new(STATE_TOPIC, klamm_world::coordinator_partition(&spec.id, partitions));
-        let now = self.stage.wall_millis();
+        let now = self.backend.wall_millis();
         let key = TransactionLogKey { transactional_id: StrBytes::from(spec.id.clone()) };
         let value = TransactionLogValue {
             producer_id,
@@ -47,15 +47,15 @@ impl<T: Theatre> Runner<T> {
         let mut batch = BatchBuilder::new();
         batch.push(now, Some(&key), Some(&value), &[]);
         let records = batch.build().expect("uncompressed batches always build").to_bytes();
-        let request = ask::produce_bytes(&at, -1, 30_000, None, records);
-        let leader = self.stage.partition(&at.topic, at.partition).and_then(|status| status.leader);
+        let request = requests::produce_bytes(&at, -1, 30_000, None, records);
+        let leader = self.backend.partition(&at.topic, at.partition).and_then(|status| status.leader);
         let Some(leader) = leader else { return ErrorCode::LeaderNotAvailable.name().to_owned() };
         let client = self.next_client;
         self.next_client += 1;
-        self.stage.name_client(client, ADMIN_CLIENT);
-        let ticket = self.stage.ask(client, leader, ask::PRODUCE.0, ask::PRODUCE.1, request);
-        match self.answer(ticket) {
-            Some(Answer::Response(answer)) => ErrorCode::from_code(ask::produced(&answer).0)
+        self.backend.set_client_id(client, ADMIN_CLIENT_ID);
+        let ticket = self.backend.send(client, leader, requests::PRODUCE.0, requests::PRODUCE.1, request);
+        match self.await_response(ticket) {
+            Some(RequestOutcome::Response(response)) => ErrorCode::from_code(requests::produced(&response).0)
                 .unwrap_or(ErrorCode::UnknownServerError)
                 .name()
                 .to_owned(),

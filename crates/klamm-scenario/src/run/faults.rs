@@ -7,11 +7,11 @@ use klamm_world::{Command, Fault, FaultId, FaultStatus};
 use super::Runner;
 use crate::report::Failure;
 use crate::step::Inject;
-use crate::theatre::Theatre;
+use crate::backend::Backend;
 
 /// A fault that a scenario injected.
 #[derive(Debug)]
-pub(super) struct Injected {
+pub(super) struct InjectedFault {
     id: FaultId,
     name: Option<String>,
     may_not_fire: bool,
@@ -20,7 +20,7 @@ pub(super) struct Injected {
 }
 
 /// Returns the command for a node lifecycle fault, which takes effect immediately.
-const fn at_once(fault: &Fault) -> Option<Command> {
+const fn lifecycle_command(fault: &Fault) -> Option<Command> {
     match fault {
         Fault::Node { node, fault: NodeFault::Start } => Some(Command::Start(*node)),
         Fault::Node { node, fault: NodeFault::Stop } => Some(Command::Stop(*node)),
@@ -30,27 +30,27 @@ const fn at_once(fault: &Fault) -> Option<Command> {
     }
 }
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     pub(super) fn inject(&mut self, all: &[Inject]) -> Vec<Failure> {
         // In a session, a name can be reused after its fault has ended. In a file, faults with the
         // same name belong together.
-        if self.brief {
-            self.rename(all);
+        if self.is_live {
+            self.release_names(all);
         }
         for inject in all {
-            let Some(id) = self.stage.next_fault_id() else { break };
-            if let Err(error) = self.stage.check_fault(&inject.fault) {
+            let Some(id) = self.backend.next_fault_id() else { break };
+            if let Err(error) = self.backend.check_fault(&inject.fault) {
                 return vec![Failure::new(inject.fault.to_string(), "a valid fault", error)];
             }
-            if let Some(command) = at_once(&inject.fault) {
-                self.stage.command(command);
+            if let Some(command) = lifecycle_command(&inject.fault) {
+                self.backend.command(command);
                 continue;
             }
-            self.stage.command(Command::Inject { id, fault: Box::new(inject.fault.clone()) });
-            if let Some(refused) = self.stage.take_refusals().pop() {
-                return vec![Failure::new(inject.fault.to_string(), "a valid fault", refused)];
+            self.backend.command(Command::Inject { id, fault: Box::new(inject.fault.clone()) });
+            if let Some(rejection) = self.backend.take_rejected_faults().pop() {
+                return vec![Failure::new(inject.fault.to_string(), "a valid fault", rejection)];
             }
-            self.faults.push(Injected {
+            self.faults.push(InjectedFault {
                 id,
                 name: inject.name.clone(),
                 may_not_fire: inject.may_not_fire,
@@ -63,26 +63,26 @@ impl<T: Theatre> Runner<T> {
     /// Heals the faults with these names, or all faults if `names` is empty.
     pub(super) fn heal(&mut self, names: &[String]) {
         if names.is_empty() {
-            self.stage.command(Command::HealAll);
+            self.backend.command(Command::HealAll);
             return;
         }
-        let named = |fault: &&Injected| fault.name.as_ref().is_some_and(|name| names.contains(name));
+        let named = |fault: &&InjectedFault| fault.name.as_ref().is_some_and(|name| names.contains(name));
         let ids: Vec<_> = self.faults.iter().filter(named).map(|fault| fault.id).collect();
         for id in ids {
             if self.status(id).is_some_and(|status| status.armed) {
-                self.stage.command(Command::Heal(id));
+                self.backend.command(Command::Heal(id));
             }
         }
     }
 
     /// Releases the names that are being reused. If one fault with a name has fired, that counts
     /// for all faults with that name.
-    fn rename(&mut self, all: &[Inject]) {
+    fn release_names(&mut self, all: &[Inject]) {
         for name in all.iter().filter_map(|new| new.name.as_ref()) {
             let fired = self.fired(name) > 0;
-            for before in self.faults.iter_mut().filter(|before| before.name.as_ref() == Some(name)) {
-                before.name = None;
-                before.may_not_fire |= fired;
+            for earlier in self.faults.iter_mut().filter(|earlier| earlier.name.as_ref() == Some(name)) {
+                earlier.name = None;
+                earlier.may_not_fire |= fired;
             }
         }
     }
@@ -109,16 +109,16 @@ impl<T: Theatre> Runner<T> {
     }
 
     /// Heals and forgets all faults injected by this runner.
-    pub(super) fn end_faults(&mut self) {
+    pub(super) fn clear_faults(&mut self) {
         for fault in std::mem::take(&mut self.faults) {
             if self.status(fault.id).is_some_and(|status| status.armed) {
-                self.stage.command(Command::Heal(fault.id));
+                self.backend.command(Command::Heal(fault.id));
             }
         }
     }
 
     fn status(&self, id: FaultId) -> Option<FaultStatus> {
-        self.stage.fault(id)
+        self.backend.fault(id)
     }
 
     /// Returns the number of times that the faults with this name have fired.
@@ -129,38 +129,38 @@ impl<T: Theatre> Runner<T> {
 
     /// Returns a failure for each fault that never fired, because the scenario may have passed only
     /// for that reason.
-    pub(super) fn inert(&self) -> Vec<Failure> {
-        let inert = self.faults.iter().filter(|fault| !fault.may_not_fire && !self.any_fired(fault));
+    pub(super) fn unfired(&self) -> Vec<Failure> {
+        let unfired = self.faults.iter().filter(|fault| !fault.may_not_fire && !self.any_fired(fault));
         let mut failures: Vec<Failure> = Vec::new();
-        for fault in inert {
+        for fault in unfired {
             let Some(status) = self.status(fault.id) else { continue };
             // An immediate fault always takes effect. In a file, a lasting node or cluster fault
             // that was healed before it fired is not reported either.
-            let lasts = matches!(
+            let is_lasting = matches!(
                 status.fault,
                 Fault::Cluster(ClusterFault::HoldIsr { .. })
                     | Fault::Node { fault: NodeFault::Slow { .. } | NodeFault::Certificate { .. }, .. }
             );
-            if !(lasts && self.brief)
+            if !(is_lasting && self.is_live)
                 && matches!(status.fault, Fault::Node { .. } | Fault::Cluster(_))
                 && status.fired == 0
                 && !status.armed
             {
                 continue;
             }
-            let what = match &fault.name {
+            let subject = match &fault.name {
                 Some(name) => format!("fault `{name}` ({}) of line {}", status.fault, fault.line),
                 None => format!("fault ({}) of line {}", status.fault, fault.line),
             };
             if fault.name.is_none()
                 || failures.iter().all(|failure| {
                     !failure
-                        .what
+                        .subject
                         .starts_with(&format!("fault `{}`", fault.name.as_deref().unwrap_or_default()))
                 })
             {
                 failures.push(Failure::new(
-                    what,
+                    subject,
                     "it fires at least once, or has `may-not-fire=#true`",
                     "it never fired",
                 ));
@@ -170,7 +170,7 @@ impl<T: Theatre> Runner<T> {
     }
 
     /// Returns `true` if the fault, or another with the same name, has fired.
-    fn any_fired(&self, fault: &Injected) -> bool {
+    fn any_fired(&self, fault: &InjectedFault) -> bool {
         match &fault.name {
             Some(name) => self.fired(name) > 0,
             None => self.status(fault.id).is_some_and(|status| status.fired > 0),

@@ -1,17 +1,17 @@
 //! Checks expectations about groups and their members.
 
 use super::Runner;
-use super::hold::{Check, node, or_empty};
+use super::check::{Check, node, or_empty};
 use crate::expect::{GroupFact, MemberFact};
 use crate::report::Failure;
-use crate::theatre::Theatre;
+use crate::backend::Backend;
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     pub(super) fn check_member(&self, client: &str, facts: &[MemberFact]) -> Vec<Failure> {
         let mut check = Check::new(format!("member {client}"));
         let id = self.member_id(client);
-        let Some(member) = id.and_then(|id| self.stage.client_member(id)) else {
-            return check.unless(false, "a member of a group".to_owned(), "never joined a group".to_owned());
+        let Some(member) = id.and_then(|id| self.backend.client_member(id)) else {
+            return check.require(false, "a member of a group".to_owned(), "never joined a group".to_owned());
         };
         for fact in facts {
             match fact {
@@ -23,7 +23,7 @@ impl<T: Theatre> Runner<T> {
                     check.text("coordinator", &node(*broker), &node(member.coordinator));
                 }
                 MemberFact::Assigned(expected) => {
-                    let actual = id.map(|id| self.stage.client_positions(id)).unwrap_or_default();
+                    let actual = id.map(|id| self.backend.client_positions(id)).unwrap_or_default();
                     let names = |partitions: Vec<String>| or_empty(partitions.join(" "));
                     let mut expected: Vec<_> = expected.iter().map(ToString::to_string).collect();
                     let mut actual: Vec<_> = actual.keys().map(ToString::to_string).collect();
@@ -37,10 +37,10 @@ impl<T: Theatre> Runner<T> {
     }
 
     pub(super) fn check_group(&self, group: &str, facts: &[GroupFact]) -> Vec<Failure> {
-        let groups = self.stage.groups();
+        let groups = self.backend.groups();
         let mut check = Check::new(format!("group {group}"));
         let Some(status) = groups.get(group.as_bytes()) else {
-            return check.unless(
+            return check.require(
                 false,
                 "the group exists".to_owned(),
                 "no coordinator knows the group".to_owned(),

@@ -7,30 +7,30 @@ use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, Writabl
 use klamm_wire::messages::{DescribeProducersRequest, ResponseKind, TopicName, WriteTxnMarkersRequest};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
-use super::{ADMINISTRATOR, Runner, ask};
-use crate::theatre::{Answer, Theatre};
+use super::{ADMIN_CLIENT, Runner, requests};
+use crate::backend::{RequestOutcome, Backend};
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     /// Aborts the open transaction that starts at the given offset, or else the earliest one, as
     /// `kafka-transactions.sh abort` does. It looks up the producer at the partition's leader and
     /// sends the leader an abort marker, bypassing the coordinator. Returns the error name.
-    pub(super) fn abort_by_hand(&mut self, of: &TopicPartition, start: Option<i64>) -> String {
+    pub(super) fn abort_hanging_transaction(&mut self, of: &TopicPartition, start: Option<i64>) -> String {
         let request = DescribeProducersRequest::default().with_topics(vec![
             TopicRequest::default()
                 .with_name(TopicName(of.topic.clone()))
                 .with_partition_indexes(vec![of.partition]),
         ]);
         let described =
-            self.ask_leader(of, ApiKey::DescribeProducers, 0, Request::DescribeProducers(request));
+            self.send_to_leader(of, ApiKey::DescribeProducers, 0, Request::DescribeProducers(request));
         let producers = match described.as_ref().map_err(Clone::clone).and_then(producers) {
             Ok(producers) => producers,
             Err(error) => return error,
         };
-        let begins = |producer: &&ProducerState| match start {
+        let matches_start = |producer: &&ProducerState| match start {
             Some(start) => producer.current_txn_start_offset == start,
             None => producer.current_txn_start_offset >= 0,
         };
-        let open = producers.iter().filter(begins).min_by_key(|producer| producer.current_txn_start_offset);
+        let open = producers.iter().filter(matches_start).min_by_key(|producer| producer.current_txn_start_offset);
         // Kafka's tool prints a message in this case instead of an error code.
         let Some(producer) = open else { return ErrorCode::InvalidTxnState.name().to_owned() };
         let marker = WritableTxnMarker::default()
@@ -43,44 +43,44 @@ impl<T: Theatre> Runner<T> {
                     .with_partition_indexes(vec![of.partition]),
             ]);
         let request = WriteTxnMarkersRequest::default().with_markers(vec![marker]);
-        match self.ask_leader(of, ApiKey::WriteTxnMarkers, 1, Request::WriteTxnMarkers(request)) {
-            Ok(answer) => marked(&answer),
+        match self.send_to_leader(of, ApiKey::WriteTxnMarkers, 1, Request::WriteTxnMarkers(request)) {
+            Ok(response) => write_markers_error(&response),
             Err(error) => error,
         }
     }
 
-    fn ask_leader(
+    fn send_to_leader(
         &mut self,
         of: &TopicPartition,
         key: ApiKey,
         version: i16,
         request: Request,
     ) -> Result<Response, String> {
-        let leader = self.stage.partition(&of.topic, of.partition).and_then(|status| status.leader);
+        let leader = self.backend.partition(&of.topic, of.partition).and_then(|status| status.leader);
         let leader = leader.ok_or_else(|| ErrorCode::LeaderNotAvailable.name().to_owned())?;
-        let ticket = self.stage.ask(ADMINISTRATOR, leader, key, version, request);
-        match self.answer(ticket) {
-            Some(Answer::Response(answer)) => Ok(*answer),
+        let ticket = self.backend.send(ADMIN_CLIENT, leader, key, version, request);
+        match self.await_response(ticket) {
+            Some(RequestOutcome::Response(response)) => Ok(*response),
             _ => Err("DISCONNECTED".to_owned()),
         }
     }
 }
 
-fn producers(answer: &Response) -> Result<Vec<ProducerState>, String> {
-    let Response::Other(kind) = answer else { return Err("DISCONNECTED".to_owned()) };
-    let ResponseKind::DescribeProducers(answer) = &**kind else { return Err("DISCONNECTED".to_owned()) };
-    let partition = answer.topics.first().and_then(|topic| topic.partitions.first());
+fn producers(response: &Response) -> Result<Vec<ProducerState>, String> {
+    let Response::Other(kind) = response else { return Err("DISCONNECTED".to_owned()) };
+    let ResponseKind::DescribeProducers(response) = &**kind else { return Err("DISCONNECTED".to_owned()) };
+    let partition = response.topics.first().and_then(|topic| topic.partitions.first());
     match partition {
         Some(partition) if partition.error_code == 0 => Ok(partition.active_producers.clone()),
-        other => Err(ask::error_name(other.map_or(-1, |partition| partition.error_code))),
+        other => Err(requests::error_name(other.map_or(-1, |partition| partition.error_code))),
     }
 }
 
-fn marked(answer: &Response) -> String {
-    let Response::Other(kind) = answer else { return "DISCONNECTED".to_owned() };
-    let ResponseKind::WriteTxnMarkers(answer) = &**kind else { return "DISCONNECTED".to_owned() };
-    let topic = answer.markers.first().and_then(|marker| marker.topics.first());
-    ask::error_name(
+fn write_markers_error(response: &Response) -> String {
+    let Response::Other(kind) = response else { return "DISCONNECTED".to_owned() };
+    let ResponseKind::WriteTxnMarkers(response) = &**kind else { return "DISCONNECTED".to_owned() };
+    let topic = response.markers.first().and_then(|marker| marker.topics.first());
+    requests::error_name(
         topic.and_then(|topic| topic.partitions.first()).map_or(-1, |partition| partition.error_code),
     )
 }

@@ -6,21 +6,21 @@ use klamm_node::TopicPartition;
 use klamm_sorted::SortedMap;
 
 use super::Runner;
-use super::hold::Check;
+use super::check::Check;
 use crate::report::Failure;
-use crate::theatre::Theatre;
+use crate::backend::Backend;
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     pub(super) fn end_load(&mut self, client: &str, within: Option<Duration>) -> Vec<Failure> {
         let Some(producer) = self.producers.get_mut(client) else { return Vec::new() };
         producer.end_load();
         let within = within.unwrap_or_else(|| producer.spec().delivery_timeout + Duration::from_secs(1));
-        let under_way =
-            |runner: &Self| runner.producers.get(client).map_or(0, |producer| producer.load_under_way());
-        if self.wait(within + self.stage.leeway(), |runner| under_way(runner) == 0) {
+        let pending =
+            |runner: &Self| runner.producers.get(client).map_or(0, |producer| producer.pending_load_records());
+        if self.wait(within + self.backend.tolerance(), |runner| pending(runner) == 0) {
             return Vec::new();
         }
-        let actual = format!("{} records are still pending", under_way(self));
+        let actual = format!("{} records are still pending", pending(self));
         vec![Failure::new(format!("{client}'s load"), "every record has a result", actual)]
     }
 
@@ -45,7 +45,7 @@ impl<T: Theatre> Runner<T> {
             check.number(
                 "acknowledged and lost",
                 lost,
-                self.lost_of(producer.load_acknowledged()).map(count),
+                self.count_lost(producer.load_acknowledged()).map(count),
             );
         }
         check.failures
@@ -53,12 +53,12 @@ impl<T: Theatre> Runner<T> {
 
     /// Counts the records that are missing from their partition leader's log. Returns `None` if a
     /// partition has no leader.
-    fn lost_of(&self, acknowledged: &[(TopicPartition, i64, String)]) -> Option<usize> {
+    fn count_lost(&self, acknowledged: &[(TopicPartition, i64, String)]) -> Option<usize> {
         let mut logs = SortedMap::new();
         let mut lost = 0;
         for (partition, offset, value) in acknowledged {
             if !logs.contains_key(partition) {
-                let leader = self.stage.partition(&partition.topic, partition.partition)?.leader?;
+                let leader = self.backend.partition(&partition.topic, partition.partition)?.leader?;
                 let records = self.records(leader, partition).into_iter();
                 logs.insert(
                     partition,
@@ -66,12 +66,12 @@ impl<T: Theatre> Runner<T> {
                 );
             }
             let log = logs.get(partition)?;
-            let is_there = match offset {
+            let is_present = match offset {
                 // With `acks=0` the offset is unknown.
                 -1 => log.values().any(|stored| stored == value),
                 offset => log.get(offset) == Some(value),
             };
-            lost += usize::from(!is_there);
+            lost += usize::from(!is_present);
         }
         Some(lost)
     }

@@ -10,7 +10,7 @@ use klamm_world::{ClientId, ClientSpec};
 use super::Runner;
 use crate::report::Failure;
 use crate::step::ConsumerSpec;
-use crate::theatre::Theatre;
+use crate::backend::Backend;
 
 /// The declared consumers, and the simulated client of each one that has needed it.
 #[derive(Debug, Default)]
@@ -20,7 +20,7 @@ pub(super) struct Members {
     next: u32,
 }
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     pub(super) fn declare_member(&mut self, spec: &ConsumerSpec) {
         self.members.specs.insert(spec.name.clone(), spec.clone());
     }
@@ -33,7 +33,7 @@ impl<T: Theatre> Runner<T> {
         let spec = self.members.specs.get(name)?;
         let client = ClientSettings {
             request_timeout: spec.request_timeout,
-            login: spec.login.clone(),
+            login: spec.credentials.clone(),
             ..ClientSettings::named(name.to_owned())
         };
         let spec = ScriptedConsumerSpec {
@@ -46,7 +46,7 @@ impl<T: Theatre> Runner<T> {
         };
         let id = ClientId(self.members.next);
         self.members.next += 1;
-        self.stage.add_client(ClientSpec::ScriptedConsumer(spec));
+        self.backend.add_client(ClientSpec::ScriptedConsumer(spec));
         self.members.clients.insert(name.to_owned(), id);
         Some(id)
     }
@@ -56,22 +56,22 @@ impl<T: Theatre> Runner<T> {
         Some((self.member_id(name)?, self.members.specs.get(name)?))
     }
 
-    pub(super) fn ask_member(
+    pub(super) fn run_member_op(
         &mut self,
         name: &str,
         op: &ConsumerOp,
         error: &str,
         wait: bool,
-        patience: Duration,
+        timeout: Duration,
     ) -> Vec<Failure> {
         let Some(client) = self.member(name) else { return Vec::new() };
-        let Some(id) = self.stage.ask_client(client, op.clone().into()) else { return Vec::new() };
+        let Some(id) = self.backend.submit_client_op(client, op.clone().into()) else { return Vec::new() };
         if !wait {
             return Vec::new();
         }
-        let ended = |runner: &Self| runner.ended(client, id).is_some();
-        self.wait(patience, ended);
-        self.told_op(name, client, id);
+        let is_complete = |runner: &Self| runner.op_result(client, id).is_some();
+        self.wait(timeout, is_complete);
+        self.report_op(name, client, id);
         let actual = self.op_error(client, id);
         if actual == error {
             return Vec::new();
@@ -80,20 +80,20 @@ impl<T: Theatre> Runner<T> {
     }
 
     /// Returns the result of an operation, if it has completed.
-    fn ended(&self, client: ClientId, id: OpId) -> Option<OpResult> {
-        self.stage.client_op(client, id)
+    fn op_result(&self, client: ClientId, id: OpId) -> Option<OpResult> {
+        self.backend.client_op(client, id)
     }
 
     fn op_error(&self, client: ClientId, id: OpId) -> String {
-        match self.ended(client, id) {
+        match self.op_result(client, id) {
             None => "PENDING".to_owned(),
             Some(Ok(_)) => "NONE".to_owned(),
             Some(Err(error)) => error.name().to_owned(),
         }
     }
 
-    fn told_op(&mut self, name: &str, client: ClientId, id: OpId) {
-        let Some(result) = self.ended(client, id) else { return };
+    fn report_op(&mut self, name: &str, client: ClientId, id: OpId) {
+        let Some(result) = self.op_result(client, id) else { return };
         let text = match result {
             Ok(OpValue::Records(records)) => {
                 let values = records.iter().map(|record| {
@@ -104,12 +104,12 @@ impl<T: Theatre> Runner<T> {
             Ok(_) => return,
             Err(error) => format!("{name}: {error}"),
         };
-        self.told.push(text);
+        self.client_results.push(text);
     }
 
     pub(super) fn end_member(&mut self, name: &str) {
         if let Some(client) = self.members.clients.remove(name) {
-            self.stage.end_client(client);
+            self.backend.stop_client(client);
         }
     }
 
@@ -119,12 +119,12 @@ impl<T: Theatre> Runner<T> {
         self.members.specs.clear();
         let clients: Vec<_> = std::mem::take(&mut self.members.clients).into_values().collect();
         let leave = |client: &ClientId| {
-            Some((*client, self.stage.ask_client(*client, ConsumerOp::Unsubscribe.into())?))
+            Some((*client, self.backend.submit_client_op(*client, ConsumerOp::Unsubscribe.into())?))
         };
         let leaving: Vec<_> = clients.iter().filter_map(leave).collect();
-        let left = |runner: &Self| leaving.iter().all(|(client, id)| runner.ended(*client, *id).is_some());
-        self.wait(self.stage.leeway(), left);
-        clients.into_iter().for_each(|client| self.stage.end_client(client));
+        let left = |runner: &Self| leaving.iter().all(|(client, id)| runner.op_result(*client, *id).is_some());
+        self.wait(self.backend.tolerance(), left);
+        clients.into_iter().for_each(|client| self.backend.stop_client(client));
     }
 
     pub(super) fn member_id(&self, name: &str) -> Option<ClientId> {
@@ -134,7 +134,7 @@ impl<T: Theatre> Runner<T> {
     /// Returns the records that a simulated consumer has read from a partition, in order.
     pub(super) fn member_records(&self, name: &str, partition: &TopicPartition) -> Vec<String> {
         let Some(client) = self.member_id(name) else { return Vec::new() };
-        let values = self.stage.client_reads(client, partition).into_iter();
+        let values = self.backend.client_reads(client, partition).into_iter();
         values
             .map(|value| String::from_utf8_lossy(value.as_deref().unwrap_or_default()).into_owned())
             .collect()

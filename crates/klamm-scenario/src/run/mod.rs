@@ -1,31 +1,31 @@
 //! Runs a scenario step by step on a backend.
 
-mod ask;
-mod claims;
+mod requests;
+mod member_requests;
 mod consumer;
-mod entrance;
+mod sasl;
 mod epochs;
 mod faults;
 mod groups;
 mod hanging;
-mod hold;
+mod check;
 mod load;
-mod look;
+mod observe;
 mod member;
 mod offsets;
 mod open;
-pub(crate) use self::look::time;
-mod pace;
+pub(crate) use self::observe::time;
+mod wait;
 mod producer;
 mod quorum;
-mod rehearsal;
+mod incremental;
 mod session;
 mod share;
-mod stage;
-mod told;
+mod simulated;
+mod result_lines;
 mod txn;
 mod users;
-mod why;
+mod explain;
 
 use std::time::Duration;
 
@@ -35,20 +35,20 @@ use klamm_wire::{ApiKey, Request};
 use klamm_world::{Command, Fault, LinkSettings};
 
 use self::consumer::Consumer;
-use self::entrance::Entrance;
-use self::faults::Injected;
+use self::sasl::SaslBackend;
+use self::faults::InjectedFault;
 use self::member::Members;
 use self::producer::Producer;
-use crate::theatre::{Answer, Theatre};
+use crate::backend::{RequestOutcome, Backend};
 
-use crate::plan::{ClusterSpec, Plan, Planned, Run};
-use crate::report::{Failure, Report, Row};
-use crate::step::{Admin, Step, Wait, When};
+use crate::plan::{ClusterSpec, Plan, PlannedStep, Run};
+use crate::report::{Failure, Report, TimelineEntry};
+use crate::step::{AdminOp, Step, Wait, When};
 
-pub use self::open::{Opening, Unopened};
-pub use self::rehearsal::Rehearsal;
+pub use self::open::{OpenOptions, OpenError};
+pub use self::incremental::IncrementalRunner;
 pub use self::session::Session;
-pub use self::stage::Stage;
+pub use self::simulated::SimulatedBackend;
 
 /// Options for running a scenario.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -62,36 +62,36 @@ pub struct Options {
 
 impl Options {
     /// Returns the seed of a run and the extra delay of its links.
-    fn draw(self, run: &Run) -> (u64, LinkSettings) {
+    fn seed_and_link_delay(self, run: &Run) -> (u64, LinkSettings) {
         let seed = self.seed.unwrap_or(run.cluster.seed);
-        (seed, if self.vary { varied(seed) } else { LinkSettings::default() })
+        (seed, if self.vary { random_link_delay(seed) } else { LinkSettings::default() })
     }
 }
 
 /// The id of the runner's admin client.
-const ADMINISTRATOR: u32 = 0;
+const ADMIN_CLIENT: u32 = 0;
 
 /// An `advance` of at least this length skips idle time.
-const LONG: Duration = Duration::from_secs(600);
+const SKIP_IDLE_THRESHOLD: Duration = Duration::from_secs(600);
 
 /// The description of a run's cluster, passed to the function that creates the backend.
 #[derive(Debug)]
-pub struct Setting<'a> {
+pub struct RunSetup<'a> {
     /// The cluster as defined in the file.
     pub cluster: &'a ClusterSpec,
     /// The seed of this run.
     pub seed: u64,
     /// The delay to add to every link between nodes.
-    pub slower: LinkSettings,
+    pub link_delay: LinkSettings,
     /// The variant that is being run.
     pub variant: Option<&'a str>,
     /// What the steps require beyond client requests, each with its line number.
-    pub asks: Vec<(usize, Asked<'a>)>,
+    pub requirements: Vec<(usize, Requirement<'a>)>,
 }
 
 /// A requirement of a step that not every backend supports.
 #[derive(Debug, Clone, Copy)]
-pub enum Asked<'a> {
+pub enum Requirement<'a> {
     /// Injecting a fault.
     Fault(&'a Fault),
     /// Changing the latency of a link.
@@ -101,64 +101,64 @@ pub enum Asked<'a> {
 }
 
 /// Returns what a step requires beyond client requests.
-fn asked(step: &Step) -> Vec<Asked<'_>> {
+fn requirements_of(step: &Step) -> Vec<Requirement<'_>> {
     match step {
-        Step::Inject(all) => all.iter().map(|inject| Asked::Fault(&inject.fault)).collect(),
-        Step::Link { .. } => vec![Asked::Link],
+        Step::Inject(all) => all.iter().map(|inject| Requirement::Fault(&inject.fault)).collect(),
+        Step::Link { .. } => vec![Requirement::Link],
         Step::Advance(time)
         | Step::Expect { when: When::Always(time), .. }
-        | Step::Expect { when: When::Eventually { not_before: time, .. }, .. } => vec![Asked::Time(*time)],
+        | Step::Expect { when: When::Eventually { not_before: time, .. }, .. } => vec![Requirement::Time(*time)],
         _ => Vec::new(),
     }
 }
 
 /// Runs every Kafka version and variant of a plan in virtual time.
 pub(crate) fn run(file: &str, text: &str, plan: &Plan, options: Options) -> Vec<Report> {
-    run_in(file, text, plan, options, |setting| Ok(Stage::new(setting.cluster, setting.seed, setting.slower)))
+    run_in(file, text, plan, options, |setup| Ok(SimulatedBackend::new(setup.cluster, setup.seed, setup.link_delay)))
 }
 
 /// Runs every Kafka version and variant of a plan, each on a backend created by `open`.
-pub(crate) fn run_in<T: Theatre>(
+pub(crate) fn run_in<T: Backend>(
     file: &str,
     text: &str,
     plan: &Plan,
     options: Options,
-    mut open: impl FnMut(&Setting<'_>) -> Result<T, String>,
+    mut open: impl FnMut(&RunSetup<'_>) -> Result<T, String>,
 ) -> Vec<Report> {
     let mut reports = Vec::new();
     for run in &plan.runs {
-        let (seed, slower) = options.draw(run);
+        let (seed, link_delay) = options.seed_and_link_delay(run);
         let mut report = Report::new(file, plan, run, seed);
-        let asks = run.steps.iter().flat_map(|planned| {
+        let requirements = run.steps.iter().flat_map(|planned| {
             let line = line_of(text, planned);
-            asked(&planned.step).into_iter().map(move |asked| (line, asked))
+            requirements_of(&planned.step).into_iter().map(move |requested| (line, requested))
         });
         let variant = run.variant.as_deref();
-        match open(&Setting { cluster: &run.cluster, seed, slower, variant, asks: asks.collect() }) {
-            Ok(theatre) => play(text, run, Runner::new(theatre), &mut report),
-            Err(message) => report.rows.push(Row::failed(not_up(message))),
+        match open(&RunSetup { cluster: &run.cluster, seed, link_delay, variant, requirements: requirements.collect() }) {
+            Ok(backend) => execute_run(text, run, Runner::new(backend), &mut report),
+            Err(message) => report.entries.push(TimelineEntry::failed(setup_failure(message))),
         }
         reports.push(report);
     }
     reports
 }
 
-fn not_up(message: String) -> Failure {
+fn setup_failure(message: String) -> Failure {
     Failure::new("cluster setup", "the cluster starts and its topics are created", message)
 }
 
 /// Executes one run.
-fn play<T: Theatre>(text: &str, run: &Run, mut runner: Runner<T>, report: &mut Report) {
+fn execute_run<T: Backend>(text: &str, run: &Run, mut runner: Runner<T>, report: &mut Report) {
     if let Err(message) = runner.set_up(run) {
-        report.rows.push(runner.row(text, None, vec![not_up(message)]));
+        report.entries.push(runner.create_entry(text, None, vec![setup_failure(message)]));
         return;
     }
-    let held = runner.steps(text, &run.steps, &mut report.rows);
-    runner.conclude(text, held, report);
+    let passed = runner.steps(text, &run.steps, &mut report.entries);
+    runner.finish_run(text, passed, report);
 }
 
 /// Returns a random link delay of up to a few milliseconds, derived from the seed.
-fn varied(seed: u64) -> LinkSettings {
+fn random_link_delay(seed: u64) -> LinkSettings {
     let mut rng = Rng::stream(seed, "varied links");
     LinkSettings {
         latency: Duration::from_micros(rng.below(2_000)),
@@ -167,14 +167,14 @@ fn varied(seed: u64) -> LinkSettings {
 }
 
 /// Returns the 1-based line number of a step.
-fn line_of(text: &str, planned: &Planned) -> usize {
+fn line_of(text: &str, planned: &PlannedStep) -> usize {
     let before = &text.as_bytes()[..planned.span.start.min(text.len())];
     1 + before.iter().filter(|byte| **byte == b'\n').count()
 }
 
 struct Runner<T> {
-    stage: Entrance<T>,
-    began: Timestamp,
+    backend: SaslBackend<T>,
+    started_at: Timestamp,
     /// The number of trace events before the first step.
     trace_before: u64,
     /// The number of trace events covered by the timeline entries so far.
@@ -182,18 +182,18 @@ struct Runner<T> {
     producers: SortedMap<String, Producer>,
     consumers: SortedMap<String, Consumer>,
     next_client: u32,
-    told: Vec<String>,
-    faults: Vec<Injected>,
+    client_results: Vec<String>,
+    faults: Vec<InjectedFault>,
     /// The line number of the current step.
     line: usize,
     /// The number of expectations that were skipped because the backend cannot observe them.
-    unseen: usize,
+    skipped: usize,
     members: Members,
     share: SortedMap<String, share::ShareMember>,
     /// Whether the cluster keeps running independently of the steps.
-    brief: bool,
+    is_live: bool,
     /// The number of latest records of each log that timeline entries show.
-    newest: usize,
+    max_records: usize,
 }
 
 impl Report {
@@ -206,61 +206,61 @@ impl Report {
             version: run.version.clone(),
             variant: run.variant.clone(),
             seed,
-            unseen: 0,
-            rows: Vec::new(),
+            skipped: 0,
+            entries: Vec::new(),
         }
     }
 }
 
 impl Failure {
-    fn new(what: impl Into<String>, expected: impl Into<String>, actual: impl Into<String>) -> Self {
-        Self { what: what.into(), expected: expected.into(), actual: actual.into(), why: None }
+    fn new(spec: impl Into<String>, expected: impl Into<String>, actual: impl Into<String>) -> Self {
+        Self { subject: spec.into(), expected: expected.into(), actual: actual.into(), explanation: None }
     }
 }
 
-impl<T: Theatre> Runner<T> {
-    fn new(stage: T) -> Self {
+impl<T: Backend> Runner<T> {
+    fn new(backend: T) -> Self {
         Self {
-            stage: Entrance::new(stage),
-            began: Timestamp::ZERO,
+            backend: SaslBackend::new(backend),
+            started_at: Timestamp::ZERO,
             trace_before: 0,
             traced: 0,
             producers: SortedMap::new(),
             consumers: SortedMap::new(),
-            next_client: ADMINISTRATOR + 1,
-            told: Vec::new(),
+            next_client: ADMIN_CLIENT + 1,
+            client_results: Vec::new(),
             faults: Vec::new(),
             line: 0,
-            unseen: 0,
+            skipped: 0,
             members: Members::default(),
             share: SortedMap::new(),
-            brief: false,
-            newest: usize::MAX,
+            is_live: false,
+            max_records: usize::MAX,
         }
     }
 
     /// Starts the cluster and creates the users, ACLs and topics declared before the first step.
     fn set_up(&mut self, run: &Run) -> Result<(), String> {
-        self.stage.boot()?;
-        for (ask, what) in &run.users {
-            let (error, message) = self.admin(ask);
+        self.backend.boot()?;
+        for (op, spec) in &run.users {
+            let (error, message) = self.admin(op);
             if error != "NONE" {
-                return Err(format!("{what}: {error} {}", message.unwrap_or_default()));
+                return Err(format!("{spec}: {error} {}", message.unwrap_or_default()));
             }
         }
         for topic in &run.topics {
-            let (error, message) = self.admin(&Admin::CreateTopic(topic.clone()));
+            let (error, message) = self.admin(&AdminOp::CreateTopic(topic.clone()));
             if error != "NONE" {
                 return Err(format!("topic `{}`: {error} {}", topic.name, message.unwrap_or_default()));
             }
-            let ready = |runner: &Self| runner.stage.is_topic_ready(&topic.name);
+            let ready = |runner: &Self| runner.backend.is_topic_ready(&topic.name);
             if !self.wait(Duration::from_secs(60), ready) {
                 return Err(format!("topic `{}` did not become ready", topic.name));
             }
         }
         // Whole seconds keep the times in the report readable.
-        self.pass(10 * self.stage.breath());
-        self.began = self.stage.now();
+        self.run_for(10 * self.backend.propagation_delay());
+        self.started_at = self.backend.now();
         self.trace_before = self.recorded();
         self.traced = self.trace_before;
         Ok(())
@@ -268,12 +268,12 @@ impl<T: Theatre> Runner<T> {
 
     /// Runs steps until one fails, adding a timeline entry for each. Returns `false` if a step
     /// failed.
-    fn steps(&mut self, text: &str, steps: &[Planned], rows: &mut Vec<Row>) -> bool {
+    fn steps(&mut self, text: &str, steps: &[PlannedStep], entries: &mut Vec<TimelineEntry>) -> bool {
         for planned in steps {
             self.line = line_of(text, planned);
             let failures = self.step(&planned.step);
             let failed = !failures.is_empty();
-            rows.push(self.row(text, Some(planned), failures));
+            entries.push(self.create_entry(text, Some(planned), failures));
             if failed {
                 return false;
             }
@@ -282,24 +282,24 @@ impl<T: Theatre> Runner<T> {
     }
 
     /// Adds the results that are known only after the last step.
-    fn conclude(&mut self, text: &str, held: bool, report: &mut Report) {
-        report.unseen = self.unseen;
-        if !held {
+    fn finish_run(&mut self, text: &str, passed: bool, report: &mut Report) {
+        report.skipped = self.skipped;
+        if !passed {
             return;
         }
-        let inert = self.inert();
+        let unfired = self.unfired();
         // In real time, whether a fault fires before the next step is a race.
-        if !inert.is_empty() && self.stage.leeway().is_zero() {
-            report.rows.push(self.row(text, None, inert));
+        if !unfired.is_empty() && self.backend.tolerance().is_zero() {
+            report.entries.push(self.create_entry(text, None, unfired));
         }
     }
 
     fn step(&mut self, step: &Step) -> Vec<Failure> {
-        let now = self.stage.now();
+        let now = self.backend.now();
         match step {
             Step::Note(_) => {}
             Step::Producer(spec) => {
-                if let Some(failure) = self.introduce(&spec.name, spec.login.as_ref()) {
+                if let Some(failure) = self.register_client(&spec.name, spec.credentials.as_ref()) {
                     return vec![failure];
                 }
                 self.producers.insert(spec.name.clone(), Producer::new(self.next_client, spec.clone()));
@@ -307,7 +307,7 @@ impl<T: Theatre> Runner<T> {
             }
             Step::Consumer(spec) => {
                 self.declare_member(spec);
-                if let Some(failure) = self.introduce(&spec.name, spec.login.as_ref()) {
+                if let Some(failure) = self.register_client(&spec.name, spec.credentials.as_ref()) {
                     return vec![failure];
                 }
                 self.consumers.insert(spec.name.clone(), Consumer::new(self.next_client, spec.clone()));
@@ -317,7 +317,7 @@ impl<T: Theatre> Runner<T> {
                 if let Some(producer) = self.producers.get_mut(&send.client) {
                     producer.send(send, now);
                 }
-                self.clients();
+                self.poll_clients();
                 if let Some(wait) = wait {
                     return self.await_results(&send.client, &send.records, wait);
                 }
@@ -333,42 +333,42 @@ impl<T: Theatre> Runner<T> {
                     return failures;
                 }
             }
-            Step::Consume(what) => {
-                if let Some(consumer) = self.consumers.get_mut(&what.client) {
-                    consumer.consume(what, now);
+            Step::Consume(spec) => {
+                if let Some(consumer) = self.consumers.get_mut(&spec.client) {
+                    consumer.consume(spec, now);
                 }
-                self.clients();
-                if !what.wait {
+                self.poll_clients();
+                if !spec.wait {
                     return Vec::new();
                 }
-                let reads = |runner: &Self| {
-                    runner.consumers.get(&what.client).is_none_or(|consumer| !consumer.is_reading())
+                let is_done = |runner: &Self| {
+                    runner.consumers.get(&spec.client).is_none_or(|consumer| !consumer.is_reading())
                 };
-                let brokers = self.stage.brokers().len();
-                let patience = self.consumers.get(&what.client).map(|consumer| consumer.patience(brokers));
-                self.wait(patience.unwrap_or_default().max(Duration::from_secs(120)), reads);
+                let brokers = self.backend.brokers().len();
+                let timeout = self.consumers.get(&spec.client).map(|consumer| consumer.read_timeout(brokers));
+                self.wait(timeout.unwrap_or_default().max(Duration::from_secs(120)), is_done);
                 let position =
-                    self.consumers.get(&what.client).and_then(|consumer| consumer.position(&what.partition));
+                    self.consumers.get(&spec.client).and_then(|consumer| consumer.position(&spec.partition));
                 let error = position
                     .and_then(|position| position.error.clone())
                     .unwrap_or_else(|| "PENDING".to_owned());
-                if error != what.error {
+                if error != spec.error {
                     return vec![Failure::new(
-                        format!("{} reads {}", what.client, what.partition),
-                        what.error.clone(),
+                        format!("{} reads {}", spec.client, spec.partition),
+                        spec.error.clone(),
                         error,
                     )];
                 }
             }
-            Step::ListOffsets(what) => {
-                let failures = self.list_offsets(what);
+            Step::ListOffsets(spec) => {
+                let failures = self.list_offsets(spec);
                 if !failures.is_empty() {
                     return failures;
                 }
             }
             Step::Load { client, load } => {
                 if let Some(producer) = self.producers.get_mut(client) {
-                    producer.begin_load(load, now);
+                    producer.start_load(load, now);
                 }
             }
             Step::EndLoad { client, within } => {
@@ -377,11 +377,11 @@ impl<T: Theatre> Runner<T> {
                     return failures;
                 }
             }
-            Step::Member { client, op, error, wait, patience } => {
-                return self.ask_member(client, op, error, *wait, *patience);
+            Step::Member { client, op, error, wait, timeout } => {
+                return self.run_member_op(client, op, error, *wait, *timeout);
             }
-            Step::ShareConsumer { name, group, login } => {
-                if let Some(failure) = self.introduce(name, login.as_ref()) {
+            Step::ShareConsumer { name, group, credentials } => {
+                if let Some(failure) = self.register_client(name, credentials.as_ref()) {
                     return vec![failure];
                 }
                 self.declare_share(name, group);
@@ -392,32 +392,32 @@ impl<T: Theatre> Runner<T> {
                     return failures;
                 }
             }
-            Step::Claim(claim) => {
-                let failures = self.claim(claim);
+            Step::MemberRequest(claim) => {
+                let failures = self.member_request(claim);
                 if !failures.is_empty() {
                     return failures;
                 }
             }
-            Step::EndMember(client) => self.end_member(client),
-            Step::Advance(time) if self.leap(*time) => {}
-            Step::Advance(time) if *time >= LONG => self.pass_over(*time),
-            Step::Advance(time) => self.pass(*time),
+            Step::KillMember(client) => self.end_member(client),
+            Step::Advance(time) if self.jump_clock(*time) => {}
+            Step::Advance(time) if *time >= SKIP_IDLE_THRESHOLD => self.skip_time(*time),
+            Step::Advance(time) => self.run_for(*time),
             Step::AdvanceTo(time) => {
-                let at = self.began + *time;
+                let at = self.started_at + *time;
                 if at < now {
                     return vec![Failure::new(
                         "time",
                         format!("at most {time:?}"),
-                        format!("already {:?}", now.since(self.began)),
+                        format!("already {:?}", now.since(self.started_at)),
                     )];
                 }
-                if !self.leap(at.since(now)) {
-                    self.pass(at.since(now));
+                if !self.jump_clock(at.since(now)) {
+                    self.run_for(at.since(now));
                 }
             }
             Step::Settle(within) => {
-                if !self.wait(*within + self.stage.leeway(), Self::is_settled) {
-                    let unsettled = self.unsettled();
+                if !self.wait(*within + self.backend.tolerance(), Self::is_settled) {
+                    let unsettled = self.describe_unsettled();
                     return vec![Failure::new("all replicas", "in sync, with identical logs", unsettled)];
                 }
             }
@@ -429,7 +429,7 @@ impl<T: Theatre> Runner<T> {
             }
             Step::Heal(names) => self.heal(names),
             Step::AwaitFired { name, times, within } => {
-                if !self.wait(*within + self.stage.leeway(), |runner| runner.fired(name) >= *times) {
+                if !self.wait(*within + self.backend.tolerance(), |runner| runner.fired(name) >= *times) {
                     let actual = format!("fired {} times", self.fired(name));
                     return vec![Failure::new(
                         format!("fault `{name}`"),
@@ -439,8 +439,8 @@ impl<T: Theatre> Runner<T> {
                 }
             }
             Step::Stop(nodes) => {
-                nodes.iter().for_each(|node| self.stage.command(Command::Stop(*node)));
-                let stopped = |runner: &Self| nodes.iter().all(|node| !runner.stage.is_up(*node));
+                nodes.iter().for_each(|node| self.backend.command(Command::Stop(*node)));
+                let stopped = |runner: &Self| nodes.iter().all(|node| !runner.backend.is_up(*node));
                 if !self.wait(Duration::from_secs(300), stopped) {
                     return vec![Failure::new(
                         "stop",
@@ -451,13 +451,13 @@ impl<T: Theatre> Runner<T> {
             }
             Step::Link { from, to, latency, jitter, one_way } => {
                 let link = LinkSettings { latency: *latency, jitter: *jitter };
-                self.stage.command(Command::SetLink { from: *from, to: *to, link });
+                self.backend.command(Command::SetLink { from: *from, to: *to, link });
                 if !one_way {
-                    self.stage.command(Command::SetLink { from: *to, to: *from, link });
+                    self.backend.command(Command::SetLink { from: *to, to: *from, link });
                 }
             }
-            Step::Admin { ask, wait: false, .. } => {
-                if !self.tell_admin(ask) {
+            Step::Admin { op, wait: false, .. } => {
+                if !self.send_admin_without_waiting(op) {
                     return vec![Failure::new(
                         "the admin request",
                         "sent to a broker",
@@ -465,36 +465,36 @@ impl<T: Theatre> Runner<T> {
                     )];
                 }
             }
-            Step::Admin { ask, error, wait: true } => {
-                let (actual, message) = self.admin(ask);
+            Step::Admin { op, error, wait: true } => {
+                let (actual, message) = self.admin(op);
                 let message = message.map(|message| format!(": {message}")).unwrap_or_default();
-                self.told.push(format!("{actual}{message}"));
+                self.client_results.push(format!("{actual}{message}"));
                 if actual != *error {
                     return vec![Failure::new("the result", error.clone(), format!("{actual}{message}"))];
                 }
                 // Let the change propagate to all reachable nodes before the next step.
-                self.pass(self.stage.breath());
+                self.run_for(self.backend.propagation_delay());
             }
             Step::AbortTransaction { partition, start, error } => {
-                let actual = self.abort_by_hand(partition, *start);
-                self.told.push(actual.clone());
+                let actual = self.abort_hanging_transaction(partition, *start);
+                self.client_results.push(actual.clone());
                 if actual != *error {
                     return vec![Failure::new("the result", error.clone(), actual)];
                 }
             }
             Step::Expect { when, all } => return self.expect(*when, all),
         }
-        self.clients();
-        self.stage
-            .take_trouble()
+        self.poll_clients();
+        self.backend
+            .take_problems()
             .into_iter()
-            .map(|trouble| Failure::new("the cluster", "still running", trouble))
+            .map(|problem| Failure::new("the cluster", "still running", problem))
             .collect()
     }
 
     /// Waits for the results of records and checks them.
     fn await_results(&mut self, client: &str, records: &[String], wait: &Wait) -> Vec<Failure> {
-        let patience = self
+        let timeout = self
             .producers
             .get(client)
             .map_or(Duration::from_secs(120), |producer| producer.spec().delivery_timeout);
@@ -505,43 +505,43 @@ impl<T: Theatre> Runner<T> {
                 .is_none_or(|producer| records.iter().all(|record| producer.outcome(record).is_some()))
         };
         // Wait slightly longer, so that the client's own timeout expires first.
-        let within = wait.within.map(|within| within + self.stage.leeway());
-        self.wait(within.unwrap_or(patience + Duration::from_secs(1)), done);
+        let within = wait.within.map(|within| within + self.backend.tolerance());
+        self.wait(within.unwrap_or(timeout + Duration::from_secs(1)), done);
         self.check_results(client, records, Some(&wait.error), wait.offset)
     }
 
     /// Sends an admin request to the first available broker, and returns the error name and
     /// message.
-    fn admin(&mut self, ask: &Admin) -> (String, Option<String>) {
-        if let Admin::AlterUser { user, password } = ask {
+    fn admin(&mut self, op: &AdminOp) -> (String, Option<String>) {
+        if let AdminOp::AlterUser { user, password } = op {
             return self.alter_user(user, password.as_deref());
         }
-        let (key, version, request) = ask::admin(ask);
-        let mut brokers = self.stage.brokers();
-        if let Admin::DeleteRecords { partition, .. } = ask {
+        let (key, version, request) = requests::admin(op);
+        let mut brokers = self.backend.brokers();
+        if let AdminOp::DeleteRecords { partition, .. } = op {
             // DeleteRecords must go to the leader.
-            let status = self.stage.partition(&partition.topic, partition.partition);
+            let status = self.backend.partition(&partition.topic, partition.partition);
             let leader = status.and_then(|status| status.leader);
             brokers.sort_by_key(|broker| Some(*broker) != leader);
         }
-        if let Admin::Metadata { broker: Some(asked), .. } = ask {
-            brokers.retain(|broker| broker == asked);
+        if let AdminOp::Metadata { broker: Some(requested), .. } = op {
+            brokers.retain(|broker| broker == requested);
         }
-        self.ask_admin(brokers, (key, version, request))
+        self.send_admin_to(brokers, (key, version, request))
     }
 
     /// Like [`Runner::admin`], but uses the first of these brokers that responds.
-    fn ask_admin(
+    fn send_admin_to(
         &mut self,
         brokers: Vec<NodeId>,
         (key, version, request): (ApiKey, i16, Request),
     ) -> (String, Option<String>) {
         for broker in brokers {
-            let ticket = self.stage.ask(ADMINISTRATOR, broker, key, version, request.clone());
-            if let Some(answer) = self.answer(ticket)
-                && !matches!(answer, Answer::Closed)
+            let ticket = self.backend.send(ADMIN_CLIENT, broker, key, version, request.clone());
+            if let Some(response) = self.await_response(ticket)
+                && !matches!(response, RequestOutcome::Disconnected)
             {
-                return ask::admin_result(&answer);
+                return requests::admin_result(&response);
             }
         }
         ("DISCONNECTED".to_owned(), Some("no broker responded".to_owned()))
@@ -549,27 +549,27 @@ impl<T: Theatre> Runner<T> {
 
     /// Sends an admin request to the first reachable broker without waiting for the response.
     /// Returns `false` if none is reachable.
-    fn tell_admin(&mut self, ask: &Admin) -> bool {
-        let (key, version, request) = ask::admin(ask);
-        let client = self.passer_by();
-        self.stage.brokers().into_iter().any(|broker| {
-            let ticket = self.stage.ask(client, broker, key, version, request.clone());
-            !matches!(self.stage.answer(ticket), Some(Answer::Closed))
+    fn send_admin_without_waiting(&mut self, op: &AdminOp) -> bool {
+        let (key, version, request) = requests::admin(op);
+        let client = self.temporary_client();
+        self.backend.brokers().into_iter().any(|broker| {
+            let ticket = self.backend.send(client, broker, key, version, request.clone());
+            !matches!(self.backend.poll_response(ticket), Some(RequestOutcome::Disconnected))
         })
     }
 
     /// Allocates a client with its own connections, for a request that must not block others.
-    const fn passer_by(&mut self) -> u32 {
+    const fn temporary_client(&mut self) -> u32 {
         self.next_client += 1;
         self.next_client - 1
     }
 
     /// Advances by a long duration, skipping idle time.
-    fn pass_over(&mut self, time: Duration) {
-        let until = self.stage.now() + time;
+    fn skip_time(&mut self, time: Duration) {
+        let until = self.backend.now() + time;
         loop {
             let limit = self.next_client(until).unwrap_or(until);
-            self.stage.skip(limit);
+            self.backend.skip(limit);
             if !self.tick(until) {
                 return;
             }
@@ -578,11 +578,11 @@ impl<T: Theatre> Runner<T> {
 
     /// Returns the earliest client deadline before `until`.
     fn next_client(&self, until: Timestamp) -> Option<Timestamp> {
-        self.next_client_after(self.stage.now(), until)
+        self.next_client_deadline_after(self.backend.now(), until)
     }
 
     /// Like [`Runner::next_client`], for clients that were last polled at `now`.
-    fn next_client_after(&self, now: Timestamp, until: Timestamp) -> Option<Timestamp> {
+    fn next_client_deadline_after(&self, now: Timestamp, until: Timestamp) -> Option<Timestamp> {
         let clients = self.producers.values().filter_map(Producer::next_deadline);
         let clients = clients.chain(self.consumers.values().filter_map(Consumer::next_deadline));
         // Work that was due by `now` has been done, or is waiting for something other than a timer.
@@ -591,7 +591,7 @@ impl<T: Theatre> Runner<T> {
 
     /// Returns the retained trace events from index `from` on.
     fn trace_from(&self, from: u64) -> Vec<TraceEvent> {
-        let events = self.stage.look(|world| {
+        let events = self.backend.with_world(|world| {
             let trace = world.trace();
             let kept = trace.events().len() as u64;
             let skip = from.saturating_sub(trace.recorded() - kept);
@@ -602,22 +602,22 @@ impl<T: Theatre> Runner<T> {
 
     /// Returns the number of trace events so far.
     fn recorded(&self) -> u64 {
-        self.stage.look(|world| world.trace().recorded()).unwrap_or(0)
+        self.backend.with_world(|world| world.trace().recorded()).unwrap_or(0)
     }
 
     /// Takes the client results since the last timeline entry.
-    fn take_told(&mut self) -> Vec<String> {
-        let mut told: Vec<_> = self.producers.values_mut().flat_map(Producer::take_told).collect();
-        told.append(&mut self.told);
-        told
+    fn take_client_results(&mut self) -> Vec<String> {
+        let mut client_results: Vec<_> = self.producers.values_mut().flat_map(Producer::take_results).collect();
+        client_results.append(&mut self.client_results);
+        client_results
     }
 
-    fn row(&mut self, text: &str, planned: Option<&Planned>, failures: Vec<Failure>) -> Row {
+    fn create_entry(&mut self, text: &str, planned: Option<&PlannedStep>, failures: Vec<Failure>) -> TimelineEntry {
         let trace = self.trace_from(self.traced);
         self.traced = self.recorded();
-        Row {
-            at: self.stage.now().since(self.began),
-            began: self.began,
+        TimelineEntry {
+            at: self.backend.now().since(self.started_at),
+            started_at: self.started_at,
             line: planned.map_or(0, |planned| line_of(text, planned)),
             text: match planned.map(|planned| (&planned.step, &planned.text)) {
                 Some((Step::Note(prose), _)) => prose.clone(),
@@ -625,13 +625,13 @@ impl<T: Theatre> Runner<T> {
                 None => String::new(),
             },
             block: planned.map(|planned| planned.block.clone()).unwrap_or_default(),
-            event: false,
-            prose: planned.is_some_and(|planned| matches!(planned.step, Step::Note(_))),
-            expects: planned.is_some_and(|planned| matches!(planned.step, Step::Expect { .. })),
-            told: self.take_told(),
+            is_event: false,
+            is_note: planned.is_some_and(|planned| matches!(planned.step, Step::Note(_))),
+            is_expectation: planned.is_some_and(|planned| matches!(planned.step, Step::Expect { .. })),
+            client_results: self.take_client_results(),
             failures,
             trace,
-            state: self.look(),
+            state: self.snapshot(),
         }
     }
 }

@@ -1,16 +1,16 @@
 //! Creates a simulated cluster from a scenario, for a session that then runs further steps
 //! interactively.
 
-use super::{Options, Runner, Session, Stage};
-use crate::error::Mistakes;
+use super::{Options, Runner, Session, SimulatedBackend};
+use crate::error::ScenarioErrors;
 use crate::line::Line;
 use crate::plan;
-use crate::report::Row;
+use crate::report::TimelineEntry;
 use crate::syntax::parse;
 
 /// The point in a scenario at which a session starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Opening {
+pub struct OpenOptions {
     /// The options for running the scenario.
     pub options: Options,
     /// The 0-based index of the run, in the order of the scenario's reports.
@@ -23,24 +23,24 @@ pub struct Opening {
 
 /// An error from opening a session.
 #[derive(Debug, Clone, thiserror::Error)]
-pub enum Unopened {
+pub enum OpenError {
     /// The scenario is invalid.
     #[error(transparent)]
-    Wrong(#[from] Mistakes),
+    Invalid(#[from] ScenarioErrors),
     /// The run index is out of range.
-    #[error("run {asked} does not exist: the scenario has {there}, numbered from 0")]
-    NoRun {
+    #[error("run {requested} does not exist: the scenario has {available}, numbered from 0")]
+    NoSuchRun {
         /// The requested index.
-        asked: usize,
+        requested: usize,
         /// The number of runs.
-        there: usize,
+        available: usize,
     },
     /// The cluster did not start, or its topics could not be created.
     #[error("{0}")]
-    Down(String),
+    SetupFailed(String),
 }
 
-impl Session<Stage> {
+impl Session<SimulatedBackend> {
     /// Creates the cluster defined in a scenario's header and runs its first steps. Returns a
     /// timeline entry for each step, ending with the failed one if any fails. The `scenario` line
     /// is optional.
@@ -49,32 +49,32 @@ impl Session<Stage> {
     ///
     /// Returns an error if the scenario is invalid, the run does not exist or the cluster does not
     /// start.
-    pub fn open(name: &str, text: &str, opening: Opening) -> Result<(Self, Vec<Row>), Unopened> {
+    pub fn open(name: &str, text: &str, opening: OpenOptions) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
         let mut scenario = parse(name, text)?;
-        if scenario.lines.iter().find(|line| line.word != "note").is_none_or(|line| line.word != "scenario") {
+        if scenario.lines.iter().find(|line| line.keyword != "note").is_none_or(|line| line.keyword != "scenario") {
             scenario.lines.insert(0, Line::new("scenario").arg("play"));
         }
         let plan = plan::plan(name, text, &scenario)?;
-        let there = plan.runs.len();
-        let run = plan.runs.get(opening.run).ok_or(Unopened::NoRun { asked: opening.run, there })?;
-        let (seed, slower) = opening.options.draw(run);
-        let mut stage = Stage::new(&run.cluster, seed, slower);
-        stage.watch_network();
-        let mut runner = Runner::new(stage);
-        runner.set_up(run).map_err(Unopened::Down)?;
-        runner.stage.take_flights();
-        let mut rows = Vec::new();
+        let available = plan.runs.len();
+        let run = plan.runs.get(opening.run).ok_or(OpenError::NoSuchRun { requested: opening.run, available })?;
+        let (seed, link_delay) = opening.options.seed_and_link_delay(run);
+        let mut backend = SimulatedBackend::new(&run.cluster, seed, link_delay);
+        backend.capture_messages();
+        let mut runner = Runner::new(backend);
+        runner.set_up(run).map_err(OpenError::SetupFailed)?;
+        runner.backend.take_captured_messages();
+        let mut entries = Vec::new();
         for at in 0..opening.steps {
             if opening.last_messages {
-                runner.stage.take_flights();
+                runner.backend.take_captured_messages();
             }
             let Some(step) = run.steps.get(at) else { break };
-            if !runner.steps(text, std::slice::from_ref(step), &mut rows) {
+            if !runner.steps(text, std::slice::from_ref(step), &mut entries) {
                 break;
             }
         }
         // Stop at a failed step: the names that later steps declare do not exist.
-        let (_, mut known) = plan::plan_until(name, text, &scenario, Some(rows.len()))?;
-        Ok((Self { runner, names: known.swap_remove(opening.run) }, rows))
+        let (_, mut known) = plan::plan_until(name, text, &scenario, Some(entries.len()))?;
+        Ok((Self { runner, names: known.swap_remove(opening.run) }, entries))
     }
 }

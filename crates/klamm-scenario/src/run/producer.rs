@@ -1,7 +1,7 @@
 //! A producer that sends records when a step requests it.
 
 mod load;
-mod questions;
+mod discovery;
 
 use std::time::Duration;
 
@@ -10,12 +10,12 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 
 use self::load::Load;
-use self::questions::Heard;
-use super::ask;
-use super::told::Told;
+use self::discovery::DiscoveryPoll;
+use super::requests;
+use super::result_lines::ResultLines;
 use super::txn;
 use crate::step::{ProducerSpec, Send, TransactionalSpec};
-use crate::theatre::{Answer, Ticket, Wire};
+use crate::backend::{RequestOutcome, Ticket, Transport};
 
 /// The result of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,29 +33,29 @@ pub(crate) struct Producer {
     spec: ProducerSpec,
     client: u32,
     /// Producer id and epoch.
-    identity: Option<(i64, i16)>,
+    id_and_epoch: Option<(i64, i16)>,
     sequences: SortedMap<TopicPartition, i32>,
     batches: Vec<Batch>,
     /// The background load.
     load: Load,
     /// The in-flight requests of expired batches, each with its request deadline.
-    late: Vec<(Ticket, Timestamp)>,
+    expired_requests: Vec<(Ticket, Timestamp)>,
     /// The brokers whose last request timed out.
-    silent: SortedSet<NodeId>,
+    unresponsive: SortedSet<NodeId>,
     /// The results that have not been reported yet.
-    told: Told,
+    results: ResultLines,
     /// The `acks=0` requests, tracked to detect a closed connection.
-    unanswered: Vec<Ticket>,
+    unacked_requests: Vec<Ticket>,
     /// The number of times that a broker closed a connection instead of responding.
     disconnects: u64,
     /// The throttle time of the response being handled.
     throttle_ms: i32,
-    pub(super) txn: Transactions,
+    pub(super) txn: TransactionState,
 }
 
 /// A producer's transaction state.
 #[derive(Debug, Default)]
-pub(super) struct Transactions {
+pub(super) struct TransactionState {
     /// The transaction coordinator, if known.
     pub(super) coordinator: Option<NodeId>,
     /// Whether a transaction is open.
@@ -70,9 +70,9 @@ pub(super) struct Transactions {
     pub(super) failed: bool,
 }
 
-impl Transactions {
+impl TransactionState {
     /// Resets the state after a transaction has ended.
-    pub(super) fn start_anew(&mut self) {
+    pub(super) fn reset(&mut self) {
         self.open = false;
         self.used = false;
         self.added.clear();
@@ -93,15 +93,15 @@ struct Batch {
     /// The producer id, epoch and base sequence, once the batch has been sent.
     sequence: Option<(i64, i16, i32)>,
     /// Overrides for the sequence and the producer epoch.
-    forged: (Option<i32>, Option<i16>),
+    overrides: (Option<i32>, Option<i16>),
     transactional: bool,
     /// Whether the batch belongs to the background load.
     is_load: bool,
     retries: u32,
-    delivered_by: Timestamp,
+    delivery_deadline: Timestamp,
     /// The destination of the last request, and the deadline of a discovery request.
-    asked: Option<NodeId>,
-    patience: Timestamp,
+    last_broker: Option<NodeId>,
+    request_deadline: Timestamp,
     state: State,
 }
 
@@ -110,15 +110,15 @@ enum State {
     /// Waiting until this time.
     Waiting(Timestamp),
     /// Waiting for InitProducerId from the broker at this index.
-    Identifying(Ticket, usize),
+    AwaitingProducerId(Ticket, usize),
     /// Waiting for FindCoordinator from the broker at this index.
-    Finding(Ticket, usize),
+    AwaitingCoordinator(Ticket, usize),
     /// Waiting for AddPartitionsToTxn.
-    Adding(Ticket),
+    AwaitingAddPartition(Ticket),
     /// Waiting for Metadata from the broker at this index.
-    Locating(Ticket, usize),
+    AwaitingMetadata(Ticket, usize),
     /// Waiting for the Produce response until the given deadline.
-    Asked(Ticket, Timestamp),
+    AwaitingProduce(Ticket, Timestamp),
     Done(Outcome),
 }
 
@@ -127,17 +127,17 @@ impl Producer {
         Self {
             spec,
             client,
-            identity: None,
+            id_and_epoch: None,
             sequences: SortedMap::new(),
             batches: Vec::new(),
             load: Load::default(),
-            late: Vec::new(),
-            silent: SortedSet::new(),
-            told: Told::default(),
-            unanswered: Vec::new(),
+            expired_requests: Vec::new(),
+            unresponsive: SortedSet::new(),
+            results: ResultLines::default(),
+            unacked_requests: Vec::new(),
             disconnects: 0,
             throttle_ms: 0,
-            txn: Transactions::default(),
+            txn: TransactionState::default(),
         }
     }
 
@@ -159,15 +159,15 @@ impl Producer {
                 key: send.key.clone(),
                 age_ms: send.age_ms,
                 tombstone: send.tombstone,
-                forged: (send.sequence, send.epoch),
+                overrides: (send.sequence, send.epoch),
                 transactional: self.txn.open,
-                ..self.plain(send.to.clone(), records, now)
+                ..self.default_batch(send.to.clone(), records, now)
             });
         }
     }
 
     /// Creates a batch with the producer's default settings.
-    fn plain(&self, to: TopicPartition, records: Vec<String>, now: Timestamp) -> Batch {
+    fn default_batch(&self, to: TopicPartition, records: Vec<String>, now: Timestamp) -> Batch {
         Batch {
             to,
             records,
@@ -177,13 +177,13 @@ impl Producer {
             age_ms: 0,
             tombstone: false,
             sequence: None,
-            forged: (None, None),
+            overrides: (None, None),
             transactional: false,
             is_load: false,
             retries: 0,
-            delivered_by: now + self.spec.delivery_timeout,
-            asked: None,
-            patience: now,
+            delivery_deadline: now + self.spec.delivery_timeout,
+            last_broker: None,
+            request_deadline: now,
             state: State::Waiting(now),
         }
     }
@@ -213,32 +213,32 @@ impl Producer {
     }
 
     /// Takes the report lines since the last call.
-    pub(crate) fn take_told(&mut self) -> Vec<String> {
-        let mut told = std::mem::take(&mut self.told).finish(&self.spec.name);
-        told.extend(self.load.take_told(&self.spec.name));
-        told
+    pub(crate) fn take_results(&mut self) -> Vec<String> {
+        let mut results = std::mem::take(&mut self.results).finish(&self.spec.name);
+        results.extend(self.load.take_results(&self.spec.name));
+        results
     }
 
     /// Makes as much progress as is possible now.
-    pub(crate) fn go_on(&mut self, wire: &mut impl Wire) {
-        self.send_load(wire.now());
+    pub(crate) fn poll(&mut self, transport: &mut impl Transport) {
+        self.send_load(transport.now());
         for at in 0..self.batches.len() {
-            while self.batch(at, wire) {}
+            while self.advance_batch(at, transport) {}
         }
         self.batches.retain(|batch| !(batch.is_load && matches!(batch.state, State::Done(_))));
-        self.late.retain(|(ticket, until)| {
-            let answered = wire.answer(*ticket).is_some();
-            if !answered && *until <= wire.now() {
-                wire.give_up(*ticket);
+        self.expired_requests.retain(|(ticket, until)| {
+            let is_complete = transport.poll_response(*ticket).is_some();
+            if !is_complete && *until <= transport.now() {
+                transport.cancel(*ticket);
             }
-            !answered && *until > wire.now()
+            !is_complete && *until > transport.now()
         });
-        self.unanswered.retain(|ticket| match wire.answer(*ticket) {
+        self.unacked_requests.retain(|ticket| match transport.poll_response(*ticket) {
             None => true,
-            Some(answer) => {
-                if matches!(answer, Answer::Closed) {
+            Some(reply) => {
+                if matches!(reply, RequestOutcome::Disconnected) {
                     self.disconnects += 1;
-                    self.told.line(&self.spec.name, "is disconnected by the broker".to_owned());
+                    self.results.line(&self.spec.name, "is disconnected by the broker".to_owned());
                 }
                 false
             }
@@ -248,78 +248,78 @@ impl Producer {
     /// Returns the time of the next timer.
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
         let deadlines = self.batches.iter().filter_map(|batch| match &batch.state {
-            State::Waiting(at) => Some((*at).min(batch.delivered_by)),
-            State::Asked(_, until) => Some((*until).min(batch.delivered_by)),
-            State::Identifying(..) | State::Finding(..) | State::Adding(_) | State::Locating(..) => {
-                Some(Self::patience(batch))
+            State::Waiting(at) => Some((*at).min(batch.delivery_deadline)),
+            State::AwaitingProduce(_, until) => Some((*until).min(batch.delivery_deadline)),
+            State::AwaitingProducerId(..) | State::AwaitingCoordinator(..) | State::AwaitingAddPartition(_) | State::AwaitingMetadata(..) => {
+                Some(Self::discovery_deadline(batch))
             }
             State::Done(_) => None,
         });
-        let late = self.late.iter().map(|(_, until)| *until);
-        deadlines.chain(late).chain(self.load.next_at()).min()
+        let expired_requests = self.expired_requests.iter().map(|(_, until)| *until);
+        deadlines.chain(expired_requests).chain(self.load.next_at()).min()
     }
 
     /// Advances a batch by one state. Returns `false` if it is waiting or complete.
-    fn batch(&mut self, at: usize, wire: &mut impl Wire) -> bool {
-        let now = wire.now();
+    fn advance_batch(&mut self, at: usize, transport: &mut impl Transport) -> bool {
+        let now = transport.now();
         let batch = &self.batches[at];
         match &batch.state {
             State::Done(_) => false,
-            _ if batch.delivered_by <= now => {
+            _ if batch.delivery_deadline <= now => {
                 // The request stays in flight until `request.timeout.ms` expires
                 // (`Sender.failExpiredBatches`).
-                if let State::Asked(ticket, until) = batch.state {
-                    self.late.push((ticket, until));
+                if let State::AwaitingProduce(ticket, until) = batch.state {
+                    self.expired_requests.push((ticket, until));
                 }
-                self.done(at, ErrorCode::RequestTimedOut.name().to_owned(), -1);
+                self.complete(at, ErrorCode::RequestTimedOut.name().to_owned(), -1);
                 false
             }
             State::Waiting(until) => {
-                let behind = self.batches[..at]
+                let is_blocked = self.batches[..at]
                     .iter()
-                    .any(|before| before.to == batch.to && self.holds_up(before, batch));
-                *until <= now && !behind && self.ask(at, wire)
+                    .any(|earlier| earlier.to == batch.to && self.blocks(earlier, batch));
+                *until <= now && !is_blocked && self.send_next_request(at, transport)
             }
-            State::Identifying(ticket, place) => {
-                let (ticket, place) = (*ticket, *place);
-                match self.hear(at, ticket, wire) {
-                    Heard::Nothing => false,
-                    Heard::Answer(answer) => self.identified(at, place, &answer, wire),
-                    Heard::Silence => self.identify(at, 0, wire),
+            State::AwaitingProducerId(ticket, broker_index) => {
+                let (ticket, broker_index) = (*ticket, *broker_index);
+                match self.poll_discovery(at, ticket, transport) {
+                    DiscoveryPoll::Pending => false,
+                    DiscoveryPoll::Ready(reply) => self.on_init_producer_id(at, broker_index, &reply, transport),
+                    DiscoveryPoll::TimedOut => self.send_init_producer_id(at, 0, transport),
                 }
             }
-            State::Finding(ticket, place) => {
-                let (ticket, place) = (*ticket, *place);
-                match self.hear(at, ticket, wire) {
-                    Heard::Nothing => false,
-                    Heard::Answer(answer) => self.found(at, place, &answer, wire),
-                    Heard::Silence => self.find(at, 0, wire),
+            State::AwaitingCoordinator(ticket, broker_index) => {
+                let (ticket, broker_index) = (*ticket, *broker_index);
+                match self.poll_discovery(at, ticket, transport) {
+                    DiscoveryPoll::Pending => false,
+                    DiscoveryPoll::Ready(reply) => self.on_find_coordinator(at, broker_index, &reply, transport),
+                    DiscoveryPoll::TimedOut => self.send_find_coordinator(at, 0, transport),
                 }
             }
-            State::Adding(ticket) => {
+            State::AwaitingAddPartition(ticket) => {
                 let ticket = *ticket;
-                match self.hear(at, ticket, wire) {
-                    Heard::Nothing => false,
-                    Heard::Answer(answer) => self.added(at, &answer, wire),
-                    Heard::Silence => self.added(at, &Answer::Closed, wire),
+                match self.poll_discovery(at, ticket, transport) {
+                    DiscoveryPoll::Pending => false,
+                    DiscoveryPoll::Ready(reply) => self.on_add_partition(at, &reply, transport),
+                    DiscoveryPoll::TimedOut => self.on_add_partition(at, &RequestOutcome::Disconnected, transport),
                 }
             }
-            State::Locating(ticket, place) => {
-                let (ticket, place) = (*ticket, *place);
-                match self.hear(at, ticket, wire) {
-                    Heard::Nothing => false,
-                    Heard::Answer(answer) => self.located(at, place, &answer, wire),
-                    Heard::Silence => self.locate(at, 0, wire),
+            State::AwaitingMetadata(ticket, broker_index) => {
+                let (ticket, broker_index) = (*ticket, *broker_index);
+                match self.poll_discovery(at, ticket, transport) {
+                    DiscoveryPoll::Pending => false,
+                    DiscoveryPoll::Ready(reply) => self.on_metadata(at, broker_index, &reply, transport),
+                    DiscoveryPoll::TimedOut => self.send_metadata(at, 0, transport),
                 }
             }
-            State::Asked(ticket, until) => {
+            State::AwaitingProduce(ticket, until) => {
                 let (ticket, until) = (*ticket, *until);
-                match wire.answer(ticket) {
-                    Some(answer) => self.answered(at, &answer, now),
+                match transport.poll_response(ticket) {
+                    Some(reply) => self.on_produce_response(at, &reply, now),
                     None if until <= now => {
-                        wire.give_up(ticket);
-                        self.silent.extend(self.batches[at].asked);
-                        self.failed(at, "DISCONNECTED".to_owned(), true, now)
+                        transport.cancel(ticket);
+                        self.unresponsive.extend(self.batches[at].last_broker);
+                        self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, now)
                     }
                     None => false,
                 }
@@ -327,24 +327,24 @@ impl Producer {
         }
     }
 
-    fn ask(&mut self, at: usize, wire: &mut impl Wire) -> bool {
-        if self.spec.idempotent && self.identity.is_none() {
+    fn send_next_request(&mut self, at: usize, transport: &mut impl Transport) -> bool {
+        if self.spec.idempotent && self.id_and_epoch.is_none() {
             if self.spec.transactional.is_some() {
                 // Kafka's producer rejects a send before `initTransactions`.
-                return self.failed(at, "ILLEGAL_STATE".to_owned(), false, wire.now());
+                return self.retry_or_fail(at, "ILLEGAL_STATE".to_owned(), false, transport.now());
             }
-            return self.identify(at, 0, wire);
+            return self.send_init_producer_id(at, 0, transport);
         }
         let batch = &self.batches[at];
-        if batch.transactional && !self.leaders_add() && !self.txn.added.contains(&batch.to) {
+        if batch.transactional && !self.uses_transaction_v2() && !self.txn.added.contains(&batch.to) {
             return match self.txn.coordinator {
-                Some(coordinator) => self.add(at, coordinator, wire),
-                None => self.find(at, 0, wire),
+                Some(coordinator) => self.send_add_partition(at, coordinator, transport),
+                None => self.send_find_coordinator(at, 0, transport),
             };
         }
         match self.batches[at].broker {
-            Some(broker) => self.produce(at, broker, wire),
-            None => self.locate(at, 0, wire),
+            Some(broker) => self.produce(at, broker, transport),
+            None => self.send_metadata(at, 0, transport),
         }
     }
 
@@ -354,8 +354,8 @@ impl Producer {
     }
 
     /// Returns the producer id and epoch.
-    pub(super) const fn identity(&self) -> Option<(i64, i16)> {
-        self.identity
+    pub(super) const fn id_and_epoch(&self) -> Option<(i64, i16)> {
+        self.id_and_epoch
     }
 
     /// Replaces the transaction settings.
@@ -364,25 +364,25 @@ impl Producer {
     }
 
     /// Sets the producer id and epoch. If they change, the sequences restart.
-    pub(super) fn set_identity(&mut self, identity: (i64, i16)) {
-        if self.identity != Some(identity) {
+    pub(super) fn set_id_and_epoch(&mut self, id_and_epoch: (i64, i16)) {
+        if self.id_and_epoch != Some(id_and_epoch) {
             self.sequences.clear();
         }
-        self.identity = Some(identity);
+        self.id_and_epoch = Some(id_and_epoch);
     }
 
     /// Adds a line to the report.
-    pub(super) fn tell(&mut self, text: String) {
-        self.told.line(&self.spec.name, text);
+    pub(super) fn report(&mut self, text: String) {
+        self.results.line(&self.spec.name, text);
     }
 
-    fn produce(&mut self, at: usize, broker: NodeId, wire: &mut impl Wire) -> bool {
-        let now = wire.now();
+    fn produce(&mut self, at: usize, broker: NodeId, transport: &mut impl Transport) -> bool {
+        let now = transport.now();
         let batch = &mut self.batches[at];
-        let (forged_sequence, forged_epoch) = batch.forged;
-        let identity = self.identity.filter(|_| self.spec.idempotent).map(|(id, epoch)| {
-            if let Some(sequence) = forged_sequence {
-                return (id, forged_epoch.unwrap_or(epoch), sequence);
+        let (sequence_override, epoch_override) = batch.overrides;
+        let id_and_epoch = self.id_and_epoch.filter(|_| self.spec.idempotent).map(|(id, epoch)| {
+            if let Some(sequence) = sequence_override {
+                return (id, epoch_override.unwrap_or(epoch), sequence);
             }
             let next = self.sequences.entry(batch.to.clone()).or_default();
             let (id, epoch, sequence) = *batch.sequence.get_or_insert_with(|| {
@@ -390,19 +390,19 @@ impl Producer {
                 *next += i32::try_from(batch.records.len()).unwrap_or(i32::MAX);
                 (id, epoch, sequence)
             });
-            (id, forged_epoch.unwrap_or(epoch), sequence)
+            (id, epoch_override.unwrap_or(epoch), sequence)
         });
-        batch.asked = Some(broker);
+        batch.last_broker = Some(broker);
         let timeout = self.spec.request_timeout;
-        let request = ask::produce(&ask::Produce {
+        let request = requests::produce(&requests::Produce {
             to: &batch.to,
             acks: batch.acks,
             timeout_ms: i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX),
-            identity,
+            producer_id_and_epoch: id_and_epoch,
             values: &batch.records,
             tombstones: batch.tombstone,
             key: batch.key.as_deref(),
-            wall: wire.wall_millis() - batch.age_ms,
+            wall: transport.wall_millis() - batch.age_ms,
             transactional_id: self
                 .spec
                 .transactional
@@ -412,61 +412,61 @@ impl Producer {
         });
         let (key, version) = match self.spec.transactional.as_ref().filter(|_| batch.transactional) {
             Some(transactional) => txn::produce_version(transactional),
-            None => ask::PRODUCE,
+            None => requests::PRODUCE,
         };
-        let ticket = wire.ask(self.client, broker, key, version, request);
+        let ticket = transport.send(self.client, broker, key, version, request);
         if batch.acks == 0 {
             // There will be no response.
-            self.unanswered.push(ticket);
-            self.done(at, ErrorCode::None.name().to_owned(), -1);
+            self.unacked_requests.push(ticket);
+            self.complete(at, ErrorCode::None.name().to_owned(), -1);
             return false;
         }
         // The broker responds when its own timeout expires, so the client waits slightly longer.
-        self.batches[at].state = State::Asked(ticket, now + timeout + Duration::from_secs(1));
+        self.batches[at].state = State::AwaitingProduce(ticket, now + timeout + Duration::from_secs(1));
         true
     }
 
-    fn answered(&mut self, at: usize, answer: &Answer, now: Timestamp) -> bool {
-        let Answer::Response(response) = answer else {
+    fn on_produce_response(&mut self, at: usize, reply: &RequestOutcome, now: Timestamp) -> bool {
+        let RequestOutcome::Response(response) = reply else {
             self.disconnects += 1;
-            return self.failed(at, "DISCONNECTED".to_owned(), true, now);
+            return self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, now);
         };
-        let (code, offset, throttle_ms) = ask::produced(response);
+        let (code, offset, throttle_ms) = requests::produced(response);
         self.throttle_ms = throttle_ms;
         match ErrorCode::from_code(code) {
             Some(ErrorCode::None) => {
-                self.done(at, ErrorCode::None.name().to_owned(), offset);
+                self.complete(at, ErrorCode::None.name().to_owned(), offset);
                 false
             }
             Some(ErrorCode::OutOfOrderSequenceNumber | ErrorCode::UnknownProducerId)
-                if self.counts(&self.batches[at]) =>
+                if self.owns_sequence(&self.batches[at]) =>
             {
                 let batch = &self.batches[at];
                 // If the sequence was cleared while the batch was in flight, another batch has
                 // already revealed the gap.
                 if batch.sequence.is_some() && batch.retries < self.spec.retries {
-                    self.begin_epoch(at);
+                    self.bump_epoch(at);
                 }
-                self.failed(at, ask::error_name(code), true, now)
+                self.retry_or_fail(at, requests::error_name(code), true, now)
             }
-            error => self.failed(at, ask::error_name(code), error.is_some_and(ErrorCode::is_retriable), now),
+            error => self.retry_or_fail(at, requests::error_name(code), error.is_some_and(ErrorCode::is_retriable), now),
         }
     }
 
     /// Returns `true` if the producer assigned the batch's sequence and is not transactional.
-    const fn counts(&self, batch: &Batch) -> bool {
-        self.spec.idempotent && self.spec.transactional.is_none() && batch.forged.0.is_none()
+    const fn owns_sequence(&self, batch: &Batch) -> bool {
+        self.spec.idempotent && self.spec.transactional.is_none() && batch.overrides.0.is_none()
     }
 
     /// Returns `true` if a batch blocks a later one for the same partition. Batches are sent in
     /// order, and a batch of a new epoch waits for those of the old one
     /// (`RecordAccumulator.shouldStopDrainBatchesForPartition`).
-    fn holds_up(&self, before: &Batch, batch: &Batch) -> bool {
-        match before.state {
+    fn blocks(&self, earlier: &Batch, batch: &Batch) -> bool {
+        match earlier.state {
             State::Done(_) => false,
-            State::Asked(..) => {
-                let of = before.sequence.map(|(id, epoch, _)| (id, epoch));
-                self.counts(before) && self.counts(batch) && of != self.identity
+            State::AwaitingProduce(..) => {
+                let of = earlier.sequence.map(|(id, epoch, _)| (id, epoch));
+                self.owns_sequence(earlier) && self.owns_sequence(batch) && of != self.id_and_epoch
             }
             _ => true,
         }
@@ -475,9 +475,9 @@ impl Producer {
     /// Bumps the epoch to avoid a sequence gap, and renumbers the pending batches of this batch's
     /// partition (`TransactionManager.bumpIdempotentProducerEpoch`). If the epoch is exhausted, a
     /// new producer id is needed.
-    fn begin_epoch(&mut self, at: usize) {
+    fn bump_epoch(&mut self, at: usize) {
         let to = self.batches[at].to.clone();
-        self.identity = self.identity.and_then(|(id, epoch)| Some((id, epoch.checked_add(1)?)));
+        self.id_and_epoch = self.id_and_epoch.and_then(|(id, epoch)| Some((id, epoch.checked_add(1)?)));
         self.sequences.clear();
         let of_partition = |batch: &&mut Batch| batch.to == to && !matches!(batch.state, State::Done(_));
         for batch in self.batches.iter_mut().filter(of_partition) {
@@ -486,35 +486,35 @@ impl Producer {
     }
 
     /// Retries the batch if allowed, or else completes it with the error.
-    fn failed(&mut self, at: usize, error: String, retriable: bool, now: Timestamp) -> bool {
+    fn retry_or_fail(&mut self, at: usize, error: String, retriable: bool, now: Timestamp) -> bool {
         let batch = &mut self.batches[at];
         if retriable && batch.retries < self.spec.retries {
             batch.retries += 1;
             if !batch.is_load {
                 let text = format!("{}: {error}, retrying", batch.records.join(" "));
-                self.told.line(&self.spec.name, text);
+                self.results.line(&self.spec.name, text);
             }
             batch.state = State::Waiting(now + self.spec.retry_backoff);
             return false;
         }
         self.txn.failed |= batch.transactional;
         if batch.sequence.is_some() && self.spec.transactional.is_none() {
-            self.begin_epoch(at);
+            self.bump_epoch(at);
         }
-        self.done(at, error, -1);
+        self.complete(at, error, -1);
         false
     }
 
-    fn done(&mut self, at: usize, error: String, offset: i64) {
+    fn complete(&mut self, at: usize, error: String, offset: i64) {
         let batch = &mut self.batches[at];
         if batch.is_load {
-            self.load.ended(&batch.to, &batch.records, &error, offset);
+            self.load.record_result(&batch.to, &batch.records, &error, offset);
         } else {
-            self.told.result(&self.spec.name, &batch.records, &error, offset);
+            self.results.result(&self.spec.name, &batch.records, &error, offset);
         }
         let throttle_ms = std::mem::take(&mut self.throttle_ms);
         if throttle_ms > 0 {
-            self.told.line(&self.spec.name, format!("is throttled for {throttle_ms} ms"));
+            self.results.line(&self.spec.name, format!("is throttled for {throttle_ms} ms"));
         }
         batch.state = State::Done(Outcome { error, offset, throttle_ms });
     }

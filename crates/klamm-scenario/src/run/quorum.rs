@@ -1,21 +1,21 @@
 //! Checks expectations about controllers.
 
 use super::Runner;
-use super::hold::{Check, node};
+use super::check::{Check, node};
 use crate::expect::ControllerFact;
 use crate::report::Failure;
-use crate::theatre::{Sight, Theatre};
+use crate::backend::{Capability, Backend};
 use klamm_node::NodeId;
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     pub(super) fn check_controller(&self, controller: NodeId, facts: &[ControllerFact]) -> Vec<Failure> {
-        let view = self.stage.quorum(controller);
-        let active = self.stage.active_controller();
+        let view = self.backend.quorum(controller);
+        let active = self.backend.active_controller();
         let mut check = Check::new(format!("controller {controller}"));
-        let seen = |fact: &&ControllerFact| role(fact).is_none_or(|sight| self.stage.sees(sight));
-        for fact in facts.iter().filter(seen) {
+        let is_observable = |fact: &&ControllerFact| controller_capability(fact).is_none_or(|capability| self.backend.can_observe(capability));
+        for fact in facts.iter().filter(is_observable) {
             match fact {
-                ControllerFact::Up(up) => check.flag("up", *up, self.stage.is_up(controller)),
+                ControllerFact::Up(up) => check.flag("up", *up, self.backend.is_up(controller)),
                 ControllerFact::Active(is) => {
                     check.flag("active", *is, active == Some(controller));
                 }
@@ -43,9 +43,9 @@ impl<T: Theatre> Runner<T> {
 
 /// Returns the capability that the backend needs for a controller property, in addition to
 /// observing the quorum.
-pub(super) const fn role(fact: &ControllerFact) -> Option<Sight> {
+pub(super) const fn controller_capability(fact: &ControllerFact) -> Option<Capability> {
     match fact {
-        ControllerFact::State(_) | ControllerFact::HighWatermark(_) => Some(Sight::RoleOfController),
+        ControllerFact::State(_) | ControllerFact::HighWatermark(_) => Some(Capability::ControllerState),
         _ => None,
     }
 }

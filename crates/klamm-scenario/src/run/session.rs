@@ -8,44 +8,44 @@ use klamm_wire::KafkaVersion;
 use klamm_world::{FaultId, NodeRole, NodeState, World};
 
 use super::{Runner, line_of};
-use crate::error::{Mistake, Mistakes};
-use crate::plan::Names;
-use crate::plan::fragment::{self, Part, Present};
-use crate::report::{Failure, Row, State};
+use crate::error::{ScenarioError, ScenarioErrors};
+use crate::plan::Symbols;
+use crate::plan::fragment::{self, PlannedLine, LiveState};
+use crate::report::{Failure, TimelineEntry, State};
 use crate::step::Step;
-use crate::theatre::Theatre;
+use crate::backend::Backend;
 
 /// Maximum number of trace events per timeline entry. The latest are kept. A live cluster can
 /// produce many between two steps.
-const EVENTS: usize = 200;
+const MAX_EVENTS: usize = 200;
 
 /// A cluster, with the clients and faults that steps have declared in it.
 pub struct Session<T> {
     pub(super) runner: Runner<T>,
-    pub(super) names: Names,
+    pub(super) names: Symbols,
 }
 
-impl<T: Theatre> Session<T> {
+impl<T: Backend> Session<T> {
     /// Starts a session on a running cluster. Times are relative to this moment.
-    pub fn begin(stage: T) -> Self {
-        let mut session = Self { runner: Runner::new(stage), names: Names::default() };
-        session.runner.brief = true;
-        session.runner.newest = 0;
+    pub fn start(backend: T) -> Self {
+        let mut session = Self { runner: Runner::new(backend), names: Symbols::default() };
+        session.runner.is_live = true;
+        session.runner.max_records = 0;
         session.restart();
         session
     }
 
     /// Starts a session on a cluster that has a history. Times are relative to `started_at`, and
     /// timeline entries show the last `max_records` records of each log.
-    pub fn take_over(stage: T, began: Timestamp, newest: usize) -> Self {
-        let mut session = Self::begin(stage);
-        session.runner.began = began;
-        session.runner.newest = newest;
+    pub fn attach(backend: T, started_at: Timestamp, max_records: usize) -> Self {
+        let mut session = Self::start(backend);
+        session.runner.started_at = started_at;
+        session.runner.max_records = max_records;
         session
     }
 
     fn restart(&mut self) {
-        self.runner.began = self.runner.stage.now();
+        self.runner.started_at = self.runner.backend.now();
         self.runner.trace_before = self.runner.recorded();
         self.runner.traced = self.runner.trace_before;
     }
@@ -56,67 +56,67 @@ impl<T: Theatre> Session<T> {
     /// # Errors
     ///
     /// Returns all errors in the script. In that case nothing was run.
-    pub fn play(&mut self, name: &str, text: &str) -> Result<Vec<Row>, Mistakes> {
-        let parts = fragment::plan(name, text, &self.names, &self.present())?;
-        Ok(self.carry_out(text, parts))
+    pub fn run_steps(&mut self, name: &str, text: &str) -> Result<Vec<TimelineEntry>, ScenarioErrors> {
+        let parts = fragment::plan(name, text, &self.names, &self.live_state())?;
+        Ok(self.execute(text, parts))
     }
 
-    fn carry_out(&mut self, text: &str, parts: Vec<Part>) -> Vec<Row> {
-        let mut rows = Vec::new();
+    fn execute(&mut self, text: &str, parts: Vec<PlannedLine>) -> Vec<TimelineEntry> {
+        let mut entries = Vec::new();
         for part in parts {
             self.names = part.names;
             for planned in &part.steps {
-                let now = self.runner.stage.now();
-                if self.runner.stage.is_over(now) {
-                    return rows;
+                let now = self.runner.backend.now();
+                if self.runner.backend.is_cancelled(now) {
+                    return entries;
                 }
                 self.runner.line = line_of(text, planned);
                 let failures = self.runner.step(&planned.step);
                 let failed = !failures.is_empty();
-                let mut row = self.runner.row(text, Some(planned), failures);
-                let older = row.trace.len().saturating_sub(EVENTS);
-                if older > 0 && self.runner.brief {
-                    row.trace.drain(..older);
-                    row.told.push(format!("{older} earlier events omitted"));
+                let mut entry = self.runner.create_entry(text, Some(planned), failures);
+                let dropped = entry.trace.len().saturating_sub(MAX_EVENTS);
+                if dropped > 0 && self.runner.is_live {
+                    entry.trace.drain(..dropped);
+                    entry.client_results.push(format!("{dropped} earlier events omitted"));
                 }
-                rows.push(row);
+                entries.push(entry);
                 if failed {
-                    return rows;
+                    return entries;
                 }
             }
         }
-        rows
+        entries
     }
 
-    /// Like [`Session::play`], but for fault steps only. Also returns the ids of the injected
+    /// Like [`Session::run_steps`], but for fault steps only. Also returns the ids of the injected
     /// faults.
     ///
     /// # Errors
     ///
-    /// Same as [`Session::play`]. Also returns an error for a step that is not a fault.
-    pub fn inject(&mut self, name: &str, text: &str) -> Result<(Vec<Row>, Vec<FaultId>), Mistakes> {
-        let parts = fragment::plan(name, text, &self.names, &self.present())?;
-        let harmless = parts.iter().flat_map(|part| &part.steps).filter(|planned| {
+    /// Same as [`Session::run_steps`]. Also returns an error for a step that is not a fault.
+    pub fn inject(&mut self, name: &str, text: &str) -> Result<(Vec<TimelineEntry>, Vec<FaultId>), ScenarioErrors> {
+        let parts = fragment::plan(name, text, &self.names, &self.live_state())?;
+        let non_faults = parts.iter().flat_map(|part| &part.steps).filter(|planned| {
             !matches!(planned.step, Step::Inject(_) | Step::Link { .. } | Step::Stop(_) | Step::Note(_))
         });
-        let mistake = |planned: &crate::plan::Planned| {
-            Mistake::new("this step does not inject a fault", planned.span, "not a fault").help(
+        let diagnostic = |planned: &crate::plan::PlannedStep| {
+            ScenarioError::new("this step does not inject a fault", planned.span, "not a fault").help(
                 "use a fault step such as `fault`, `cut` or `disk`, or submit this line as an \
                      ordinary step",
             )
         };
-        let mistakes: Vec<_> = harmless.map(mistake).collect();
-        if !mistakes.is_empty() {
-            return Err(Mistakes::new(name, text, mistakes));
+        let diagnostics: Vec<_> = non_faults.map(diagnostic).collect();
+        if !diagnostics.is_empty() {
+            return Err(ScenarioErrors::new(name, text, diagnostics));
         }
         let before = self.runner.faults.len();
-        let rows = self.carry_out(text, parts);
-        Ok((rows, self.runner.faults_from(before)))
+        let entries = self.execute(text, parts);
+        Ok((entries, self.runner.faults_from(before)))
     }
 
     /// Polls the clients between two scripts. Returns `false` if they have nothing pending.
-    pub fn go_on(&mut self) -> bool {
-        let now = self.runner.stage.now();
+    pub fn poll(&mut self) -> bool {
+        let now = self.runner.backend.now();
         self.runner.tick(now);
         let producers = self.runner.producers.values().any(|producer| producer.next_deadline().is_some());
         producers || self.runner.consumers.values().any(|consumer| consumer.next_deadline().is_some())
@@ -124,46 +124,46 @@ impl<T: Theatre> Session<T> {
 
     /// Returns the cluster snapshot that the next timeline entry would show.
     pub fn state(&self) -> State {
-        self.runner.look()
+        self.runner.snapshot()
     }
 
     /// Returns the time elapsed since the first step.
-    pub fn passed(&self) -> Duration {
-        self.runner.stage.now().since(self.runner.began)
+    pub fn elapsed(&self) -> Duration {
+        self.runner.backend.now().since(self.runner.started_at)
     }
 
     /// Returns the backend.
-    pub fn stage(&mut self) -> &mut T {
-        &mut self.runner.stage
+    pub fn backend(&mut self) -> &mut T {
+        &mut self.runner.backend
     }
 
     /// Ends the session: heals its faults, closes its clients and releases their names. Returns a
     /// failure for each fault that had to fire but did not.
     pub fn end(&mut self) -> Vec<Failure> {
-        let inert = self.runner.inert();
-        self.runner.end_faults();
+        let unfired = self.runner.unfired();
+        self.runner.clear_faults();
         self.runner.end_shares();
         self.runner.end_members();
         self.runner.producers.clear();
         self.runner.consumers.clear();
-        self.runner.stage.hang_up();
-        self.names = Names::default();
+        self.runner.backend.disconnect_all();
+        self.names = Symbols::default();
         self.restart();
-        inert
+        unfired
     }
 
     /// Returns the current state of the cluster, for planning.
-    fn present(&self) -> Present {
-        let stage = &self.runner.stage;
-        let nodes = stage.look(World::nodes).unwrap_or_default();
+    fn live_state(&self) -> LiveState {
+        let backend = &self.runner.backend;
+        let nodes = backend.with_world(World::nodes).unwrap_or_default();
         let of = |role| nodes.iter().filter(move |node| node.role == role).map(|node| node.node).collect();
-        let is_proxied = stage.is_proxied();
-        let groups = stage.groups().into_iter();
+        let is_proxied = backend.is_proxied();
+        let groups = backend.groups().into_iter();
         let faults = self.runner.named_faults();
-        Present {
-            release: stage.look(|world| world.settings().kafka_version).unwrap_or(KafkaVersion::NEWEST),
+        LiveState {
+            release: backend.with_world(|world| world.settings().kafka_version).unwrap_or(KafkaVersion::NEWEST),
             is_proxied,
-            brokers: if is_proxied { stage.brokers().into_iter().collect() } else { of(NodeRole::Broker) },
+            brokers: if is_proxied { backend.brokers().into_iter().collect() } else { of(NodeRole::Broker) },
             controllers: of(NodeRole::Controller),
             down: nodes.iter().filter(|node| !node.up).map(|node| node.node).collect(),
             paused: nodes
@@ -171,16 +171,16 @@ impl<T: Theatre> Session<T> {
                 .filter(|node| node.state == NodeState::Paused)
                 .map(|node| node.node)
                 .collect(),
-            topics: stage.topics().into_iter().map(|(name, count)| (name.to_string(), count)).collect(),
+            topics: backend.topics().into_iter().map(|(name, count)| (name.to_string(), count)).collect(),
             groups: groups
                 .map(|(name, status)| (name.to_string(), !status.group.members.is_empty()))
                 .collect(),
-            broken: match stage.look(|world| world.faults().iter().any(|fault| fault.armed)) {
-                Some(broken) => broken,
+            has_active_faults: match backend.with_world(|world| world.faults().iter().any(|fault| fault.armed)) {
+                Some(has_active_faults) => has_active_faults,
                 None => self.runner.has_armed(),
             },
             faults,
-            passed: self.passed(),
+            elapsed: self.elapsed(),
         }
     }
 }

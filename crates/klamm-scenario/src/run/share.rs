@@ -16,21 +16,21 @@ use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes, Uuid};
 
-use super::{Runner, ask, txn};
+use super::{Runner, requests, txn};
 use crate::report::Failure;
-use crate::step::{RENEW, ShareStep, ShareWhat};
-use crate::theatre::{Answer, Theatre};
+use crate::step::{RENEW, ShareStep, ShareAction};
+use crate::backend::{RequestOutcome, Backend};
 
 const HEARTBEAT: (ApiKey, i16) = (ApiKey::ShareGroupHeartbeat, 1);
 const FETCH: (ApiKey, i16) = (ApiKey::ShareFetch, 1);
 const ACKNOWLEDGE: (ApiKey, i16) = (ApiKey::ShareAcknowledge, 1);
 /// The ShareAcknowledge version that can renew acquisition locks.
-const KEEP: (ApiKey, i16) = (ApiKey::ShareAcknowledge, 2);
+const RENEW_ACKNOWLEDGE: (ApiKey, i16) = (ApiKey::ShareAcknowledge, 2);
 /// The member epochs for joining and leaving.
 const JOIN: i32 = 0;
 const LEAVE: i32 = -1;
 /// The interval between heartbeats while waiting for an assignment.
-const PAUSE: Duration = Duration::from_millis(500);
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A member of a share group. Its name is its member id.
 #[derive(Debug)]
@@ -43,24 +43,24 @@ pub(super) struct ShareMember {
     /// The next share session epoch for each broker.
     sessions: SortedMap<NodeId, i32>,
     /// The acquired records that are not acknowledged yet.
-    held: SortedMap<(TopicPartition, i64), Held>,
+    acquired: SortedMap<(TopicPartition, i64), AcquiredRecord>,
 }
 
 #[derive(Debug, Clone)]
-struct Held {
+struct AcquiredRecord {
     value: String,
     deliveries: i16,
     /// The broker that the record was acquired from.
     broker: NodeId,
 }
 
-type Ended<T> = Result<T, String>;
+type StepResult<T> = Result<T, String>;
 
 /// The transient errors of a coordinator whose topic was just created.
-const COORDINATOR_COMES: [ErrorCode; 3] =
+const COORDINATOR_NOT_READY: [ErrorCode; 3] =
     [ErrorCode::CoordinatorLoadInProgress, ErrorCode::CoordinatorNotAvailable, ErrorCode::NotCoordinator];
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     pub(super) fn declare_share(&mut self, name: &str, group: &str) {
         let member = ShareMember {
             group: group.to_owned(),
@@ -68,7 +68,7 @@ impl<T: Theatre> Runner<T> {
             epoch: JOIN,
             topics: Vec::new(),
             sessions: SortedMap::new(),
-            held: SortedMap::new(),
+            acquired: SortedMap::new(),
         };
         self.share.insert(name.to_owned(), member);
         self.next_client += 1;
@@ -76,13 +76,13 @@ impl<T: Theatre> Runner<T> {
 
     pub(super) fn share(&mut self, step: &ShareStep) -> Vec<Failure> {
         let name = &step.client;
-        let ended = match &step.what {
-            ShareWhat::Join(topics) => self.share_join(name, topics, step.within),
-            ShareWhat::Leave => self.share_leave(name),
-            ShareWhat::Poll(partition) => self.share_poll(name, partition),
-            ShareWhat::Acknowledge { kind, records } => self.share_acknowledge(name, *kind, records),
+        let result = match &step.action {
+            ShareAction::Join(topics) => self.share_join(name, topics, step.within),
+            ShareAction::Leave => self.share_leave(name),
+            ShareAction::Poll(partition) => self.share_poll(name, partition),
+            ShareAction::Acknowledge { kind, records } => self.share_acknowledge(name, *kind, records),
         };
-        let actual = ended.err().unwrap_or_else(|| "NONE".to_owned());
+        let actual = result.err().unwrap_or_else(|| "NONE".to_owned());
         if actual == step.error {
             return Vec::new();
         }
@@ -90,39 +90,39 @@ impl<T: Theatre> Runner<T> {
     }
 
     /// Joins the group and sends heartbeats until partitions are assigned.
-    fn share_join(&mut self, name: &str, topics: &[String], within: Duration) -> Ended<()> {
-        let until = self.stage.now() + within;
+    fn share_join(&mut self, name: &str, topics: &[String], within: Duration) -> StepResult<()> {
+        let until = self.backend.now() + within;
         if let Some(member) = self.share.get_mut(name) {
             member.topics = topics.to_vec();
             member.epoch = JOIN;
         }
         loop {
-            let ended = self.share_beat(name);
-            match ended {
+            let result = self.share_heartbeat(name);
+            match result {
                 Ok(true) => return Ok(()),
-                _ if self.stage.now() >= until => {
-                    return Err(ended.err().unwrap_or_else(|| "PENDING".to_owned()));
+                _ if self.backend.now() >= until => {
+                    return Err(result.err().unwrap_or_else(|| "PENDING".to_owned()));
                 }
-                Ok(false) => self.pass(PAUSE),
-                Err(error) if COORDINATOR_COMES.iter().any(|code| code.name() == error) => self.pass(PAUSE),
+                Ok(false) => self.run_for(RETRY_INTERVAL),
+                Err(error) if COORDINATOR_NOT_READY.iter().any(|code| code.name() == error) => self.run_for(RETRY_INTERVAL),
                 Err(error) => return Err(error),
             }
         }
     }
 
-    fn share_leave(&mut self, name: &str) -> Ended<()> {
+    fn share_leave(&mut self, name: &str) -> StepResult<()> {
         if let Some(member) = self.share.get_mut(name) {
             member.epoch = LEAVE;
             member.sessions.clear();
-            member.held.clear();
+            member.acquired.clear();
         }
-        self.share_beat(name).map(drop)
+        self.share_heartbeat(name).map(drop)
     }
 
     /// Makes every member leave its group. Waits for the responses only as long as a healthy
     /// coordinator needs.
     pub(super) fn end_shares(&mut self) {
-        let coordinators = self.stage.groups();
+        let coordinators = self.backend.groups();
         let mut tickets = Vec::new();
         for (name, member) in std::mem::take(&mut self.share).into_iter().filter(|(_, of)| of.epoch > JOIN) {
             let Some(group) = coordinators.get(member.group.as_bytes()) else { continue };
@@ -132,16 +132,16 @@ impl<T: Theatre> Runner<T> {
                 .with_member_epoch(LEAVE);
             let (key, version) = HEARTBEAT;
             let request = Request::ShareGroupHeartbeat(request);
-            tickets.push(self.stage.ask(member.client, group.coordinator, key, version, request));
+            tickets.push(self.backend.send(member.client, group.coordinator, key, version, request));
         }
-        let until = self.stage.now() + self.stage.leeway();
+        let until = self.backend.now() + self.backend.tolerance();
         for ticket in tickets {
-            while self.stage.answer(ticket).is_none() && self.tick(until) {}
+            while self.backend.poll_response(ticket).is_none() && self.tick(until) {}
         }
     }
 
     /// Sends a heartbeat. Returns `true` if the response assigns partitions.
-    fn share_beat(&mut self, name: &str) -> Ended<bool> {
+    fn share_heartbeat(&mut self, name: &str) -> StepResult<bool> {
         let Some(member) = self.share.get(name) else { return Ok(false) };
         let (client, epoch) = (member.client, member.epoch);
         let request = ShareGroupHeartbeatRequest::default()
@@ -153,66 +153,66 @@ impl<T: Theatre> Runner<T> {
             );
         let group = member.group.clone();
         let coordinator = self.share_coordinator(client, &group)?;
-        let answer = self.share_ask(client, coordinator, HEARTBEAT, Request::ShareGroupHeartbeat(request))?;
-        let Some(ResponseKind::ShareGroupHeartbeat(answer)) = kind(&answer) else {
+        let response = self.share_request(client, coordinator, HEARTBEAT, Request::ShareGroupHeartbeat(request))?;
+        let Some(ResponseKind::ShareGroupHeartbeat(response)) = kind(&response) else {
             return Err("DISCONNECTED".to_owned());
         };
-        ended(answer.error_code)?;
+        check_error(response.error_code)?;
         let assigned =
-            answer.assignment.as_ref().is_some_and(|assignment| !assignment.topic_partitions.is_empty());
+            response.assignment.as_ref().is_some_and(|assignment| !assignment.topic_partitions.is_empty());
         if let Some(member) = self.share.get_mut(name) {
-            member.epoch = answer.member_epoch.max(JOIN);
+            member.epoch = response.member_epoch.max(JOIN);
         }
         Ok(assigned)
     }
 
-    fn share_coordinator(&mut self, client: u32, group: &str) -> Ended<NodeId> {
-        let until = self.stage.now() + Duration::from_secs(60);
+    fn share_coordinator(&mut self, client: u32, group: &str) -> StepResult<NodeId> {
+        let until = self.backend.now() + Duration::from_secs(60);
         loop {
             match self.coordinator_of(client, txn::find_coordinator(group, false)) {
                 Ok(coordinator) => return Ok(coordinator),
-                Err(error) if !error.is_retriable() || self.stage.now() >= until => {
+                Err(error) if !error.is_retriable() || self.backend.now() >= until => {
                     return Err(error.name().to_owned());
                 }
-                Err(_) => self.pass(PAUSE),
+                Err(_) => self.run_for(RETRY_INTERVAL),
             }
         }
     }
 
-    fn share_ask(
+    fn share_request(
         &mut self,
         client: u32,
         broker: NodeId,
         (key, version): (ApiKey, i16),
         request: Request,
-    ) -> Ended<Box<Response>> {
-        let ticket = self.stage.ask(client, broker, key, version, request);
-        match self.answer(ticket) {
-            Some(Answer::Response(answer)) => match ask::refusal(&answer) {
+    ) -> StepResult<Box<Response>> {
+        let ticket = self.backend.send(client, broker, key, version, request);
+        match self.await_response(ticket) {
+            Some(RequestOutcome::Response(response)) => match requests::authentication_error(&response) {
                 Some(error) => Err(error.name().to_owned()),
-                None => Ok(answer),
+                None => Ok(response),
             },
             _ => Err("DISCONNECTED".to_owned()),
         }
     }
 
     /// Returns the topic id and the partition's leader.
-    fn share_leader(&mut self, client: u32, partition: &TopicPartition) -> Ended<(Uuid, NodeId)> {
-        let (key, version) = ask::METADATA;
-        for broker in self.stage.brokers() {
-            let request = ask::metadata(&partition.topic, false);
-            let Ok(answer) = self.share_ask(client, broker, (key, version), request) else { continue };
-            let leader = ask::leader(&answer, partition.partition)?;
-            let Some(ResponseKind::Metadata(answer)) = kind(&answer) else { continue };
-            return Ok((answer.topics.first().map(|topic| topic.topic_id).unwrap_or_default(), leader));
+    fn share_leader(&mut self, client: u32, partition: &TopicPartition) -> StepResult<(Uuid, NodeId)> {
+        let (key, version) = requests::METADATA;
+        for broker in self.backend.brokers() {
+            let request = requests::metadata(&partition.topic, false);
+            let Ok(response) = self.share_request(client, broker, (key, version), request) else { continue };
+            let leader = requests::leader(&response, partition.partition)?;
+            let Some(ResponseKind::Metadata(response)) = kind(&response) else { continue };
+            return Ok((response.topics.first().map(|topic| topic.topic_id).unwrap_or_default(), leader));
         }
         Err("DISCONNECTED".to_owned())
     }
 
     /// Acquires records from a partition's leader. They stay locked until they are acknowledged or
     /// the lock expires.
-    fn share_poll(&mut self, name: &str, partition: &TopicPartition) -> Ended<()> {
-        self.share_beat(name)?;
+    fn share_poll(&mut self, name: &str, partition: &TopicPartition) -> StepResult<()> {
+        self.share_heartbeat(name)?;
         let Some(client) = self.share.get(name).map(|member| member.client) else { return Ok(()) };
         let (topic_id, leader) = self.share_leader(client, partition)?;
         let Some(member) = self.share.get_mut(name) else { return Ok(()) };
@@ -231,79 +231,79 @@ impl<T: Theatre> Runner<T> {
             .with_batch_size(500)
             .with_topics(vec![topic]);
         *session += 1;
-        let answer =
-            self.share_ask(client, leader, FETCH, Request::ShareFetch(request)).inspect_err(|_| {
+        let response =
+            self.share_request(client, leader, FETCH, Request::ShareFetch(request)).inspect_err(|_| {
                 // The share session ended with its connection.
                 if let Some(member) = self.share.get_mut(name) {
                     member.sessions.remove(&leader);
                 }
             })?;
-        let Some(ResponseKind::ShareFetch(answer)) = kind(&answer) else {
+        let Some(ResponseKind::ShareFetch(response)) = kind(&response) else {
             return Err("DISCONNECTED".to_owned());
         };
-        ended(answer.error_code)?;
-        let mut got = Vec::new();
-        for data in answer.responses.iter().flat_map(|topic| &topic.partitions) {
-            ended(data.error_code)?;
+        check_error(response.error_code)?;
+        let mut values = Vec::new();
+        for data in response.responses.iter().flat_map(|topic| &topic.partitions) {
+            check_error(data.error_code)?;
             let Some(member) = self.share.get_mut(name) else { continue };
             for (offset, value, deliveries) in acquired(data) {
-                got.push(value.clone());
-                member.held.insert((partition.clone(), offset), Held { value, deliveries, broker: leader });
+                values.push(value.clone());
+                member.acquired.insert((partition.clone(), offset), AcquiredRecord { value, deliveries, broker: leader });
             }
         }
-        let got = if got.is_empty() { "nothing".to_owned() } else { got.join(" ") };
-        self.told.push(format!("{name} acquires {got}"));
+        let values = if values.is_empty() { "nothing".to_owned() } else { values.join(" ") };
+        self.client_results.push(format!("{name} acquires {values}"));
         Ok(())
     }
 
     /// Acknowledges the named records, or all acquired records if none are named.
-    fn share_acknowledge(&mut self, name: &str, how: i8, records: &[String]) -> Ended<()> {
-        self.share_beat(name)?;
+    fn share_acknowledge(&mut self, name: &str, ack_type: i8, records: &[String]) -> StepResult<()> {
+        self.share_heartbeat(name)?;
         let Some(member) = self.share.get_mut(name) else { return Ok(()) };
         let client = member.client;
-        let meant = |held: &Held| records.is_empty() || records.contains(&held.value);
-        let said: Vec<_> = if how == RENEW {
-            let kept = member.held.iter().filter(|(_, held)| meant(held));
-            kept.map(|(place, held)| (place.clone(), held.clone())).collect()
+        let is_selected = |locked: &AcquiredRecord| records.is_empty() || records.contains(&locked.value);
+        let acknowledged: Vec<_> = if ack_type == RENEW {
+            let renewed = member.acquired.iter().filter(|(_, locked)| is_selected(locked));
+            renewed.map(|(position, locked)| (position.clone(), locked.clone())).collect()
         } else {
-            member.held.take_if(|_, held| meant(held)).collect()
+            member.acquired.take_if(|_, locked| is_selected(locked)).collect()
         };
-        let known = |record: &&String| !said.iter().any(|(_, held)| held.value == **record);
-        if let Some(unknown) = records.iter().find(known) {
+        let is_unknown = |record: &&String| !acknowledged.iter().any(|(_, locked)| locked.value == **record);
+        if let Some(unknown) = records.iter().find(is_unknown) {
             return Err(format!("{name} has not acquired {unknown}"));
         }
         let mut by_partition: SortedMap<(NodeId, TopicPartition), Vec<AcknowledgementBatch>> =
             SortedMap::new();
-        for ((partition, offset), held) in said {
+        for ((partition, offset), locked) in acknowledged {
             let batch = AcknowledgementBatch::default()
                 .with_first_offset(offset)
                 .with_last_offset(offset)
-                .with_acknowledge_types(vec![how]);
-            by_partition.entry((held.broker, partition)).or_default().push(batch);
+                .with_acknowledge_types(vec![ack_type]);
+            by_partition.entry((locked.broker, partition)).or_default().push(batch);
         }
         for ((broker, partition), batches) in by_partition {
             let (topic_id, _) = self.share_leader(client, &partition)?;
             let Some(member) = self.share.get_mut(name) else { continue };
             let session = member.sessions.entry(broker).or_insert(0);
-            let said = AcknowledgePartition::default()
+            let acknowledged = AcknowledgePartition::default()
                 .with_partition_index(partition.partition)
                 .with_acknowledgement_batches(batches);
-            let topic = AcknowledgeTopic::default().with_topic_id(topic_id).with_partitions(vec![said]);
+            let topic = AcknowledgeTopic::default().with_topic_id(topic_id).with_partitions(vec![acknowledged]);
             let request = ShareAcknowledgeRequest::default()
                 .with_group_id(Some(GroupId(text(&member.group))))
                 .with_member_id(Some(text(name)))
                 .with_share_session_epoch(*session)
-                .with_is_renew_ack(how == RENEW)
+                .with_is_renew_ack(ack_type == RENEW)
                 .with_topics(vec![topic]);
             *session += 1;
-            let api = if how == RENEW { KEEP } else { ACKNOWLEDGE };
-            let answer = self.share_ask(client, broker, api, Request::ShareAcknowledge(request))?;
-            let Some(ResponseKind::ShareAcknowledge(answer)) = kind(&answer) else {
+            let api = if ack_type == RENEW { RENEW_ACKNOWLEDGE } else { ACKNOWLEDGE };
+            let response = self.share_request(client, broker, api, Request::ShareAcknowledge(request))?;
+            let Some(ResponseKind::ShareAcknowledge(response)) = kind(&response) else {
                 return Err("DISCONNECTED".to_owned());
             };
-            ended(answer.error_code)?;
-            for data in answer.responses.iter().flat_map(|topic| &topic.partitions) {
-                ended(data.error_code)?;
+            check_error(response.error_code)?;
+            for data in response.responses.iter().flat_map(|topic| &topic.partitions) {
+                check_error(data.error_code)?;
             }
         }
         Ok(())
@@ -311,10 +311,10 @@ impl<T: Theatre> Runner<T> {
 
     /// Returns a member's acquired records of a partition in offset order, each with its delivery
     /// count.
-    pub(super) fn share_held(&self, name: &str, partition: &TopicPartition) -> Vec<(String, i16)> {
-        let held = self.share.get(name).map(|member| &member.held);
-        let of = held.into_iter().flatten().filter(|((at, _), _)| at == partition);
-        of.map(|(_, held)| (held.value.clone(), held.deliveries)).collect()
+    pub(super) fn share_acquired(&self, name: &str, partition: &TopicPartition) -> Vec<(String, i16)> {
+        let locked = self.share.get(name).map(|member| &member.acquired);
+        let of = locked.into_iter().flatten().filter(|((at, _), _)| at == partition);
+        of.map(|(_, locked)| (locked.value.clone(), locked.deliveries)).collect()
     }
 }
 
@@ -338,8 +338,8 @@ fn acquired(data: &PartitionData) -> Vec<(i64, String, i16)> {
     found
 }
 
-fn kind(answer: &Response) -> Option<&ResponseKind> {
-    if let Response::Other(kind) = answer { Some(kind) } else { None }
+fn kind(response: &Response) -> Option<&ResponseKind> {
+    if let Response::Other(kind) = response { Some(kind) } else { None }
 }
 
 fn text(text: &str) -> StrBytes {
@@ -347,7 +347,7 @@ fn text(text: &str) -> StrBytes {
 }
 
 /// Converts an error code to a result with the error's name.
-fn ended(code: i16) -> Ended<()> {
+fn check_error(code: i16) -> StepResult<()> {
     match ErrorCode::from_code(code) {
         Some(ErrorCode::None) => Ok(()),
         Some(error) => Err(error.name().to_owned()),

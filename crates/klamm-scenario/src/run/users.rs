@@ -8,23 +8,23 @@ use klamm_world::login::Credentials;
 
 use super::Runner;
 use crate::report::Failure;
-use crate::theatre::Theatre;
+use crate::backend::Backend;
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     /// Sets the name and credentials of the next client. Returns a failure if it cannot
     /// authenticate.
-    pub(super) fn introduce(&mut self, name: &str, login: Option<&Credentials>) -> Option<Failure> {
-        self.stage.name_client(self.next_client, name);
-        let admitted = self.stage.admit(self.next_client, login?.clone());
-        admitted.err().map(|why| {
-            Failure::new(format!("SASL authentication of {name}"), "supported by the cluster", why)
+    pub(super) fn register_client(&mut self, name: &str, credentials: Option<&Credentials>) -> Option<Failure> {
+        self.backend.set_client_id(self.next_client, name);
+        let registered = self.backend.set_credentials(self.next_client, credentials?.clone());
+        registered.err().map(|reason| {
+            Failure::new(format!("SASL authentication of {name}"), "supported by the cluster", reason)
         })
     }
 
     /// Sets or deletes a user's password for every SCRAM mechanism.
     pub(super) fn alter_user(&mut self, user: &str, password: Option<&str>) -> (String, Option<String>) {
         let user = StrBytes::from(user.to_owned());
-        let mut ended = Vec::new();
+        let mut outcomes = Vec::new();
         // A request may contain each user only once.
         for mechanism in ScramMechanism::ALL {
             let request = AlterUserScramCredentialsRequest::default();
@@ -37,16 +37,16 @@ impl<T: Theatre> Runner<T> {
                 ]),
             };
             let request = Request::AlterUserScramCredentials(request);
-            let brokers = self.stage.brokers();
-            ended.push(self.ask_admin(brokers, (ApiKey::AlterUserScramCredentials, 0, request)));
+            let brokers = self.backend.brokers();
+            outcomes.push(self.send_admin_to(brokers, (ApiKey::AlterUserScramCredentials, 0, request)));
         }
         // The user may have existed for only one mechanism.
         let missing = ErrorCode::ResourceNotFound.name();
-        if ended.iter().any(|(error, _)| error != missing) {
-            ended.retain(|(error, _)| error != missing);
+        if outcomes.iter().any(|(error, _)| error != missing) {
+            outcomes.retain(|(error, _)| error != missing);
         }
-        let none = |(error, _): &(String, _)| error == ErrorCode::None.name();
-        let worst = ended.iter().position(|ended| !none(ended)).unwrap_or(0);
-        ended.swap_remove(worst)
+        let is_ok = |(error, _): &(String, _)| error == ErrorCode::None.name();
+        let first_error = outcomes.iter().position(|outcomes| !is_ok(outcomes)).unwrap_or(0);
+        outcomes.swap_remove(first_error)
     }
 }

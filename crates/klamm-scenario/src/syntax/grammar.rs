@@ -18,11 +18,11 @@ pub use reference::reference;
 
 /// The definition of a keyword.
 #[derive(Debug)]
-pub struct Word {
+pub struct Keyword {
     /// The keyword as it is written.
     pub name: &'static str,
     /// The scope in which it may appear.
-    pub place: Place,
+    pub scope: Scope,
     /// The arguments, in order.
     pub args: &'static [Arg],
     /// The properties.
@@ -31,19 +31,19 @@ pub struct Word {
     /// name.
     pub configs: bool,
     /// The scope of its block, if it can have one.
-    pub block: Option<Place>,
+    pub block: Option<Scope>,
     /// The description, used in the reference and in API docs.
     pub doc: &'static str,
     /// An example line or block.
     pub example: &'static str,
 }
 
-impl Word {
+impl Keyword {
     /// Returns `true` if the keyword can be sent to a running cluster. This excludes those that
     /// define the cluster or select among runs.
     pub fn is_live(&self) -> bool {
-        match self.place {
-            Place::Head => matches!(self.name, "producer" | "consumer" | "share-consumer"),
+        match self.scope {
+            Scope::Head => matches!(self.name, "producer" | "consumer" | "share-consumer"),
             _ => !matches!(self.name, "profile" | "when"),
         }
     }
@@ -86,7 +86,7 @@ pub struct Prop {
 
 /// The scope in which a keyword may appear.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Place {
+pub enum Scope {
     /// In the header, before the first step.
     Head,
     /// Among the steps.
@@ -166,27 +166,27 @@ impl Kind {
 }
 
 /// Returns all keywords, in the order of the reference.
-pub fn words() -> impl Iterator<Item = &'static Word> {
-    setup::WORDS
+pub fn keywords() -> impl Iterator<Item = &'static Keyword> {
+    setup::KEYWORDS
         .iter()
-        .chain(users::WORDS)
-        .chain(steps::WORDS)
-        .chain(load::WORDS)
-        .chain(members::WORDS)
-        .chain(share::WORDS)
-        .chain(faults::WORDS)
-        .chain(expectations::WORDS)
+        .chain(users::KEYWORDS)
+        .chain(steps::KEYWORDS)
+        .chain(load::KEYWORDS)
+        .chain(members::KEYWORDS)
+        .chain(share::KEYWORDS)
+        .chain(faults::KEYWORDS)
+        .chain(expectations::KEYWORDS)
 }
 
 /// Looks up a keyword that is allowed in a scope.
-pub(crate) fn word(place: Place, name: &str) -> Option<&'static Word> {
-    words().find(|word| word.name == name && stands(word.place, place))
+pub(crate) fn keyword(scope: Scope, name: &str) -> Option<&'static Keyword> {
+    keywords().find(|keyword| keyword.name == name && is_allowed_in(keyword.scope, scope))
 }
 
 /// Returns `true` if a keyword of the first scope may appear in the second. The top level of a file
 /// contains both header lines and steps.
-pub(crate) fn stands(place: Place, at: Place) -> bool {
-    place == at || (place == Place::Head && at == Place::Step)
+pub(crate) fn is_allowed_in(scope: Scope, at: Scope) -> bool {
+    scope == at || (scope == Scope::Head && at == Scope::Step)
 }
 
 const fn arg(name: &'static str, kind: Kind) -> Arg {
@@ -210,9 +210,9 @@ const fn prop(name: &'static str, kind: Kind, doc: &'static str) -> Prop {
 }
 
 /// The defaults for a keyword's definition.
-const WORD: Word = Word {
+const DEFAULTS: Keyword = Keyword {
     name: "",
-    place: Place::Step,
+    scope: Scope::Step,
     args: &[],
     props: &[],
     configs: false,

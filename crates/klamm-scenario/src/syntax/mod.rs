@@ -5,20 +5,20 @@ mod hints;
 pub(crate) mod nearest;
 pub(crate) mod render;
 pub(crate) mod secrets;
-pub(crate) mod shape;
+pub(crate) mod validate;
 pub(crate) mod time;
 mod typed;
 
 pub use nearest::nearest;
 pub use secrets::has_secrets;
 pub use time::parse as time;
-pub use typed::typed;
+pub use typed::convert_durations;
 
 use kdl::{KdlDocument, KdlEntry, KdlNode, KdlValue};
 use klamm_sorted::SortedSet;
 use miette::SourceSpan;
 
-use crate::error::{Mistake, Mistakes};
+use crate::error::{ScenarioError, ScenarioErrors};
 use crate::line::{Line, Scenario, Span, Spanned, Value};
 
 /// Maximum size of a scenario, in bytes.
@@ -29,10 +29,10 @@ pub const MAX_LEN: usize = 1 << 20;
 /// # Errors
 ///
 /// Returns all syntax errors: invalid KDL, and unknown keywords, arguments or properties.
-pub fn parse(name: &str, text: &str) -> Result<Scenario, Mistakes> {
-    let wrong = |mistakes| Mistakes::new(name, text, mistakes);
+pub fn parse(name: &str, text: &str) -> Result<Scenario, ScenarioErrors> {
+    let to_errors = |diagnostics| ScenarioErrors::new(name, text, diagnostics);
     if text.len() > MAX_LEN {
-        return Err(wrong(vec![Mistake::new(
+        return Err(to_errors(vec![ScenarioError::new(
             "the scenario is too large",
             Span::default(),
             "the limit is 1 MiB",
@@ -40,43 +40,43 @@ pub fn parse(name: &str, text: &str) -> Result<Scenario, Mistakes> {
     }
     let scanned = time::scan(text);
     if let Some(at) = scanned.too_deep {
-        return Err(wrong(vec![Mistake::new(
+        return Err(to_errors(vec![ScenarioError::new(
             "blocks are nested too deeply",
             Span { start: at, len: 1 },
             "here",
         )]));
     }
     let document = KdlDocument::parse_v2(&scanned.text).map_err(|error| {
-        let told = error.diagnostics.into_iter().map(|diagnostic| kdl_mistake(diagnostic, text));
+        let parser_errors = error.diagnostics.into_iter().map(|kdl_diagnostic| kdl_error(kdl_diagnostic, text));
         let hints = hints::find(text);
         // Parser errors from the first hinted line on may be caused by that problem.
         let first = hints.iter().map(|hint| line_start(text, hint.span.start)).min().unwrap_or(usize::MAX);
-        let before = |mistake: &Mistake| mistake.span.start + mistake.span.len <= first;
-        wrong(told.filter(before).chain(hints).collect())
+        let before = |diagnostic: &ScenarioError| diagnostic.span.start + diagnostic.span.len <= first;
+        to_errors(parser_errors.filter(before).chain(hints).collect())
     })?;
     let reader = Reader { text, times: &scanned.times };
-    let mut mistakes = Vec::new();
-    let lines: Vec<_> = document.nodes().iter().map(|node| reader.line(node, &mut mistakes)).collect();
-    shape::check(&lines, &mut mistakes);
-    if mistakes.is_empty() { Ok(Scenario { lines }) } else { Err(wrong(mistakes)) }
+    let mut diagnostics = Vec::new();
+    let lines: Vec<_> = document.nodes().iter().map(|node| reader.line(node, &mut diagnostics)).collect();
+    validate::check(&lines, &mut diagnostics);
+    if diagnostics.is_empty() { Ok(Scenario { lines }) } else { Err(to_errors(diagnostics)) }
 }
 
-fn kdl_mistake(diagnostic: kdl::KdlDiagnostic, text: &str) -> Mistake {
-    let place = clip(span(diagnostic.span), text);
-    let found = text.get(place.start..place.start + place.len).unwrap_or_default().trim();
+fn kdl_error(kdl_diagnostic: kdl::KdlDiagnostic, text: &str) -> ScenarioError {
+    let location = clip(span(kdl_diagnostic.span), text);
+    let found = text.get(location.start..location.start + location.len).unwrap_or_default().trim();
     let number = found.trim_start_matches(['-', '+']);
     if number.starts_with(|c: char| c.is_ascii_digit()) && number.ends_with(|c: char| c.is_ascii_alphabetic())
     {
-        return Mistake::new(format!("`{found}` is not a valid number or duration"), place, "invalid value")
+        return ScenarioError::new(format!("`{found}` is not a valid number or duration"), location, "invalid value")
             .help(
                 "a duration is a non-negative number followed by ns, us, ms, s, m, h or d, such as 30s; \
              for a string, add quotes",
             );
     }
-    let message = diagnostic.message.unwrap_or_else(|| "invalid KDL".to_owned());
-    let mut mistake = Mistake::new(message, place, diagnostic.label.unwrap_or_else(|| "here".to_owned()));
-    mistake.help = diagnostic.help;
-    mistake
+    let message = kdl_diagnostic.message.unwrap_or_else(|| "invalid KDL".to_owned());
+    let mut diagnostic = ScenarioError::new(message, location, kdl_diagnostic.label.unwrap_or_else(|| "here".to_owned()));
+    diagnostic.help = kdl_diagnostic.help;
+    diagnostic
 }
 
 /// Returns the offset of the start of the line that contains `at`.
@@ -90,15 +90,15 @@ const fn span(span: SourceSpan) -> Span {
 
 /// Clamps a span to the source and to character boundaries.
 fn clip(span: Span, text: &str) -> Span {
-    let border = |mut at: usize| {
+    let boundary = |mut at: usize| {
         at = at.min(text.len());
         while !text.is_char_boundary(at) {
             at -= 1;
         }
         at
     };
-    let start = border(span.start);
-    Span { start, len: border(span.start.saturating_add(span.len)).saturating_sub(start) }
+    let start = boundary(span.start);
+    Span { start, len: boundary(span.start.saturating_add(span.len)).saturating_sub(start) }
 }
 
 struct Reader<'a> {
@@ -107,7 +107,7 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    fn line(&self, node: &KdlNode, mistakes: &mut Vec<Mistake>) -> Line {
+    fn line(&self, node: &KdlNode, diagnostics: &mut Vec<ScenarioError>) -> Line {
         let at = self.trimmed(clip(span(node.name().span()), self.text));
         let quoted = self.text[at.start..].starts_with(['"', '#']);
         let alone = node.entries().is_empty() && node.children().is_none();
@@ -121,17 +121,17 @@ impl Reader<'_> {
         };
         line.span = at;
         if let Some(ty) = node.ty() {
-            mistakes.push(Mistake::new(
+            diagnostics.push(ScenarioError::new(
                 "type annotations are not supported",
                 clip(span(ty.span()), self.text),
                 "remove this",
             ));
         }
         for entry in node.entries() {
-            let Some(value) = self.value(entry, mistakes) else { continue };
+            let Some(value) = self.value(entry, diagnostics) else { continue };
             match entry.name() {
                 Some(name) if line.props.iter().any(|(other, _)| other == name.value()) => {
-                    mistakes.push(Mistake::new(
+                    diagnostics.push(ScenarioError::new(
                         format!("`{}` is specified more than once", name.value()),
                         value.span,
                         "duplicate property",
@@ -142,11 +142,11 @@ impl Reader<'_> {
             }
         }
         let children = node.children().map(KdlDocument::nodes).unwrap_or_default();
-        line.block = children.iter().map(|child| self.line(child, mistakes)).collect();
+        line.block = children.iter().map(|child| self.line(child, diagnostics)).collect();
         line
     }
 
-    fn value(&self, entry: &KdlEntry, mistakes: &mut Vec<Mistake>) -> Option<Spanned> {
+    fn value(&self, entry: &KdlEntry, diagnostics: &mut Vec<ScenarioError>) -> Option<Spanned> {
         let span = self.trimmed(clip(span(entry.span()), self.text));
         let value = match entry.value() {
             KdlValue::String(text) if text.starts_with('_') => {
@@ -156,7 +156,7 @@ impl Reader<'_> {
             KdlValue::Integer(number) => match i64::try_from(*number) {
                 Ok(number) => Value::Int(number),
                 Err(_) => {
-                    mistakes.push(Mistake::new(
+                    diagnostics.push(ScenarioError::new(
                         "the number is too large",
                         span,
                         "the maximum is 9223372036854775807",
@@ -167,7 +167,7 @@ impl Reader<'_> {
             KdlValue::Float(number) => Value::Real(*number),
             KdlValue::Bool(flag) => Value::Flag(*flag),
             KdlValue::Null => {
-                mistakes.push(Mistake::new("#null is not supported", span, "use `none`, or omit the value"));
+                diagnostics.push(ScenarioError::new("#null is not supported", span, "use `none`, or omit the value"));
                 return None;
             }
         };

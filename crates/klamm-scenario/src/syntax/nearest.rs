@@ -1,18 +1,18 @@
 //! Spelling suggestions.
 
 /// Returns the known name with the smallest edit distance, if that distance is small enough.
-pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let tolerated = (word.chars().count() / 3).max(2);
+pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let max_distance = (name.chars().count() / 3).max(2);
     known
         .into_iter()
-        .map(|known| (edits(word, known), known))
+        .map(|known| (edit_distance(name, known), known))
         .min()
-        .filter(|(distance, known)| *distance <= tolerated && *distance < known.chars().count())
+        .filter(|(distance, known)| *distance <= max_distance && *distance < known.chars().count())
         .map(|(_, known)| known)
 }
 
 /// Returns the Levenshtein distance.
-fn edits(a: &str, b: &str) -> usize {
+fn edit_distance(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
     let mut row: Vec<usize> = (0..=b.len()).collect();
     for (i, x) in a.chars().enumerate() {

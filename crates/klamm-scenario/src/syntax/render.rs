@@ -18,17 +18,17 @@ impl Scenario {
 
 impl Line {
     /// Like [`Line::head`], but with secrets redacted for reports.
-    pub(crate) fn shown(&self) -> String {
+    pub(crate) fn redacted(&self) -> String {
         let mut line = Self { block: Vec::new(), ..self.clone() };
         for (_, value) in line.props.iter_mut().filter(|(name, _)| secrets::is_secret(name)) {
-            value.value = Value::Text(secrets::HIDDEN.to_owned());
+            value.value = Value::Text(secrets::REDACTED.to_owned());
         }
         line.head()
     }
 
     /// Serializes the line without its block.
     pub fn head(&self) -> String {
-        let mut out = text(&self.word);
+        let mut out = text(&self.keyword);
         for arg in &self.args {
             let _ = write!(out, " {}", arg.value);
         }

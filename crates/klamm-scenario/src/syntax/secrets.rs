@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 
 /// The placeholder for a secret.
-pub(crate) const HIDDEN: &str = "…";
+pub(crate) const REDACTED: &str = "…";
 
 /// The delimiter of a multi-line string.
-const LINES: &str = "\"\"\"";
+const MULTILINE_QUOTES: &str = "\"\"\"";
 
 /// Returns `true` if the property's value is a secret.
 pub(crate) fn is_secret(name: &str) -> bool {
@@ -15,12 +15,12 @@ pub(crate) fn is_secret(name: &str) -> bool {
 
 /// Returns `true` if the source contains a secret.
 pub fn has_secrets(text: &str) -> bool {
-    matches!(hide(text), Cow::Owned(_))
+    matches!(redact(text), Cow::Owned(_))
 }
 
 /// Replaces each byte of every secret with `*`, so that all offsets stay valid.
-pub(crate) fn hide(text: &str) -> Cow<'_, str> {
-    let mut hidden = Cow::Borrowed(text);
+pub(crate) fn redact(text: &str) -> Cow<'_, str> {
+    let mut redacted = Cow::Borrowed(text);
     let mut from = 0;
     while let Some(found) = text[from..].find('=') {
         let equals = from + found;
@@ -30,17 +30,17 @@ pub(crate) fn hide(text: &str) -> Cow<'_, str> {
             continue;
         }
         let begin = from + text[from..].len() - text[from..].trim_start_matches([' ', '\t']).len();
-        let end = begin + value(&text[begin..]);
-        hidden.to_mut().replace_range(begin..end, &stars(&text[begin..end]));
+        let end = begin + value_len(&text[begin..]);
+        redacted.to_mut().replace_range(begin..end, &stars(&text[begin..end]));
         from = end;
     }
-    hidden
+    redacted
 }
 
 /// Returns the length of the value at the start of `text`.
-fn value(text: &str) -> usize {
-    if let Some(lines) = text.strip_prefix(LINES) {
-        return lines.find(LINES).map_or(text.len(), |end| end + 2 * LINES.len());
+fn value_len(text: &str) -> usize {
+    if let Some(lines) = text.strip_prefix(MULTILINE_QUOTES) {
+        return lines.find(MULTILINE_QUOTES).map_or(text.len(), |end| end + 2 * MULTILINE_QUOTES.len());
     }
     let Some(quoted) = text.trim_start_matches('#').strip_prefix('"') else {
         return text.find([' ', '\t', '\r', '\n', ';', '}']).unwrap_or(text.len());
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn secrets_are_hidden_and_nothing_moves() {
+    fn secrets_are_redacted_without_changing_offsets() {
         for (text, shown) in [
             ("user alice password=secret\ntopic t", "user alice password=******\ntopic t"),
             ("user a password = \"se \\\" cret\" x=1", "user a password = ************ x=1"),
@@ -74,7 +74,7 @@ mod tests {
             ("user a password=\"\"\"\na\n\"\"\" x=1", "user a password=***\n*\n*** x=1"),
             ("user a password=", "user a password="),
         ] {
-            assert_eq!(hide(text), shown);
+            assert_eq!(redact(text), shown);
             assert_eq!(shown.len(), text.len());
             assert!(has_secrets(text));
         }

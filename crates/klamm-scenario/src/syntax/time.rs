@@ -177,7 +177,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_and_shows_times() {
+    fn durations_are_parsed_and_formatted() {
         for (text, nanos) in [
             ("30s", 30_000_000_000),
             ("250ms", 250_000_000),
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn leaves_strings_and_comments_alone() {
+    fn scan_skips_strings_and_comments() {
         let scanned = scan("a 3s b=4ms \"5s\" #\"6s\"# // 7s\n/* 8s */ 9 t-3s \"\"\"\n1s\n\"\"\" 2s");
         assert_eq!(scanned.text, "a _s b=_ms \"5s\" #\"6s\"# // 7s\n/* 8s */ 9 t-3s \"\"\"\n1s\n\"\"\" _s");
     }

@@ -1,40 +1,40 @@
 //! Converts lines built by a client in another language, which passes durations as strings.
 
-use super::grammar::{self, Count, Kind, Place, Word};
+use super::grammar::{self, Count, Kind, Scope, Keyword};
 use super::time;
 use crate::line::{Line, Value};
 
 /// Parses strings as durations wherever the grammar expects a duration.
-pub fn typed(mut lines: Vec<Line>) -> Vec<Line> {
-    type_block(&mut lines, Place::Step);
+pub fn convert_durations(mut lines: Vec<Line>) -> Vec<Line> {
+    convert_block(&mut lines, Scope::Step);
     lines
 }
 
-fn type_block(lines: &mut [Line], place: Place) {
+fn convert_block(lines: &mut [Line], scope: Scope) {
     for line in lines {
         // Unknown keywords are rejected later, by validation.
-        let Some(word) = grammar::word(place, &line.word) else { continue };
+        let Some(keyword) = grammar::keyword(scope, &line.keyword) else { continue };
         for at in 0..line.args.len() {
-            type_value(argument(word, at), &mut line.args[at].value);
+            convert_value(argument(keyword, at), &mut line.args[at].value);
         }
         for (name, value) in &mut line.props {
-            let prop = word.props.iter().find(|prop| prop.name == name);
-            type_value(prop.map(|prop| prop.kind), &mut value.value);
+            let prop = keyword.props.iter().find(|prop| prop.name == name);
+            convert_value(prop.map(|prop| prop.kind), &mut value.value);
         }
-        if let Some(inner) = word.block {
-            type_block(&mut line.block, inner);
+        if let Some(inner) = keyword.block {
+            convert_block(&mut line.block, inner);
         }
     }
 }
 
 /// Returns the type of the argument at an index. No keyword has a duration after a variadic
 /// argument.
-fn argument(word: &Word, at: usize) -> Option<Kind> {
-    let arg = word.args.get(at).or_else(|| word.args.last())?;
-    (at < word.args.len() || matches!(arg.count, Count::Some | Count::Any)).then_some(arg.kind)
+fn argument(keyword: &Keyword, at: usize) -> Option<Kind> {
+    let arg = keyword.args.get(at).or_else(|| keyword.args.last())?;
+    (at < keyword.args.len() || matches!(arg.count, Count::Some | Count::Any)).then_some(arg.kind)
 }
 
-fn type_value(kind: Option<Kind>, value: &mut Value) {
+fn convert_value(kind: Option<Kind>, value: &mut Value) {
     if let (Some(Kind::Time | Kind::Moment), Value::Text(text)) = (kind, &value)
         && let Some(time) = time::parse(text)
     {

@@ -11,7 +11,7 @@ use klamm_scenario::report::text::{Style, render};
 use klamm_scenario::{Options, run};
 use klamm_sorted::SortedMap;
 
-const MARK: &str = "<!-- scenario ";
+const MARKER: &str = "<!-- scenario ";
 const END: &str = "<!-- end -->\n";
 
 fn root() -> PathBuf {
@@ -31,7 +31,7 @@ impl Outputs {
         let reports = self.0.entry(file.to_owned()).or_insert_with(|| {
             let text = read(&root().join("scenarios").join(file));
             let reports = run(file, &text, Options::default());
-            let reports = reports.unwrap_or_else(|mistakes| panic!("{}", mistakes.render(false)));
+            let reports = reports.unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)));
             reports.iter().map(|report| (report.name(), render(report, Style::default()))).collect()
         });
         let names: Vec<_> = reports.iter().map(|(name, _)| name.clone()).collect();
@@ -41,21 +41,21 @@ impl Outputs {
 }
 
 /// Returns the value of `name="…"` in a marker.
-fn attribute<'a>(mark: &'a str, name: &str) -> Option<&'a str> {
-    let (_, rest) = mark.split_once(&format!(" {name}=\""))?;
+fn attribute<'a>(marker: &'a str, name: &str) -> Option<&'a str> {
+    let (_, rest) = marker.split_once(&format!(" {name}=\""))?;
     rest.split_once('"').map(|(value, _)| value)
 }
 
 /// Returns the excerpt that a marker selects.
-fn excerpt(mark: &str, outputs: &mut Outputs) -> String {
-    let file = mark.split_whitespace().next().unwrap_or_default();
-    let lines: Vec<_> = outputs.of(file, attribute(mark, "run")).lines().collect();
+fn excerpt(marker: &str, outputs: &mut Outputs) -> String {
+    let file = marker.split_whitespace().next().unwrap_or_default();
+    let lines: Vec<_> = outputs.of(file, attribute(marker, "run")).lines().collect();
     let find = |text: &str, after: usize| {
         let found = lines.iter().skip(after).position(|line| line.contains(text)).map(|at| at + after);
         found.unwrap_or_else(|| panic!("the output of {file} has no line with {text:?}"))
     };
-    let from = attribute(mark, "from").map_or(0, |text| find(text, 0));
-    let to = attribute(mark, "to").map_or(lines.len() - 1, |text| find(text, from + 1));
+    let from = attribute(marker, "from").map_or(0, |text| find(text, 0));
+    let to = attribute(marker, "to").map_or(lines.len() - 1, |text| find(text, from + 1));
     let shown = &lines[from..to];
     let indent = |line: &&&str| line.len() - line.trim_start().len();
     let common =
@@ -65,20 +65,20 @@ fn excerpt(mark: &str, outputs: &mut Outputs) -> String {
 }
 
 /// Returns the page with up-to-date excerpts.
-fn renewed(page: &str, outputs: &mut Outputs) -> String {
-    let mut renewed = String::new();
+fn regenerated(page: &str, outputs: &mut Outputs) -> String {
+    let mut regenerated = String::new();
     let mut rest = page;
-    while let Some((before, after)) = rest.split_once(MARK) {
-        let (mark, after) = after.split_once(" -->\n").expect("a marker ends at the end of its line");
+    while let Some((before, after)) = rest.split_once(MARKER) {
+        let (marker, after) = after.split_once(" -->\n").expect("a marker ends at the end of its line");
         let after = if after.trim_start().starts_with("```text") {
             after.split_once(END).expect("an excerpt is followed by an end marker").1
         } else {
             after
         };
-        renewed.push_str(&format!("{before}{MARK}{mark} -->\n\n{}{END}", excerpt(mark, outputs)));
+        regenerated.push_str(&format!("{before}{MARKER}{marker} -->\n\n{}{END}", excerpt(marker, outputs)));
         rest = after;
     }
-    renewed + rest
+    regenerated + rest
 }
 
 /// To regenerate the pages: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-scenario concepts`.
@@ -87,7 +87,7 @@ fn renewed(page: &str, outputs: &mut Outputs) -> String {
     clippy::disallowed_methods,
     reason = "the test checks files in the repository, and rewrites them on request"
 )]
-fn the_pages_show_what_the_scenarios_print() {
+fn concept_pages_match_scenario_output() {
     let mut outputs = Outputs::default();
     let mut shown = 0;
     let mut pages: Vec<_> =
@@ -95,8 +95,8 @@ fn the_pages_show_what_the_scenarios_print() {
     pages.sort();
     for path in pages {
         let page = read(&path);
-        let expected = renewed(&page, &mut outputs);
-        shown += expected.matches(MARK).count();
+        let expected = regenerated(&page, &mut outputs);
+        shown += expected.matches(MARKER).count();
         if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
             crate::replace(&path, &expected);
         } else {

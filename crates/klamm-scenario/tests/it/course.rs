@@ -6,23 +6,23 @@ use std::path::PathBuf;
 use klamm_scenario::{Options, run};
 
 const MARK: &str = "<!-- task -->\n";
-const HERE: &str = "// Your steps go here.\n";
+const PLACEHOLDER: &str = "// Your steps go here.\n";
 
 /// Returns the chapters, in order.
 fn chapters() -> Vec<PathBuf> {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/concepts");
     let contents = std::fs::read_to_string(folder.join("README.md")).unwrap();
-    let rows = contents.lines().filter(|line| line.starts_with(|first: char| first.is_ascii_digit()));
-    rows.map(|row| folder.join(row.split(['(', ')']).nth(1).unwrap())).collect()
+    let lines = contents.lines().filter(|line| line.starts_with(|first: char| first.is_ascii_digit()));
+    lines.map(|item| folder.join(item.split(['(', ')']).nth(1).unwrap())).collect()
 }
 
-fn holds(text: &str) -> bool {
+fn passes(text: &str) -> bool {
     let reports = run("mine.kdl", text, Options::default());
-    reports.unwrap_or_else(|mistakes| panic!("{}", mistakes.render(false))).iter().all(|report| report.held())
+    reports.unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false))).iter().all(|report| report.passed())
 }
 
 #[test]
-fn each_task_fails_until_it_is_done() {
+fn each_task_fails_until_solved() {
     let chapters = chapters();
     assert_eq!(chapters.len(), 14);
     for path in chapters {
@@ -31,9 +31,9 @@ fn each_task_fails_until_it_is_done() {
         let (_, task) = page.split_once(MARK).unwrap_or_else(|| panic!("{name} has no task"));
         let mut texts =
             task.split("```kdl\n").skip(1).map(|text| text.split("```").next().unwrap_or_default());
-        let (text, way) = (texts.next().unwrap(), texts.next().unwrap());
-        assert!(text.contains(HERE), "{name} has no placeholder for the steps");
-        assert!(!holds(text), "{name}: the task passes without a solution");
-        assert!(holds(&text.replace(HERE, way)), "{name}: the solution does not pass");
+        let (text, solution) = (texts.next().unwrap(), texts.next().unwrap());
+        assert!(text.contains(PLACEHOLDER), "{name} has no placeholder for the steps");
+        assert!(!passes(text), "{name}: the task passes without a solution");
+        assert!(passes(&text.replace(PLACEHOLDER, solution)), "{name}: the solution does not pass");
     }
 }

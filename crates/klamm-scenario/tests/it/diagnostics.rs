@@ -2,13 +2,13 @@
 
 use klamm_scenario::check;
 
-fn told(text: &str) -> String {
+fn rendered(text: &str) -> String {
     check("wrong.kdl", text).expect_err("the scenario is invalid").render(false)
 }
 
 #[test]
-fn an_unknown_word_suggests_the_nearest() {
-    insta::assert_snapshot!(told("scenario \"A\" title=\"a\"\ncrahs 1\n"), @r#"
+fn unknown_step_suggests_closest_keyword() {
+    insta::assert_snapshot!(rendered("scenario \"A\" title=\"a\"\ncrahs 1\n"), @r#"
       × unknown step `crahs`
        ╭─[wrong.kdl:2:1]
      1 │ scenario "A" title="a"
@@ -21,8 +21,8 @@ fn an_unknown_word_suggests_the_nearest() {
 }
 
 #[test]
-fn a_fault_that_cannot_be_is_found_before_anything_runs() {
-    insta::assert_snapshot!(told("scenario \"A\" title=\"a\"\ncrash 1\ncrash 1\n"), @r#"
+fn impossible_fault_is_rejected_before_running() {
+    insta::assert_snapshot!(rendered("scenario \"A\" title=\"a\"\ncrash 1\ncrash 1\n"), @r#"
       × node 1 is already down
        ╭─[wrong.kdl:3:7]
      2 │ crash 1
@@ -35,21 +35,21 @@ fn a_fault_that_cannot_be_is_found_before_anything_runs() {
 }
 
 #[test]
-fn what_is_no_kdl_is_pointed_at() {
-    let told = told("scenario \"A\" title=\n");
-    assert!(told.contains("wrong.kdl:1:"), "{told}");
+fn kdl_syntax_error_has_location() {
+    let rendered = rendered("scenario \"A\" title=\n");
+    assert!(rendered.contains("wrong.kdl:1:"), "{rendered}");
 }
 
 /// Returns the message and line number of the first error in a scenario with these lines.
-fn first(lines: &str) -> (String, usize) {
+fn first_error(lines: &str) -> (String, usize) {
     let text = format!("scenario \"A\" title=\"a\"\n{lines}\n");
-    let mistakes = check("wrong.kdl", &text).expect_err(lines);
-    let mistake = mistakes.iter().next().expect("the scenario is invalid");
-    (mistake.message.clone(), 1 + text[..mistake.span.start].matches('\n').count())
+    let diagnostics = check("wrong.kdl", &text).expect_err(lines);
+    let diagnostic = diagnostics.iter().next().expect("the scenario is invalid");
+    (diagnostic.message.clone(), 1 + text[..diagnostic.span.start].matches('\n').count())
 }
 
 #[test]
-fn what_no_cluster_can_be_is_found_before_anything_runs() {
+fn invalid_cluster_definition_is_rejected_before_running() {
     for (lines, message, line) in [
         ("cluster controllers=2\ncrash 1", "a cluster must have 1 or 3 controllers", 2),
         ("config min.insync.replica=2\ncrash 1", "did you mean min.insync.replicas", 2),
@@ -61,8 +61,8 @@ fn what_no_cluster_can_be_is_found_before_anything_runs() {
         ("wrong-certificate 1 other-host", "the clients in a scenario file do not use TLS", 2),
         ("alter-config unclean.leader.election.enabled=#true", "a broker has no configuration key", 2),
     ] {
-        let (told, at) = first(lines);
-        assert!(told.contains(message), "{lines}: {told}");
+        let (rendered, at) = first_error(lines);
+        assert!(rendered.contains(message), "{lines}: {rendered}");
         assert_eq!(at, line, "{lines}");
     }
     // A step that expects the error is valid.
@@ -71,90 +71,90 @@ fn what_no_cluster_can_be_is_found_before_anything_runs() {
 }
 
 #[test]
-fn a_group_has_a_member_and_a_state_of_kafkas() {
+fn unknown_group_and_group_state_are_rejected() {
     let head = "topic t\nconsumer c group=orders\n";
-    let (told, at) = first(&format!("{head}expect {{ group order state=Stable; }}"));
-    assert_eq!((told.as_str(), at), ("no consumer is in group `order`", 4));
-    assert_eq!(first("topic t\nforce-rebalance g").0, "no consumer is in group `g`");
+    let (rendered, at) = first_error(&format!("{head}expect {{ group order state=Stable; }}"));
+    assert_eq!((rendered.as_str(), at), ("no consumer is in group `order`", 4));
+    assert_eq!(first_error("topic t\nforce-rebalance g").0, "no consumer is in group `g`");
     assert_eq!(
-        first(&format!("{head}expect {{ group orders state=Stabel; }}")).0,
+        first_error(&format!("{head}expect {{ group orders state=Stabel; }}")).0,
         "unknown group state `Stabel`"
     );
 }
 
 #[test]
-fn a_members_protocol_has_its_own_settings() {
-    let wrong = |consumer: &str| first(&format!("topic t\nconsumer c group=g {consumer}")).0;
-    assert_eq!(wrong("protocol=modern"), "unknown group protocol `modern`");
+fn invalid_consumer_and_producer_settings_are_rejected() {
+    let error_for = |consumer: &str| first_error(&format!("topic t\nconsumer c group=g {consumer}")).0;
+    assert_eq!(error_for("protocol=modern"), "unknown group protocol `modern`");
     assert_eq!(
-        wrong("protocol=consumer heartbeat=1s"),
+        error_for("protocol=consumer heartbeat=1s"),
         "with the consumer protocol, `heartbeat` is set by the coordinator"
     );
     assert_eq!(
-        wrong("protocol=consumer assignor=cooperative-sticky"),
+        error_for("protocol=consumer assignor=cooperative-sticky"),
         "unknown assignor `cooperative-sticky`"
     );
-    assert_eq!(wrong("assignor=uniform"), "unknown assignor `uniform`");
+    assert_eq!(error_for("assignor=uniform"), "unknown assignor `uniform`");
     let member = "topic t\nconsumer m group=g\n";
-    assert_eq!(first(&format!("{member}commit m t-0 generation=1")).0, "this commit requires an offset");
+    assert_eq!(first_error(&format!("{member}commit m t-0 generation=1")).0, "this commit requires an offset");
     let share = "topic t\nshare-consumer s group=g\n";
-    assert_eq!(first("topic t\nshare-consumer s").0, "a share consumer requires a group");
-    assert_eq!(first(&format!("{share}share-poll r")).0, "unknown share consumer `r`");
-    assert_eq!(first(&format!("{share}acknowledge s accepted")).0, "unknown acknowledgement type `accepted`");
-    assert_eq!(first("topic t\nproducer p\nwrite-epoch p 3").0, "`p` is not a transactional producer");
+    assert_eq!(first_error("topic t\nshare-consumer s").0, "a share consumer requires a group");
+    assert_eq!(first_error(&format!("{share}share-poll r")).0, "unknown share consumer `r`");
+    assert_eq!(first_error(&format!("{share}acknowledge s accepted")).0, "unknown acknowledgement type `accepted`");
+    assert_eq!(first_error("topic t\nproducer p\nwrite-epoch p 3").0, "`p` is not a transactional producer");
 }
 
 #[test]
-fn time_does_not_go_back() {
-    let (told, at) = first("advance 3s\nat 5s {\n  advance 1s\n}\nat 5500ms {\n  crash 1\n}");
-    assert_eq!((told.as_str(), at), ("at least 6s has already elapsed at this point", 6));
-    assert!(first("advance -5s").0.contains("`-5s` is not a valid number or duration"));
-    assert!(first("advance 99999999999999h").0.contains("not a valid number or duration"));
+fn past_times_and_invalid_durations_are_rejected() {
+    let (rendered, at) = first_error("advance 3s\nat 5s {\n  advance 1s\n}\nat 5500ms {\n  crash 1\n}");
+    assert_eq!((rendered.as_str(), at), ("at least 6s has already elapsed at this point", 6));
+    assert!(first_error("advance -5s").0.contains("`-5s` is not a valid number or duration"));
+    assert!(first_error("advance 99999999999999h").0.contains("not a valid number or duration"));
 }
 
 #[test]
-fn a_range_of_records_names_some() {
+fn record_range_must_be_ascending_and_bounded() {
     let head = "topic t\nproducer p\n";
-    assert_eq!(first(&format!("{head}send p r9..r0")), ("the range `r9..r0` is reversed".to_owned(), 4));
-    assert!(first(&format!("{head}send p r0..r999999999")).0.contains("at most 100000"));
+    assert_eq!(first_error(&format!("{head}send p r9..r0")), ("the range `r9..r0` is reversed".to_owned(), 4));
+    assert!(first_error(&format!("{head}send p r0..r999999999")).0.contains("at most 100000"));
     // `send` and `await` expand a range to the same records.
     check("right.kdl", &format!("scenario \"A\"\n{head}send p r0..r9\nawait p r0..r9 error=NONE\n"))
         .expect("the scenario is valid");
 }
 
 #[test]
-fn lines_without_end_are_not_shown() {
-    let told = told(&format!("scenario \"A\"\nnote \"{}\"\n  crahs 1\n", "x".repeat(5_000)));
-    assert!(told.contains("wrong.kdl:3:3: unknown step `crahs`"), "{told}");
-    assert!(told.contains("did you mean `crash`?") && told.len() < 500, "{told}");
+fn very_long_source_lines_are_not_shown() {
+    let rendered = rendered(&format!("scenario \"A\"\nnote \"{}\"\n  crahs 1\n", "x".repeat(5_000)));
+    assert!(rendered.contains("wrong.kdl:3:3: unknown step `crahs`"), "{rendered}");
+    assert!(rendered.contains("did you mean `crash`?") && rendered.len() < 500, "{rendered}");
 }
 
 #[test]
-fn what_people_write_who_know_another_language_is_told_in_this_one() {
-    let told = |line: &str| {
+fn habits_from_other_languages_get_hints() {
+    let rendered = |line: &str| {
         let text = format!("scenario \"A\"\ntopic t\n{line}\n");
-        let mistakes = check("wrong.kdl", &text).expect_err(line);
-        assert_eq!(mistakes.iter().len(), 1, "{line}: {}", mistakes.render(false));
-        let mistake = mistakes.iter().next().unwrap();
-        assert_eq!(1 + text[..mistake.span.start].matches('\n').count(), 3, "{line}");
-        mistake.help.clone().unwrap_or_default()
+        let diagnostics = check("wrong.kdl", &text).expect_err(line);
+        assert_eq!(diagnostics.iter().len(), 1, "{line}: {}", diagnostics.render(false));
+        let diagnostic = diagnostics.iter().next().unwrap();
+        assert_eq!(1 + text[..diagnostic.span.start].matches('\n').count(), 3, "{line}");
+        diagnostic.help.clone().unwrap_or_default()
     };
-    assert_eq!(told("expect { partition isr=1,2,3; }"), "use `isr=\"1,2,3\"`");
+    assert_eq!(rendered("expect { partition isr=1,2,3; }"), "use `isr=\"1,2,3\"`");
     for list in ["[1,2,3]", "[1, 2, 3]", "[\"1\", \"2\", \"3\"]"] {
-        assert_eq!(told(&format!("expect {{ partition isr={list}; }}")), "use `isr=\"1,2,3\"`", "{list}");
+        assert_eq!(rendered(&format!("expect {{ partition isr={list}; }}")), "use `isr=\"1,2,3\"`", "{list}");
     }
-    assert_eq!(told("expect { broker 1 up=false; }"), "use `up=#false`");
-    assert_eq!(told("# the leader dies, and nobody's \"quote\" ends"), "comments start with //");
-    assert!(told("kill 1").starts_with("use `crash 1`"));
-    assert!(told("sleep 5s").starts_with("use `advance 5s`"));
+    assert_eq!(rendered("expect { broker 1 up=false; }"), "use `up=#false`");
+    assert_eq!(rendered("# the leader dies, and nobody's \"quote\" ends"), "comments start with //");
+    assert!(rendered("kill 1").starts_with("use `crash 1`"));
+    assert!(rendered("sleep 5s").starts_with("use `advance 5s`"));
     // The same text is allowed in comments and strings.
     check("right.kdl", "scenario \"A\"\n// # isr=1,2,3\nnote #\"up=false\"# \"# kill\"\n")
         .expect("the scenario is valid");
 }
 
 #[test]
-fn an_event_of_the_trace_has_a_name_of_its_kind() {
-    insta::assert_snapshot!(told("scenario \"A\" title=\"a\"\nexpect { never LogTruncatd; }\n"), @r#"
+fn unknown_trace_event_kind_is_rejected() {
+    insta::assert_snapshot!(rendered("scenario \"A\" title=\"a\"\nexpect { never LogTruncatd; }\n"), @r#"
       × unknown trace event `LogTruncatd`
        ╭─[wrong.kdl:2:16]
      1 │ scenario "A" title="a"
@@ -164,9 +164,9 @@ fn an_event_of_the_trace_has_a_name_of_its_kind() {
        ╰────
       help: did you mean `LogTruncated`?
     "#);
-    let expect = |line: &str| first(&format!("topic t\nexpect {{ {line}; }}"));
-    let (told, at) = expect("happened \"high watermark 0 -> 1\"");
-    assert_eq!((told.as_str(), at), ("unknown trace event `high watermark 0 -> 1`", 3));
+    let expect = |line: &str| first_error(&format!("topic t\nexpect {{ {line}; }}"));
+    let (rendered, at) = expect("happened \"high watermark 0 -> 1\"");
+    assert_eq!((rendered.as_str(), at), ("unknown trace event `high watermark 0 -> 1`", 3));
     assert_eq!(expect("happened LogTruncated of=u-0").0, "unknown topic `u`");
     assert_eq!(expect("happened-before Appended \"0 -> 1\"").0, "`happened-before` takes exactly two events");
     assert_eq!(
@@ -181,7 +181,7 @@ fn an_event_of_the_trace_has_a_name_of_its_kind() {
 }
 
 #[test]
-fn what_cannot_be_at_its_place_is_found_before_anything_runs() {
+fn step_that_is_impossible_at_its_position_is_rejected() {
     let head = "topic t replicas=\"1,2\"\nconsumer c group=g\n";
     for (lines, message, line) in [
         ("move-leader t-0 3", "broker 3 has no replica of t-0", 4),
@@ -211,8 +211,8 @@ fn what_cannot_be_at_its_place_is_found_before_anything_runs() {
             4,
         ),
     ] {
-        let (told, at) = first(&format!("{head}{lines}"));
-        assert_eq!((told.as_str(), at), (message, line), "{lines}");
+        let (rendered, at) = first_error(&format!("{head}{lines}"));
+        assert_eq!((rendered.as_str(), at), (message, line), "{lines}");
     }
     // These cannot be ruled out statically.
     for lines in [

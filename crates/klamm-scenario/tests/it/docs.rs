@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use klamm_scenario::syntax::grammar::{Place, reference, words};
+use klamm_scenario::syntax::grammar::{Scope, reference, keywords};
 use klamm_scenario::{Options, parse, run};
 
 const BEGIN: &str =
@@ -21,7 +21,7 @@ fn read(path: &PathBuf) -> String {
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the test rewrites the page on request")]
-fn the_reference_is_the_grammar() {
+fn reference_matches_grammar() {
     let (path, text) = page();
     let (head, _) = text.split_once(BEGIN).expect("the page has the marker that starts the reference");
     let expected = format!("{head}{BEGIN}\n{}", reference());
@@ -33,39 +33,39 @@ fn the_reference_is_the_grammar() {
 }
 
 #[test]
-fn every_example_reads() {
+fn every_documented_example_parses() {
     let (_, text) = page();
     let mut count = 0;
     for block in text.split("```kdl\n").skip(1) {
         let example = block.split("```").next().unwrap();
-        if let Err(mistakes) = parse("example", example) {
-            panic!("{example}\n{}", mistakes.render(false));
+        if let Err(diagnostics) = parse("example", example) {
+            panic!("{example}\n{}", diagnostics.render(false));
         }
         count += 1;
     }
-    assert!(count >= words().count(), "{count}");
+    assert!(count >= keywords().count(), "{count}");
 }
 
 /// The only keyword that requires a cluster with real listeners.
-const SERVED: &str = "wrong-certificate";
+const NEEDS_LISTENERS: &str = "wrong-certificate";
 
 #[test]
-fn every_example_of_a_word_runs() {
-    for word in words().filter(|word| word.name != SERVED) {
-        assert!(word.example.contains(word.name), "{}: {}", word.name, word.example);
-        let text = whole(word.place, word.example);
-        match run(word.name, &text, Options::default()) {
-            Err(mistakes) => panic!("{text}\n{}", mistakes.render(false)),
+fn every_keyword_example_runs() {
+    for keyword in keywords().filter(|keyword| keyword.name != NEEDS_LISTENERS) {
+        assert!(keyword.example.contains(keyword.name), "{}: {}", keyword.name, keyword.example);
+        let text = complete_scenario(keyword.scope, keyword.example);
+        match run(keyword.name, &text, Options::default()) {
+            Err(diagnostics) => panic!("{text}\n{}", diagnostics.render(false)),
             Ok(reports) => {
                 for report in reports {
                     // An example's expectations may depend on earlier steps, but it must always be
                     // able to run.
-                    let trouble = report
-                        .rows
+                    let problem = report
+                        .entries
                         .iter()
-                        .flat_map(|row| &row.failures)
-                        .find(|failure| failure.what == "the cluster");
-                    assert!(trouble.is_none(), "{text}\n{trouble:?}");
+                        .flat_map(|entry| &entry.failures)
+                        .find(|failure| failure.subject == "the cluster");
+                    assert!(problem.is_none(), "{text}\n{problem:?}");
                 }
             }
         }
@@ -73,16 +73,16 @@ fn every_example_of_a_word_runs() {
 }
 
 /// Wraps an example in a scenario that declares everything it refers to.
-fn whole(place: Place, example: &str) -> String {
-    let has = |word: &str| example.lines().any(|line| line.trim_start().starts_with(word));
+fn complete_scenario(scope: Scope, example: &str) -> String {
+    let has = |keyword: &str| example.lines().any(|line| line.trim_start().starts_with(keyword));
     let mut text = String::new();
     if !has("scenario ") {
         text.push_str("scenario \"X\" title=\"an example\"\n");
     }
-    if place == Place::Step && example.contains("profile \"") {
+    if scope == Scope::Step && example.contains("profile \"") {
         text.push_str("versions \"4.4\"\n");
     }
-    if place != Place::Cluster && !has("topic ") {
+    if scope != Scope::Cluster && !has("topic ") {
         text.push_str("topic t\n");
     }
     if !has("producer ") {
@@ -92,7 +92,7 @@ fn whole(place: Place, example: &str) -> String {
         text.push_str("consumer c\nconsumer grouped group=g\n");
     }
     // Header lines must come first.
-    if place == Place::Head || place == Place::Cluster || example.contains("variants ") {
+    if scope == Scope::Head || scope == Scope::Cluster || example.contains("variants ") {
         let (first, rest): (Vec<_>, Vec<_>) = text.lines().partition(|line| line.starts_with("scenario"));
         return format!("{}\n{example}\n{}\nadvance 1s\n", first.join("\n"), rest.join("\n"));
     }

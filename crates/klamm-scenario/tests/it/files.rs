@@ -30,7 +30,7 @@ fn all() -> Vec<(String, String)> {
 }
 
 /// The events that are never triggered directly by a client or a command, and so must have a cause.
-const FOLLOWS: &[EventKind] = &[
+const MUST_HAVE_CAUSE: &[EventKind] = &[
     EventKind::BrokerRegistered,
     EventKind::BrokerRunning,
     EventKind::BrokerUnfenced,
@@ -47,19 +47,19 @@ const FOLLOWS: &[EventKind] = &[
 ];
 
 #[test]
-fn all_scenarios_hold() {
+fn all_scenarios_pass() {
     let mut failed = String::new();
     for (name, text) in all() {
         match run(&name, &text, Options::default()) {
-            Err(mistakes) => failed.push_str(&mistakes.render(false)),
+            Err(diagnostics) => failed.push_str(&diagnostics.render(false)),
             Ok(reports) => {
-                let events = reports.iter().flat_map(|report| &report.rows).flat_map(|row| &row.trace);
+                let events = reports.iter().flat_map(|report| &report.entries).flat_map(|entry| &entry.trace);
                 for event in
-                    events.filter(|event| event.cause.is_none() && FOLLOWS.contains(&event.kind.kind()))
+                    events.filter(|event| event.cause.is_none() && MUST_HAVE_CAUSE.contains(&event.kind.kind()))
                 {
                     failed.push_str(&format!("{name}: event has no cause: {event:#}\n"));
                 }
-                for report in reports.iter().filter(|report| !report.held()) {
+                for report in reports.iter().filter(|report| !report.passed()) {
                     failed.push_str(&text::render(report, text::Style::default()));
                 }
             }
@@ -69,7 +69,7 @@ fn all_scenarios_hold() {
 }
 
 #[test]
-fn a_scenarios_id_is_the_beginning_of_its_files_name() {
+fn file_name_starts_with_scenario_id() {
     for (name, text) in all() {
         let reports = run(&name, &text, Options::default());
         let id = reports.ok().and_then(|reports| reports.first().map(|report| report.id.clone()));
@@ -78,7 +78,7 @@ fn a_scenarios_id_is_the_beginning_of_its_files_name() {
 }
 
 #[test]
-fn the_same_file_has_the_same_history() {
+fn runs_are_deterministic() {
     for (name, text) in all().into_iter().take(5) {
         let history = || {
             let reports = run(&name, &text, Options { seed: Some(7), vary: true }).unwrap();
@@ -91,17 +91,17 @@ fn the_same_file_has_the_same_history() {
 /// The controller still has sessions for the previous incarnations, and admits the new ones only
 /// after those expire.
 #[test]
-fn settle_waits_for_brokers_that_come_back_at_once() {
+fn settle_waits_for_brokers_restarted_immediately_after_crash() {
     let file =
         "scenario \"A\"\ntopic t\nproducer p\nproduce p a\ncrash 1 2 3\nstart 1 2 3\nsettle\nproduce p b\n";
     let reports = run("a.kdl", file, Options::default()).unwrap();
-    assert!(reports[0].held(), "{}", text::render(&reports[0], text::Style::default()));
+    assert!(reports[0].passed(), "{}", text::render(&reports[0], text::Style::default()));
 }
 
 #[test]
-fn every_scenario_reads_back_as_it_is_written() {
+fn every_scenario_round_trips_through_kdl() {
     for (name, text) in all() {
-        let scenario = parse(&name, &text).unwrap_or_else(|mistakes| panic!("{}", mistakes.render(false)));
+        let scenario = parse(&name, &text).unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)));
         let written = scenario.to_kdl();
         assert_eq!(parse(&name, &written).ok(), Some(scenario), "{name}:\n{written}");
     }

@@ -9,7 +9,7 @@ mod files;
 mod properties;
 mod reports;
 mod users;
-mod words;
+mod steps;
 
 /// Writes a file atomically, so that a concurrent test reads either the old or the new version.
 #[expect(
@@ -17,7 +17,7 @@ mod words;
     reason = "the tests check files in the repository, and rewrite them on request"
 )]
 fn replace(path: &std::path::Path, text: &str) {
-    let beside = path.with_extension(format!("{}.new", std::process::id()));
-    std::fs::write(&beside, text).unwrap();
-    std::fs::rename(&beside, path).unwrap();
+    let temporary = path.with_extension(format!("{}.new", std::process::id()));
+    std::fs::write(&temporary, text).unwrap();
+    std::fs::rename(&temporary, path).unwrap();
 }

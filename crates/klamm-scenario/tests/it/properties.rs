@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_scenario::syntax::grammar::words;
+use klamm_scenario::syntax::grammar::keywords;
 use klamm_scenario::{Line, Scenario, Value, check, parse};
 use proptest::prelude::*;
 
@@ -24,15 +24,15 @@ fn note() -> impl Strategy<Value = Line> {
 }
 
 /// Generates source text that resembles a scenario.
-fn almost() -> impl Strategy<Value = String> {
-    let word = proptest::sample::select(words().map(|word| word.name).collect::<Vec<_>>());
+fn scenario_like() -> impl Strategy<Value = String> {
+    let keyword = proptest::sample::select(keywords().map(|keyword| keyword.name).collect::<Vec<_>>());
     let line = (
-        word,
+        keyword,
         proptest::collection::vec(value(), 0..4),
         proptest::collection::vec(("[a-z-]{1,9}", value()), 0..3),
     );
-    let line = line.prop_map(|(word, args, props)| {
-        let line = args.into_iter().fold(Line::new(word), Line::arg);
+    let line = line.prop_map(|(keyword, args, props)| {
+        let line = args.into_iter().fold(Line::new(keyword), Line::arg);
         props.into_iter().fold(line, |line, (name, value)| line.prop(name, value)).head()
     });
     proptest::collection::vec(
@@ -44,18 +44,18 @@ fn almost() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
-    fn no_text_makes_it_panic(text in any::<String>()) {
-        let _ = check("any", &text).map_err(|mistakes| mistakes.render(false));
+    fn arbitrary_text_does_not_panic(text in any::<String>()) {
+        let _ = check("any", &text).map_err(|diagnostics| diagnostics.render(false));
     }
 
     #[test]
-    fn no_line_makes_it_panic(text in almost()) {
+    fn arbitrary_lines_do_not_panic(text in scenario_like()) {
         let text = format!("scenario \"A\"\n{text}");
-        let _ = check("any", &text).map_err(|mistakes| mistakes.render(false));
+        let _ = check("any", &text).map_err(|diagnostics| diagnostics.render(false));
     }
 
     #[test]
-    fn what_is_written_reads_back(notes in proptest::collection::vec(note(), 0..6), time in value()) {
+    fn serialized_scenario_round_trips(notes in proptest::collection::vec(note(), 0..6), time in value()) {
         let mut lines = notes;
         if let Value::Time(time) = time {
             lines.push(Line::new("at").arg(time).child(Line::new("crash").arg(1)));
@@ -64,13 +64,13 @@ proptest! {
         let text = scenario.to_kdl();
         match parse("written", &text) {
             Ok(read) => prop_assert_eq!(read, scenario, "{}", text),
-            Err(mistakes) => prop_assert!(false, "{}\n{}", text, mistakes.render(false)),
+            Err(diagnostics) => prop_assert!(false, "{}\n{}", text, diagnostics.render(false)),
         }
     }
 }
 
 #[test]
-fn deep_blocks_are_refused() {
+fn deeply_nested_blocks_are_rejected() {
     for text in ["a {".repeat(100_000), "/*".repeat(100_000), "(".repeat(100_000), "{".repeat(1 << 19)] {
         assert!(check("deep", &text).is_err());
     }

@@ -8,18 +8,18 @@ const HEAD: &str = "cluster brokers=1\ntopic t\nuser alice password=\"open sesam
 
 fn reports(lines: &str) -> Vec<Report> {
     let text = format!("scenario \"A\"\n{HEAD}{lines}\n");
-    run("a.kdl", &text, Options::default()).unwrap_or_else(|mistakes| panic!("{}", mistakes.render(false)))
+    run("a.kdl", &text, Options::default()).unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)))
 }
 
-fn held(lines: &str) {
+fn assert_passes(lines: &str) {
     let report = reports(lines).remove(0);
-    assert!(report.held(), "{}", render(&report, Style::default()));
+    assert!(report.passed(), "{}", render(&report, Style::default()));
 }
 
 #[test]
-fn clients_log_in_by_every_mechanism() {
+fn clients_authenticate_with_every_mechanism() {
     for mechanism in ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] {
-        held(&format!(
+        assert_passes(&format!(
             "producer p user=alice mechanism={mechanism}\nconsumer c user=alice mechanism={mechanism} group=g reset=earliest\n\
              consumer d user=alice mechanism={mechanism}\nproduce p a\nsubscribe c t\npoll c at-least=1 within=10s\ncommit c\n\
              consume d\nexpect {{ consumed c a; consumed d a; committed g t-0 1; happened ClientLoggedIn \"User:alice with {mechanism}\"; }}"
@@ -28,15 +28,15 @@ fn clients_log_in_by_every_mechanism() {
 }
 
 #[test]
-fn a_consumer_that_cannot_log_in_is_told_with_its_next_poll() {
-    held(
+fn authentication_failure_is_returned_by_next_poll() {
+    assert_passes(
         "consumer c user=alice password=wrong group=g\nsubscribe c t\npoll c within=10s error=SASL_AUTHENTICATION_FAILED",
     );
 }
 
 #[test]
-fn a_consumer_of_the_world_logs_in_again_in_time() {
-    held(
+fn simulated_consumer_reauthenticates_before_session_expires() {
+    assert_passes(
         "config connections.max.reauth.ms=10000\nproducer p\nconsumer c user=alice group=g reset=earliest\nproduce p a\n\
          subscribe c t\npoll c at-least=1 within=10s\nsend p b\npoll c at-least=1 within=10s\nadvance 1m\nsend p d\n\
          poll c at-least=1 within=10s\nexpect { member c generation=1; never LoginRefused; }",
@@ -44,8 +44,8 @@ fn a_consumer_of_the_world_logs_in_again_in_time() {
 }
 
 #[test]
-fn what_asks_for_a_coordinator_or_an_offset_says_why_it_cannot() {
-    held(
+fn coordinator_and_offset_lookups_report_authentication_failure() {
+    assert_passes(
         "producer p user=alice password=wrong transactional-id=T\ntransaction p init error=SASL_AUTHENTICATION_FAILED\n\
          consumer c user=alice password=wrong\nlist-offsets c error=SASL_AUTHENTICATION_FAILED\n\
          consume c error=SASL_AUTHENTICATION_FAILED\n\
@@ -54,25 +54,25 @@ fn what_asks_for_a_coordinator_or_an_offset_says_why_it_cannot() {
 }
 
 #[test]
-fn no_report_and_no_mistake_shows_a_password() {
+fn reports_and_diagnostics_redact_passwords() {
     let steps = "producer p user=alice password=\"open sesame\"\nproduce p a\nalter-user alice password=\"new word\"\n\
                  producer q user=alice password=guessed\nproduce q b";
     let reports = reports(steps);
-    let shown = render(&reports[0], Style::default());
-    assert!(shown.contains("alter-user alice password=\"…\""), "{shown}");
-    let wrong = format!("scenario \"A\"\n{HEAD}{steps}\nproducer p user=alicf password=guessed x=1\n");
-    let mistakes = check("a.kdl", &wrong).unwrap_err().render(false);
-    assert!(mistakes.contains("user=alicf password="), "{mistakes}");
-    for shown in [shown, json::render(&reports).to_string(), html::render(&reports), mistakes] {
+    let rendered = render(&reports[0], Style::default());
+    assert!(rendered.contains("alter-user alice password=\"…\""), "{rendered}");
+    let invalid = format!("scenario \"A\"\n{HEAD}{steps}\nproducer p user=alicf password=guessed x=1\n");
+    let diagnostics = check("a.kdl", &invalid).unwrap_err().render(false);
+    assert!(diagnostics.contains("user=alicf password="), "{diagnostics}");
+    for rendered in [rendered, json::render(&reports).to_string(), html::render(&reports), diagnostics] {
         for secret in ["sesame", "new word", "guessed"] {
-            assert!(!shown.contains(secret), "{secret}: {shown}");
+            assert!(!rendered.contains(secret), "{secret}: {rendered}");
         }
     }
 }
 
 #[test]
-fn what_cannot_be_is_said_before_anything_runs() {
-    for (lines, told) in [
+fn invalid_users_and_acls_are_rejected_before_running() {
+    for (lines, expected) in [
         ("producer p user=alicf", "unknown user `alicf`; did you mean `alice`?"),
         ("delete-user bob", "unknown user `bob`; expected one of: alice"),
         ("alter-user alice", "a user requires a password; "),
@@ -116,20 +116,20 @@ fn what_cannot_be_is_said_before_anything_runs() {
         ("grant alice", "unknown step `grant`; use `create-acl allow alice Write topic=t`"),
         ("passwd alice", "unknown step `passwd`; use `alter-user alice password=new`"),
     ] {
-        let mistakes = check("wrong.kdl", &format!("scenario \"A\"\n{HEAD}{lines}\n")).expect_err(lines);
-        let mistake = mistakes.iter().next().unwrap().clone();
-        assert_eq!(format!("{}; {}", mistake.message, mistake.help.unwrap_or_default()), told, "{lines}");
+        let diagnostics = check("wrong.kdl", &format!("scenario \"A\"\n{HEAD}{lines}\n")).expect_err(lines);
+        let diagnostic = diagnostics.iter().next().unwrap().clone();
+        assert_eq!(format!("{}; {}", diagnostic.message, diagnostic.help.unwrap_or_default()), expected, "{lines}");
     }
 }
 
 #[test]
-fn clients_log_in_to_clusters_of_klamms_own() {
+fn authenticating_clients_are_not_portable() {
     let portable = |lines: &str| check_portable("a.kdl", &format!("scenario \"A\"\ntopic t\n{lines}\n"));
     assert!(portable("alter-user alice password=secret\nproducer p\nproduce p a").is_ok());
-    let mistakes =
+    let diagnostics =
         portable("alter-user alice password=secret\nproducer p user=alice\nproduce p a").unwrap_err();
     assert_eq!(
-        mistakes.iter().next().unwrap().message,
+        diagnostics.iter().next().unwrap().message,
         "scenario clients can authenticate only to a klamm cluster"
     );
 }

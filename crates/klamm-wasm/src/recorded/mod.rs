@@ -6,7 +6,7 @@ mod rows;
 use std::io::Cursor;
 use std::sync::Arc;
 
-use klamm_scenario::Chronicle;
+use klamm_scenario::Timeline;
 use klamm_scenario::report::Report;
 use klamm_world::recording::{Fidelity, RecordingError, RecordingReader, Replay};
 use klamm_world::{CannotFork, Input, World};
@@ -68,7 +68,7 @@ impl Recorded {
         let mut places = vec![now.fork().map_err(|error| error.to_string())?];
         now.replay.world_mut().listen_to_trace(true);
 
-        let (mut chronicle, mut rows, mut stride) = (Chronicle::new(), Rows::default(), STRIDE);
+        let (mut chronicle, mut rows, mut stride) = (Timeline::new(), Rows::default(), STRIDE);
         let (mut notes, mut clients) = (Vec::new(), Vec::<String>::new());
         loop {
             let stepped = now.step(|input| {
@@ -77,7 +77,7 @@ impl Recorded {
                     if let Err(place) = clients.binary_search_by(|known| known.as_str().cmp(client)) {
                         clients.insert(place, client.to_owned());
                     }
-                    chronicle.ask(request);
+                    chronicle.on_request(request);
                 }
             });
             match stepped {
@@ -88,9 +88,9 @@ impl Recorded {
                     break;
                 }
             }
-            chronicle.hear(now.replay.world_mut().take_heard());
-            chronicle.answer(now.replay.outputs(), now.replay.world());
-            if let Some(row) = chronicle.row(now.replay.world()) {
+            chronicle.on_events(now.replay.world_mut().take_heard());
+            chronicle.on_outputs(now.replay.outputs(), now.replay.world());
+            if let Some(row) = chronicle.poll_entry(now.replay.world()) {
                 rows.push(row, now.moments);
             }
             if now.moments == MOST_MOMENTS {
@@ -109,7 +109,7 @@ impl Recorded {
                 }
             }
         }
-        rows.push(chronicle.end(now.replay.world(), ends), now.moments);
+        rows.push(chronicle.finish(now.replay.world(), ends), now.moments);
         if let Some(note) = note(now.replay.fidelity()) {
             notes.push(note);
         }
@@ -121,8 +121,8 @@ impl Recorded {
             version: Some(version),
             variant: None,
             seed,
-            unseen: 0,
-            rows,
+            skipped: 0,
+            entries: rows,
         };
         Ok((Self { places, rows: moments }, Told { report, notes, clients }))
     }

@@ -1,6 +1,6 @@
 //! Limits a timeline to a readable length by merging old entries.
 
-use klamm_scenario::report::Row;
+use klamm_scenario::report::TimelineEntry;
 
 /// Maximum number of entries.
 const MOST: usize = 400;
@@ -12,10 +12,10 @@ const EVENTS: usize = 200;
 
 /// The timeline entries, each with the instant count at which it was created.
 #[derive(Default)]
-pub(super) struct Rows(Vec<(Row, u64)>);
+pub(super) struct Rows(Vec<(TimelineEntry, u64)>);
 
 impl Rows {
-    pub(super) fn push(&mut self, row: Row, moments: u64) {
+    pub(super) fn push(&mut self, row: TimelineEntry, moments: u64) {
         self.0.push((row, moments));
         if self.0.len() > MOST {
             self.thin();
@@ -32,20 +32,20 @@ impl Rows {
         join(first, &mut self.0[at].0);
     }
 
-    pub(super) fn finish(self) -> (Vec<Row>, Vec<u64>) {
+    pub(super) fn finish(self) -> (Vec<TimelineEntry>, Vec<u64>) {
         self.0.into_iter().unzip()
     }
 }
 
 /// Merges an entry into the one after it.
-fn join(first: Row, row: &mut Row) {
-    let mut told = first.told;
+fn join(first: TimelineEntry, row: &mut TimelineEntry) {
+    let mut told = first.client_results;
     told.insert(0, first.text);
-    told.append(&mut row.told);
+    told.append(&mut row.client_results);
     if newest(&mut told, LINES) > 0 {
         told.insert(0, "earlier lines omitted".to_owned());
     }
-    row.told = told;
+    row.client_results = told;
     let mut trace = first.trace;
     trace.append(&mut row.trace);
     newest(&mut trace, EVENTS);

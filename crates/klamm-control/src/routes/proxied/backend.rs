@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use klamm_node::{NodeId, Timestamp};
 use klamm_proxy::Proxy;
-use klamm_scenario::theatre::{Answer, Sight, Theatre, Ticket, Wire};
+use klamm_scenario::backend::{RequestOutcome, Capability, Backend, Ticket, Transport};
 use klamm_theatre::{Remote, Sockets};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{Command, Fault, FaultId, FaultStatus, PartitionStatus, World};
@@ -61,7 +61,7 @@ impl CancellableBackend for ProxyBackend {
     }
 }
 
-impl Wire for ProxyBackend {
+impl Transport for ProxyBackend {
     fn now(&self) -> Timestamp {
         Timestamp::ZERO + self.started_at.elapsed() + self.skipped
     }
@@ -71,16 +71,16 @@ impl Wire for ProxyBackend {
         i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
     }
 
-    fn ask(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
+    fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         self.sockets.ask_one_of(&self.proxy.brokers(), client, broker, (key, version), &request)
     }
 
-    fn answer(&mut self, ticket: Ticket) -> Option<Answer> {
+    fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
         self.sockets.pump();
         self.sockets.answer(ticket)
     }
 
-    fn give_up(&mut self, ticket: Ticket) {
+    fn cancel(&mut self, ticket: Ticket) {
         self.sockets.give_up(ticket);
     }
 
@@ -93,8 +93,8 @@ impl Wire for ProxyBackend {
     }
 }
 
-impl Theatre for ProxyBackend {
-    fn look<R>(&self, _: impl FnOnce(&World) -> R) -> Option<R> {
+impl Backend for ProxyBackend {
+    fn with_world<R>(&self, _: impl FnOnce(&World) -> R) -> Option<R> {
         None
     }
 
@@ -111,7 +111,7 @@ impl Theatre for ProxyBackend {
         self.now() < end
     }
 
-    fn is_over(&mut self, until: Timestamp) -> bool {
+    fn is_cancelled(&mut self, until: Timestamp) -> bool {
         let is_cancelled = self.cancelled.load(Ordering::Relaxed);
         if is_cancelled {
             self.skipped += until.since(self.now());
@@ -119,7 +119,7 @@ impl Theatre for ProxyBackend {
         is_cancelled
     }
 
-    fn hang_up(&mut self) {
+    fn disconnect_all(&mut self) {
         self.sockets = Sockets::entering(self.proxy.security().without_tls());
         self.skipped = Duration::ZERO;
     }
@@ -141,15 +141,15 @@ impl Theatre for ProxyBackend {
         }
     }
 
-    fn name_client(&mut self, client: u32, name: &str) {
+    fn set_client_id(&mut self, client: u32, name: &str) {
         self.sockets.name(client, name);
     }
 
-    fn take_trouble(&mut self) -> Vec<String> {
+    fn take_problems(&mut self) -> Vec<String> {
         Vec::new()
     }
 
-    fn take_refusals(&mut self) -> Vec<String> {
+    fn take_rejected_faults(&mut self) -> Vec<String> {
         std::mem::take(&mut self.errors)
     }
 
@@ -157,11 +157,11 @@ impl Theatre for ProxyBackend {
         true
     }
 
-    fn sees(&self, _: Sight) -> bool {
+    fn can_observe(&self, _: Capability) -> bool {
         false
     }
 
-    fn leeway(&self) -> Duration {
+    fn tolerance(&self) -> Duration {
         LEEWAY
     }
 

@@ -61,7 +61,7 @@ const HANDLERS: &[(&str, Handler)] = &[
     ("deleteTopic", |proxied, api_request| json(proxied.delete(api_request.path_param(0))?)),
     ("steps", |proxied, api_request| {
         let Steps { steps } = api_request.body(Some("steps"))?;
-        let result = proxied.run_steps(api_request, |session| session.play("steps", &steps.text()))?;
+        let result = proxied.run_steps(api_request, |session| session.run_steps("steps", &steps.text()))?;
         json(Outcome::from_entries(&result.map_err(|errors| invalid_steps_error(&errors))?))
     }),
     ("endSteps", |proxied, api_request| json(SessionResult::from(proxied.run_steps(api_request, Session::end)?))),

@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Place, Prop, Word};
+use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Scope, Prop, Keyword};
 
 use super::shared::{self, DO_ACTIONS, assert_up_to_date, fault, is_action, is_variadic, keywords_in, wrapped};
 
@@ -13,24 +13,24 @@ const WIDTH: usize = 130;
 const HEADER: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\n\n";
 
 /// The Go interface for the lines of each scope, with its doc comment.
-const INTERFACES: [(Place, &str, &str); 4] = [
-    (Place::Step, "Step", "is an action on a cluster or a check of its state."),
-    (Place::Expect, "Expectation", "is a condition to check."),
-    (Place::PowerLoss, "Keep", "is the part of a partition's log that survives a power loss."),
-    (Place::Topic, "Placement", "is the replica placement of a partition."),
+const INTERFACES: [(Scope, &str, &str); 4] = [
+    (Scope::Step, "Step", "is an action on a cluster or a check of its state."),
+    (Scope::Expect, "Expectation", "is a condition to check."),
+    (Scope::PowerLoss, "Keep", "is the part of a partition's log that survives a power loss."),
+    (Scope::Topic, "Placement", "is the replica placement of a partition."),
 ];
 
 #[test]
 fn go_module_matches_grammar() {
     let steps = "steps provides every step of the scenario language, for use with klamm.Cluster.Do.";
-    let scopes = [Place::Step, Place::PowerLoss, Place::Topic];
+    let scopes = [Scope::Step, Scope::PowerLoss, Scope::Topic];
     assert_up_to_date("packages/go/steps/steps.go", &package("steps", steps, &scopes));
     let expected = "expected provides every expectation of the scenario language, for use with steps.Expect.";
-    assert_up_to_date("packages/go/expected/expected.go", &package("expected", expected, &[Place::Expect]));
+    assert_up_to_date("packages/go/expected/expected.go", &package("expected", expected, &[Scope::Expect]));
     assert_up_to_date("packages/go/on.go", &request_fault_builder());
 }
 
-fn interface(scope: Place) -> &'static str {
+fn interface(scope: Scope) -> &'static str {
     INTERFACES.iter().find(|(of, ..)| *of == scope).unwrap().1
 }
 
@@ -105,7 +105,7 @@ fn parameter(arg: &Arg, is_last: bool) -> (String, String) {
     }
 }
 
-fn package(name: &str, doc: &str, scopes: &[Place]) -> String {
+fn package(name: &str, doc: &str, scopes: &[Scope]) -> String {
     let mut body = String::new();
     for scope in scopes {
         let (_, interface, doc) = INTERFACES.iter().find(|(of, ..)| of == scope).unwrap();
@@ -131,7 +131,7 @@ fn package(name: &str, doc: &str, scopes: &[Place]) -> String {
 }
 
 /// Writes a keyword's constructor, its type, and a method for each property.
-fn write_keyword(keyword: &Word, scope: Place, out: &mut String) {
+fn write_keyword(keyword: &Keyword, scope: Scope, out: &mut String) {
     let (name, interface) = (pascal(keyword.name), interface(scope));
     let of = format!("{name}{interface}");
     let last = keyword.args.len().saturating_sub(1);

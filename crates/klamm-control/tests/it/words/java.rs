@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Place, Word};
+use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Scope, Keyword};
 
 use super::shared::{DO_ACTIONS, assert_up_to_date, capitalize, fault, is_action, is_variadic, pascal, keywords_in, wrapped};
 
@@ -13,17 +13,17 @@ const WIDTH: usize = 118;
 const HEAD: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\npackage klamm;\n\n";
 
 /// For each scope: the factory class, the type of the lines that it creates, and its Javadoc.
-const CLASSES: [(Place, &str, &str, &str); 4] = [
-    (Place::Step, "Steps", "Step", "Every step of the scenario language, for {@link Klamm#run(Step...)}."),
+const CLASSES: [(Scope, &str, &str, &str); 4] = [
+    (Scope::Step, "Steps", "Step", "Every step of the scenario language, for {@link Klamm#run(Step...)}."),
     (
-        Place::Expect,
+        Scope::Expect,
         "Expected",
         "Expectation",
         "Every expectation of the scenario language, for {@link Klamm#expect(Expectation...)}.",
     ),
-    (Place::PowerLoss, "Kept", "Keep", "The data that survives a power loss, for {@link Steps#powerLoss}."),
+    (Scope::PowerLoss, "Kept", "Keep", "The data that survives a power loss, for {@link Steps#powerLoss}."),
     (
-        Place::Topic,
+        Scope::Topic,
         "Placed",
         "Placement",
         "The replica placement of partitions, for {@link Steps#createTopic}.",
@@ -79,7 +79,7 @@ struct Parameter {
 }
 
 /// Returns the parameter list of each overload of a keyword's method.
-fn overloads(keyword: &Word) -> Vec<Vec<Parameter>> {
+fn overloads(keyword: &Keyword) -> Vec<Vec<Parameter>> {
     let last = keyword.args.len().saturating_sub(1);
     let choices = |at: usize, arg: &Arg| if is_variadic(arg) && at < last { 2 } else { types(arg.kind).len() };
     let count = keyword.args.iter().enumerate().map(|(at, arg)| choices(at, arg)).max().unwrap_or(1);
@@ -132,7 +132,7 @@ fn javadoc(text: &str, tags: &[String], indent: &str, out: &mut String) {
     let _ = writeln!(out, "{indent} */");
 }
 
-fn factory(scope: Place, class: &str, line: &str, doc: &str) -> String {
+fn factory(scope: Scope, class: &str, line: &str, doc: &str) -> String {
     let mut body = String::new();
     keywords_in(scope).for_each(|keyword| write_factory_methods(keyword, line, &mut body));
     keywords_in(scope).filter(|keyword| has_class(keyword)).for_each(|keyword| write_builder_class(keyword, line, &mut body));
@@ -152,23 +152,23 @@ fn factory(scope: Place, class: &str, line: &str, doc: &str) -> String {
 }
 
 /// Returns the type of the lines in a keyword's block.
-fn inner(keyword: &Word) -> Option<&'static str> {
+fn inner(keyword: &Keyword) -> Option<&'static str> {
     let inner = keyword.block?;
     CLASSES.iter().find(|(scope, ..)| *scope == inner).map(|(_, _, line, _)| *line)
 }
 
 /// Returns `true` if the block needs its own method, because no parameter can follow varargs.
-fn block_follows(keyword: &Word) -> bool {
+fn block_follows(keyword: &Keyword) -> bool {
     keyword.args.last().is_some_and(is_variadic)
 }
 
 /// Returns `true` if a keyword needs a builder class for its properties, configs or block.
-fn has_class(keyword: &Word) -> bool {
+fn has_class(keyword: &Keyword) -> bool {
     !keyword.props.is_empty() || keyword.configs || (keyword.block.is_some() && block_follows(keyword))
 }
 
 /// Writes a keyword's factory methods.
-fn write_factory_methods(keyword: &Word, line: &str, out: &mut String) {
+fn write_factory_methods(keyword: &Keyword, line: &str, out: &mut String) {
     let of = if has_class(keyword) { pascal(keyword.name) } else { line.to_owned() };
     for overload in overloads(keyword) {
         let mut tags: Vec<_> =
@@ -203,7 +203,7 @@ fn write_factory_methods(keyword: &Word, line: &str, out: &mut String) {
 }
 
 /// Writes a keyword's builder class, with a method for each property.
-fn write_builder_class(keyword: &Word, line: &str, out: &mut String) {
+fn write_builder_class(keyword: &Keyword, line: &str, out: &mut String) {
     let class = pascal(keyword.name);
     out.push('\n');
     javadoc(&format!("A {{@code {}}} line, with methods to set its options.", keyword.name), &[], "  ", out);

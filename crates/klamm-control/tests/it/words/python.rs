@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Place, Prop, Word, words};
+use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Scope, Prop, Keyword, keywords};
 
 use super::shared::{DO_ACTIONS, assert_up_to_date, fault, is_action, sentence, keywords_in, wrapped};
 
@@ -66,18 +66,18 @@ fn python_package_matches_grammar() {
 fn module() -> String {
     let mut out = HEAD.to_owned();
     out.push_str(STEPS);
-    keywords_in(Place::Step).for_each(|keyword| method(keyword, true, &mut out));
+    keywords_in(Scope::Step).for_each(|keyword| method(keyword, true, &mut out));
     for (scope, name, doc) in [
-        (Place::Expect, "Expected", "The expectations to pass to `expect`."),
+        (Scope::Expect, "Expected", "The expectations to pass to `expect`."),
         (
-            Place::PowerLoss,
+            Scope::PowerLoss,
             "Kept",
             "The lines to pass to `power_loss`, which specify the data that survives.",
         ),
-        (Place::Topic, "Placed", "The lines to pass to `create_topic`, which specify the replica placement."),
+        (Scope::Topic, "Placed", "The lines to pass to `create_topic`, which specify the replica placement."),
     ] {
         let _ = write!(out, "\n\nclass {name}:\n    \"\"\"{doc}\"\"\"\n");
-        words().filter(|keyword| keyword.place == scope).for_each(|keyword| method(keyword, false, &mut out));
+        keywords().filter(|keyword| keyword.scope == scope).for_each(|keyword| method(keyword, false, &mut out));
     }
     out.push_str(FAULT);
     fault().props.iter().for_each(|prop| write_builder_method(prop, &mut out));
@@ -137,7 +137,7 @@ fn argument(arg: &Arg, last: bool) -> (String, String) {
     }
 }
 
-fn method(keyword: &Word, is_step: bool, out: &mut String) {
+fn method(keyword: &Keyword, is_step: bool, out: &mut String) {
     let args: Vec<_> =
         keyword.args.iter().enumerate().map(|(at, arg)| argument(arg, at + 1 == keyword.args.len())).collect();
     let mut parameters: Vec<_> = args.iter().map(|(parameter, _)| parameter.clone()).collect();
@@ -193,7 +193,7 @@ fn method(keyword: &Word, is_step: bool, out: &mut String) {
     out.push_str("        )\n");
 }
 
-fn documentation(keyword: &Word, out: &mut String) {
+fn documentation(keyword: &Keyword, out: &mut String) {
     let indent = "        ";
     let mut rows = Vec::new();
     // A string argument needs no description beyond its type.

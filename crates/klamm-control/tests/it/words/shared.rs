@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Place, Prop, Word, words};
+use klamm_scenario::syntax::grammar::{Arg, Count, Scope, Prop, Keyword, keywords};
 
 /// The values of the `do` property of `fault`, each of which becomes a method, with their doc
 /// comments.
@@ -33,18 +33,18 @@ pub(super) fn assert_up_to_date(file: &str, expected: &str) {
 }
 
 /// Returns the keywords of a scope that work on a running cluster.
-pub(super) fn keywords_in(scope: Place) -> impl Iterator<Item = &'static Word> {
+pub(super) fn keywords_in(scope: Scope) -> impl Iterator<Item = &'static Keyword> {
     // Clients can be created at any time. The other header keywords configure a new cluster, and
     // `when` distinguishes the runs of a scenario file.
-    let is_client = |word: &Word| matches!(word.name, "producer" | "consumer" | "share-consumer");
-    words().filter(move |word| {
-        (word.place == scope && word.name != "when") || (scope == Place::Step && is_client(word))
+    let is_client = |word: &Keyword| matches!(word.name, "producer" | "consumer" | "share-consumer");
+    keywords().filter(move |word| {
+        (word.scope == scope && word.name != "when") || (scope == Scope::Step && is_client(word))
     })
 }
 
 /// Returns the `fault` keyword, whose properties become the methods of the request fault builder.
-pub(super) fn fault() -> &'static Word {
-    let fault = words().find(|word| word.name == "fault").unwrap();
+pub(super) fn fault() -> &'static Keyword {
+    let fault = keywords().find(|word| word.name == "fault").unwrap();
     let values = fault.props.iter().find(|prop| prop.name == "do").unwrap().doc;
     let known = DO_ACTIONS.map(|(value, _)| value).join(", ").replace(", close-after", " or close-after");
     assert_eq!(values, known, "a value of `do` has no method");

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Place, Prop, Word, words};
+use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Scope, Prop, Keyword, keywords};
 
 use super::python::WIDTH;
 use super::shared::{DO_ACTIONS, assert_up_to_date, capitalize, fault, is_action, sentence, keywords_in, wrapped};
@@ -44,13 +44,13 @@ fn javascript_package_matches_grammar() {
 fn module() -> String {
     let mut out = HEAD.to_owned();
     let class = Class { name: "Steps", doc: "Every step, as a method.", is_steps: true };
-    class.write(&keywords_in(Place::Step).collect::<Vec<_>>(), &mut out);
+    class.write(&keywords_in(Scope::Step).collect::<Vec<_>>(), &mut out);
     for (scope, name, doc) in [
-        (Place::Expect, "Expected", "The expectations to pass to `expect`."),
-        (Place::PowerLoss, "Kept", "The lines to pass to `powerLoss`, which specify the data that survives."),
-        (Place::Topic, "Placed", "The lines to pass to `createTopic`, which specify the replica placement."),
+        (Scope::Expect, "Expected", "The expectations to pass to `expect`."),
+        (Scope::PowerLoss, "Kept", "The lines to pass to `powerLoss`, which specify the data that survives."),
+        (Scope::Topic, "Placed", "The lines to pass to `createTopic`, which specify the replica placement."),
     ] {
-        let in_scope: Vec<_> = words().filter(|keyword| keyword.place == scope).collect();
+        let in_scope: Vec<_> = keywords().filter(|keyword| keyword.scope == scope).collect();
         Class { name, doc, is_steps: false }.write(&in_scope, &mut out);
     }
     out.push_str(FAULT);
@@ -60,7 +60,7 @@ fn module() -> String {
 }
 
 impl Class {
-    fn write(&self, words: &[&Word], out: &mut String) {
+    fn write(&self, words: &[&Keyword], out: &mut String) {
         for keyword in words {
             self.options(keyword, out);
         }
@@ -78,11 +78,11 @@ impl Class {
     }
 
     /// Returns the name of the options interface for a keyword's properties.
-    fn options_of(&self, keyword: &Word) -> String {
+    fn options_of(&self, keyword: &Keyword) -> String {
         format!("{}{}", self.name, capitalize(&name(keyword.name)))
     }
 
-    fn options(&self, keyword: &Word, out: &mut String) {
+    fn options(&self, keyword: &Keyword, out: &mut String) {
         if !has_options(keyword) {
             return;
         }
@@ -98,7 +98,7 @@ impl Class {
         out.push_str("}\n");
     }
 
-    fn method(&self, keyword: &Word, out: &mut String) {
+    fn method(&self, keyword: &Keyword, out: &mut String) {
         let (mut parameters, mut values) = (Vec::new(), Vec::new());
         for arg in keyword.args {
             let (mut parameter, value) = argument(arg);
@@ -136,7 +136,7 @@ impl Class {
     }
 }
 
-const fn has_options(keyword: &Word) -> bool {
+const fn has_options(keyword: &Keyword) -> bool {
     !keyword.props.is_empty() || keyword.configs
 }
 

@@ -4,54 +4,54 @@ use klamm_node::TopicPartition;
 use klamm_node::breakpoint::PausePoint;
 use klamm_world::fault::{Breakpoint, ClusterFault, LogWork};
 
-use crate::error::Mistake;
+use crate::error::ScenarioError;
 use crate::line::Line;
 use crate::plan::Planner;
-use crate::plan::read::Read;
+use crate::plan::values::LineValues;
 use crate::step::{Inject, Step};
 
 impl Planner<'_> {
     pub(super) fn log_work(&mut self, line: &Line, work: LogWork) -> Option<Step> {
         let partition = self.partition_at(line, 0)?;
-        self.one(line, ClusterFault::Log { partition, work }.into())
+        self.inject_one(line, ClusterFault::Log { partition, work }.into())
     }
 
     pub(super) fn set_isr(&mut self, line: &Line) -> Option<Step> {
         let partition: TopicPartition = self.partition_at(line, 0)?;
-        self.needs_controller(line);
+        self.require_controller(line);
         let arg = line.args.get(1)?;
-        let ids = crate::syntax::shape::nodes(&line.text(1)).unwrap_or_default();
+        let ids = crate::syntax::validate::parse_nodes(&line.text(1)).unwrap_or_default();
         let mut isr = Vec::new();
         for id in ids {
-            let broker = self.known_broker(id.into(), arg.span)?;
-            self.may_host(broker, &partition, arg.span);
+            let broker = self.resolve_broker(id.into(), arg.span)?;
+            self.check_may_host(broker, &partition, arg.span);
             isr.push(broker);
         }
         if isr.is_empty() {
-            self.wrong(
+            self.report_error(
                 "an ISR must have at least one member",
                 arg.span,
                 "the ISR always includes the leader",
             );
         }
-        self.one(line, ClusterFault::SetIsr { partition, isr }.into())
+        self.inject_one(line, ClusterFault::SetIsr { partition, isr }.into())
     }
 
     pub(super) fn breakpoint(&mut self, line: &Line) -> Option<Step> {
         let (name, point) = (line.text(0), line.text(1));
         let Ok(at) = point.parse::<PausePoint>() else {
-            let mistake = Mistake::new(
+            let diagnostic = ScenarioError::new(
                 format!("unknown breakpoint `{point}`"),
                 line.args.get(1)?.span,
                 "unknown breakpoint",
             );
-            self.mistakes.push(mistake.suggest(&point, PausePoint::ALL.iter().map(|point| point.name())));
+            self.diagnostics.push(diagnostic.suggest(&point, PausePoint::ALL.iter().map(|point| point.name())));
             return None;
         };
         let mut breakpoint = Breakpoint::at(at);
         if let (Some(id), Some(value)) = (line.prop_int("node"), line.get("node")) {
-            let node = self.known_node(id, value.span)?;
-            self.comes_to(node, at, value.span);
+            let node = self.resolve_node(id, value.span)?;
+            self.check_reaches_breakpoint(node, at, value.span);
             breakpoint = breakpoint.node(node);
         }
         if line.get("of").is_some() {
@@ -61,7 +61,7 @@ impl Planner<'_> {
             None => {}
             Some(Ok(nth)) if nth > 0 => breakpoint = breakpoint.nth(nth),
             Some(_) => {
-                self.wrong("`nth` must be at least 1", line.span, "breakpoint hits are counted from 1")
+                self.report_error("`nth` must be at least 1", line.span, "breakpoint hits are counted from 1")
             }
         }
         self.name_fault(&name, line.args.first()?.span);

@@ -3,10 +3,10 @@
 use klamm_world::Fault;
 use klamm_world::fault::{DiskFault, DiskOperation, DiskScope, Place};
 
-use crate::error::Mistake;
+use crate::error::ScenarioError;
 use crate::line::Line;
 use crate::plan::Planner;
-use crate::plan::read::Read;
+use crate::plan::values::LineValues;
 use crate::step::Step;
 
 impl Planner<'_> {
@@ -16,12 +16,12 @@ impl Planner<'_> {
             "write" => DiskOperation::Write,
             "flush" => DiskOperation::Flush,
             other => {
-                let mistake = Mistake::new(
+                let diagnostic = ScenarioError::new(
                     format!("unknown disk operation `{other}`"),
                     line.get(name)?.span,
                     "unknown",
                 );
-                self.mistakes.push(mistake.suggest(other, ["read", "write", "flush"]));
+                self.diagnostics.push(diagnostic.suggest(other, ["read", "write", "flush"]));
                 return None;
             }
         })
@@ -32,7 +32,7 @@ impl Planner<'_> {
         let scope = match (line.get("of").is_some(), line.prop_text("path")) {
             (true, _) => {
                 let partition = self.partition_prop(line, "of")?;
-                if !self.may_host(node, &partition, line.get("of")?.span) {
+                if !self.check_may_host(node, &partition, line.get("of")?.span) {
                     return None;
                 }
                 DiskScope::Partition(partition)
@@ -68,8 +68,8 @@ impl Planner<'_> {
             faults.push(DiskFault::BitRot { place: Place::Batch { partition, offset, byte }, mask });
         }
         if faults.len() != 1 {
-            self.mistakes.push(
-                Mistake::new(
+            self.diagnostics.push(
+                ScenarioError::new(
                     "`disk` requires exactly one kind of fault",
                     line.span,
                     format!("found {}", faults.len()),
@@ -79,6 +79,6 @@ impl Planner<'_> {
             return None;
         }
         let fault = faults.pop()?;
-        self.one(line, Fault::Disk { node, fault })
+        self.inject_one(line, Fault::Disk { node, fault })
     }
 }

@@ -12,23 +12,23 @@ use klamm_node::NodeId;
 use klamm_world::Fault;
 use klamm_world::fault::{ClusterFault, LogWork, NetworkFault, NodeFault};
 
-use crate::error::Mistake;
+use crate::error::ScenarioError;
 use crate::line::{Line, Span};
-use crate::plan::read::Read;
-use crate::plan::{Planner, possible};
+use crate::plan::values::LineValues;
+use crate::plan::{Planner, validate};
 use crate::step::{Inject, Step};
 
 impl Planner<'_> {
     pub(in crate::plan) fn fault(&mut self, line: &Line) -> Option<Step> {
         let step = self.any_fault(line)?;
         if let Step::Inject(all) = &step {
-            self.names.broken |= all.iter().any(|inject| possible::lasts(&inject.fault));
+            self.names.has_active_faults |= all.iter().any(|inject| validate::is_lasting(&inject.fault));
         }
         Some(step)
     }
 
     fn any_fault(&mut self, line: &Line) -> Option<Step> {
-        Some(match line.word.as_str() {
+        Some(match line.keyword.as_str() {
             "start" => self.each_node(line, NodeFault::Start),
             "restart" => self.each_node(line, NodeFault::Restart),
             "stop" => match self.each_node(line, NodeFault::Stop) {
@@ -43,22 +43,22 @@ impl Planner<'_> {
             "resume" => self.each_node(line, NodeFault::Resume),
             "power-loss" => self.power_loss(line)?,
             "expire-session" => {
-                self.needs_controller(line);
+                self.require_controller(line);
                 self.each_node(line, NodeFault::ExpireSession)
             }
             "fence" => {
-                self.needs_controller(line);
+                self.require_controller(line);
                 let node = self.broker(line, 0)?;
-                self.one(line, Fault::Node { node, fault: NodeFault::Fence })?
+                self.inject_one(line, Fault::Node { node, fault: NodeFault::Fence })?
             }
-            "wrong-certificate" => self.wrong_certificate(line)?,
-            "slow" | "jump" | "drift" | "skew" => self.clock_or_pace(line)?,
+            "wrong-certificate" => self.certificate_fault_step(line)?,
+            "slow" | "jump" | "drift" | "skew" => self.clock_fault(line)?,
             "cut" => self.cut(line)?,
             "partition-network" => self.partition_network(line)?,
             "delay-link" => self.delay_link(line)?,
             "reset" => {
                 let link = self.link_of(line)?;
-                self.one(line, NetworkFault::Reset { link }.into())?
+                self.inject_one(line, NetworkFault::Reset { link }.into())?
             }
             "hold-fetches" => self.hold_fetches(line),
             "release-fetches" => self.release_fetches(line),
@@ -66,13 +66,13 @@ impl Planner<'_> {
             "disk" => self.disk(line)?,
             "move-leader" => {
                 let (partition, to) = (self.partition_at(line, 0)?, self.broker(line, 1)?);
-                self.needs_controller(line);
-                self.may_host(to, &partition, line.args.get(1)?.span);
-                self.one(line, ClusterFault::MoveLeader { partition, to }.into())?
+                self.require_controller(line);
+                self.check_may_host(to, &partition, line.args.get(1)?.span);
+                self.inject_one(line, ClusterFault::MoveLeader { partition, to }.into())?
             }
             "hold-isr" => {
                 let partition = self.partition_at(line, 0)?;
-                self.one(line, ClusterFault::HoldIsr { partition }.into())?
+                self.inject_one(line, ClusterFault::HoldIsr { partition }.into())?
             }
             "set-isr" => self.set_isr(line)?,
             "roll" => self.log_work(line, LogWork::Roll)?,
@@ -80,29 +80,29 @@ impl Planner<'_> {
             "compact" => self.log_work(line, LogWork::Compact)?,
             "move-coordinator" => {
                 let to = self.broker(line, 1)?;
-                let group = self.known_group(line)?.into();
-                self.needs_controller(line);
-                self.needs_coordinators(line);
-                self.one(line, ClusterFault::MoveCoordinator { group, to }.into())?
+                let group = self.resolve_group(line)?.into();
+                self.require_controller(line);
+                self.require_coordinators(line);
+                self.inject_one(line, ClusterFault::MoveCoordinator { group, to }.into())?
             }
             "add-controller" => {
                 let node = self.new_controller(line)?;
-                self.one(line, ClusterFault::AddController { node }.into())?
+                self.inject_one(line, ClusterFault::AddController { node }.into())?
             }
             "force-rebalance" => {
-                let group = self.known_group(line)?;
-                self.needs_members(line, &group);
-                self.one(line, ClusterFault::ForceRebalance { group: group.into() }.into())?
+                let group = self.resolve_group(line)?;
+                self.require_members(line, &group);
+                self.inject_one(line, ClusterFault::ForceRebalance { group: group.into() }.into())?
             }
             "expire-member" => {
-                let group = self.known_group(line)?;
-                self.needs_members(line, &group);
+                let group = self.resolve_group(line)?;
+                self.require_members(line, &group);
                 let member = line.text(1).into();
-                self.one(line, ClusterFault::ExpireMember { group: group.into(), member }.into())?
+                self.inject_one(line, ClusterFault::ExpireMember { group: group.into(), member }.into())?
             }
             "breakpoint" => self.breakpoint(line)?,
             "await-fired" => Step::AwaitFired {
-                name: self.known_fault(line, 0)?,
+                name: self.resolve_fault(line, 0)?,
                 times: line.prop_int("times").and_then(|times| u64::try_from(times).ok()).unwrap_or(1),
                 within: line.prop_time("within").unwrap_or(Duration::from_secs(60)),
             },
@@ -113,7 +113,7 @@ impl Planner<'_> {
     }
 
     /// Returns a step that injects one fault, under the name given by `as=`.
-    fn one(&mut self, line: &Line, fault: Fault) -> Option<Step> {
+    fn inject_one(&mut self, line: &Line, fault: Fault) -> Option<Step> {
         let name = line.prop_text("as");
         if let Some(name) = &name {
             self.name_fault(name, line.get("as")?.span);
@@ -126,9 +126,9 @@ impl Planner<'_> {
     }
 
     fn name_fault(&mut self, name: &str, span: Span) {
-        let again = !self.names.faults.insert(name.to_owned());
-        if again && (!self.names.reused || self.names.armed.contains(name)) {
-            self.wrong(
+        let is_duplicate = !self.names.faults.insert(name.to_owned());
+        if is_duplicate && (!self.names.allows_name_reuse || self.names.armed.contains(name)) {
+            self.report_error(
                 format!("the fault name `{name}` is already used"),
                 span,
                 "fault names must be unique",
@@ -137,17 +137,17 @@ impl Planner<'_> {
         self.names.armed.insert(name.to_owned());
     }
 
-    pub(in crate::plan) fn known_fault(&mut self, line: &Line, at: usize) -> Option<String> {
+    pub(in crate::plan) fn resolve_fault(&mut self, line: &Line, at: usize) -> Option<String> {
         let name = line.text(at);
         if self.names.faults.contains(&name) {
             return Some(name);
         }
-        let mistake =
-            Mistake::new(format!("unknown fault `{name}`"), line.args.get(at)?.span, "not declared");
-        self.mistakes.push(if self.names.faults.is_empty() {
-            mistake.help("name a fault with `as=`")
+        let diagnostic =
+            ScenarioError::new(format!("unknown fault `{name}`"), line.args.get(at)?.span, "not declared");
+        self.diagnostics.push(if self.names.faults.is_empty() {
+            diagnostic.help("name a fault with `as=`")
         } else {
-            mistake.suggest(&name, self.names.faults.iter().map(String::as_str))
+            diagnostic.suggest(&name, self.names.faults.iter().map(String::as_str))
         });
         None
     }
@@ -155,15 +155,15 @@ impl Planner<'_> {
     fn heal(&mut self, line: &Line) -> Step {
         let mut names = Vec::new();
         for (at, arg) in line.args.iter().enumerate() {
-            let Some(name) = self.known_fault(line, at) else { continue };
+            let Some(name) = self.resolve_fault(line, at) else { continue };
             if !self.names.armed.remove(&name) {
-                self.wrong(format!("fault `{name}` is already healed"), arg.span, "not active");
+                self.report_error(format!("fault `{name}` is already healed"), arg.span, "not active");
             }
             names.push(name);
         }
         if line.args.is_empty() {
-            if !std::mem::take(&mut self.names.broken) {
-                self.wrong("there is nothing to heal", line.span, "no fault is active here");
+            if !std::mem::take(&mut self.names.has_active_faults) {
+                self.report_error("there is nothing to heal", line.span, "no fault is active here");
             }
             self.names.armed.clear();
         }

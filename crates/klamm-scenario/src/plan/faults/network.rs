@@ -4,17 +4,17 @@ use klamm_node::NodeId;
 use klamm_wire::ApiKey;
 use klamm_world::fault::{Fate, Link, Messages, NetworkFault, Peer, RequestAction, RequestMatch};
 
-use crate::error::Mistake;
+use crate::error::ScenarioError;
 use crate::line::{Line, Value};
 use crate::plan::Planner;
-use crate::plan::read::Read;
+use crate::plan::values::LineValues;
 use crate::step::{Inject, Step};
 
 impl Planner<'_> {
     fn peer(&mut self, line: &Line, at: usize) -> Option<Peer> {
         let arg = line.args.get(at)?;
         match &arg.value {
-            Value::Int(id) => self.known_node(*id, arg.span).map(Peer::Node),
+            Value::Int(id) => self.resolve_node(*id, arg.span).map(Peer::Node),
             Value::Text(text) if text == "clients" => Some(Peer::Clients),
             _ => Some(Peer::Anyone),
         }
@@ -27,7 +27,7 @@ impl Planner<'_> {
             both_ways: !line.prop_flag("one-way").unwrap_or(false),
         };
         if link.from == link.to && link.from != Peer::Anyone {
-            self.wrong(
+            self.report_error(
                 format!("{} has no link to itself", link.from),
                 line.args.get(to)?.span,
                 "same at both ends",
@@ -48,8 +48,8 @@ impl Planner<'_> {
             Some("answers") => Messages::Answers,
             Some(other) => {
                 let span = line.get("messages")?.span;
-                let mistake = Mistake::new(format!("unknown message kind `{other}`"), span, "unknown");
-                self.mistakes.push(mistake.suggest(other, ["all", "requests", "answers"]));
+                let diagnostic = ScenarioError::new(format!("unknown message kind `{other}`"), span, "unknown");
+                self.diagnostics.push(diagnostic.suggest(other, ["all", "requests", "answers"]));
                 return None;
             }
         };
@@ -61,7 +61,7 @@ impl Planner<'_> {
         let mut all = Vec::new();
         for to in 1..line.args.len() {
             let link = self.link_between(line, 0, to)?;
-            let fault = NetworkFault::Cut { link, messages, fate: fate(line) }.into();
+            let fault = NetworkFault::Cut { link, messages, fate: cut_mode(line) }.into();
             all.push(Inject { name: name.clone(), fault, may_not_fire });
         }
         Some(Step::Inject(all))
@@ -70,12 +70,12 @@ impl Planner<'_> {
     pub(super) fn partition_network(&mut self, line: &Line) -> Option<Step> {
         let mut groups: Vec<Vec<Peer>> = Vec::new();
         for (at, arg) in line.args.iter().enumerate() {
-            let ids = crate::syntax::shape::nodes(&line.text(at)).unwrap_or_default();
+            let ids = crate::syntax::validate::parse_nodes(&line.text(at)).unwrap_or_default();
             let mut group = Vec::new();
             for id in ids {
-                let peer = Peer::Node(self.known_node(id.into(), arg.span)?);
+                let peer = Peer::Node(self.resolve_node(id.into(), arg.span)?);
                 if group.contains(&peer) || groups.iter().flatten().any(|other| *other == peer) {
-                    self.wrong(
+                    self.report_error(
                         format!("node {id} is in two groups"),
                         arg.span,
                         "a node can be on only one side",
@@ -86,9 +86,9 @@ impl Planner<'_> {
             groups.push(group);
         }
         if groups.iter().filter(|group| !group.is_empty()).count() < 2 {
-            self.wrong("a network partition requires at least two groups", line.span, "add another group");
+            self.report_error("a network partition requires at least two groups", line.span, "add another group");
         }
-        self.one(line, NetworkFault::Partition { groups, fate: fate(line) }.into())
+        self.inject_one(line, NetworkFault::Partition { groups, fate: cut_mode(line) }.into())
     }
 
     pub(super) fn delay_link(&mut self, line: &Line) -> Option<Step> {
@@ -101,8 +101,8 @@ impl Planner<'_> {
                 NetworkFault::Bandwidth { link, bytes_per_second }
             }
             _ => {
-                self.mistakes.push(
-                    Mistake::new(
+                self.diagnostics.push(
+                    ScenarioError::new(
                         "`delay-link` requires exactly one of `latency`, `jitter` and \
                          `bytes-per-second`",
                         line.span,
@@ -113,16 +113,16 @@ impl Planner<'_> {
                 return None;
             }
         };
-        self.one(line, fault.into())
+        self.inject_one(line, fault.into())
     }
 
     pub(super) fn hold_fetches(&mut self, line: &Line) -> Step {
         let may_not_fire = line.prop_flag("may-not-fire").unwrap_or(false);
         let mut all = Vec::new();
         for node in self.brokers(line) {
-            let name = fetches_of(node);
+            let name = held_fetches_name(node);
             if !self.names.armed.insert(name.clone()) {
-                self.wrong(
+                self.report_error(
                     format!("the fetches of broker {node} are already held"),
                     line.span,
                     "already held",
@@ -143,11 +143,11 @@ impl Planner<'_> {
         let mut names = Vec::new();
         let all: Vec<_> = self.names.brokers.iter().copied().collect();
         for node in if line.args.is_empty() { &all } else { &nodes } {
-            let name = fetches_of(*node);
+            let name = held_fetches_name(*node);
             if self.names.armed.remove(&name) {
                 names.push(name);
             } else if !line.args.is_empty() {
-                self.wrong(
+                self.report_error(
                     format!("the fetches of broker {node} are not held"),
                     line.span,
                     "nothing to release",
@@ -155,17 +155,17 @@ impl Planner<'_> {
             }
         }
         if names.is_empty() && line.args.is_empty() {
-            self.wrong("no broker's fetches are held", line.span, "nothing to release");
+            self.report_error("no broker's fetches are held", line.span, "nothing to release");
         }
         Step::Heal(names)
     }
 }
 
 /// Returns the name of the fault that holds a broker's fetches.
-fn fetches_of(node: NodeId) -> String {
+fn held_fetches_name(node: NodeId) -> String {
     format!("fetches of {node}")
 }
 
-fn fate(line: &Line) -> Fate {
+fn cut_mode(line: &Line) -> Fate {
     if line.prop_flag("lost").unwrap_or(false) { Fate::Lost } else { Fate::Held }
 }

@@ -6,10 +6,10 @@ use klamm_node::NodeId;
 use klamm_world::Fault;
 use klamm_world::fault::{DiskFault, DiskScope, Keep, NodeFault, WrongCertificate};
 
-use crate::error::Mistake;
+use crate::error::ScenarioError;
 use crate::line::{Line, Span};
 use crate::plan::Planner;
-use crate::plan::read::Read;
+use crate::plan::values::LineValues;
 use crate::step::{Inject, Step};
 
 impl Planner<'_> {
@@ -19,13 +19,13 @@ impl Planner<'_> {
         let nodes = self.nodes(line);
         for (at, node) in nodes.iter().enumerate() {
             let span = line.args.get(at).map_or(line.span, |arg| arg.span);
-            self.turn(*node, fault, line.word != "begin-stop", span);
+            self.transition(*node, fault, line.keyword != "begin-stop", span);
         }
         let inject = |node| Inject { name: None, fault: Fault::Node { node, fault }, may_not_fire: false };
         Step::Inject(nodes.into_iter().map(inject).collect())
     }
 
-    fn turn(&mut self, node: NodeId, fault: NodeFault, waits: bool, span: Span) {
+    fn transition(&mut self, node: NodeId, fault: NodeFault, waits: bool, span: Span) {
         let (down, paused) = (self.names.down.contains(&node), self.names.paused.contains(&node));
         let start_first = format!("start it first with `start {node}`");
         let problem = match fault {
@@ -46,9 +46,9 @@ impl Planner<'_> {
             _ => None,
         };
         if let Some((what, label, help)) = problem {
-            let mut mistake = Mistake::new(format!("node {node} {what}"), span, label);
-            mistake.help = help;
-            self.mistakes.push(mistake);
+            let mut diagnostic = ScenarioError::new(format!("node {node} {what}"), span, label);
+            diagnostic.help = help;
+            self.diagnostics.push(diagnostic);
         }
         match fault {
             NodeFault::Start | NodeFault::Restart => {
@@ -81,10 +81,10 @@ impl Planner<'_> {
             let partition = self.partition_at(child, 0)?;
             let span = child.args.first().map_or(child.span, |arg| arg.span);
             for node in &nodes {
-                self.may_host(*node, &partition, span);
+                self.check_may_host(*node, &partition, span);
             }
             let Some(offset) = child.prop_int("below") else {
-                self.wrong("`keeps` requires `below`", child.span, "for example: below=5");
+                self.report_error("`keeps` requires `below`", child.span, "for example: below=5");
                 continue;
             };
             let keep = match child.prop_int("torn-bytes").and_then(|bytes| u64::try_from(bytes).ok()) {
@@ -99,9 +99,9 @@ impl Planner<'_> {
             Some("everything") => Some(Keep::Everything),
             Some(other) => {
                 let span = line.get("keeps")?.span;
-                let mistake = Mistake::new(format!("invalid value `{other}` for `keeps`"), span, "unknown");
-                self.mistakes.push(
-                    mistake
+                let diagnostic = ScenarioError::new(format!("invalid value `{other}` for `keeps`"), span, "unknown");
+                self.diagnostics.push(
+                    diagnostic
                         .help("use `nothing` or `everything`, or a block that lists the surviving records"),
                 );
                 None
@@ -116,32 +116,32 @@ impl Planner<'_> {
         Some(Step::Inject(all))
     }
 
-    pub(super) fn wrong_certificate(&mut self, line: &Line) -> Option<Step> {
-        let (node, said) = (self.broker(line, 0)?, line.text(1));
-        if !self.names.reused {
-            let mistake = Mistake::new(
+    pub(super) fn certificate_fault_step(&mut self, line: &Line) -> Option<Step> {
+        let (node, kind) = (self.broker(line, 0)?, line.text(1));
+        if !self.names.allows_name_reuse {
+            let diagnostic = ScenarioError::new(
                 "the clients in a scenario file do not use TLS",
                 line.span,
                 "this would have no effect",
             );
-            self.mistakes.push(mistake.help(
+            self.diagnostics.push(diagnostic.help(
                 "send this step to a running cluster instead, such as `klamm serve --secure ssl \
                  --http 0`",
             ));
         }
-        let Some(wrong) = WrongCertificate::ALL.into_iter().find(|wrong| wrong.name() == said) else {
+        let Some(certificate_fault) = WrongCertificate::ALL.into_iter().find(|certificate_fault| certificate_fault.name() == kind) else {
             let span = line.args.get(1)?.span;
-            let mistake = Mistake::new(format!("unknown certificate fault `{said}`"), span, "unknown");
-            self.mistakes.push(mistake.suggest(&said, WrongCertificate::ALL.map(WrongCertificate::name)));
+            let diagnostic = ScenarioError::new(format!("unknown certificate fault `{kind}`"), span, "unknown");
+            self.diagnostics.push(diagnostic.suggest(&kind, WrongCertificate::ALL.map(WrongCertificate::name)));
             return None;
         };
-        self.one(line, Fault::Node { node, fault: NodeFault::Certificate { wrong } })
+        self.inject_one(line, Fault::Node { node, fault: NodeFault::Certificate { wrong: certificate_fault } })
     }
 
-    pub(super) fn clock_or_pace(&mut self, line: &Line) -> Option<Step> {
+    pub(super) fn clock_fault(&mut self, line: &Line) -> Option<Step> {
         let node = *self.nodes(line).first()?;
         let millis = |time: Duration| i64::try_from(time.as_millis()).unwrap_or(i64::MAX);
-        let fault = match (line.word.as_str(), line.prop_time("by"), line.prop_int("ppm")) {
+        let fault = match (line.keyword.as_str(), line.prop_time("by"), line.prop_int("ppm")) {
             ("slow", Some(by), _) => Some(NodeFault::Slow { by }),
             ("jump", Some(by), _) => Some(NodeFault::MonotonicClock { by }),
             ("drift", _, Some(ppm)) => {
@@ -155,14 +155,14 @@ impl Planner<'_> {
             _ => None,
         };
         let Some(fault) = fault else {
-            let needs = match line.word.as_str() {
+            let needs = match line.keyword.as_str() {
                 "drift" => "`ppm`, above -1000000",
                 "skew" => "either `ahead` or `behind`",
                 _ => "`by`",
             };
-            self.wrong(format!("`{}` requires {needs}", line.word), line.span, "missing or invalid amount");
+            self.report_error(format!("`{}` requires {needs}", line.keyword), line.span, "missing or invalid amount");
             return None;
         };
-        self.one(line, Fault::Node { node, fault })
+        self.inject_one(line, Fault::Node { node, fault })
     }
 }

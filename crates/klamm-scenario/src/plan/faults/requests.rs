@@ -4,10 +4,10 @@ use klamm_wire::api::APIS;
 use klamm_wire::{ErrorCode, StrBytes};
 use klamm_world::fault::{Chance, RequestAction, RequestMatch, RequestOrigin};
 
-use crate::error::Mistake;
+use crate::error::ScenarioError;
 use crate::line::{Line, Value};
 use crate::plan::Planner;
-use crate::plan::read::Read;
+use crate::plan::values::LineValues;
 use crate::step::Step;
 
 impl Planner<'_> {
@@ -16,12 +16,12 @@ impl Planner<'_> {
         if let Some(arg) = line.args.first() {
             let name = line.text(0);
             let Some(api) = APIS.iter().find(|api| api.name == name) else {
-                let mistake = Mistake::new(format!("unknown Kafka API `{name}`"), arg.span, "unknown API");
-                self.mistakes.push(mistake.suggest(&name, APIS.iter().map(|api| api.name)));
+                let diagnostic = ScenarioError::new(format!("unknown Kafka API `{name}`"), arg.span, "unknown API");
+                self.diagnostics.push(diagnostic.suggest(&name, APIS.iter().map(|api| api.name)));
                 return None;
             };
             if !api.served {
-                self.wrong(format!("klamm does not support `{name}`"), arg.span, "no request would match");
+                self.report_error(format!("klamm does not support `{name}`"), arg.span, "no request would match");
                 return None;
             }
             on.api = Some(api.key);
@@ -31,11 +31,11 @@ impl Planner<'_> {
             on.from = Some(match (from.as_str(), from.parse::<i64>()) {
                 ("clients", _) => RequestOrigin::Clients,
                 ("nodes", _) => RequestOrigin::Nodes,
-                (_, Ok(id)) => RequestOrigin::Node(self.known_node(id, span)?),
+                (_, Ok(id)) => RequestOrigin::Node(self.resolve_node(id, span)?),
                 _ => {
-                    let mistake = Mistake::new(format!("unknown request origin `{from}`"), span, "unknown");
-                    self.mistakes.push(
-                        mistake
+                    let diagnostic = ScenarioError::new(format!("unknown request origin `{from}`"), span, "unknown");
+                    self.diagnostics.push(
+                        diagnostic
                             .help("use `clients`, `nodes` or a node id; to match one client, use `client=`"),
                     );
                     return None;
@@ -43,13 +43,13 @@ impl Planner<'_> {
             });
         }
         if let (Some(to), Some(value)) = (line.prop_int("to"), line.get("to")) {
-            on.to = Some(self.known_node(to, value.span)?);
+            on.to = Some(self.resolve_node(to, value.span)?);
         }
         on.client_id = line.prop_text("client").map(StrBytes::from);
         if let (Some(RequestOrigin::Node(from)), Some(to), Some(value)) = (on.from, on.to, line.get("to"))
             && from == to
         {
-            self.wrong(
+            self.report_error(
                 format!("node {from} does not send requests to itself"),
                 value.span,
                 "no request would match",
@@ -57,7 +57,7 @@ impl Planner<'_> {
         }
         on.topic = line.prop_text("topic").map(StrBytes::from);
         if let (Some(topic), Some(value)) = (line.prop_text("topic"), line.get("topic")) {
-            self.ever_topic(&topic, value.span);
+            self.check_topic_is_created(&topic, value.span);
         }
         if line.get("of").is_some() {
             on = on.topic_partition(&self.partition_prop(line, "of")?);
@@ -69,7 +69,7 @@ impl Planner<'_> {
         on.skip = count("skip").unwrap_or(on.skip);
         on.count = count("first").or(on.count);
         if on.count == Some(0) || count("nth") == Some(0) {
-            self.wrong("`first` and `nth` must be at least 1", line.span, "requests are counted from 1");
+            self.report_error("`first` and `nth` must be at least 1", line.span, "requests are counted from 1");
         }
         on.chance = match line.get("chance").map(|value| &value.value) {
             Some(Value::Real(share)) => Some(Chance::millionths((share * 1e6) as u32)),
@@ -77,7 +77,7 @@ impl Planner<'_> {
             _ => None,
         };
         let action = self.action(line)?;
-        self.one(line, on.then(action).into())
+        self.inject_one(line, on.then(action).into())
     }
 
     fn action(&mut self, line: &Line) -> Option<RequestAction> {
@@ -92,13 +92,13 @@ impl Planner<'_> {
                 "close-before" => RequestAction::CloseBefore,
                 "close-after" => RequestAction::CloseAfter,
                 _ => {
-                    let mistake = Mistake::new(
+                    let diagnostic = ScenarioError::new(
                         format!("unknown fault action `{what}`"),
                         line.get("do")?.span,
                         "unknown",
                     );
                     let known = ["drop", "drop-answer", "hold", "hold-answer", "close-before", "close-after"];
-                    self.mistakes.push(mistake.suggest(&what, known));
+                    self.diagnostics.push(diagnostic.suggest(&what, known));
                     return None;
                 }
             });
@@ -114,8 +114,8 @@ impl Planner<'_> {
         if let [action] = actions[..] {
             return Some(action);
         }
-        self.mistakes.push(
-            Mistake::new(
+        self.diagnostics.push(
+            ScenarioError::new(
                 "`fault` requires exactly one action",
                 line.span,
                 format!("found {}", actions.len()),

@@ -10,24 +10,24 @@ use super::{Batch, Producer, State};
 use crate::step::LoadSpec;
 
 /// Maximum number of pending records in a load.
-const MOST: usize = 100;
+const MAX_PENDING: usize = 100;
 
 /// A producer's background load and its results.
 #[derive(Debug, Default)]
 pub(super) struct Load {
     /// The running load, if any.
-    going: Option<Going>,
+    running: Option<RunningLoad>,
     /// The number of records sent so far, which is the suffix of the next record's name.
     sent: u64,
     /// The partition, offset (or -1) and value of each acknowledged record.
     acknowledged: Vec<(TopicPartition, i64, String)>,
     failed: u64,
     /// The number of records per result since the last report.
-    told: SortedMap<String, u64>,
+    results: SortedMap<String, u64>,
 }
 
 #[derive(Debug)]
-struct Going {
+struct RunningLoad {
     spec: LoadSpec,
     next: Timestamp,
     until: Option<Timestamp>,
@@ -36,26 +36,26 @@ struct Going {
 impl Load {
     /// Returns the time at which the next record is due.
     pub(super) fn next_at(&self) -> Option<Timestamp> {
-        self.going.as_ref().map(|going| going.next)
+        self.running.as_ref().map(|running| running.next)
     }
 
     /// Returns the record that is due, if any. Without `room`, its time slot is skipped.
     fn next(&mut self, now: Timestamp, room: bool) -> Option<(TopicPartition, String)> {
-        self.going.take_if(|going| going.until.is_some_and(|until| going.next >= until));
-        let going = self.going.as_mut().filter(|going| going.next <= now)?;
+        self.running.take_if(|running| running.until.is_some_and(|until| running.next >= until));
+        let running = self.running.as_mut().filter(|running| running.next <= now)?;
         if !room {
-            going.next = now + going.spec.every;
+            running.next = now + running.spec.every;
             return None;
         }
-        going.next += going.spec.every;
-        let value = format!("{}{}", going.spec.prefix, self.sent);
+        running.next += running.spec.every;
+        let value = format!("{}{}", running.spec.prefix, self.sent);
         self.sent += 1;
-        Some((going.spec.to.clone(), value))
+        Some((running.spec.to.clone(), value))
     }
 
     /// Records the result of a batch.
-    pub(super) fn ended(&mut self, to: &TopicPartition, records: &[String], error: &str, offset: i64) {
-        *self.told.entry(error.to_owned()).or_default() += records.len() as u64;
+    pub(super) fn record_result(&mut self, to: &TopicPartition, records: &[String], error: &str, offset: i64) {
+        *self.results.entry(error.to_owned()).or_default() += records.len() as u64;
         if error != ErrorCode::None.name() {
             self.failed += records.len() as u64;
             return;
@@ -66,34 +66,34 @@ impl Load {
     }
 
     /// Takes a summary of the results since the last call.
-    pub(super) fn take_told(&mut self, client: &str) -> Option<String> {
-        let told = std::mem::take(&mut self.told);
+    pub(super) fn take_results(&mut self, client: &str) -> Option<String> {
+        let results = std::mem::take(&mut self.results);
         let mut line = format!("{client}'s load:");
-        for (at, (error, count)) in told.iter().enumerate() {
+        for (at, (error, count)) in results.iter().enumerate() {
             let comma = if at == 0 { "" } else { "," };
             // Writing to a `String` cannot fail.
             let _ = write!(line, "{comma} {count} {error}");
         }
-        (!told.is_empty()).then_some(line)
+        (!results.is_empty()).then_some(line)
     }
 }
 
 impl Producer {
     /// Starts the load, or replaces the running one.
-    pub(crate) fn begin_load(&mut self, spec: &LoadSpec, now: Timestamp) {
+    pub(crate) fn start_load(&mut self, spec: &LoadSpec, now: Timestamp) {
         let until = spec.during.map(|during| now + during);
-        self.load.going = Some(Going { spec: spec.clone(), next: now, until });
+        self.load.running = Some(RunningLoad { spec: spec.clone(), next: now, until });
     }
 
     /// Stops the load.
     pub(crate) fn end_load(&mut self) {
-        self.load.going = None;
+        self.load.running = None;
     }
 
     /// Returns the number of load records that have no result yet.
-    pub(crate) fn load_under_way(&self) -> usize {
-        let under_way = |batch: &&Batch| batch.is_load && !matches!(batch.state, State::Done(_));
-        self.batches.iter().filter(under_way).count()
+    pub(crate) fn pending_load_records(&self) -> usize {
+        let pending = |batch: &&Batch| batch.is_load && !matches!(batch.state, State::Done(_));
+        self.batches.iter().filter(pending).count()
     }
 
     /// Returns the partition, offset (or -1) and value of each acknowledged load record.
@@ -112,11 +112,11 @@ impl Producer {
         if self.load.next_at().is_none_or(|at| at > now) {
             return;
         }
-        let mut under_way = self.load_under_way();
-        while let Some((to, value)) = self.load.next(now, under_way < MOST) {
-            let batch = Batch { is_load: true, ..self.plain(to, vec![value], now) };
+        let mut pending = self.pending_load_records();
+        while let Some((to, value)) = self.load.next(now, pending < MAX_PENDING) {
+            let batch = Batch { is_load: true, ..self.default_batch(to, vec![value], now) };
             self.batches.push(batch);
-            under_way += 1;
+            pending += 1;
         }
     }
 }

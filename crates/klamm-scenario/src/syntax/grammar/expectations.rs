@@ -1,11 +1,11 @@
 //! The keywords for expectations.
 
-use super::{Kind, Place, WORD, Word, any, arg, optional, prop, some};
+use super::{Kind, Scope, DEFAULTS, Keyword, any, arg, optional, prop, some};
 
-pub(super) const WORDS: &[Word] = &[
-    Word {
+pub(super) const KEYWORDS: &[Keyword] = &[
+    Keyword {
         name: "partition",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[optional("partition", Kind::Partition)],
         props: &[
             prop("leader", Kind::NodeOrNone, "the leader's node id"),
@@ -37,11 +37,11 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Checks a partition's state according to the controller. Offsets are read from the leader.",
         example: "expect { partition t-0 leader=1 leader-epoch=0 partition-epoch=0 isr=\"1,2,3\" elr=none; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "replica",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[some("broker", Kind::Node)],
         props: &[
             prop("of", Kind::Partition, "the partition; optional if the scenario has only one"),
@@ -64,11 +64,11 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Checks a partition's replica on each of the given brokers.",
         example: "expect { replica 2 3 log-end=0 high-watermark=0 log-start=0; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "log",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[some("broker", Kind::Node), any("record", Kind::Text)],
         props: &[
             prop("of", Kind::Partition, "the partition; optional if the scenario has only one"),
@@ -83,21 +83,21 @@ pub(super) const WORDS: &[Word] = &[
              range of ten records, and `(marker)` is a transaction marker. A record without `@` \
              matches any epoch.",
         example: "produce p a b\nexpect { log 1 \"a@0\" \"b@0\"; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "same-logs",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[some("broker", Kind::Node)],
         props: &[prop("of", Kind::Partition, "the partition; optional if the scenario has only one")],
         doc: "Checks that the replicas on these brokers contain the same records with the same leader \
              epochs.",
         example: "expect-eventually { same-logs 1 2 3; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "result",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("producer", Kind::Name), some("record", Kind::Text)],
         props: &[
             prop(
@@ -118,20 +118,20 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Checks the results of records that a producer has sent.",
         example: "send p a\nexpect { result p a error=NONE offset=0; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "disconnected",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("producer", Kind::Name), arg("times", Kind::Count)],
         doc: "Checks how many times a broker closed a producer's connection instead of responding, \
              including after requests with acks=0, which have no response.",
         example: "expect { disconnected p 0; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "consumed",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("consumer", Kind::Name), any("record", Kind::Text)],
         props: &[
             prop("of", Kind::Partition, "the partition; optional if the scenario has only one"),
@@ -139,11 +139,11 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Checks all records that a consumer has read from a partition, in order.",
         example: "produce p a b\nconsume c\nexpect { consumed c a b; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "broker",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[some("broker", Kind::Node)],
         props: &[
             prop("up", Kind::Flag, "whether the broker's process is running"),
@@ -153,11 +153,11 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Checks the state of each of the given brokers.",
         example: "expect { broker 1 2 3 up=#true fenced=#false; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "controller",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[some("controller", Kind::Node)],
         props: &[
             prop("up", Kind::Flag, "whether the controller's process is running"),
@@ -174,11 +174,11 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Checks each given controller's own view of its state and of the metadata quorum.",
         example: "expect { controller 100 up=#true active=#true state=Leader leader=100; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "topic",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("name", Kind::Name)],
         props: &[
             prop("exists", Kind::Flag, "whether the topic exists"),
@@ -186,11 +186,11 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Checks a topic according to the controller.",
         example: "expect { topic t exists=#true partitions=1; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "group",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("group", Kind::Text)],
         props: &[
             prop(
@@ -205,29 +205,29 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Checks a group according to its coordinator.",
         example: "expect-eventually { group g state=Stable; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "committed",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("group", Kind::Text), arg("partition", Kind::Partition), optional("offset", Kind::Count)],
         doc: "Checks a group's committed offset for a partition. Omit the offset to check that none is \
              committed.",
         example: "expect { committed g t-0 10; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "fired",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("fault", Kind::Name)],
         props: &[prop("times", Kind::Count, "the exact number of times (default: at least once)")],
         doc: "Checks that a named fault has fired.",
         example: "fault Produce nth=1 delay=10ms as=late\nproduce p a\nexpect { fired late times=1; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "happened",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("event", Kind::Text), optional("text", Kind::Text)],
         props: &[
             prop("of", Kind::Partition, "match only events about this partition"),
@@ -238,21 +238,21 @@ pub(super) const WORDS: &[Word] = &[
              given, the event's description must contain it. Event kinds include LeaderElected, \
              IsrChanged and LogTruncated; `klamm trace --json` shows the kind of each event.",
         example: "produce p a\nexpect { happened HighWatermarkMoved \"0 -> 1\" of=t-0 node=1; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "happened-before",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[some("event", Kind::Text)],
         doc: "Checks the order of two trace events. Give each as a kind, optionally followed by a text \
              that its description must contain. The first match of the first event must precede the \
              first match of the second.",
         example: "produce p a\nexpect { happened-before Appended \"0 -> 1\" HighWatermarkMoved \"0 -> 1\"; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "never",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("event", Kind::Text), optional("text", Kind::Text)],
         props: &[
             prop("of", Kind::Partition, "match only events about this partition"),
@@ -261,6 +261,6 @@ pub(super) const WORDS: &[Word] = &[
         doc: "Checks that no trace event of this kind has occurred since the first step. If a text is \
              given, only events whose description contains it count.",
         example: "expect { never LogTruncated; }",
-        ..WORD
+        ..DEFAULTS
     },
 ];

@@ -1,9 +1,9 @@
 //! The keywords for background loads.
 
-use super::{Kind, Place, WORD, Word, arg, prop};
+use super::{Kind, Scope, DEFAULTS, Keyword, arg, prop};
 
-pub(super) const WORDS: &[Word] = &[
-    Word {
+pub(super) const KEYWORDS: &[Keyword] = &[
+    Keyword {
         name: "load",
         args: &[arg("producer", Kind::Name)],
         props: &[
@@ -25,9 +25,9 @@ pub(super) const WORDS: &[Word] = &[
              records are pending. The report summarizes its results in one line per step. Repeat the \
              step to change the rate. The load must end before `settle`.",
         example: "producer steady retries=1000\nload steady every=50ms\nadvance 10s\nend-load steady\nexpect { load steady at-least=190 failed=0 lost=0; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "end-load",
         args: &[arg("producer", Kind::Name)],
         props: &[prop(
@@ -38,11 +38,11 @@ pub(super) const WORDS: &[Word] = &[
         doc: "Stops a producer's background load, and waits until each of its records has succeeded or \
              failed.",
         example: "load p\nadvance 1s\nend-load p",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "load",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("producer", Kind::Name)],
         props: &[
             prop("at-least", Kind::Count, "the minimum number of acknowledged records"),
@@ -55,6 +55,6 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Checks the combined results of all background loads of a producer.",
         example: "load p\nadvance 1s\nend-load p\nexpect { load p at-least=9 failed=0; }",
-        ..WORD
+        ..DEFAULTS
     },
 ];

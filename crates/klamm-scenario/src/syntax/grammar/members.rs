@@ -1,31 +1,31 @@
 //! The keywords for consumers that behave like Kafka's own, with positions, position validation and
 //! groups.
 
-use super::{Kind, Place, WORD, Word, arg, optional, prop, some};
+use super::{Kind, Scope, DEFAULTS, Keyword, arg, optional, prop, some};
 
-pub(super) const WORDS: &[Word] = &[
-    Word {
+pub(super) const KEYWORDS: &[Keyword] = &[
+    Keyword {
         name: "subscribe",
         args: &[arg("consumer", Kind::Name), some("topic", Kind::Name)],
         doc: "Subscribes a consumer to topics. The consumer must have a group, which it joins during `poll`.",
         example: "consumer m group=g reset=earliest\nsubscribe m t\npoll m within=10s",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "unsubscribe",
         args: &[arg("consumer", Kind::Name)],
         doc: "Unsubscribes a consumer, which leaves its group gracefully.",
         example: "consumer m group=g\nsubscribe m t\npoll m within=10s\nunsubscribe m",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "assign",
         args: &[arg("consumer", Kind::Name), some("partition", Kind::Partition)],
         doc: "Assigns partitions to a consumer manually, without group management.",
         example: "consumer m reset=earliest\nassign m t-0\nproduce p a\npoll m at-least=1",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "poll",
         args: &[arg("consumer", Kind::Name)],
         props: &[
@@ -48,9 +48,9 @@ pub(super) const WORDS: &[Word] = &[
              joins its group, sends heartbeats, looks up its positions, validates them after a leader \
              change and resets them if necessary.",
         example: "consumer m reset=earliest\nassign m t-0\nproduce p a b\npoll m at-least=2\nexpect { consumed m a b; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "seek",
         args: &[arg("consumer", Kind::Name), optional("partition", Kind::Partition)],
         props: &[
@@ -64,9 +64,9 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Sets a consumer's position in a partition.",
         example: "consumer m\nassign m t-0\nseek m t-0 offset=0",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "commit",
         args: &[arg("consumer", Kind::Name), optional("partition", Kind::Partition)],
         props: &[
@@ -89,9 +89,9 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Commits offsets for a consumer's group.",
         example: "consumer m group=g\nassign m t-0\ncommit m t-0 offset=3\nexpect { committed g t-0 3; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "heartbeat",
         args: &[arg("consumer", Kind::Name)],
         props: &[
@@ -105,34 +105,34 @@ pub(super) const WORDS: &[Word] = &[
         doc: "Sends an extra classic-protocol heartbeat on behalf of a member, and checks the \
              coordinator's response.",
         example: "consumer m group=g\nsubscribe m t\npoll m within=10s\nheartbeat m\nheartbeat m generation=0 error=ILLEGAL_GENERATION",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "fetch-from",
         args: &[arg("consumer", Kind::Name), optional("broker", Kind::Node)],
         doc: "Makes a consumer fetch from the given broker, even if it is not the leader. Omit the \
              broker to fetch from the leader again.",
         example: "consumer m\nassign m t-0\nfetch-from m 2",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "end",
         args: &[arg("consumer", Kind::Name)],
         doc: "Kills a consumer's process, so that it does not leave its group gracefully.",
         example: "consumer m group=g\nsubscribe m t\npoll m within=10s\nend m",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "position",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("consumer", Kind::Name), arg("partition", Kind::Partition), arg("offset", Kind::Count)],
         doc: "Checks a consumer's position, which is the next offset that it reads.",
         example: "consumer m\nassign m t-0\nseek m t-0 offset=0\nexpect { position m t-0 0; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "member",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("consumer", Kind::Name)],
         props: &[
             prop("generation", Kind::Int, "the member's generation or member epoch; -1 if it has none"),
@@ -142,6 +142,6 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Checks a consumer's own view of its group membership.",
         example: "consumer m group=g\nsubscribe m t\npoll m within=10s\nexpect { member m generation=1 leads=#true assigned=t-0; }",
-        ..WORD
+        ..DEFAULTS
     },
 ];

@@ -2,50 +2,50 @@
 
 use std::fmt::Write as _;
 
-use super::{Arg, Count, Place, Word, words};
+use super::{Arg, Count, Scope, Keyword, keywords};
 
 /// Returns the reference of all keywords, as Markdown.
 pub fn reference() -> String {
     let mut out = String::new();
     for (place, title) in [
-        (Place::Head, "File header"),
-        (Place::Cluster, "Inside `cluster`"),
-        (Place::Topic, "Inside `topic` and `create-topic`"),
-        (Place::Step, "Steps"),
-        (Place::PowerLoss, "Inside `power-loss`"),
-        (Place::Expect, "Expectations"),
+        (Scope::Head, "File header"),
+        (Scope::Cluster, "Inside `cluster`"),
+        (Scope::Topic, "Inside `topic` and `create-topic`"),
+        (Scope::Step, "Steps"),
+        (Scope::PowerLoss, "Inside `power-loss`"),
+        (Scope::Expect, "Expectations"),
     ] {
-        let words: Vec<_> = words().filter(|word| word.place == place).collect();
+        let words: Vec<_> = keywords().filter(|keyword| keyword.scope == place).collect();
         if words.is_empty() {
             continue;
         }
         let _ = writeln!(out, "### {title}\n");
-        for word in words {
-            entry(word, &mut out);
+        for keyword in words {
+            write_entry(keyword, &mut out);
         }
     }
     out
 }
 
-fn entry(word: &Word, out: &mut String) {
-    let mut usage = word.name.to_owned();
-    for arg in word.args {
+fn write_entry(keyword: &Keyword, out: &mut String) {
+    let mut usage = keyword.name.to_owned();
+    for arg in keyword.args {
         let _ = write!(usage, " {}", argument(arg));
     }
-    let _ = writeln!(out, "#### `{usage}`\n\n{}\n", word.doc);
-    for arg in word.args {
+    let _ = writeln!(out, "#### `{usage}`\n\n{}\n", keyword.doc);
+    for arg in keyword.args {
         let _ = writeln!(out, "- {}: {}", argument(arg), arg.kind.describe());
     }
-    for prop in word.props {
-        let _ = writeln!(out, "- `{}=`: {}. {}", prop.name, prop.doc, capital(prop.kind.describe()));
+    for prop in keyword.props {
+        let _ = writeln!(out, "- `{}=`: {}. {}", prop.name, prop.doc, to_sentence(prop.kind.describe()));
     }
-    if word.configs {
+    if keyword.configs {
         let _ = writeln!(out, "- any property with a dot in its name: a Kafka configuration key");
     }
-    if !word.args.is_empty() || !word.props.is_empty() || word.configs {
+    if !keyword.args.is_empty() || !keyword.props.is_empty() || keyword.configs {
         out.push('\n');
     }
-    let _ = writeln!(out, "```kdl\n{}\n```\n", word.example);
+    let _ = writeln!(out, "```kdl\n{}\n```\n", keyword.example);
 }
 
 fn argument(arg: &Arg) -> String {
@@ -57,7 +57,7 @@ fn argument(arg: &Arg) -> String {
     }
 }
 
-fn capital(text: &str) -> String {
+fn to_sentence(text: &str) -> String {
     let mut chars = text.chars();
     let first = chars.next().map(|c| c.to_uppercase().to_string()).unwrap_or_default();
     format!("{first}{}.", chars.as_str())

@@ -1,39 +1,39 @@
 //! The header keywords, which define the cluster and its clients.
 
 use super::users::{MECHANISM, PASSWORD, RENEWS, USER};
-use super::{Kind, Place, WORD, Word, any, arg, prop, some};
+use super::{Kind, Scope, DEFAULTS, Keyword, any, arg, prop, some};
 
-pub(super) const WORDS: &[Word] = &[
-    Word {
+pub(super) const KEYWORDS: &[Keyword] = &[
+    Keyword {
         name: "scenario",
-        place: Place::Head,
+        scope: Scope::Head,
         args: &[arg("id", Kind::Text)],
         props: &[prop("title", Kind::Text, "a one-line description")],
         doc: "Names the scenario. This must be the first line of the file.",
         example: "scenario \"ACK-02\" title=\"acks=1: an acknowledged record is lost on failover\"",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "versions",
-        place: Place::Head,
+        scope: Scope::Head,
         args: &[some("release", Kind::Version)],
         doc: "Runs the scenario once for each of these Kafka versions, emulating that version's \
              behavior. Defaults to the latest version.",
         example: "versions \"3.6\" \"4.4\"",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "variants",
-        place: Place::Head,
+        scope: Scope::Head,
         args: &[some("name", Kind::Name)],
         doc: "Runs the scenario once for each variant name. Use `when` for the lines that apply only \
              to some variants.",
         example: "variants idempotent plain",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "cluster",
-        place: Place::Head,
+        scope: Scope::Head,
         props: &[
             prop("brokers", Kind::Count, "the number of brokers, with node ids 1, 2, 3 … (default: 3)"),
             prop(
@@ -45,41 +45,41 @@ pub(super) const WORDS: &[Word] = &[
             prop("latency", Kind::Time, "the latency of each message between nodes (default: 0s)"),
             prop("jitter", Kind::Time, "the maximum extra latency, uniformly distributed (default: 0s)"),
         ],
-        block: Some(Place::Cluster),
+        block: Some(Scope::Cluster),
         doc: "Defines the cluster. The default is three brokers and one controller.",
         example: "cluster brokers=3 latency=1ms",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "broker",
-        place: Place::Cluster,
+        scope: Scope::Cluster,
         args: &[arg("broker", Kind::Node)],
         props: &[prop("rack", Kind::Text, "the broker's `broker.rack`")],
         doc: "Configures one broker.",
         example: "cluster brokers=2 {\n    broker 1 rack=a\n    broker 2 rack=b\n}",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "era",
-        place: Place::Head,
+        scope: Scope::Head,
         args: &[some("switch", Kind::Text)],
         doc: "Turns individual legacy behaviors of older Kafka releases on or off. Write `NAME`, or \
              `NAME=on` or `NAME=off` in quotes. The behaviors are listed in [Kafka \
              versions](kafka-versions.md).",
         example: "era truncate_to_hw \"elr=off\"",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "config",
-        place: Place::Head,
+        scope: Scope::Head,
         configs: true,
         doc: "Sets server properties on every node, using Kafka's configuration keys.",
         example: "config min.insync.replicas=2 unclean.leader.election.enable=#true",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "topic",
-        place: Place::Head,
+        scope: Scope::Head,
         args: &[arg("name", Kind::Name)],
         props: &[
             prop("partitions", Kind::Count, "the number of partitions (default: 1)"),
@@ -95,24 +95,24 @@ pub(super) const WORDS: &[Word] = &[
             ),
         ],
         configs: true,
-        block: Some(Place::Topic),
+        block: Some(Scope::Topic),
         doc: "Creates a topic before the first step. By default, each partition has a replica on every \
              broker, in node id order. Properties with a dot in their name set the topic's \
              configuration.",
         example: "topic t replicas=\"1,2,3\" min.insync.replicas=2",
     },
-    Word {
+    Keyword {
         name: "partition",
-        place: Place::Topic,
+        scope: Scope::Topic,
         args: &[arg("index", Kind::Count)],
         props: &[prop("replicas", Kind::Nodes, "the replicas, starting with the preferred leader")],
         doc: "Assigns the replicas of one partition.",
         example: "topic t {\n    partition 0 replicas=\"1,2\"\n    partition 1 replicas=\"2,3\"\n}",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "producer",
-        place: Place::Head,
+        scope: Scope::Head,
         args: &[arg("name", Kind::Name)],
         props: &[
             prop("acks", Kind::Acks, "`acks` (default: all)"),
@@ -145,11 +145,11 @@ pub(super) const WORDS: &[Word] = &[
         doc: "Declares a producer, which sends records only when a step requests it. By default it \
              does not retry, so that every error is visible.",
         example: "producer p acks=1",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "consumer",
-        place: Place::Head,
+        scope: Scope::Head,
         args: &[arg("name", Kind::Name)],
         props: &[
             prop(
@@ -189,13 +189,13 @@ pub(super) const WORDS: &[Word] = &[
              plain fetches, so that every error is visible. With `assign`, `subscribe` and `poll`, it \
              behaves like Kafka's consumer.",
         example: "consumer c",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "note",
         args: &[any("prose", Kind::Text)],
         doc: "Adds a note to the report. A line that consists only of a quoted string is also a note.",
         example: "note \"No follower has fetched the two records yet.\"\n\"The leader is about to crash.\"",
-        ..WORD
+        ..DEFAULTS
     },
 ];

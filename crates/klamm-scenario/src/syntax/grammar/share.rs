@@ -1,20 +1,20 @@
 //! The keywords for share consumers.
 
 use super::users::{MECHANISM, PASSWORD, RENEWS, USER};
-use super::{Kind, Place, WORD, Word, any, arg, optional, prop, some};
+use super::{Kind, Scope, DEFAULTS, Keyword, any, arg, optional, prop, some};
 
-pub(super) const WORDS: &[Word] = &[
-    Word {
+pub(super) const KEYWORDS: &[Keyword] = &[
+    Keyword {
         name: "share-consumer",
-        place: Place::Head,
+        scope: Scope::Head,
         args: &[arg("name", Kind::Name)],
         props: &[prop("group", Kind::Text, "`group.id` (required)"), USER, PASSWORD, MECHANISM, RENEWS],
         doc: "Declares a share consumer (KIP-932), which acts only when a step requests it. Its name \
              is its member id. It sends a heartbeat with each of its steps, and none in between.",
         example: "share-consumer s group=work",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "share-join",
         args: &[arg("share-consumer", Kind::Name), some("topic", Kind::Name)],
         props: &[
@@ -24,18 +24,18 @@ pub(super) const WORDS: &[Word] = &[
         doc: "Joins the share group with a subscription to these topics, and waits until a partition \
              is assigned. A new group starts at the end of the log as of its first fetch.",
         example: "share-consumer s group=work\nshare-join s t",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "share-poll",
         args: &[arg("share-consumer", Kind::Name), optional("partition", Kind::Partition)],
         props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
         doc: "Acquires records from a partition's leader. They stay locked for this consumer until it \
              acknowledges them or the lock expires (`group.share.record.lock.duration.ms`).",
         example: "share-consumer s group=work\nshare-join s t\nshare-poll s\nproduce p a b\nshare-poll s\nexpect { acquired s a b deliveries=1; }",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "acknowledge",
         args: &[arg("share-consumer", Kind::Name), arg("how", Kind::Text), any("record", Kind::Text)],
         props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
@@ -43,19 +43,19 @@ pub(super) const WORDS: &[Word] = &[
              `accept` (processed), `release` (available for redelivery), `reject` (never redelivered) \
              and `renew` (keep the records and extend their locks).",
         example: "share-consumer s group=work\nshare-join s t\nshare-poll s\nproduce p a b\nshare-poll s\nacknowledge s accept a\nacknowledge s release b",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "share-leave",
         args: &[arg("share-consumer", Kind::Name)],
         props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
         doc: "Leaves the share group gracefully.",
         example: "share-consumer s group=work\nshare-join s t\nshare-leave s",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "acquired",
-        place: Place::Expect,
+        scope: Scope::Expect,
         args: &[arg("share-consumer", Kind::Name), any("record", Kind::Text)],
         props: &[
             prop("of", Kind::Partition, "the partition; optional if the scenario has only one"),
@@ -64,6 +64,6 @@ pub(super) const WORDS: &[Word] = &[
         doc: "Checks the records that a share consumer has acquired and not yet acknowledged, in \
              offset order.",
         example: "share-consumer s group=work\nshare-join s t\nshare-poll s\nproduce p a\nshare-poll s\nexpect { acquired s a deliveries=1; }",
-        ..WORD
+        ..DEFAULTS
     },
 ];

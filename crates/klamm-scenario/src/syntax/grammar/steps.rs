@@ -1,8 +1,8 @@
 //! The keywords for client operations, admin operations and control flow.
 
-use super::{Kind, Place, Prop, WORD, Word, any, arg, optional, prop, some};
+use super::{Kind, Scope, Prop, DEFAULTS, Keyword, any, arg, optional, prop, some};
 
-const SENDING: &[Prop] = &[
+const SEND_PROPS: &[Prop] = &[
     prop("to", Kind::Partition, "the partition; optional if the scenario has only one"),
     prop("count", Kind::Count, "send this many generated records, named with `prefix` and numbered from 0"),
     prop("prefix", Kind::Name, "with `count`: the prefix of the record names (default: r)"),
@@ -29,18 +29,18 @@ const SENDING: &[Prop] = &[
     prop("producer-epoch", Kind::Count, "send this producer epoch instead of the producer's own"),
 ];
 
-pub(super) const WORDS: &[Word] = &[
-    Word {
+pub(super) const KEYWORDS: &[Keyword] = &[
+    Keyword {
         name: "send",
         args: &[arg("producer", Kind::Name), any("record", Kind::Text)],
-        props: SENDING,
+        props: SEND_PROPS,
         doc: "Sends records without waiting for their results. Each record is given as its value, \
              which is also its name in `await` and in the `result` expectation. A record is sent as \
              soon as the previous one has been sent, without waiting for its response.",
         example: "send p a b",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "produce",
         args: &[arg("producer", Kind::Name), any("record", Kind::Text)],
         props: &[
@@ -88,9 +88,9 @@ pub(super) const WORDS: &[Word] = &[
         doc: "Sends records, by default one per batch, and waits for their results. Every record must \
              succeed unless `error` is given.",
         example: "produce p a10 a11 offset=10\nproduce p count=10\nproduce p late error=NOT_ENOUGH_REPLICAS",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "await",
         args: &[arg("producer", Kind::Name), any("record", Kind::Text)],
         props: &[
@@ -100,9 +100,9 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Waits for the results of the given records, or of all pending records if none are given.",
         example: "send p a b\nawait p a b",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "transaction",
         args: &[arg("producer", Kind::Name), arg("what", Kind::Text)],
         props: &[
@@ -121,9 +121,9 @@ pub(super) const WORDS: &[Word] = &[
              `begin` starts a transaction, which includes all records sent afterwards. `commit` and \
              `abort` wait for the pending records and end the transaction.",
         example: "producer tp transactional-id=T\ntransaction tp init\ntransaction tp begin\nproduce tp a\ntransaction tp commit",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "send-offset",
         args: &[arg("producer", Kind::Name), optional("partition", Kind::Partition)],
         props: &[
@@ -146,9 +146,9 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Commits a group's offset as part of a producer's transaction.",
         example: "producer tp transactional-id=T\ntransaction tp init\ntransaction tp begin\nsend-offset tp t-0 group=g offset=5\ntransaction tp commit",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "write-epoch",
         args: &[arg("producer", Kind::Name), arg("epoch", Kind::Count)],
         props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
@@ -157,9 +157,9 @@ pub(super) const WORDS: &[Word] = &[
              that it loads its log. Use it to reach a high epoch without running that many \
              transactions.",
         example: "producer tp transactional-id=T\ntransaction tp init\nwrite-epoch tp 32765",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "consume",
         args: &[arg("consumer", Kind::Name), optional("partition", Kind::Partition)],
         props: &[
@@ -187,9 +187,9 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Reads a partition up to the last offset that is visible to the consumer.",
         example: "consume c t-0\nconsume c from=0\nconsume c from=0 max-wait=1s wait=#false",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "list-offsets",
         args: &[arg("consumer", Kind::Name), optional("partition", Kind::Partition)],
         props: &[
@@ -208,33 +208,33 @@ pub(super) const WORDS: &[Word] = &[
              `beginningOffsets`, `endOffsets` and `kafka-get-offsets.sh`. The latest offset is the \
              high watermark, or the last stable offset for a consumer with isolation=read_committed.",
         example: "produce p old age=2h\nproduce p young\nlist-offsets c t-0 offset=2\nlist-offsets c time=earliest offset=0\nlist-offsets c time=1h offset=1",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "advance",
         args: &[arg("time", Kind::Time)],
         doc: "Advances time. For ten minutes or more, it skips idle periods that contain only routine \
              activity, such as empty fetches, heartbeats and periodic checks.",
         example: "advance 30s",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "settle",
         props: &[prop("within", Kind::Time, "the maximum time to wait (default: 60s)")],
         doc: "Waits until every running replica is in sync and has the same log end offset and high \
              watermark as its leader.",
         example: "settle",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "at",
         args: &[arg("time", Kind::Time)],
-        block: Some(Place::Step),
+        block: Some(Scope::Step),
         doc: "Advances time until this long after the first step, then runs the block.",
         example: "at 1234ms {\n    crash 1\n}",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "create-topic",
         args: &[arg("name", Kind::Name)],
         props: &[
@@ -262,20 +262,20 @@ pub(super) const WORDS: &[Word] = &[
             ),
         ],
         configs: true,
-        block: Some(Place::Topic),
+        block: Some(Scope::Topic),
         doc: "Creates a topic.",
         example: "create-topic late replicas=\"2,3\"",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "delete-topic",
         args: &[arg("name", Kind::Name)],
         props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
         doc: "Deletes a topic.",
         example: "delete-topic t",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "alter-config",
         args: &[optional("topic", Kind::Name)],
         props: &[
@@ -292,9 +292,9 @@ pub(super) const WORDS: &[Word] = &[
              sets them for all brokers.",
         example: "alter-config t min.insync.replicas=1\nalter-config group=work share.delivery.count.limit=2\n\
                   alter-config unclean.leader.election.enable=#true",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "alter-quota",
         props: &[
             prop("user", Kind::Text, "the user, or <default> for every user without a specific quota"),
@@ -316,17 +316,17 @@ pub(super) const WORDS: &[Word] = &[
              the quota. Unauthenticated clients are the user ANONYMOUS, and admin steps use the \
              `client.id` klamm.",
         example: "producer p\nalter-quota client-id=p producer_byte_rate=1000",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "add-partitions",
         args: &[arg("topic", Kind::Name), arg("count", Kind::Count)],
         props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
         doc: "Increases a topic's partition count to the given total.",
         example: "add-partitions t 3",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "metadata",
         args: &[arg("topic", Kind::Name)],
         props: &[
@@ -342,9 +342,9 @@ pub(super) const WORDS: &[Word] = &[
         doc: "Requests a topic's metadata from a broker, as clients do to find the leaders before they \
              produce or fetch.",
         example: "metadata t\nmetadata late create=#true error=UNKNOWN_TOPIC_OR_PARTITION",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "delete-records",
         args: &[arg("partition", Kind::Partition)],
         props: &[
@@ -353,9 +353,9 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Deletes the records of a partition below an offset.",
         example: "produce p a b\ndelete-records t-0 before=1",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "abort-transaction",
         args: &[optional("partition", Kind::Partition)],
         props: &[
@@ -375,17 +375,17 @@ pub(super) const WORDS: &[Word] = &[
              (KIP-664). It looks up the producer at the partition's leader and writes an abort marker \
              there, bypassing the transaction coordinator.",
         example: "producer tp transactional-id=T\ntransaction tp init\ntransaction tp begin\nproduce tp a offset=0\nabort-transaction t-0 start=0",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "elect",
         args: &[arg("how", Kind::Text), optional("partition", Kind::Partition)],
         props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
         doc: "Triggers a leader election of the given type: `preferred` or `unclean`.",
         example: "elect preferred t-0 error=ELECTION_NOT_NEEDED",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "reassign",
         args: &[optional("partition", Kind::Partition)],
         props: &[
@@ -395,57 +395,57 @@ pub(super) const WORDS: &[Word] = &[
         ],
         doc: "Starts or cancels a partition reassignment.",
         example: "cluster brokers=4\ntopic t replicas=\"1,2,3\"\nreassign t-0 to=\"1,2,4\"",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "unregister",
         args: &[arg("broker", Kind::Node)],
         props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
         doc: "Unregisters a broker from the cluster.",
         example: "crash 3\nunregister 3",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "profile",
         args: &[some("release", Kind::Version)],
-        block: Some(Place::Step),
+        block: Some(Scope::Step),
         doc: "Applies the block only to runs whose Kafka version matches one of the conditions, such \
              as \"3.6\", \">=3.7\" or \"<4.0\".",
         example: "profile \">=3.7\" {\n    expect { partition high-watermark=0; }\n}",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "when",
         args: &[some("variant", Kind::Name)],
-        block: Some(Place::Step),
+        block: Some(Scope::Step),
         doc: "Applies the block only to runs of these variants.",
         example: "variants idempotent plain\nwhen plain {\n    producer p idempotence=#false\n}\nwhen idempotent {\n    producer p\n}",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "expect",
-        block: Some(Place::Expect),
+        block: Some(Scope::Expect),
         doc: "Checks that all expectations in the block pass now.",
         example: "expect {\n    partition t-0 leader=1 isr=\"1,2,3\"\n}",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "expect-eventually",
         props: &[
             prop("within", Kind::Time, "the maximum time to wait (default: 60s)"),
             prop("not-before", Kind::Time, "the minimum time before the expectations may pass"),
         ],
-        block: Some(Place::Expect),
+        block: Some(Scope::Expect),
         doc: "Waits until all expectations in the block pass at the same time.",
         example: "crash 1\nexpect-eventually within=11s not-before=9s {\n    partition t-0 leader=2\n}",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "expect-always",
         props: &[prop("during", Kind::Time, "the duration of the check (required)")],
-        block: Some(Place::Expect),
+        block: Some(Scope::Expect),
         doc: "Advances time, and checks that all expectations in the block pass at every moment.",
         example: "expect-always during=20s {\n    partition t-0 leader=1\n}",
-        ..WORD
+        ..DEFAULTS
     },
 ];

@@ -1,6 +1,6 @@
 //! The keywords for users and ACLs.
 
-use super::{Kind, Place, Prop, WORD, Word, arg, prop, some};
+use super::{Kind, Scope, Prop, DEFAULTS, Keyword, arg, prop, some};
 
 /// The SASL properties of a client.
 pub(super) const USER: Prop =
@@ -34,20 +34,20 @@ const ERROR: Prop = prop("error", Kind::Error, "the expected error (default: NON
 const ACL: &[Prop] = &[TOPIC, GROUP, TRANSACTIONAL_ID, CLUSTER, PREFIXED, HOST];
 const ACL_STEP: &[Prop] = &[TOPIC, GROUP, TRANSACTIONAL_ID, CLUSTER, PREFIXED, HOST, ERROR];
 
-pub(super) const WORDS: &[Word] = &[
-    Word {
+pub(super) const KEYWORDS: &[Keyword] = &[
+    Keyword {
         name: "user",
-        place: Place::Head,
+        scope: Scope::Head,
         args: &[arg("name", Kind::Text)],
         props: &[prop("password", Kind::Text, "the password (required); it is hidden in reports")],
         doc: "Creates a user before the first step, for both PLAIN and SCRAM. Clients authenticate \
              with `user=`.",
         example: "user alice password=secret\nproducer a user=alice",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "acl",
-        place: Place::Head,
+        scope: Scope::Head,
         args: &[arg("permission", Kind::Text), arg("user", Kind::Text), some("operation", Kind::Text)],
         props: ACL,
         doc: "Creates one ACL per operation before the first step. The arguments are `allow` or \
@@ -56,40 +56,40 @@ pub(super) const WORDS: &[Word] = &[
              TwoPhaseCommit, All. A scenario with ACLs enables Kafka's authorizer. Unauthenticated \
              clients and admin steps then act as super users.",
         example: "user alice password=secret\nacl allow alice Read Write topic=t\nacl deny alice Write topic=orders- prefixed=#true",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "alter-user",
         args: &[arg("user", Kind::Text)],
         props: &[prop("password", Kind::Text, "the new password (required); it is hidden in reports"), ERROR],
         doc: "Sets a user's SCRAM password, creating the user if necessary. Existing clients keep \
              their old password, and PLAIN keeps the passwords that the cluster started with.",
         example: "alter-user alice password=changed\nproducer b user=alice",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "delete-user",
         args: &[arg("user", Kind::Text)],
         props: &[ERROR],
         doc: "Deletes a user's SCRAM credentials. Authenticated connections remain valid until their \
              sessions expire.",
         example: "alter-user bob password=secret\ndelete-user bob",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "create-acl",
         args: &[arg("permission", Kind::Text), arg("user", Kind::Text), some("operation", Kind::Text)],
         props: ACL_STEP,
         doc: "Creates ACLs, with the same syntax as `acl`.",
         example: "create-acl allow \"*\" Read topic=t",
-        ..WORD
+        ..DEFAULTS
     },
-    Word {
+    Keyword {
         name: "delete-acl",
         args: &[arg("permission", Kind::Text), arg("user", Kind::Text), some("operation", Kind::Text)],
         props: ACL_STEP,
         doc: "Deletes existing ACLs. Specify them exactly as they were created.",
         example: "create-acl allow \"*\" Read Write topic=t\ndelete-acl allow \"*\" Write topic=t",
-        ..WORD
+        ..DEFAULTS
     },
 ];

@@ -9,11 +9,11 @@ use klamm_world::{NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatu
 use super::{BrokerState, ControllerState, LogState, PartitionState, Record, State};
 
 /// Maximum number of characters shown of a value, unless the whole log is shown.
-const MOST_OF_VALUE: usize = 200;
+const MAX_VALUE_CHARS: usize = 200;
 
 impl State {
     /// Takes a snapshot of the cluster, with at most the last `max_records` records of each log.
-    pub fn of(world: &World, newest: usize) -> Self {
+    pub fn of(world: &World, max_records: usize) -> Self {
         let (metadata, active, nodes) = (world.metadata(), world.active_controller(), world.nodes());
         let of = |role| nodes.iter().filter(move |node| node.role == role);
         let broker = |node: &NodeStatus| {
@@ -39,7 +39,7 @@ impl State {
         let partition = |name: TopicPartition| {
             let status = world.partition(&name.topic, name.partition)?;
             let state =
-                PartitionState::new(&status, |broker, log| records(world, (broker, &name), log, newest));
+                PartitionState::new(&status, |broker, log| records(world, (broker, &name), log, max_records));
             Some((name, state))
         };
         Self {
@@ -54,15 +54,15 @@ fn records(
     world: &World,
     (broker, at): (NodeId, &TopicPartition),
     log: &ReplicaStatus,
-    newest: usize,
+    max_records: usize,
 ) -> Vec<Record> {
-    if newest == 0 {
+    if max_records == 0 {
         return Vec::new();
     }
-    let first = i64::try_from(newest).map_or(i64::MIN, |newest| log.log_end.saturating_sub(newest));
+    let first = i64::try_from(max_records).map_or(i64::MIN, |max_records| log.log_end.saturating_sub(max_records));
     let stored = world.stored_log_from(broker, &at.topic, at.partition, first);
     let mut records: Vec<_> = stored.unwrap_or_default().records.into_iter().map(record).collect();
-    if newest < usize::MAX {
+    if max_records < usize::MAX {
         records.iter_mut().for_each(|(_, _, value)| shorten(value));
     }
     records
@@ -73,20 +73,20 @@ pub(crate) fn record(record: StoredRecord) -> Record {
     let value = if record.control {
         "(marker)".to_owned()
     } else {
-        record.value.map_or_else(|| "(null)".to_owned(), |value| readable(&value))
+        record.value.map_or_else(|| "(null)".to_owned(), |value| escape(&value))
     };
     (record.offset, record.leader_epoch, value)
 }
 
 /// Converts bytes to a string. Invalid UTF-8 and control characters are escaped as `\x00`.
-fn readable(bytes: &[u8]) -> String {
+fn escape(bytes: &[u8]) -> String {
     let mut text = String::new();
     for chunk in bytes.utf8_chunks() {
-        for letter in chunk.valid().chars() {
-            if letter.is_control() && !matches!(letter, '\t' | '\n' | '\r') {
-                let _ = write!(text, "\\x{:02x}", u32::from(letter));
+        for character in chunk.valid().chars() {
+            if character.is_control() && !matches!(character, '\t' | '\n' | '\r') {
+                let _ = write!(text, "\\x{:02x}", u32::from(character));
             } else {
-                text.push(letter);
+                text.push(character);
             }
         }
         for byte in chunk.invalid() {
@@ -97,7 +97,7 @@ fn readable(bytes: &[u8]) -> String {
 }
 
 fn shorten(value: &mut String) {
-    if let Some((end, _)) = value.char_indices().nth(MOST_OF_VALUE) {
+    if let Some((end, _)) = value.char_indices().nth(MAX_VALUE_CHARS) {
         value.truncate(end);
         value.push('…');
     }
@@ -133,12 +133,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_value_can_be_read() {
-        assert_eq!(readable("grüße\n".as_bytes()), "grüße\n");
-        assert_eq!(readable(b"\0\0\0\x07\x0eorder-1\xff"), r"\x00\x00\x00\x07\x0eorder-1\xff");
-        let mut long = "ü".repeat(MOST_OF_VALUE + 1);
+    fn values_are_escaped_and_truncated_for_display() {
+        assert_eq!(escape("grüße\n".as_bytes()), "grüße\n");
+        assert_eq!(escape(b"\0\0\0\x07\x0eorder-1\xff"), r"\x00\x00\x00\x07\x0eorder-1\xff");
+        let mut long = "ü".repeat(MAX_VALUE_CHARS + 1);
         shorten(&mut long);
-        assert_eq!(long.chars().count(), MOST_OF_VALUE + 1);
+        assert_eq!(long.chars().count(), MAX_VALUE_CHARS + 1);
         assert!(long.ends_with("ü…"));
     }
 }

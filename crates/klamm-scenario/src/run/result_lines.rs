@@ -3,13 +3,13 @@
 
 /// The finished lines, and the open range that the next result may extend.
 #[derive(Debug, Default)]
-pub(crate) struct Told {
+pub(crate) struct ResultLines {
     lines: Vec<String>,
-    run: Option<Run>,
+    range: Option<ResultRange>,
 }
 
 #[derive(Debug)]
-struct Run {
+struct ResultRange {
     first: String,
     last: String,
     count: usize,
@@ -18,10 +18,10 @@ struct Run {
     next: i64,
 }
 
-impl Told {
+impl ResultLines {
     /// Adds a line that is not a result.
     pub(crate) fn line(&mut self, client: &str, text: String) {
-        self.end(client);
+        self.close_range(client);
         self.lines.push(format!("{client} {text}"));
     }
 
@@ -30,15 +30,15 @@ impl Told {
         let (Some(first), Some(last)) = (records.first(), records.last()) else { return };
         let count = i64::try_from(records.len()).unwrap_or(i64::MAX);
         let next = if offset < 0 { offset } else { offset + count };
-        match &mut self.run {
-            Some(run) if run.error == error && run.next == offset => {
-                last.clone_into(&mut run.last);
-                run.count += records.len();
-                run.next = next;
+        match &mut self.range {
+            Some(range) if range.error == error && range.next == offset => {
+                last.clone_into(&mut range.last);
+                range.count += records.len();
+                range.next = next;
             }
             _ => {
-                self.end(client);
-                self.run = Some(Run {
+                self.close_range(client);
+                self.range = Some(ResultRange {
                     first: first.clone(),
                     last: last.clone(),
                     count: records.len(),
@@ -50,24 +50,24 @@ impl Told {
         }
     }
 
-    fn end(&mut self, client: &str) {
-        let Some(run) = self.run.take() else { return };
-        let names = match run.count {
-            1 => run.first,
-            2 => format!("{} {}", run.first, run.last),
-            _ => format!("{} … {}", run.first, run.last),
+    fn close_range(&mut self, client: &str) {
+        let Some(range) = self.range.take() else { return };
+        let names = match range.count {
+            1 => range.first,
+            2 => format!("{} {}", range.first, range.last),
+            _ => format!("{} … {}", range.first, range.last),
         };
-        let offsets = match (run.from, run.count) {
+        let offsets = match (range.from, range.count) {
             (from, _) if from < 0 => String::new(),
             (from, 1) => format!(" at offset {from}"),
-            (from, _) => format!(" at offsets {from} to {}", run.next - 1),
+            (from, _) => format!(" at offsets {from} to {}", range.next - 1),
         };
-        self.lines.push(format!("{client} {names}: {}{offsets}", run.error));
+        self.lines.push(format!("{client} {names}: {}{offsets}", range.error));
     }
 
     /// Returns all lines.
     pub(crate) fn finish(mut self, client: &str) -> Vec<String> {
-        self.end(client);
+        self.close_range(client);
         self.lines
     }
 }

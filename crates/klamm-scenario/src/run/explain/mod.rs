@@ -6,17 +6,17 @@ use klamm_world::Question;
 use super::Runner;
 use crate::expect::{Expectation, PartitionFact, ReplicaFact};
 use crate::report::Failure;
-use crate::theatre::Theatre;
+use crate::backend::Backend;
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     /// Returns the failures of an expectation, with an explanation for those about a leader, an ISR
     /// or a high watermark.
     pub(super) fn check_and_explain(&self, expectation: &Expectation) -> Vec<Failure> {
         let explained = |(part, question): (Expectation, Option<Question>)| {
             let mut failures = self.check_one(&part);
             if let (Some(failure), Some(question)) = (failures.first_mut(), question) {
-                let answer = self.stage.look(|world| world.why(&question)).flatten();
-                failure.why = answer.map(|answer| answer.to_string());
+                let explanation = self.backend.with_world(|world| world.why(&question)).flatten();
+                failure.explanation = explanation.map(|explanation| explanation.to_string());
             }
             failures
         };
@@ -32,17 +32,17 @@ impl<T: Theatre> Runner<T> {
             Expectation::Partition { partition, facts } => {
                 let part = |fact: &PartitionFact| {
                     let facts = vec![fact.clone()];
-                    (Expectation::Partition { partition: partition.clone(), facts }, about(partition, fact))
+                    (Expectation::Partition { partition: partition.clone(), facts }, query_for(partition, fact))
                 };
                 facts.iter().map(part).collect()
             }
             Expectation::Replica { partition, broker, facts } => {
-                let status = self.stage.partition(&partition.topic, partition.partition);
-                let leads = status.is_some_and(|status| status.leader == Some(*broker));
+                let status = self.backend.partition(&partition.topic, partition.partition);
+                let is_leader = status.is_some_and(|status| status.leader == Some(*broker));
                 let part = |fact: &ReplicaFact| {
                     let (partition, broker, facts) = (partition.clone(), *broker, vec![fact.clone()]);
-                    let asks = leads && matches!(fact, ReplicaFact::HighWatermark(_));
-                    let question = asks.then(|| Question::HighWatermark(partition.clone()));
+                    let is_explainable = is_leader && matches!(fact, ReplicaFact::HighWatermark(_));
+                    let question = is_explainable.then(|| Question::HighWatermark(partition.clone()));
                     (Expectation::Replica { partition, broker, facts }, question)
                 };
                 facts.iter().map(part).collect()
@@ -52,7 +52,7 @@ impl<T: Theatre> Runner<T> {
     }
 }
 
-fn about(partition: &TopicPartition, fact: &PartitionFact) -> Option<Question> {
+fn query_for(partition: &TopicPartition, fact: &PartitionFact) -> Option<Question> {
     let partition = partition.clone();
     Some(match fact {
         PartitionFact::Leader(_) => Question::Leader(partition),

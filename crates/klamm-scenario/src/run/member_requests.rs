@@ -7,34 +7,34 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use klamm_world::scripted::GroupProtocol;
 
 use super::txn::find_coordinator;
-use super::{ADMINISTRATOR, Runner, ask};
+use super::{ADMIN_CLIENT, Runner, requests};
 use crate::report::Failure;
-use crate::step::Claim;
-use crate::theatre::{Answer, Theatre};
+use crate::step::MemberRequest;
+use crate::backend::{RequestOutcome, Backend};
 
-impl<T: Theatre> Runner<T> {
-    pub(super) fn claim(&mut self, claim: &Claim) -> Vec<Failure> {
-        let Some(actual) = self.claimed(claim) else { return Vec::new() };
-        self.told.push(format!("{} received {actual}", claim.client));
-        if actual == claim.error {
+impl<T: Backend> Runner<T> {
+    pub(super) fn member_request(&mut self, step: &MemberRequest) -> Vec<Failure> {
+        let Some(actual) = self.send_member_request(step) else { return Vec::new() };
+        self.client_results.push(format!("{} received {actual}", step.client));
+        if actual == step.error {
             return Vec::new();
         }
-        vec![Failure::new(format!("the response to {}", claim.client), claim.error.clone(), actual)]
+        vec![Failure::new(format!("the response to {}", step.client), step.error.clone(), actual)]
     }
 
     /// Sends the request. Returns the error name, or `None` if the step does not wait.
-    fn claimed(&mut self, claim: &Claim) -> Option<String> {
-        let refused = |error: ErrorCode| Some(error.name().to_owned());
-        let Some((client, spec)) = self.member_and_spec(&claim.client) else {
-            return refused(ErrorCode::UnknownMemberId);
+    fn send_member_request(&mut self, step: &MemberRequest) -> Option<String> {
+        let failed = |error: ErrorCode| Some(error.name().to_owned());
+        let Some((client, spec)) = self.member_and_spec(&step.client) else {
+            return failed(ErrorCode::UnknownMemberId);
         };
-        let Some(group) = spec.member.group.clone() else { return refused(ErrorCode::InvalidGroupId) };
-        let member = self.stage.client_member(client);
-        let generation = claim.generation.or_else(|| member.as_ref().map(|member| member.generation));
+        let Some(group) = spec.member.group.clone() else { return failed(ErrorCode::InvalidGroupId) };
+        let member = self.backend.client_member(client);
+        let generation = step.generation.or_else(|| member.as_ref().map(|member| member.generation));
         let generation = generation.unwrap_or(-1);
         let member_id = member.map(|member| member.member_id).unwrap_or_default();
         let group_id = GroupId(group.group_id.clone());
-        let (key, version, request) = match &claim.offset {
+        let (key, version, request) = match &step.offset {
             None => {
                 let request = HeartbeatRequest::default()
                     .with_group_id(group_id)
@@ -59,37 +59,37 @@ impl<T: Theatre> Runner<T> {
                     .with_group_instance_id(group.instance_id)
                     .with_topics(vec![topic]);
                 // From version 9 on a generation may be a member epoch (KIP-848).
-                let newest = if group.protocol == GroupProtocol::Consumer { 9 } else { 8 };
-                let version = match self.bounded(ADMINISTRATOR, ApiKey::OffsetCommit, newest) {
+                let max_version = if group.protocol == GroupProtocol::Consumer { 9 } else { 8 };
+                let version = match self.negotiate_version(ADMIN_CLIENT, ApiKey::OffsetCommit, max_version) {
                     Ok(version) => version,
-                    Err(error) => return refused(error),
+                    Err(error) => return failed(error),
                 };
                 (ApiKey::OffsetCommit, version, Request::OffsetCommit(request))
             }
         };
-        let coordinator = match self.coordinator_of(ADMINISTRATOR, find_coordinator(&group.group_id, false)) {
+        let coordinator = match self.coordinator_of(ADMIN_CLIENT, find_coordinator(&group.group_id, false)) {
             Ok(coordinator) => coordinator,
-            Err(error) => return refused(error),
+            Err(error) => return failed(error),
         };
-        if !claim.wait {
-            let client = self.passer_by();
-            self.stage.ask(client, coordinator, key, version, request);
+        if !step.wait {
+            let client = self.temporary_client();
+            self.backend.send(client, coordinator, key, version, request);
             return None;
         }
-        let ticket = self.stage.ask(ADMINISTRATOR, coordinator, key, version, request);
-        Some(match self.answer(ticket) {
-            Some(Answer::Response(answer)) => error(&answer),
+        let ticket = self.backend.send(ADMIN_CLIENT, coordinator, key, version, request);
+        Some(match self.await_response(ticket) {
+            Some(RequestOutcome::Response(response)) => error(&response),
             _ => "DISCONNECTED".to_owned(),
         })
     }
 }
 
-fn error(answer: &Response) -> String {
-    let Response::Other(kind) = answer else { return ask::error_name(-1) };
-    ask::error_name(match &**kind {
-        ResponseKind::Heartbeat(answer) => answer.error_code,
-        ResponseKind::OffsetCommit(answer) => {
-            let partition = answer.topics.first().and_then(|topic| topic.partitions.first());
+fn error(response: &Response) -> String {
+    let Response::Other(kind) = response else { return requests::error_name(-1) };
+    requests::error_name(match &**kind {
+        ResponseKind::Heartbeat(response) => response.error_code,
+        ResponseKind::OffsetCommit(response) => {
+            let partition = response.topics.first().and_then(|topic| topic.partitions.first());
             partition.map_or(-1, |partition| partition.error_code)
         }
         _ => -1,

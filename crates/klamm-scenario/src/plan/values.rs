@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::line::{Line, Spanned, Value};
 
 /// Accessors for a line's arguments and properties.
-pub(super) trait Read {
+pub(super) trait LineValues {
     /// Returns the property called `name`.
     fn get(&self, name: &str) -> Option<&Spanned>;
     /// Returns an argument as a string, or an empty string if it is missing.
@@ -22,7 +22,7 @@ pub(super) trait Read {
     fn configs(&self) -> Vec<(String, String)>;
 }
 
-impl Read for Line {
+impl LineValues for Line {
     fn get(&self, name: &str) -> Option<&Spanned> {
         self.props.iter().find(|(other, _)| other == name).map(|(_, value)| value)
     }

@@ -7,14 +7,14 @@ use klamm_node::{NodeId, TopicPartition};
 use klamm_world::World;
 
 use super::Runner;
-use crate::report::look::record;
+use crate::report::state::record;
 use crate::report::{PartitionState, State};
-use crate::theatre::Theatre;
+use crate::backend::Backend;
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     /// Returns the partitions of all non-internal topics.
     fn partitions(&self) -> Vec<TopicPartition> {
-        let topics = self.stage.topics().into_iter().filter(|(topic, _)| !topic.starts_with("__"));
+        let topics = self.backend.topics().into_iter().filter(|(topic, _)| !topic.starts_with("__"));
         topics
             .flat_map(|(topic, count)| (0..count).map(move |at| TopicPartition::new(topic.clone(), at)))
             .collect()
@@ -29,62 +29,62 @@ impl<T: Theatre> Runner<T> {
     /// Returns the running brokers that are still fenced. A partition can look settled while all
     /// its replicas are restarting.
     fn fenced_but_up(&self) -> Vec<NodeId> {
-        let mut up = self.stage.brokers();
-        up.retain(|broker| self.stage.is_up(*broker));
+        let mut up = self.backend.brokers();
+        up.retain(|broker| self.backend.is_up(*broker));
         // After a crash and an immediate restart, the previous incarnation stays unfenced until its
         // session expires.
         let unready = |world: &World| {
             let nodes = world.nodes().into_iter().filter(|node| node.up && !node.ready);
             nodes.map(|node| node.node).collect::<Vec<_>>()
         };
-        let unready = self.stage.look(unready).unwrap_or_default();
+        let unready = self.backend.with_world(unready).unwrap_or_default();
         let is_fenced = |image: &MetadataImage, id| {
             unready.contains(&id) || image.cluster.broker(id).is_none_or(|broker| broker.fenced)
         };
-        let fenced = self.stage.metadata(|image| up.into_iter().filter(|id| is_fenced(image, *id)).collect());
+        let fenced = self.backend.metadata(|image| up.into_iter().filter(|id| is_fenced(image, *id)).collect());
         fenced.unwrap_or_default()
     }
 
     fn is_partition_settled(&self, at: &TopicPartition) -> bool {
-        let Some(status) = self.stage.partition(&at.topic, at.partition) else { return false };
+        let Some(status) = self.backend.partition(&at.topic, at.partition) else { return false };
         let end = status.log_end();
         end.is_some()
             && status.adding_replicas.is_empty()
             && status.removing_replicas.is_empty()
-            && status.replicas.iter().filter(|replica| self.stage.is_up(**replica)).all(|replica| {
+            && status.replicas.iter().filter(|replica| self.backend.is_up(**replica)).all(|replica| {
                 let log = status.logs.get(replica);
                 status.isr.contains(replica)
                     && log.is_some_and(|log| Some(log.log_end) == end && Some(log.high_watermark) == end)
             })
-            && status.isr.iter().all(|replica| self.stage.is_up(*replica))
+            && status.isr.iter().all(|replica| self.backend.is_up(*replica))
     }
 
-    pub(super) fn unsettled(&self) -> String {
+    pub(super) fn describe_unsettled(&self) -> String {
         let partitions = self.partitions();
         let unsettled = partitions.iter().filter(|partition| !self.is_partition_settled(partition));
-        let lines = unsettled.map(|at| match self.stage.partition(&at.topic, at.partition) {
+        let lines = unsettled.map(|at| match self.backend.partition(&at.topic, at.partition) {
             Some(status) => format!("{at}: {status}"),
             None => format!("{at} is unknown"),
         });
         let fenced = self.fenced_but_up();
         let fenced = fenced.iter().map(|broker| {
-            let how = match (self.stage.is_paused(*broker), self.stage.is_waiting(*broker)) {
+            let status_text = match (self.backend.is_paused(*broker), self.backend.is_waiting(*broker)) {
                 (true, _) => "is paused",
                 (false, true) => "is waiting to be admitted by the controller",
                 (false, false) => "is running but fenced",
             };
-            format!("broker {broker} {how}")
+            format!("broker {broker} {status_text}")
         });
         lines.chain(fenced).collect::<Vec<_>>().join("\n")
     }
 
-    pub(super) fn look(&self) -> State {
-        if let Some(state) = self.stage.look(|world| State::of(world, self.newest)) {
+    pub(super) fn snapshot(&self) -> State {
+        if let Some(state) = self.backend.with_world(|world| State::of(world, self.max_records)) {
             return state;
         }
         // For an external cluster, only the client-visible metadata is available.
         let partitions = self.partitions().into_iter().filter_map(|at| {
-            let status = self.stage.partition(&at.topic, at.partition)?;
+            let status = self.backend.partition(&at.topic, at.partition)?;
             Some((at, PartitionState::new(&status, |_, _| Vec::new())))
         });
         State { partitions: partitions.collect(), ..State::default() }
@@ -92,7 +92,7 @@ impl<T: Theatre> Runner<T> {
 
     /// Returns a replica's records as offset, leader epoch and value.
     pub(super) fn records(&self, broker: klamm_node::NodeId, at: &TopicPartition) -> Vec<(i64, i32, String)> {
-        let stored = self.stage.stored_log(broker, &at.topic, at.partition).unwrap_or_default();
+        let stored = self.backend.stored_log(broker, &at.topic, at.partition).unwrap_or_default();
         stored.records.into_iter().map(record).collect()
     }
 }

@@ -5,34 +5,34 @@ use klamm_world::{LinkSettings, Question};
 
 use crate::plan::ClusterSpec;
 use crate::run::Session;
-use crate::run::stage::Stage;
-use crate::theatre::Theatre as _;
+use crate::run::simulated::SimulatedBackend;
+use crate::backend::Backend as _;
 
 /// Returns a session on three brokers after running the steps, which must pass.
-fn after(steps: &str) -> Session<Stage> {
+fn session_after(steps: &str) -> Session<SimulatedBackend> {
     let mut cluster = ClusterSpec::default();
     cluster.configs.insert("offsets.topic.num.partitions".to_owned(), "1".to_owned());
-    let mut stage = Stage::new(&cluster, 0, LinkSettings::default());
-    stage.boot().unwrap();
-    let mut session = Session::begin(stage);
-    play(&mut session, steps);
+    let mut backend = SimulatedBackend::new(&cluster, 0, LinkSettings::default());
+    backend.boot().unwrap();
+    let mut session = Session::start(backend);
+    run_steps(&mut session, steps);
     session
 }
 
-fn play(session: &mut Session<Stage>, steps: &str) {
-    let rows = session.play("steps", steps).unwrap_or_else(|mistakes| panic!("{}", mistakes.render(false)));
-    let failures: Vec<_> = rows.iter().flat_map(|row| &row.failures).collect();
+fn run_steps(session: &mut Session<SimulatedBackend>, steps: &str) {
+    let entries = session.run_steps("steps", steps).unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)));
+    let failures: Vec<_> = entries.iter().flat_map(|entry| &entry.failures).collect();
     assert!(failures.is_empty(), "{failures:#?}");
 }
 
-fn why(session: &mut Session<Stage>, question: &Question) -> String {
-    let answer = session.stage().look(|world| {
-        let answer = world.why(question)?;
+fn explanation_of(session: &mut Session<SimulatedBackend>, question: &Question) -> String {
+    let explanation = session.backend().with_world(|world| {
+        let explanation = world.why(question)?;
         let kept = |event: &klamm_node::EventId| world.trace().event(*event).is_some();
-        assert!(answer.reasons.iter().flat_map(|reason| &reason.events).all(kept), "{answer:?}");
-        Some(answer.to_string())
+        assert!(explanation.reasons.iter().flat_map(|reason| &reason.events).all(kept), "{explanation:?}");
+        Some(explanation.to_string())
     });
-    answer.flatten().unwrap()
+    explanation.flatten().unwrap()
 }
 
 fn t0() -> TopicPartition {
@@ -44,8 +44,8 @@ fn consume(offset: i64, read_committed: bool) -> Question {
 }
 
 #[test]
-fn a_follower_that_does_not_fetch_holds_the_high_watermark() {
-    let mut session = after(
+fn follower_that_does_not_fetch_holds_back_high_watermark() {
+    let mut session = session_after(
         "create-topic t replicas=\"1,2,3\"\nproducer p\nproduce p a b\nsettle\nhold-fetches 3\nadvance 1s\nsend p c\nadvance 9s",
     );
     let held_back = "\
@@ -53,18 +53,18 @@ The high watermark of t-0 is 2, because replica 3, which is in the ISR, has no r
 Replica 3 last had everything 10 s ago.
 10 s ago, fault #0 was injected: Fetch from node 3 to node 1: hold.
 If replica 3 does not catch up, it leaves the ISR in 34.4 s: the leader finds then that it has been behind for longer than replica.lag.time.max.ms (30 s).";
-    assert_eq!(why(&mut session, &Question::HighWatermark(t0())), held_back);
+    assert_eq!(explanation_of(&mut session, &Question::HighWatermark(t0())), held_back);
     let waits = "1 produce waits for the high watermark of t-0 to pass what was written. If it does not, it is answered REQUEST_TIMED_OUT in 21 s.";
-    assert_eq!(why(&mut session, &Question::Produce(t0())), format!("{waits}\n{held_back}"));
+    assert_eq!(explanation_of(&mut session, &Question::Produce(t0())), format!("{waits}\n{held_back}"));
     let unseen = "A consumer does not see offset 2 of t-0 yet, because it reads only below the high watermark, which is 2.";
-    assert_eq!(why(&mut session, &consume(2, false)), format!("{unseen}\n{held_back}"));
-    assert_eq!(why(&mut session, &Question::Isr(t0(), None)), "Every replica of t-0 is in its ISR.");
+    assert_eq!(explanation_of(&mut session, &consume(2, false)), format!("{unseen}\n{held_back}"));
+    assert_eq!(explanation_of(&mut session, &Question::Isr(t0(), None)), "Every replica of t-0 is in its ISR.");
 
     // The prediction comes true.
-    play(&mut session, "expect-always during=34.3s { partition isr=\"1,2,3\" high-watermark=2; }");
-    play(&mut session, "advance 200ms\nexpect { partition isr=\"1,2\" high-watermark=3; }");
+    run_steps(&mut session, "expect-always during=34.3s { partition isr=\"1,2,3\" high-watermark=2; }");
+    run_steps(&mut session, "advance 200ms\nexpect { partition isr=\"1,2\" high-watermark=3; }");
     assert_eq!(
-        why(&mut session, &Question::Isr(t0(), None)),
+        explanation_of(&mut session, &Question::Isr(t0(), None)),
         "\
 Replica 3 is not in the ISR of t-0.
 0.1 s ago, broker 1 asked the controller for the ISR 1 and 2 of t-0, because a replica had been behind for longer than replica.lag.time.max.ms.
@@ -72,18 +72,18 @@ Replica 3 is not in the ISR of t-0.
 Replica 3 may join when it has everything below offset 3. It last asked for offset 2."
     );
     assert_eq!(
-        why(&mut session, &Question::HighWatermark(t0())),
+        explanation_of(&mut session, &Question::HighWatermark(t0())),
         "The high watermark of t-0 is 3, where the log of its leader, broker 1, ends: every record is committed."
     );
 }
 
 #[test]
-fn below_min_insync_replicas_nothing_moves() {
-    let mut session = after(
+fn high_watermark_does_not_advance_below_min_insync_replicas() {
+    let mut session = session_after(
         "create-topic t replicas=\"1,2\" min.insync.replicas=2\nproducer p\nproduce p a\nsettle\ncrash 2\nadvance 1s\nproduce p b acks=1",
     );
     assert_eq!(
-        why(&mut session, &Question::HighWatermark(t0())),
+        explanation_of(&mut session, &Question::HighWatermark(t0())),
         "\
 The high watermark of t-0 is 1, because replica 2, which is in the ISR, has no record from offset 1 on. The log of the leader, broker 1, ends at 2.
 Replica 2 last had everything 1 s ago.
@@ -91,7 +91,7 @@ Replica 2 last had everything 1 s ago.
 The controller fences broker 2 in 8.525 s, and takes it out of every ISR, if it hears nothing of it for broker.session.timeout.ms (9 s).
 The high watermark stays where it is even then, because fewer than min.insync.replicas (2) are left in the ISR."
     );
-    play(
+    run_steps(
         &mut session,
         "expect-always during=8.5s { partition isr=\"1,2\"; }\nadvance 3.5s\nexpect { partition isr=\"1\"; }",
     );
@@ -99,84 +99,84 @@ The high watermark stays where it is even then, because fewer than min.insync.re
 3.475 s ago, the controller took replica 2 out of the ISR of t-0, which is 1 now, because a broker's session ended: no heartbeat of it came for broker.session.timeout.ms.
 13 s ago, broker 2 was killed.";
     let stays = "The high watermark of t-0 stays at 1, because only replica 1 is in the ISR, and min.insync.replicas is 2.";
-    assert_eq!(why(&mut session, &Question::HighWatermark(t0())), format!("{stays}\n{gone}"));
-    let refused = "A produce to t-0 with acks=all is refused with NOT_ENOUGH_REPLICAS, because only replica 1 is in the ISR, and min.insync.replicas is 2.";
-    assert_eq!(why(&mut session, &Question::Produce(t0())), format!("{refused}\n{gone}"));
-    play(&mut session, "produce p c error=NOT_ENOUGH_REPLICAS");
+    assert_eq!(explanation_of(&mut session, &Question::HighWatermark(t0())), format!("{stays}\n{gone}"));
+    let rejected = "A produce to t-0 with acks=all is refused with NOT_ENOUGH_REPLICAS, because only replica 1 is in the ISR, and min.insync.replicas is 2.";
+    assert_eq!(explanation_of(&mut session, &Question::Produce(t0())), format!("{rejected}\n{gone}"));
+    run_steps(&mut session, "produce p c error=NOT_ENOUGH_REPLICAS");
 }
 
 #[test]
-fn a_partition_has_no_leader_until_a_replica_with_every_record_is_back() {
-    let mut session = after(
+fn partition_is_leaderless_until_replica_with_all_committed_records_returns() {
+    let mut session = session_after(
         "create-topic t replicas=\"1,2\"\nproducer p\nproduce p a\nsettle\ncrash 2\nadvance 15s\nproduce p b\ncrash 1",
     );
     assert_eq!(
-        why(&mut session, &Question::Leader(t0())),
+        explanation_of(&mut session, &Question::Leader(t0())),
         "\
 Broker 1 leads t-0, in leader epoch 0.
 15.6 s ago, the controller named broker 1 the leader of t-0, in leader epoch 0, because the topic is new.
 Just now, broker 1 was killed.
 The controller fences broker 1 in 8.035 s, and takes it out of every ISR, if it hears nothing of it for broker.session.timeout.ms (9 s)."
     );
-    play(&mut session, "advance 15s\nstart 2\nadvance 5s");
-    let nobody = "\
+    run_steps(&mut session, "advance 15s\nstart 2\nadvance 5s");
+    let no_leader = "\
 Only replica 1 is known to have every committed record.
 20 s ago, broker 1 was killed.
 Replica 2 is up, but may miss records, and unclean.leader.election.enable is false.
 The partition has a leader again as soon as broker 1 is back.";
-    assert_eq!(why(&mut session, &Question::Leader(t0())), format!("t-0 has no leader.\n{nobody}"));
+    assert_eq!(explanation_of(&mut session, &Question::Leader(t0())), format!("t-0 has no leader.\n{no_leader}"));
     let write = "Nobody can write to t-0, because the partition has no leader.";
-    assert_eq!(why(&mut session, &Question::Produce(t0())), format!("{write}\n{nobody}"));
-    play(&mut session, "start 1\nadvance 10s");
+    assert_eq!(explanation_of(&mut session, &Question::Produce(t0())), format!("{write}\n{no_leader}"));
+    run_steps(&mut session, "start 1\nadvance 10s");
     assert_eq!(
-        why(&mut session, &Question::Leader(t0())),
+        explanation_of(&mut session, &Question::Leader(t0())),
         "\
 Broker 1 leads t-0, in leader epoch 2.
 10 s ago, the controller named broker 1 the leader of t-0, in leader epoch 2, because a broker is back."
     );
     let isr = |replica| Question::Isr(t0(), Some(NodeId(replica)));
-    assert_eq!(why(&mut session, &isr(2)), "Replica 2 is in the ISR of t-0.");
-    assert_eq!(why(&mut session, &isr(3)), "Broker 3 has no replica of t-0. Those are replicas 1 and 2.");
+    assert_eq!(explanation_of(&mut session, &isr(2)), "Replica 2 is in the ISR of t-0.");
+    assert_eq!(explanation_of(&mut session, &isr(3)), "Broker 3 has no replica of t-0. Those are replicas 1 and 2.");
 }
 
 #[test]
-fn an_open_transaction_hides_what_follows_it() {
-    let mut session = after(
+fn open_transaction_hides_later_records_from_read_committed() {
+    let mut session = session_after(
         "create-topic t replicas=\"1,2,3\"\nproducer p\nproducer q transactional-id=T\ntransaction q init\ntransaction q begin\nproduce p a\n\
          produce q b\nproduce p c\nsettle\nadvance 5s",
     );
     assert_eq!(
-        why(&mut session, &consume(2, true)),
+        explanation_of(&mut session, &consume(2, true)),
         "\
 A consumer with isolation.level=read_committed does not see offset 2 of t-0 yet, because it reads only below the last stable offset, which is 1.
 The transaction of T holds it back. It began 5.5 s ago, and its state is Ongoing.
 If its producer does not end it, the coordinator, broker 3, aborts it once it has been open for longer than transaction.timeout.ms (60 s)."
     );
-    assert_eq!(why(&mut session, &consume(2, false)), "A consumer sees offset 2 of t-0.");
-    assert_eq!(why(&mut session, &consume(7, true)), "There is no offset 7 in t-0 yet: the log ends at 3.");
-    play(&mut session, "transaction q commit\nsettle");
+    assert_eq!(explanation_of(&mut session, &consume(2, false)), "A consumer sees offset 2 of t-0.");
+    assert_eq!(explanation_of(&mut session, &consume(7, true)), "There is no offset 7 in t-0 yet: the log ends at 3.");
+    run_steps(&mut session, "transaction q commit\nsettle");
     let sees = "A consumer sees offset 2 of t-0, unless its transaction was aborted.";
-    assert_eq!(why(&mut session, &consume(2, true)), sees);
+    assert_eq!(explanation_of(&mut session, &consume(2, true)), sees);
 }
 
 #[test]
-fn a_group_waits_for_a_member_that_is_silent() {
-    let mut session = after(
+fn classic_rebalance_waits_for_unresponsive_member() {
+    let mut session = session_after(
         "create-topic t replicas=\"1,2,3\"\nconsumer a group=g session-timeout=10s heartbeat=1s\nconsumer b group=g\nsubscribe a t\n\
          poll a within=10s",
     );
     let group = Question::Group("g".into());
     assert_eq!(
-        why(&mut session, &group),
+        explanation_of(&mut session, &group),
         "Group g does not rebalance: it is Stable.\n10 s ago, group g finished its rebalance (Stable): assignment stored."
     );
     let silent = member(&mut session, "a");
-    play(
+    run_steps(
         &mut session,
         "fault Heartbeat client=a do=drop as=silence\nsubscribe b t\npoll b within=60s wait=#false\nadvance 4s",
     );
     assert_eq!(
-        why(&mut session, &group),
+        explanation_of(&mut session, &group),
         format!(
             "\
 Group g rebalances, and waits for its members to join.
@@ -189,8 +189,8 @@ Member {silent} is removed in 6 s, if no heartbeat of it comes by then."
 }
 
 #[test]
-fn a_leader_that_nobody_follows_loses_its_isr_and_commits_nothing() {
-    let mut session = after(
+fn isolated_leader_shrinks_isr_and_commits_nothing() {
+    let mut session = session_after(
         "create-topic t replicas=\"1,2,3\" min.insync.replicas=2\nproducer p\nproduce p a\nsettle\ncut 1 2 3 as=cable\nadvance 1s\n\
          send p b\nadvance 9s",
     );
@@ -202,7 +202,7 @@ fn a_leader_that_nobody_follows_loses_its_isr_and_commits_nothing() {
         )
     };
     assert_eq!(
-        why(&mut session, &Question::HighWatermark(t0())),
+        explanation_of(&mut session, &Question::HighWatermark(t0())),
         format!(
             "\
 The high watermark of t-0 is 1, because replicas 2 and 3, which are in the ISR, have no record from offset 1 on. The log of the leader, broker 1, ends at 2.
@@ -213,45 +213,45 @@ The high watermark stays where it is even then, because fewer than min.insync.re
             follower(3)
         )
     );
-    play(&mut session, "advance 40s\nexpect { partition isr=\"1\" high-watermark=1; }");
+    run_steps(&mut session, "advance 40s\nexpect { partition isr=\"1\" high-watermark=1; }");
 }
 
 #[test]
-fn a_member_waits_for_what_another_has_not_given_up() {
-    let mut session = after(
+fn member_waits_for_partitions_that_another_has_not_revoked() {
+    let mut session = session_after(
         "create-topic t partitions=2 replicas=\"1,2,3\"\nconsumer a group=g protocol=consumer\nconsumer b group=g protocol=consumer\n\
          subscribe a t\npoll a within=10s\nfault ConsumerGroupHeartbeat client=a do=drop as=silence\nsubscribe b t\n\
          poll b within=60s wait=#false\nadvance 10s",
     );
-    let told = why(&mut session, &Question::Group("g".into()));
+    let text = explanation_of(&mut session, &Question::Group("g".into()));
     let (a, b) = (member(&mut session, "a"), member(&mut session, "b"));
-    assert!(told.starts_with("Group g rebalances: not every member has what it is to have.\n"), "{told}");
+    assert!(text.starts_with("Group g rebalances: not every member has what it is to have.\n"), "{text}");
     assert!(
-        told.contains(&format!("Member {a} hears what it is to have with its next heartbeat.")),
-        "{told}"
+        text.contains(&format!("Member {a} hears what it is to have with its next heartbeat.")),
+        "{text}"
     );
-    assert!(told.contains(&format!("Member {b} waits for t-")), "{told}");
-    assert!(told.contains(", which another member still has."), "{told}");
+    assert!(text.contains(&format!("Member {b} waits for t-")), "{text}");
+    assert!(text.contains(", which another member still has."), "{text}");
 }
 
 #[test]
-fn a_failed_expectation_says_why() {
-    let mut session = after(
+fn failed_expectation_includes_explanation() {
+    let mut session = session_after(
         "create-topic t replicas=\"1,2\"\nproducer p acks=1\nproduce p a\nsettle\npause 2\nadvance 1s\nproduce p b",
     );
-    let rows = session.play("steps", "expect { partition leader=1 log-end=3 high-watermark=2; }").unwrap();
-    let failures = &rows.last().unwrap().failures;
+    let entries = session.run_steps("steps", "expect { partition leader=1 log-end=3 high-watermark=2; }").unwrap();
+    let failures = &entries.last().unwrap().failures;
     let [log_end, high_watermark] = &failures[..] else { panic!("{failures:#?}") };
-    assert_eq!((log_end.actual.as_str(), &log_end.why), ("log end 2", &None));
-    let why = high_watermark.why.as_deref().unwrap();
+    assert_eq!((log_end.actual.as_str(), &log_end.explanation), ("log end 2", &None));
+    let explanation = high_watermark.explanation.as_deref().unwrap();
     assert!(
-        why.starts_with(
+        explanation.starts_with(
             "The high watermark of t-0 is 1, because replica 2, which is in the ISR, has no record"
         ),
-        "{why}"
+        "{explanation}"
     );
-    assert!(why.contains("\nThe process of broker 2 is paused.\n"), "{why}");
-    let shown = crate::report::text::rows(&rows[rows.len() - 1..]);
+    assert!(explanation.contains("\nThe process of broker 2 is paused.\n"), "{explanation}");
+    let shown = crate::report::text::entries(&entries[entries.len() - 1..]);
     assert!(
         shown.contains(
             "actual    high watermark 1\n                    why       The high watermark of t-0 is 1"
@@ -261,8 +261,8 @@ fn a_failed_expectation_says_why() {
 }
 
 /// Returns the member id that the coordinator assigned to the client with this `client.id`.
-fn member(session: &mut Session<Stage>, client: &str) -> String {
-    let groups = session.stage().groups();
+fn member(session: &mut Session<SimulatedBackend>, client: &str) -> String {
+    let groups = session.backend().groups();
     let members = groups.values().flat_map(|group| &group.group.members);
     members.filter(|(_, of)| **of == *client).map(|(id, _)| id.to_string()).next().unwrap()
 }

@@ -10,13 +10,13 @@ use klamm_world::{
     BrokerSpec, ClientRequest, Command, Flight, Input, LinkSettings, Output, World, WorldSettings,
 };
 
-use crate::plan::{ClusterSpec, LOGINS};
-use crate::theatre::{Answer, Theatre, Ticket, Wire};
+use crate::plan::{ClusterSpec, SASL_LISTENER};
+use crate::backend::{RequestOutcome, Backend, Ticket, Transport};
 
 /// The number of trace events to retain.
 const TRACE_CAPACITY: usize = 1 << 20;
 /// The delay before the next attempt to skip idle time, after an attempt found none.
-const PATIENCE: Duration = Duration::from_millis(100);
+const IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// The first connection id for an existing world, higher than any that it has used.
 const FIRST_CONNECTION: u64 = 1 << 48;
 /// The initial wall-clock time of a world: 2024-01-01.
@@ -24,25 +24,25 @@ const WALL_EPOCH: i64 = 1_704_067_200_000;
 
 /// A backend that runs a world in virtual time.
 #[derive(Debug)]
-pub struct Stage {
+pub struct SimulatedBackend {
     world: World,
     /// The `client.id` of each client.
     names: SortedMap<u32, String>,
     /// The clients that use the SASL listener.
-    users: SortedSet<u32>,
+    sasl_clients: SortedSet<u32>,
     connections: SortedMap<(u32, NodeId), ConnectionId>,
     next_connection: u64,
     next_ticket: u64,
     open: SortedMap<(ConnectionId, i32), Ticket>,
-    answers: SortedMap<Ticket, Answer>,
+    responses: SortedMap<Ticket, RequestOutcome>,
     /// Unexpected problems, such as a node that failed to start or a world that stalled.
-    trouble: Vec<String>,
+    problems: Vec<String>,
     /// The errors of rejected faults.
-    refused: Vec<String>,
-    look_for_idle_time_at: Timestamp,
+    rejected_faults: Vec<String>,
+    next_idle_check_at: Timestamp,
 }
 
-impl Stage {
+impl SimulatedBackend {
     pub(crate) fn new(cluster: &ClusterSpec, seed: u64, extra: LinkSettings) -> Self {
         let link =
             LinkSettings { latency: cluster.latency + extra.latency, jitter: cluster.jitter + extra.jitter };
@@ -67,34 +67,34 @@ impl Stage {
             eras: cluster.eras,
             ..WorldSettings::default()
         };
-        Self { next_connection: 0, ..Self::of(World::new(settings, SortedMap::new())) }
+        Self { next_connection: 0, ..Self::from_world(World::new(settings, SortedMap::new())) }
     }
 
     /// Wraps an existing world. Its external clients stop making progress.
-    pub fn of(world: World) -> Self {
+    pub fn from_world(world: World) -> Self {
         Self {
             world,
             names: SortedMap::new(),
-            users: SortedSet::new(),
+            sasl_clients: SortedSet::new(),
             connections: SortedMap::new(),
             next_connection: FIRST_CONNECTION,
             next_ticket: 0,
             open: SortedMap::new(),
-            answers: SortedMap::new(),
-            trouble: Vec::new(),
-            refused: Vec::new(),
-            look_for_idle_time_at: Timestamp::ZERO,
+            responses: SortedMap::new(),
+            problems: Vec::new(),
+            rejected_faults: Vec::new(),
+            next_idle_check_at: Timestamp::ZERO,
         }
     }
 
     /// Starts capturing network messages.
-    pub fn watch_network(&mut self) {
+    pub fn capture_messages(&mut self) {
         self.world.watch_network();
     }
 
     /// Takes the messages captured since the last call, or since
     /// [`Session::open`](crate::Session::open).
-    pub fn take_flights(&mut self) -> Vec<Flight> {
+    pub fn take_captured_messages(&mut self) -> Vec<Flight> {
         self.world.take_flights()
     }
 
@@ -102,14 +102,14 @@ impl Stage {
         let mut out = Vec::new();
         self.world.handle(at, Input::Tick, &mut out);
         self.flush(&mut out);
-        self.take(out);
+        self.handle_outputs(out);
     }
 
     fn input(&mut self, input: Input) {
         let mut out = Vec::new();
         self.world.handle(self.world.now(), input, &mut out);
         self.flush(&mut out);
-        self.take(out);
+        self.handle_outputs(out);
     }
 
     /// Completes deferred fsyncs immediately. A world that was recorded on real disks leaves them
@@ -130,41 +130,41 @@ impl Stage {
         }
     }
 
-    fn take(&mut self, out: Vec<Output>) {
+    fn handle_outputs(&mut self, out: Vec<Output>) {
         for output in out {
             match output {
                 Output::Response { connection, correlation_id, response, .. } => {
-                    self.end(connection, correlation_id, Answer::Response(Box::new(response)));
+                    self.complete(connection, correlation_id, RequestOutcome::Response(Box::new(response)));
                 }
                 Output::NoResponse { connection, correlation_id } => {
-                    self.end(connection, correlation_id, Answer::Nothing);
+                    self.complete(connection, correlation_id, RequestOutcome::NoResponse);
                 }
-                Output::Close { connection } => self.closed(connection),
+                Output::Close { connection } => self.on_closed(connection),
                 Output::NodeFailed { node, message } => {
-                    self.trouble.push(format!("node {node} failed: {message}"))
+                    self.problems.push(format!("node {node} failed: {message}"))
                 }
-                Output::FaultRefused { error, .. } => self.refused.push(error.to_string()),
-                Output::Stalled(stall) => self.trouble.push(stall.to_string()),
+                Output::FaultRefused { error, .. } => self.rejected_faults.push(error.to_string()),
+                Output::Stalled(stall) => self.problems.push(stall.to_string()),
                 _ => {}
             }
         }
     }
 
-    fn end(&mut self, connection: ConnectionId, correlation_id: i32, answer: Answer) {
+    fn complete(&mut self, connection: ConnectionId, correlation_id: i32, outcome: RequestOutcome) {
         if let Some(ticket) = self.open.remove(&(connection, correlation_id)) {
-            self.answers.insert(ticket, answer);
+            self.responses.insert(ticket, outcome);
         }
     }
 
-    fn closed(&mut self, connection: ConnectionId) {
+    fn on_closed(&mut self, connection: ConnectionId) {
         self.connections.retain(|_, open| *open != connection);
-        for (_, ticket) in self.open.take_if(|(over, _), _| *over == connection) {
-            self.answers.insert(ticket, Answer::Closed);
+        for (_, ticket) in self.open.take_if(|(used, _), _| *used == connection) {
+            self.responses.insert(ticket, RequestOutcome::Disconnected);
         }
     }
 }
 
-impl Wire for Stage {
+impl Transport for SimulatedBackend {
     fn now(&self) -> Timestamp {
         self.world.now()
     }
@@ -173,7 +173,7 @@ impl Wire for Stage {
         self.world.settings().wall_epoch.millis() + self.world.now().as_millis()
     }
 
-    fn ask(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
+    fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let ticket = Ticket(self.next_ticket);
         self.next_ticket += 1;
         // The ticket doubles as the correlation id, which is therefore unique across clients.
@@ -189,7 +189,7 @@ impl Wire for Stage {
                     connection,
                     broker,
                     host: "127.0.0.1".into(),
-                    login: self.users.contains(&client).then_some(StrBytes::from_static_str(LOGINS)),
+                    login: self.sasl_clients.contains(&client).then_some(StrBytes::from_static_str(SASL_LISTENER)),
                 });
                 if !self.connections.contains_key(&(client, broker)) {
                     return ticket;
@@ -212,15 +212,15 @@ impl Wire for Stage {
         ticket
     }
 
-    fn answer(&mut self, ticket: Ticket) -> Option<Answer> {
-        self.answers.remove(&ticket)
+    fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
+        self.responses.remove(&ticket)
     }
 
-    fn give_up(&mut self, ticket: Ticket) {
+    fn cancel(&mut self, ticket: Ticket) {
         let connection =
             self.open.iter().find(|(_, open)| **open == ticket).map(|((connection, _), _)| *connection);
         if let Some(connection) = connection {
-            self.closed(connection);
+            self.on_closed(connection);
             self.input(Input::Disconnect { connection });
         }
     }
@@ -234,17 +234,17 @@ impl Wire for Stage {
     }
 }
 
-impl Theatre for Stage {
-    fn look<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R> {
+impl Backend for SimulatedBackend {
+    fn with_world<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R> {
         Some(f(&self.world))
     }
 
-    fn let_log_in(&mut self, client: u32) -> bool {
-        self.users.insert(client);
+    fn use_sasl_listener(&mut self, client: u32) -> bool {
+        self.sasl_clients.insert(client);
         true
     }
 
-    fn name_client(&mut self, client: u32, name: &str) {
+    fn set_client_id(&mut self, client: u32, name: &str) {
         self.names.insert(client, name.to_owned());
     }
 
@@ -257,10 +257,10 @@ impl Theatre for Stage {
         }
         let end = self.now() + Duration::from_secs(60);
         while !self.world.is_ready() {
-            if !self.trouble.is_empty() || !self.step(end) {
+            if !self.problems.is_empty() || !self.step(end) {
                 return Err(format!(
                     "the cluster did not start:\n{}\n{}",
-                    self.trouble.join("\n"),
+                    self.problems.join("\n"),
                     self.world.status()
                 ));
             }
@@ -287,16 +287,16 @@ impl Theatre for Stage {
 
     fn skip(&mut self, end: Timestamp) {
         let now = self.world.now();
-        if now >= self.look_for_idle_time_at && !self.world.skip_idle(end) {
-            self.look_for_idle_time_at = now + PATIENCE;
+        if now >= self.next_idle_check_at && !self.world.skip_idle(end) {
+            self.next_idle_check_at = now + IDLE_CHECK_INTERVAL;
         }
     }
 
-    fn take_trouble(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.trouble)
+    fn take_problems(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.problems)
     }
 
-    fn take_refusals(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.refused)
+    fn take_rejected_faults(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.rejected_faults)
     }
 }

@@ -7,26 +7,26 @@ use klamm_world::Fault;
 use klamm_world::fault::{ClusterFault, NetworkFault, NodeFault};
 
 use super::Planner;
-use super::read::Read;
-use crate::error::Mistake;
+use super::values::LineValues;
+use crate::error::ScenarioError;
 use crate::line::{Line, Span};
 use crate::step::{Placement, TopicSpec};
 
 /// Returns every topic that is created anywhere in `lines`.
-pub(super) fn topics(lines: &[Line]) -> SortedSet<String> {
+pub(super) fn created_topics(lines: &[Line]) -> SortedSet<String> {
     let mut found = SortedSet::new();
-    for line in lines.iter().filter(|line| !line.word.starts_with("expect")) {
-        if matches!(line.word.as_str(), "topic" | "create-topic" | "metadata") {
+    for line in lines.iter().filter(|line| !line.keyword.starts_with("expect")) {
+        if matches!(line.keyword.as_str(), "topic" | "create-topic" | "metadata") {
             found.insert(line.text(0));
         }
-        found.extend(topics(&line.block));
+        found.extend(created_topics(&line.block));
     }
     found
 }
 
 impl Planner<'_> {
     /// Records the replicas of a topic that has a manual assignment.
-    pub(super) fn placed(&mut self, topic: &TopicSpec) {
+    pub(super) fn record_placement(&mut self, topic: &TopicSpec) {
         self.names.replicas.retain(|partition, _| *partition.topic != *topic.name);
         let Placement::Manual(partitions) = &topic.placement else { return };
         for (at, replicas) in (0..).zip(partitions) {
@@ -36,16 +36,16 @@ impl Planner<'_> {
     }
 
     /// Records a reassignment: the target brokers may have a replica from now on.
-    pub(super) fn moved(&mut self, partition: &TopicPartition, to: &[NodeId]) {
+    pub(super) fn record_reassignment(&mut self, partition: &TopicPartition, to: &[NodeId]) {
         if let Some(replicas) = self.names.replicas.get_mut(partition) {
             replicas.extend(to);
         }
     }
 
     /// Returns `true` if a broker may have a replica of the partition. Otherwise reports an error.
-    pub(super) fn may_host(&mut self, node: NodeId, partition: &TopicPartition, span: Span) -> bool {
+    pub(super) fn check_may_host(&mut self, node: NodeId, partition: &TopicPartition, span: Span) -> bool {
         if self.names.controllers.contains(&node) {
-            self.wrong(
+            self.report_error(
                 format!("node {node} is a controller and has no replica of {partition}"),
                 span,
                 "expected a broker",
@@ -57,20 +57,20 @@ impl Planner<'_> {
             return true;
         };
         let known: Vec<_> = replicas.iter().map(ToString::to_string).collect();
-        self.mistakes.push(
-            Mistake::new(format!("broker {node} has no replica of {partition}"), span, "not a replica")
+        self.diagnostics.push(
+            ScenarioError::new(format!("broker {node} has no replica of {partition}"), span, "not a replica")
                 .help(format!("the replicas are on brokers {}", known.join(", "))),
         );
         false
     }
 
     /// Reports an error if no controller is running.
-    pub(super) fn needs_controller(&mut self, line: &Line) {
+    pub(super) fn require_controller(&mut self, line: &Line) {
         if self.names.controllers.iter().all(|node| self.names.down.contains(node)) {
             let first = self.names.controllers.first().map_or(100, |node| node.0);
-            self.mistakes.push(
-                Mistake::new(
-                    format!("`{}` requires a running controller", line.word),
+            self.diagnostics.push(
+                ScenarioError::new(
+                    format!("`{}` requires a running controller", line.keyword),
                     line.span,
                     "invalid at this point",
                 )
@@ -80,59 +80,59 @@ impl Planner<'_> {
     }
 
     /// Reports an error if the group has no members.
-    pub(super) fn needs_members(&mut self, line: &Line, group: &str) {
-        if self.names.joined.contains(group) {
+    pub(super) fn require_members(&mut self, line: &Line, group: &str) {
+        if self.names.active_groups.contains(group) {
             return;
         }
         let consumer = self.names.group_of.iter().find(|(_, of)| *of == group).map(|(name, _)| name.clone());
-        let mistake = Mistake::new(
+        let diagnostic = ScenarioError::new(
             format!("group `{group}` has no members at this point"),
             line.span,
             "invalid at this point",
         );
-        self.mistakes.push(match consumer {
+        self.diagnostics.push(match consumer {
             Some(consumer) => {
-                mistake.help(format!("join it first with `subscribe {consumer} TOPIC` and `poll {consumer}`"))
+                diagnostic.help(format!("join it first with `subscribe {consumer} TOPIC` and `poll {consumer}`"))
             }
-            None => mistake,
+            None => diagnostic,
         });
     }
 
     /// Reports an error if no group coordinator exists yet, because there is then nothing to move.
-    pub(super) fn needs_coordinators(&mut self, line: &Line) {
-        if !self.names.coordinated {
-            self.mistakes.push(
-                Mistake::new("there is no group coordinator yet", line.span, "invalid at this point")
+    pub(super) fn require_coordinators(&mut self, line: &Line) {
+        if !self.names.has_coordinators {
+            self.diagnostics.push(
+                ScenarioError::new("there is no group coordinator yet", line.span, "invalid at this point")
                     .help("coordinators are created when a consumer with a group first polls or commits"),
             );
         }
     }
 
     /// Records that a consumer has used its group.
-    pub(super) fn uses_group(&mut self, client: &str, joins: bool) {
+    pub(super) fn record_group_use(&mut self, client: &str, joins: bool) {
         if let Some(group) = self.names.group_of.get(client) {
-            self.names.coordinated = true;
+            self.names.has_coordinators = true;
             if joins {
-                self.names.joined.insert(group.clone());
+                self.names.active_groups.insert(group.clone());
             }
         }
     }
 
     /// Checks that a topic is internal or is created somewhere in the file.
-    pub(super) fn ever_topic(&mut self, topic: &str, span: Span) {
-        if !self.names.ever.contains(topic) && !topic.starts_with("__") {
-            let mistake = Mistake::new(format!("topic `{topic}` is never created"), span, "unknown topic");
-            self.mistakes.push(mistake.suggest(topic, self.names.ever.iter().map(String::as_str)));
+    pub(super) fn check_topic_is_created(&mut self, topic: &str, span: Span) {
+        if !self.names.all_topics.contains(topic) && !topic.starts_with("__") {
+            let diagnostic = ScenarioError::new(format!("topic `{topic}` is never created"), span, "unknown topic");
+            self.diagnostics.push(diagnostic.suggest(topic, self.names.all_topics.iter().map(String::as_str)));
         }
     }
 
     /// Checks that the breakpoint exists on this kind of node (broker or controller).
-    pub(super) fn comes_to(&mut self, node: NodeId, at: PausePoint, span: Span) {
+    pub(super) fn check_reaches_breakpoint(&mut self, node: NodeId, at: PausePoint, span: Span) {
         let is_controller = self.names.controllers.contains(&node);
         if is_controller != (at == PausePoint::AfterMetadataAppendBeforeReplication) {
-            let what = if is_controller { "a controller" } else { "a broker" };
-            self.wrong(
-                format!("{what} never reaches the breakpoint `{}`", at.name()),
+            let role = if is_controller { "a controller" } else { "a broker" };
+            self.report_error(
+                format!("{role} never reaches the breakpoint `{}`", at.name()),
                 span,
                 "it would never be hit",
             );
@@ -141,7 +141,7 @@ impl Planner<'_> {
 }
 
 /// Returns `true` if a fault stays active until it is healed or exhausted.
-pub(super) const fn lasts(fault: &Fault) -> bool {
+pub(super) const fn is_lasting(fault: &Fault) -> bool {
     match fault {
         Fault::Node { fault, .. } => matches!(
             fault,

@@ -6,19 +6,19 @@ use klamm_node::{EventKind, TraceKind};
 pub(super) const ERROR: u8 = 5;
 
 /// Returns the importance of an event, or `None` for routine events.
-pub(super) fn weight(event: &TraceKind) -> Option<u8> {
+pub(super) fn importance(event: &TraceKind) -> Option<u8> {
     match event {
         // Already covered by the topic's creation event.
         TraceKind::LeaderElected { cause: "topic created" | "partitions added", .. }
         | TraceKind::IsrChanged { cause: "topic created" | "partitions added", .. } => None,
-        event => weight_of(event.kind()),
+        event => importance_of(event.kind()),
     }
 }
 
 /// Returns the importance of an event kind for debugging (higher is more important), or `None` for
 /// routine events.
 #[must_use]
-pub const fn weight_of(kind: EventKind) -> Option<u8> {
+pub const fn importance_of(kind: EventKind) -> Option<u8> {
     Some(match kind {
         EventKind::Stalled
         | EventKind::NodeHalted

@@ -8,81 +8,81 @@ use klamm_wire::{BatchHeader, BatchIter, ErrorCode, Request, Response, Uuid};
 use klamm_world::{ClientRequest, Output, World};
 
 /// Maximum number of lines about clients per entry.
-const LINES: usize = 20;
+const MAX_LINES: usize = 20;
 
 /// A client id, an activity and a partition.
-type Deed = (String, Did, String);
+type ActivityKey = (String, Activity, String);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Did {
+enum Activity {
     Produced,
     Read,
 }
 
 /// An in-flight request: its client id, and for Produce the record count of each partition.
 #[derive(Debug)]
-struct Asked {
+struct InFlightRequest {
     client: String,
     records: SortedMap<(Uuid, String, i32), u64>,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Clients {
-    open: SortedMap<(ConnectionId, i32), Asked>,
-    did: SortedMap<Deed, u64>,
+pub(super) struct ClientActivity {
+    open: SortedMap<(ConnectionId, i32), InFlightRequest>,
+    activity: SortedMap<ActivityKey, u64>,
     errors: SortedMap<String, u64>,
     /// The errors that the previous entry reported.
-    known: SortedSet<String>,
-    last: Timestamp,
+    reported_errors: SortedSet<String>,
+    last_activity_at: Timestamp,
     /// The log end offsets. Used to count produced records when client requests are not observed.
     ends: SortedMap<TopicPartition, i64>,
-    hears_requests: bool,
+    observes_requests: bool,
 }
 
-impl Clients {
+impl ClientActivity {
     /// Returns the time of the last client activity.
-    pub(super) const fn last(&self) -> Timestamp {
-        self.last
+    pub(super) const fn last_activity_at(&self) -> Timestamp {
+        self.last_activity_at
     }
 
-    pub(super) fn did_something(&self) -> bool {
-        !self.did.is_empty() || !self.errors.is_empty()
+    pub(super) fn has_activity(&self) -> bool {
+        !self.activity.is_empty() || !self.errors.is_empty()
     }
 
     /// Records appends, and the activity of simulated clients.
-    pub(super) fn hear(&mut self, event: &TraceEvent) {
+    pub(super) fn on_event(&mut self, event: &TraceEvent) {
         match &event.kind {
-            TraceKind::Appended { partition, from, to } if !self.hears_requests => {
+            TraceKind::Appended { partition, from, to } if !self.observes_requests => {
                 // The leader appends first; followers append the same offsets.
                 let end = self.ends.entry(partition.clone()).or_insert(*from);
                 let written = u64::try_from(*to - (*end).max(*from)).unwrap_or_default();
                 *end = (*end).max(*to);
-                self.add(event.at, ("Clients", Did::Produced, &partition.to_string()), written);
+                self.add(event.at, ("Clients", Activity::Produced, &partition.to_string()), written);
             }
             TraceKind::LogTruncated { partition, to, .. } => {
                 self.ends.insert(partition.clone(), *to);
             }
             TraceKind::Client(ClientDid::ClientAcked { client, partition, records, .. })
-                if self.hears_requests =>
+                if self.observes_requests =>
             {
-                self.add(event.at, (client, Did::Produced, &partition.to_string()), *records as u64);
+                self.add(event.at, (client, Activity::Produced, &partition.to_string()), *records as u64);
             }
             TraceKind::Client(ClientDid::ClientConsumed { client, partition, .. }) => {
-                self.add(event.at, (client, Did::Read, &partition.to_string()), 1);
+                self.add(event.at, (client, Activity::Read, &partition.to_string()), 1);
             }
             _ => {}
         }
     }
 
-    fn add(&mut self, at: Timestamp, (client, did, partition): (&str, Did, &str), records: u64) {
+    fn add(&mut self, at: Timestamp, (client, activity, partition): (&str, Activity, &str), records: u64) {
         if records > 0 {
-            *self.did.entry((client.to_owned(), did, partition.to_owned())).or_insert(0) += records;
-            self.last = at;
+            *self.activity.entry((client.to_owned(), activity, partition.to_owned())).or_insert(0) += records;
+            self.last_activity_at = at;
         }
     }
 
-    pub(super) fn ask(&mut self, request: &ClientRequest) {
-        self.hears_requests = true;
+    pub(super) fn on_request(&mut self, request: &ClientRequest) {
+        self.observes_requests = true;
         let mut records = SortedMap::new();
         if let Request::Produce(produce) = &request.request {
             for topic in &produce.topic_data {
@@ -94,25 +94,25 @@ impl Clients {
             }
         }
         let client = request.client_id.as_deref().filter(|id| !id.is_empty()).unwrap_or("a client");
-        let asked = Asked { client: client.to_owned(), records };
-        self.open.insert((request.connection, request.correlation_id), asked);
+        let in_flight = InFlightRequest { client: client.to_owned(), records };
+        self.open.insert((request.connection, request.correlation_id), in_flight);
     }
 
     /// Records the responses to clients. Returns the errors that are new.
-    pub(super) fn answer(&mut self, outputs: &[Output], world: &World) -> Vec<String> {
-        let mut news = Vec::new();
+    pub(super) fn on_outputs(&mut self, outputs: &[Output], world: &World) -> Vec<String> {
+        let mut new_errors = Vec::new();
         for output in outputs {
             match output {
                 Output::Response { connection, correlation_id, response, .. } => {
-                    if let Some(asked) = self.open.remove(&(*connection, *correlation_id)) {
-                        self.take_answer(asked, response, world, &mut news);
+                    if let Some(in_flight) = self.open.remove(&(*connection, *correlation_id)) {
+                        self.on_response(in_flight, response, world, &mut new_errors);
                     }
                 }
                 Output::NoResponse { connection, correlation_id } => {
-                    if let Some(asked) = self.open.remove(&(*connection, *correlation_id)) {
-                        for ((id, name, index), records) in &asked.records {
+                    if let Some(in_flight) = self.open.remove(&(*connection, *correlation_id)) {
+                        for ((id, name, index), records) in &in_flight.records {
                             let partition = name_of(world, name, *id, *index);
-                            self.add(world.now(), (&asked.client, Did::Produced, &partition), *records);
+                            self.add(world.now(), (&in_flight.client, Activity::Produced, &partition), *records);
                         }
                     }
                 }
@@ -122,20 +122,20 @@ impl Clients {
                 _ => {}
             }
         }
-        news
+        new_errors
     }
 
-    fn take_answer(&mut self, asked: Asked, response: &Response, world: &World, news: &mut Vec<String>) {
-        let Asked { client, records } = asked;
+    fn on_response(&mut self, in_flight: InFlightRequest, response: &Response, world: &World, new_errors: &mut Vec<String>) {
+        let InFlightRequest { client, records } = in_flight;
         let now = world.now();
-        let mut told = |clients: &mut Self, did: &str, partition: &str, code: i16| {
+        let mut record_error = |clients: &mut Self, activity: &str, partition: &str, code: i16| {
             let error = ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError);
-            let line = format!("{client} {did} {partition}: {}", error.name());
-            if !clients.known.contains(&line) && !clients.errors.contains_key(&line) {
-                news.push(line.clone());
+            let line = format!("{client} {activity} {partition}: {}", error.name());
+            if !clients.reported_errors.contains(&line) && !clients.errors.contains_key(&line) {
+                new_errors.push(line.clone());
             }
             *clients.errors.entry(line).or_insert(0) += 1;
-            clients.last = now;
+            clients.last_activity_at = now;
         };
         match response {
             Response::Fetch(fetch) => {
@@ -143,9 +143,9 @@ impl Clients {
                     for part in &topic.partitions {
                         let partition = name_of(world, &topic.topic, topic.topic_id, part.partition);
                         if part.error_code == ErrorCode::None {
-                            self.add(now, (&client, Did::Read, &partition), counted(&part.records));
+                            self.add(now, (&client, Activity::Read, &partition), count_records(&part.records));
                         } else {
-                            told(self, "reads", &partition, part.error_code.code());
+                            record_error(self, "reads", &partition, part.error_code.code());
                         }
                     }
                 }
@@ -158,9 +158,9 @@ impl Clients {
                             if part.error_code == 0 {
                                 let at = (topic.topic_id, topic.name.to_string(), part.index);
                                 let records = records.get(&at).copied().unwrap_or_default();
-                                self.add(now, (&client, Did::Produced, &partition), records);
+                                self.add(now, (&client, Activity::Produced, &partition), records);
                             } else {
-                                told(self, "produces to", &partition, part.error_code);
+                                record_error(self, "produces to", &partition, part.error_code);
                             }
                         }
                     }
@@ -169,7 +169,7 @@ impl Clients {
                     for topic in &commit.topics {
                         for part in topic.partitions.iter().filter(|part| part.error_code != 0) {
                             let partition = name_of(world, &topic.name, topic.topic_id, part.partition_index);
-                            told(self, "commits an offset for", &partition, part.error_code);
+                            record_error(self, "commits an offset for", &partition, part.error_code);
                         }
                     }
                 }
@@ -188,13 +188,13 @@ impl Clients {
     /// Takes the client activity since the last call, one line per item.
     pub(super) fn take(&mut self) -> Vec<String> {
         let mut lines = self.lines();
-        let more = lines.len().saturating_sub(LINES);
+        let more = lines.len().saturating_sub(MAX_LINES);
         if more > 0 {
-            lines.truncate(LINES);
+            lines.truncate(MAX_LINES);
             lines.push(format!("{more} more lines of client activity omitted"));
         }
-        self.did.clear();
-        self.known = std::mem::take(&mut self.errors).into_keys().collect();
+        self.activity.clear();
+        self.reported_errors = std::mem::take(&mut self.errors).into_keys().collect();
         lines
     }
 
@@ -203,14 +203,14 @@ impl Clients {
             1 => line.clone(),
             times => format!("{line} ({times} times)"),
         };
-        let deed = |((client, did, partition), count): (&Deed, &u64)| {
+        let activity_line = |((client, activity, partition), count): (&ActivityKey, &u64)| {
             let records = if *count == 1 { "record" } else { "records" };
-            match did {
-                Did::Produced => format!("{client} produced {count} {records} to {partition}"),
-                Did::Read => format!("{client} read {count} {records} from {partition}"),
+            match activity {
+                Activity::Produced => format!("{client} produced {count} {records} to {partition}"),
+                Activity::Read => format!("{client} read {count} {records} from {partition}"),
             }
         };
-        self.errors.iter().map(error).chain(self.did.iter().map(deed)).collect()
+        self.errors.iter().map(error).chain(self.activity.iter().map(activity_line)).collect()
     }
 }
 
@@ -226,7 +226,7 @@ fn count(header: &BatchHeader) -> u64 {
 }
 
 /// Counts the records in slices that together form batches. A batch header never spans two slices.
-fn counted(slices: &[Bytes]) -> u64 {
+fn count_records(slices: &[Bytes]) -> u64 {
     let (mut records, mut rest) = (0, 0);
     for slice in slices {
         let mut slice = &slice[..];

@@ -6,18 +6,18 @@ use klamm_metadata::{BrokerRegistration, LeaderRecoveryState};
 use klamm_node::{NodeId, TopicPartition, TraceEvent, TracePattern};
 
 use super::producer::Producer;
-use super::quorum::role;
+use super::quorum::controller_capability;
 use super::{Runner, time};
 use crate::expect::{BrokerFact, Expectation, PartitionFact, RecordPattern, ReplicaFact};
 use crate::report::Failure;
-use crate::theatre::{Sight, Theatre};
+use crate::backend::{Capability, Backend};
 
 /// Maximum number of near-miss trace events to show.
-const SHOWN: usize = 5;
+const MAX_NEAR_MISSES: usize = 5;
 /// The tolerance for a throttle time when running in real time.
-const ABOUT: Duration = Duration::from_millis(500);
+const THROTTLE_TOLERANCE: Duration = Duration::from_millis(500);
 
-impl<T: Theatre> Runner<T> {
+impl<T: Backend> Runner<T> {
     /// Returns the failures of the expectations that do not pass now.
     pub(super) fn check(&self, all: &[Expectation]) -> Vec<Failure> {
         all.iter().flat_map(|expectation| self.check_one(expectation)).collect()
@@ -25,8 +25,8 @@ impl<T: Theatre> Runner<T> {
 
     /// Like `check`, but adds details for the report: near misses for an event that never happened,
     /// and an explanation of a partition's state.
-    pub(super) fn check_and_tell(&self, all: &[Expectation]) -> Vec<Failure> {
-        let told = |expectation: &Expectation| {
+    pub(super) fn check_with_details(&self, all: &[Expectation]) -> Vec<Failure> {
+        let with_details = |expectation: &Expectation| {
             let mut failures = self.check_and_explain(expectation);
             let missing: Vec<_> = match expectation {
                 Expectation::Happened { event, .. } => vec![event],
@@ -35,31 +35,31 @@ impl<T: Theatre> Runner<T> {
             };
             if let Some(failure) = failures.first_mut() {
                 let missing = missing.into_iter().filter(|event| self.find(event).next().is_none());
-                missing.for_each(|event| failure.actual.push_str(&self.nearly(event)));
+                missing.for_each(|event| failure.actual.push_str(&self.near_misses(event)));
             }
             failures
         };
-        all.iter().flat_map(told).collect()
+        all.iter().flat_map(with_details).collect()
     }
 
     /// Counts the expectations, or properties of them, that the backend cannot observe.
-    pub(super) fn unseen(&self, all: &[Expectation]) -> usize {
-        let hidden = |sight: Option<Sight>| sight.is_some_and(|sight| !self.stage.sees(sight));
+    pub(super) fn count_unobservable(&self, all: &[Expectation]) -> usize {
+        let hidden = |capability: Option<Capability>| capability.is_some_and(|capability| !self.backend.can_observe(capability));
         let facts = |expectation: &Expectation| match expectation {
-            Expectation::Replica { facts, .. } => facts.iter().filter(|fact| hidden(sight_of(fact))).count(),
-            Expectation::Controller { facts, .. } => facts.iter().filter(|fact| hidden(role(fact))).count(),
+            Expectation::Replica { facts, .. } => facts.iter().filter(|fact| hidden(replica_capability(fact))).count(),
+            Expectation::Controller { facts, .. } => facts.iter().filter(|fact| hidden(controller_capability(fact))).count(),
             _ => 0,
         };
-        all.iter().map(|one| if hidden(needs(one)) { 1 } else { facts(one) }).sum()
+        all.iter().map(|one| if hidden(required_capability(one)) { 1 } else { facts(one) }).sum()
     }
 
     /// Returns `true` if the backend can observe none of the expectations.
-    pub(super) fn all_unseen(&self, all: &[Expectation]) -> bool {
-        all.iter().all(|one| needs(one).is_some_and(|sight| !self.stage.sees(sight)))
+    pub(super) fn is_unobservable(&self, all: &[Expectation]) -> bool {
+        all.iter().all(|one| required_capability(one).is_some_and(|capability| !self.backend.can_observe(capability)))
     }
 
     pub(super) fn check_one(&self, expectation: &Expectation) -> Vec<Failure> {
-        if needs(expectation).is_some_and(|sight| !self.stage.sees(sight)) {
+        if required_capability(expectation).is_some_and(|capability| !self.backend.can_observe(capability)) {
             return Vec::new();
         }
         match expectation {
@@ -88,9 +88,9 @@ impl<T: Theatre> Runner<T> {
             Expectation::Broker { broker, facts } => self.check_broker(*broker, facts),
             Expectation::Controller { controller, facts } => self.check_controller(*controller, facts),
             Expectation::Topic { topic, exists, partitions } => {
-                let count = self.stage.topics().get(topic.as_bytes()).copied();
-                let what = format!("topic {topic}");
-                let mut check = Check::new(what);
+                let count = self.backend.topics().get(topic.as_bytes()).copied();
+                let subject = format!("topic {topic}");
+                let mut check = Check::new(subject);
                 if let Some(exists) = exists {
                     check.flag("exists", *exists, count.is_some());
                 }
@@ -101,7 +101,7 @@ impl<T: Theatre> Runner<T> {
             }
             Expectation::Group { group, facts } => self.check_group(group, facts),
             Expectation::Committed { group, partition, offset } => {
-                let groups = self.stage.groups();
+                let groups = self.backend.groups();
                 let actual = groups
                     .get(group.as_bytes())
                     .and_then(|group| group.group.offsets.get(partition).copied());
@@ -113,7 +113,7 @@ impl<T: Theatre> Runner<T> {
                 check.failures
             }
             Expectation::Position { client, partition, offset } => {
-                let positions = self.member_id(client).map(|id| self.stage.client_positions(id));
+                let positions = self.member_id(client).map(|id| self.backend.client_positions(id));
                 let actual = positions.and_then(|positions| positions.get(partition).copied().flatten());
                 let mut check = Check::new(format!("{client} on {partition}"));
                 check.number("position", *offset, actual);
@@ -128,34 +128,34 @@ impl<T: Theatre> Runner<T> {
             }
             Expectation::Fired { fault, times } => {
                 let fired = self.fired(fault);
-                let fits = times.map_or(fired > 0, |times| u64::try_from(times) == Ok(fired));
+                let passes = times.map_or(fired > 0, |times| u64::try_from(times) == Ok(fired));
                 let expected = times
                     .map_or_else(|| "fired at least once".to_owned(), |times| format!("fired {times} times"));
-                Check::new(format!("fault `{fault}`")).unless(fits, expected, format!("fired {fired} times"))
+                Check::new(format!("fault `{fault}`")).require(passes, expected, format!("fired {fired} times"))
             }
             Expectation::Happened { event, times } => {
                 let found = self.find(event).count();
-                let fits = match times {
+                let passes = match times {
                     Some(times) => i64::try_from(found) == Ok(*times),
                     None => found > 0,
                 };
                 let expected =
                     times.map_or_else(|| "at least once".to_owned(), |times| format!("{times} times"));
-                Check::new("the trace").unless(fits, format!("{event}: {expected}"), format!("{found} times"))
+                Check::new("the trace").require(passes, format!("{event}: {expected}"), format!("{found} times"))
             }
             Expectation::Never { event } => {
                 let found = self.find(event).next().map(|(_, line)| line);
                 let actual = found.clone().unwrap_or_default();
-                Check::new("the trace").unless(found.is_none(), format!("never {event}"), actual)
+                Check::new("the trace").require(found.is_none(), format!("never {event}"), actual)
             }
             Expectation::HappenedBefore { first, second } => {
-                let places = [first, second].map(|event| self.find(event).next().map(|(at, _)| at));
-                let (fits, actual) = match places {
+                let positions = [first, second].map(|event| self.find(event).next().map(|(at, _)| at));
+                let (passes, actual) = match positions {
                     [Some(one), Some(other)] => (one < other, "the reverse order".to_owned()),
                     [None, _] => (false, format!("{first}: never happened")),
                     [_, None] => (false, format!("{second}: never happened")),
                 };
-                Check::new("the trace").unless(fits, format!("{first} before {second}"), actual)
+                Check::new("the trace").require(passes, format!("{first} before {second}"), actual)
             }
         }
     }
@@ -169,39 +169,39 @@ impl<T: Theatre> Runner<T> {
     /// index and formatted by `show`.
     fn events(
         &self,
-        fits: impl Fn(&TraceEvent) -> bool,
+        passes: impl Fn(&TraceEvent) -> bool,
         show: impl Fn(&TraceEvent) -> String,
     ) -> Vec<(usize, String)> {
-        let found = self.stage.look(|world| {
+        let found = self.backend.with_world(|world| {
             let trace = world.trace();
             let skip = self.trace_before.saturating_sub(trace.recorded() - trace.events().len() as u64);
             let events = trace.events().skip(usize::try_from(skip).unwrap_or(usize::MAX)).enumerate();
-            events.filter(|(_, found)| fits(found)).map(|(at, found)| (at, show(found))).collect()
+            events.filter(|(_, found)| passes(found)).map(|(at, found)| (at, show(found))).collect()
         });
         found.unwrap_or_default()
     }
 
     /// Formats the events that differ from the pattern in only one respect, as lines to append to
     /// the actual value.
-    fn nearly(&self, event: &TracePattern) -> String {
+    fn near_misses(&self, event: &TracePattern) -> String {
         let show = |found: &TraceEvent| {
             let node = found.node.map_or_else(|| "-".to_owned(), |node| node.to_string());
-            format!("+{} [{node}] {}: {}", time(found.at.since(self.began)), found.kind.name(), found.kind)
+            format!("+{} [{node}] {}: {}", time(found.at.since(self.started_at)), found.kind.name(), found.kind)
         };
-        let nearly = self.events(|found| event.nearly_matches(found), show);
-        if nearly.is_empty() {
+        let near_misses = self.events(|found| event.nearly_matches(found), show);
+        if near_misses.is_empty() {
             return String::new();
         }
-        let more = nearly.len().saturating_sub(SHOWN);
-        let shown: Vec<_> = nearly.into_iter().take(SHOWN).map(|(_, line)| format!("\n{line}")).collect();
+        let more = near_misses.len().saturating_sub(MAX_NEAR_MISSES);
+        let shown: Vec<_> = near_misses.into_iter().take(MAX_NEAR_MISSES).map(|(_, line)| format!("\n{line}")).collect();
         let more = if more > 0 { format!("\nand {more} more") } else { String::new() };
         format!("; similar events:{}{more}", shown.concat())
     }
 
     fn check_partition(&self, partition: &TopicPartition, facts: &[PartitionFact]) -> Vec<Failure> {
         let mut check = Check::new(partition.to_string());
-        let Some(status) = self.stage.partition(&partition.topic, partition.partition) else {
-            return check.unless(
+        let Some(status) = self.backend.partition(&partition.topic, partition.partition) else {
+            return check.require(
                 false,
                 "the partition exists".to_owned(),
                 "the partition does not exist, or no controller is running".to_owned(),
@@ -253,10 +253,10 @@ impl<T: Theatre> Runner<T> {
 
     fn check_replica(&self, at: &TopicPartition, broker: NodeId, facts: &[ReplicaFact]) -> Vec<Failure> {
         let mut check = Check::new(format!("replica of {at} on broker {broker}"));
-        let status = self.stage.partition(&at.topic, at.partition);
+        let status = self.backend.partition(&at.topic, at.partition);
         let log = status.and_then(|status| status.logs.get(&broker).copied());
-        let seen = |fact: &&ReplicaFact| sight_of(fact).is_none_or(|sight| self.stage.sees(sight));
-        for fact in facts.iter().filter(seen) {
+        let is_observable = |fact: &&ReplicaFact| replica_capability(fact).is_none_or(|capability| self.backend.can_observe(capability));
+        for fact in facts.iter().filter(is_observable) {
             match fact {
                 ReplicaFact::Hosted(hosted) => check.flag("hosted", *hosted, log.is_some()),
                 ReplicaFact::LogStart(start) => {
@@ -273,7 +273,7 @@ impl<T: Theatre> Runner<T> {
                     check.number("leader epoch", *epoch, log.map(|log| log.leader_epoch.into()));
                 }
                 ReplicaFact::Epochs(expected) => {
-                    let stored = self.stage.stored_log(broker, &at.topic, at.partition);
+                    let stored = self.backend.stored_log(broker, &at.topic, at.partition);
                     let actual: Vec<_> = stored
                         .iter()
                         .flat_map(|stored| &stored.epochs)
@@ -295,7 +295,7 @@ impl<T: Theatre> Runner<T> {
     ) -> Vec<Failure> {
         let mut actual = self.records(broker, at);
         actual.retain(|(offset, ..)| from.is_none_or(|from| *offset >= from));
-        let fits = actual.len() == expected.len()
+        let passes = actual.len() == expected.len()
             && actual.iter().zip(expected).all(|((_, epoch, value), pattern)| {
                 pattern.value == *value && pattern.epoch.is_none_or(|expected| expected == *epoch)
             });
@@ -308,7 +308,7 @@ impl<T: Theatre> Runner<T> {
             .collect();
         let actual: Vec<_> = actual.iter().map(|(_, epoch, value)| format!("{value}@{epoch}")).collect();
         let check = Check::new(format!("log of {at} on broker {broker}"));
-        check.unless(fits, or_empty(expected.join(" ")), or_empty(actual.join(" ")))
+        check.require(passes, or_empty(expected.join(" ")), or_empty(actual.join(" ")))
     }
 
     fn check_same(&self, at: &TopicPartition, brokers: &[NodeId]) -> Vec<Failure> {
@@ -321,7 +321,7 @@ impl<T: Theatre> Runner<T> {
                 records.iter().map(|(_, epoch, value)| format!("{value}@{epoch}")).collect();
             format!("on broker {broker}: {}", or_empty(records.join(" ")))
         };
-        Check::new(format!("logs of {at}")).unless(false, show(first, expected), show(other, actual))
+        Check::new(format!("logs of {at}")).require(false, show(first, expected), show(other, actual))
     }
 
     pub(super) fn check_results(
@@ -358,11 +358,11 @@ impl<T: Theatre> Runner<T> {
     fn check_throttle(&self, client: &str, records: &[String], by: Duration) -> Vec<Failure> {
         let Some(producer) = self.producers.get(client) else { return Vec::new() };
         let millis = |time: Duration| i64::try_from(time.as_millis()).unwrap_or(i64::MAX);
-        let near = millis(self.stage.leeway().min(ABOUT));
+        let tolerance = millis(self.backend.tolerance().min(THROTTLE_TOLERANCE));
         let failures = records.iter().flat_map(|record| {
             let mut check = Check::new(format!("result of {client} {record}"));
             let actual = producer.outcome(record).map(|(outcome, _)| i64::from(outcome.throttle_ms));
-            if actual.is_none_or(|actual| (actual - millis(by)).abs() > near) {
+            if actual.is_none_or(|actual| (actual - millis(by)).abs() > tolerance) {
                 check.number("throttle in ms", millis(by), actual);
             }
             check.failures
@@ -399,11 +399,11 @@ impl<T: Theatre> Runner<T> {
         deliveries: Option<i16>,
     ) -> Vec<Failure> {
         let mut check = Check::new(format!("{client} on {partition}"));
-        let held = self.share_held(client, partition);
-        let values: Vec<_> = held.iter().map(|(value, _)| value.as_str()).collect();
+        let acquired = self.share_acquired(client, partition);
+        let values: Vec<_> = acquired.iter().map(|(value, _)| value.as_str()).collect();
         check.text("acquired", &or_empty(records.join(" ")), &or_empty(values.join(" ")));
         if let Some(expected) = deliveries {
-            for (value, actual) in &held {
+            for (value, actual) in &acquired {
                 check.number(&format!("delivery count of {value}"), expected.into(), Some((*actual).into()));
             }
         }
@@ -411,19 +411,19 @@ impl<T: Theatre> Runner<T> {
     }
 
     fn check_broker(&self, broker: NodeId, facts: &[BrokerFact]) -> Vec<Failure> {
-        let known = self.stage.metadata(|image| image.cluster.broker(broker).cloned());
+        let known = self.backend.metadata(|image| image.cluster.broker(broker).cloned());
         let mut check = Check::new(format!("broker {broker}"));
         for fact in facts {
             let (name, expected, actual) = match fact {
-                BrokerFact::Up(up) => ("up", up, Some(self.stage.is_up(broker))),
+                BrokerFact::Up(up) => ("up", up, Some(self.backend.is_up(broker))),
                 BrokerFact::Registered(is) => ("registered", is, known.as_ref().map(Option::is_some)),
                 BrokerFact::Fenced(is) => {
                     let fenced = known.as_ref().map(|known| known.as_ref().is_none_or(|known| known.fenced));
                     ("fenced", is, fenced)
                 }
                 BrokerFact::ShuttingDown(is) => {
-                    let leaves = |known: &BrokerRegistration| known.in_controlled_shutdown;
-                    ("shutting down", is, known.as_ref().map(|known| known.as_deref().is_some_and(leaves)))
+                    let is_shutting_down = |known: &BrokerRegistration| known.in_controlled_shutdown;
+                    ("shutting down", is, known.as_ref().map(|known| known.as_deref().is_some_and(is_shutting_down)))
                 }
             };
             match actual {
@@ -436,39 +436,39 @@ impl<T: Theatre> Runner<T> {
 }
 
 /// Returns the capability that the backend needs to check an expectation.
-const fn needs(expectation: &Expectation) -> Option<Sight> {
+const fn required_capability(expectation: &Expectation) -> Option<Capability> {
     match expectation {
         Expectation::Happened { .. } | Expectation::Never { .. } | Expectation::HappenedBefore { .. } => {
-            Some(Sight::Trace)
+            Some(Capability::Trace)
         }
-        Expectation::Controller { .. } => Some(Sight::Quorum),
-        Expectation::Group { .. } | Expectation::Committed { .. } => Some(Sight::Groups),
+        Expectation::Controller { .. } => Some(Capability::Quorum),
+        Expectation::Group { .. } | Expectation::Committed { .. } => Some(Capability::Groups),
         _ => None,
     }
 }
 
 /// Returns the capability that the backend needs to check a replica property.
-const fn sight_of(fact: &ReplicaFact) -> Option<Sight> {
+const fn replica_capability(fact: &ReplicaFact) -> Option<Capability> {
     match fact {
-        ReplicaFact::LeaderEpoch(_) => Some(Sight::EpochOfReplica),
+        ReplicaFact::LeaderEpoch(_) => Some(Capability::ReplicaLeaderEpoch),
         _ => None,
     }
 }
 
 /// Collects the failed comparisons for one subject.
 pub(super) struct Check {
-    what: String,
+    subject: String,
     pub(super) failures: Vec<Failure>,
 }
 
 impl Check {
-    pub(super) fn new(what: impl Into<String>) -> Self {
-        Self { what: what.into(), failures: Vec::new() }
+    pub(super) fn new(subject: impl Into<String>) -> Self {
+        Self { subject: subject.into(), failures: Vec::new() }
     }
 
-    pub(super) fn unless(mut self, fits: bool, expected: String, actual: String) -> Vec<Failure> {
-        if !fits {
-            self.failures.push(Failure::new(self.what.clone(), expected, actual));
+    pub(super) fn require(mut self, passes: bool, expected: String, actual: String) -> Vec<Failure> {
+        if !passes {
+            self.failures.push(Failure::new(self.subject.clone(), expected, actual));
         }
         self.failures
     }
@@ -476,7 +476,7 @@ impl Check {
     pub(super) fn text(&mut self, name: &str, expected: &str, actual: &str) {
         if expected != actual {
             let (expected, actual) = (format!("{name} {expected}"), format!("{name} {actual}"));
-            self.failures.push(Failure::new(self.what.clone(), expected, actual));
+            self.failures.push(Failure::new(self.subject.clone(), expected, actual));
         }
     }
 

@@ -4,17 +4,17 @@ use std::time::Duration;
 
 use klamm_node::Timestamp;
 
-use super::{Runner, look};
+use super::{Runner, observe};
 use crate::report::Failure;
 use crate::step::When;
-use crate::theatre::{Answer, Theatre, Ticket};
+use crate::backend::{RequestOutcome, Backend, Ticket};
 
-impl<T: Theatre> Runner<T> {
-    pub(super) fn answer(&mut self, ticket: Ticket) -> Option<Answer> {
-        let until = self.stage.now() + Duration::from_secs(60);
+impl<T: Backend> Runner<T> {
+    pub(super) fn await_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
+        let until = self.backend.now() + Duration::from_secs(60);
         loop {
-            if let Some(answer) = self.stage.answer(ticket) {
-                return Some(answer);
+            if let Some(response) = self.backend.poll_response(ticket) {
+                return Some(response);
             }
             if !self.tick(until) {
                 return None;
@@ -23,25 +23,25 @@ impl<T: Theatre> Runner<T> {
     }
 
     /// Runs the cluster and the clients for a duration.
-    pub(super) fn pass(&mut self, time: Duration) {
-        let until = self.stage.now() + time;
+    pub(super) fn run_for(&mut self, time: Duration) {
+        let until = self.backend.now() + time;
         while self.tick(until) {}
     }
 
     /// Jumps the clock forward, if the backend supports that. Returns `false` if the time must
     /// really elapse.
-    pub(super) fn leap(&mut self, time: Duration) -> bool {
-        let mut now = self.stage.now();
+    pub(super) fn jump_clock(&mut self, time: Duration) -> bool {
+        let mut now = self.backend.now();
         let until = now + time;
         // Real time also passes meanwhile: do not skip deadlines that became due since the clients
         // were last polled.
         loop {
-            let to = self.next_client_after(now, until).unwrap_or(until);
-            if !self.stage.leap(to) {
+            let to = self.next_client_deadline_after(now, until).unwrap_or(until);
+            if !self.backend.jump_to(to) {
                 return false;
             }
-            now = self.stage.now();
-            self.clients();
+            now = self.backend.now();
+            self.poll_clients();
             if now >= until {
                 return true;
             }
@@ -49,14 +49,14 @@ impl<T: Theatre> Runner<T> {
     }
 
     /// Runs until a condition is met. Returns `false` on timeout.
-    pub(super) fn wait(&mut self, time: Duration, holds: impl Fn(&Self) -> bool) -> bool {
-        let until = self.stage.now() + time;
+    pub(super) fn wait(&mut self, time: Duration, condition: impl Fn(&Self) -> bool) -> bool {
+        let until = self.backend.now() + time;
         loop {
-            if holds(self) {
+            if condition(self) {
                 return true;
             }
             if !self.tick(until) {
-                return holds(self);
+                return condition(self);
             }
         }
     }
@@ -64,58 +64,58 @@ impl<T: Theatre> Runner<T> {
     /// Runs the next cluster or client event that is due by `until`. Returns `false` if there is
     /// none.
     pub(super) fn tick(&mut self, until: Timestamp) -> bool {
-        if self.stage.is_over(until) {
+        if self.backend.is_cancelled(until) {
             return false;
         }
         let until_client = self.next_client(until);
-        let happened = self.stage.step(until_client.unwrap_or(until)) || until_client.is_some();
-        self.clients();
+        let happened = self.backend.step(until_client.unwrap_or(until)) || until_client.is_some();
+        self.poll_clients();
         happened
     }
 
     /// Lets all clients make as much progress as is possible now.
-    pub(super) fn clients(&mut self) {
+    pub(super) fn poll_clients(&mut self) {
         for producer in self.producers.values_mut() {
-            producer.go_on(&mut self.stage);
+            producer.poll(&mut self.backend);
         }
         for consumer in self.consumers.values_mut() {
-            consumer.go_on(&mut self.stage);
-            self.told.extend(consumer.take_told());
+            consumer.poll(&mut self.backend);
+            self.client_results.extend(consumer.take_results());
         }
     }
 
     pub(super) fn expect(&mut self, when: When, all: &[crate::expect::Expectation]) -> Vec<Failure> {
-        self.unseen += self.unseen(all);
-        let leeway = self.stage.leeway();
+        self.skipped += self.count_unobservable(all);
+        let leeway = self.backend.tolerance();
         match when {
-            When::Now if leeway.is_zero() => self.check_and_tell(all),
+            When::Now if leeway.is_zero() => self.check_with_details(all),
             When::Now => {
                 self.wait(leeway, |runner| runner.check(all).is_empty());
-                self.check_and_tell(all)
+                self.check_with_details(all)
             }
-            When::Eventually { within, .. } if self.all_unseen(all) => {
+            When::Eventually { within, .. } if self.is_unobservable(all) => {
                 // Nothing can be observed, so assume that the condition is met at the end of the
                 // timeout.
-                self.pass(within);
+                self.run_for(within);
                 Vec::new()
             }
             When::Eventually { within, not_before } => {
-                let began = self.stage.now();
-                let held = self.wait(within + leeway, |runner| runner.check(all).is_empty());
-                let took = self.stage.now().since(began);
-                if !held {
-                    return self.check_and_tell(all);
+                let wait_started_at = self.backend.now();
+                let passed = self.wait(within + leeway, |runner| runner.check(all).is_empty());
+                let took = self.backend.now().since(wait_started_at);
+                if !passed {
+                    return self.check_with_details(all);
                 }
-                self.told.push(format!("passed after {}", look::time(took)));
+                self.client_results.push(format!("passed after {}", observe::time(took)));
                 if !leeway.is_zero() {
                     // The next step may reach a node that has not seen the change yet.
-                    self.pass(self.stage.breath());
+                    self.run_for(self.backend.propagation_delay());
                 }
                 if took < not_before {
                     return vec![Failure::new(
                         "elapsed time",
-                        format!("at least {}", look::time(not_before)),
-                        look::time(took),
+                        format!("at least {}", observe::time(not_before)),
+                        observe::time(took),
                     )];
                 }
                 Vec::new()
@@ -124,10 +124,10 @@ impl<T: Theatre> Runner<T> {
                 if !leeway.is_zero() {
                     self.wait(leeway, |runner| runner.check(all).is_empty());
                 }
-                let until = self.stage.now() + during;
+                let until = self.backend.now() + during;
                 loop {
                     if !self.check(all).is_empty() {
-                        return self.check_and_tell(all);
+                        return self.check_with_details(all);
                     }
                     if !self.tick(until) {
                         return Vec::new();

@@ -21,42 +21,42 @@ pub struct Ticket(pub u64);
 
 /// The outcome of a request.
 #[derive(Debug)]
-pub enum Answer {
+pub enum RequestOutcome {
     /// The broker responded.
     Response(Box<Response>),
     /// The request was handled and has no response.
-    Nothing,
+    NoResponse,
     /// The connection was lost before the response arrived, or was never established.
-    Closed,
+    Disconnected,
 }
 
 /// A kind of state that only some backends can observe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Sight {
+pub enum Capability {
     /// The trace events.
     Trace,
     /// The leader epoch that a broker knows for its replica.
-    EpochOfReplica,
+    ReplicaLeaderEpoch,
     /// Whether a controller is running and active, and its view of the quorum's leader and epoch.
     Quorum,
     /// A controller's Raft state and high watermark.
-    RoleOfController,
+    ControllerState,
     /// The coordinators' group state.
     Groups,
 }
 
 /// Sends requests to the brokers of a cluster.
-pub trait Wire {
+pub trait Transport {
     /// Returns the time on the cluster's clock.
     fn now(&self) -> Timestamp;
     /// Returns the unskewed wall-clock time, in milliseconds.
     fn wall_millis(&self) -> i64;
     /// Sends a request on the connection from `client` to `broker`, opening it if necessary.
-    fn ask(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket;
+    fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket;
     /// Takes the outcome of a request, if it has completed.
-    fn answer(&mut self, ticket: Ticket) -> Option<Answer>;
+    fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome>;
     /// Cancels a request by closing its connection, as a client does on a request timeout.
-    fn give_up(&mut self, ticket: Ticket);
+    fn cancel(&mut self, ticket: Ticket);
     /// Returns a unique number for the client's current connection to a broker, if there is one.
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64>;
     /// Returns the brokers in the clients' `bootstrap.servers`.
@@ -68,9 +68,9 @@ fn state(world: &World, node: NodeId) -> Option<NodeState> {
 }
 
 /// A cluster that scenarios can run on.
-pub trait Theatre: Wire {
+pub trait Backend: Transport {
     /// Calls `f` with the world, if the backend has access to one.
-    fn look<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R>;
+    fn with_world<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R>;
     /// Starts all nodes and waits until they are ready.
     ///
     /// # Errors
@@ -85,32 +85,32 @@ pub trait Theatre: Wire {
     fn skip(&mut self, _end: Timestamp) {}
     /// Jumps the clock to `to` and runs everything that is due by then. Returns `false`, without
     /// any effect, if the backend can only advance step by step.
-    fn leap(&mut self, _to: Timestamp) -> bool {
+    fn jump_to(&mut self, _to: Timestamp) -> bool {
         false
     }
     /// Returns `true` if the steps were cancelled. The time then jumps to `until` without running
     /// any events.
-    fn is_over(&mut self, _until: Timestamp) -> bool {
+    fn is_cancelled(&mut self, _until: Timestamp) -> bool {
         false
     }
     /// Closes the connections of all clients.
-    fn hang_up(&mut self) {}
+    fn disconnect_all(&mut self) {}
     /// Applies a command to the cluster.
     fn command(&mut self, command: Command);
     /// Routes a client to a SASL listener. Returns `false` if there is none.
-    fn let_log_in(&mut self, _client: u32) -> bool {
+    fn use_sasl_listener(&mut self, _client: u32) -> bool {
         false
     }
     /// Returns the credentials for clients that have none, if the cluster requires authentication.
-    fn anybody(&self) -> Option<Credentials> {
+    fn default_credentials(&self) -> Option<Credentials> {
         None
     }
     /// Sets a client's `client.id`.
-    fn name_client(&mut self, client: u32, name: &str);
+    fn set_client_id(&mut self, client: u32, name: &str);
     /// Takes the unexpected problems since the last call, such as a node that failed to start.
-    fn take_trouble(&mut self) -> Vec<String>;
+    fn take_problems(&mut self) -> Vec<String>;
     /// Takes the errors of the faults that were rejected since the last call.
-    fn take_refusals(&mut self) -> Vec<String>;
+    fn take_rejected_faults(&mut self) -> Vec<String>;
 
     /// Returns `true` for an external cluster reached through a proxy. It supports only client
     /// steps and faults on client traffic.
@@ -120,44 +120,44 @@ pub trait Theatre: Wire {
 
     /// Returns `true` if the backend can observe this state. Other expectations are skipped and
     /// counted in the report.
-    fn sees(&self, _sight: Sight) -> bool {
+    fn can_observe(&self, _capability: Capability) -> bool {
         true
     }
 
     /// Returns the timing tolerance, because real time is inexact. An immediate expectation also
     /// gets this long to pass.
-    fn leeway(&self) -> Duration {
+    fn tolerance(&self) -> Duration {
         Duration::ZERO
     }
 
     /// Calls `f` with the active controller's metadata image.
     fn metadata<R>(&self, f: impl FnOnce(&MetadataImage) -> R) -> Option<R> {
-        self.look(|world| world.metadata().map(f)).flatten()
+        self.with_world(|world| world.metadata().map(f)).flatten()
     }
 
     /// Returns the records of a replica's log.
     fn stored_log(&self, broker: NodeId, topic: &str, partition: i32) -> Option<StoredLog> {
-        self.look(|world| world.stored_log(broker, topic, partition)).flatten()
+        self.with_world(|world| world.stored_log(broker, topic, partition)).flatten()
     }
 
     /// Returns all groups, as their coordinators see them.
     fn groups(&self) -> BTreeMap<StrBytes, GroupStatus> {
-        self.look(World::groups).unwrap_or_default()
+        self.with_world(World::groups).unwrap_or_default()
     }
 
     /// Returns a controller's view of the quorum.
     fn quorum(&self, controller: NodeId) -> Option<QuorumView> {
-        self.look(|world| world.quorum().remove(&controller)).flatten()
+        self.with_world(|world| world.quorum().remove(&controller)).flatten()
     }
 
     /// Returns the active controller.
     fn active_controller(&self) -> Option<NodeId> {
-        self.look(World::active_controller).flatten()
+        self.with_world(World::active_controller).flatten()
     }
 
     /// Returns the id for the next fault, or `None` if the backend cannot inject faults.
     fn next_fault_id(&self) -> Option<FaultId> {
-        self.look(World::next_fault_id)
+        self.with_world(World::next_fault_id)
     }
 
     /// Validates a fault.
@@ -166,13 +166,13 @@ pub trait Theatre: Wire {
     ///
     /// Returns a message if the fault is invalid.
     fn check_fault(&self, fault: &Fault) -> Result<(), String> {
-        let checked = self.look(|world| world.check_fault(fault).map_err(|error| error.to_string()));
+        let checked = self.with_world(|world| world.check_fault(fault).map_err(|error| error.to_string()));
         checked.unwrap_or(Ok(()))
     }
 
     /// Returns the status of a fault.
     fn fault(&self, id: FaultId) -> Option<FaultStatus> {
-        self.look(|world| world.fault(id)).flatten()
+        self.with_world(|world| world.fault(id)).flatten()
     }
 
     /// Adds a simulated client that behaves like Kafka's own. Clients are numbered with a
@@ -182,70 +182,70 @@ pub trait Theatre: Wire {
     }
 
     /// Submits an operation to a simulated client. Returns `None` if the client does not exist.
-    fn ask_client(&mut self, client: ClientId, op: ClientOp) -> Option<OpId> {
-        let id = self.look(|world| world.next_client_op(client)).flatten()?;
+    fn submit_client_op(&mut self, client: ClientId, op: ClientOp) -> Option<OpId> {
+        let id = self.with_world(|world| world.next_client_op(client)).flatten()?;
         self.command(Command::Client { client, op: Box::new(op) });
         Some(id)
     }
 
     /// Stops a simulated client.
-    fn end_client(&mut self, client: ClientId) {
+    fn stop_client(&mut self, client: ClientId) {
         self.command(Command::StopClient(client));
     }
 
     /// Returns the result of a simulated client's operation, if it has completed.
     fn client_op(&self, client: ClientId, id: OpId) -> Option<OpResult> {
-        self.look(|world| Some(world.client_op(client, id)?.ended.as_ref()?.1.clone())).flatten()
+        self.with_world(|world| Some(world.client_op(client, id)?.ended.as_ref()?.1.clone())).flatten()
     }
 
     /// Returns a simulated client's own view of its group membership.
     fn client_member(&self, client: ClientId) -> Option<MemberStatus> {
-        self.look(|world| world.client_member(client)).flatten()
+        self.with_world(|world| world.client_member(client)).flatten()
     }
 
     /// Returns a simulated client's assigned partitions with their positions, where known.
     fn client_positions(&self, client: ClientId) -> BTreeMap<TopicPartition, Option<i64>> {
-        self.look(|world| world.client_positions(client)).unwrap_or_default()
+        self.with_world(|world| world.client_positions(client)).unwrap_or_default()
     }
 
     /// Returns the values that a simulated client has read from a partition, in order.
     fn client_reads(&self, client: ClientId, partition: &TopicPartition) -> Vec<Option<Bytes>> {
-        self.look(|world| world.client_history().reads(client, partition)).unwrap_or_default()
+        self.with_world(|world| world.client_history().reads(client, partition)).unwrap_or_default()
     }
 
     /// Returns the status of a partition.
     fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {
-        self.look(|world| world.partition(topic, partition)).flatten()
+        self.with_world(|world| world.partition(topic, partition)).flatten()
     }
 
     /// Returns the partition count of each topic.
     fn topics(&self) -> BTreeMap<StrBytes, i32> {
-        self.look(World::topics).unwrap_or_default()
+        self.with_world(World::topics).unwrap_or_default()
     }
 
     /// Returns `true` if a newly created topic is ready for use.
     fn is_topic_ready(&self, topic: &str) -> bool {
-        self.look(|world| world.is_topic_ready(topic)).unwrap_or(false)
+        self.with_world(|world| world.is_topic_ready(topic)).unwrap_or(false)
     }
 
     /// Returns `true` if a node's process is running.
     fn is_up(&self, node: NodeId) -> bool {
-        self.look(|world| world.is_up(node)).unwrap_or(true)
+        self.with_world(|world| world.is_up(node)).unwrap_or(true)
     }
 
     /// Returns `true` if a node's process is suspended, as by `SIGSTOP`.
     fn is_paused(&self, node: NodeId) -> bool {
-        self.look(|world| state(world, node)).flatten() == Some(NodeState::Paused)
+        self.with_world(|world| state(world, node)).flatten() == Some(NodeState::Paused)
     }
 
     /// Returns `true` if a broker is running but has not been admitted by the controller since it
     /// started.
     fn is_waiting(&self, broker: NodeId) -> bool {
-        self.look(|world| state(world, broker)).flatten() == Some(NodeState::Waiting)
+        self.with_world(|world| state(world, broker)).flatten() == Some(NodeState::Waiting)
     }
 
     /// Returns the pause between the setup and the first step, and after an admin request.
-    fn breath(&self) -> Duration {
+    fn propagation_delay(&self) -> Duration {
         Duration::from_millis(100)
     }
 }

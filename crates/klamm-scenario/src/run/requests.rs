@@ -30,8 +30,8 @@ use klamm_wire::messages::{
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-use crate::step::{Admin, Placement, Resource, TopicSpec};
-use crate::theatre::Answer;
+use crate::step::{AdminOp, Placement, Resource, TopicSpec};
+use crate::backend::RequestOutcome;
 
 /// The `timeout_ms` of admin requests.
 const ADMIN_TIMEOUT_MS: i32 = 30_000;
@@ -58,11 +58,11 @@ pub(crate) fn metadata(topic: &str, create: bool) -> Request {
 }
 
 /// Returns a partition's leader from a Metadata response, or the name of the error.
-pub(crate) fn leader(answer: &Response, partition: i32) -> Result<NodeId, String> {
-    let Some(ResponseKind::Metadata(answer)) = kind(answer) else {
-        return Err(refusal(answer).map_or("DISCONNECTED", ErrorCode::name).to_owned());
+pub(crate) fn leader(response: &Response, partition: i32) -> Result<NodeId, String> {
+    let Some(ResponseKind::Metadata(response)) = kind(response) else {
+        return Err(authentication_error(response).map_or("DISCONNECTED", ErrorCode::name).to_owned());
     };
-    let Some(topic) = answer.topics.first() else {
+    let Some(topic) = response.topics.first() else {
         return Err(ErrorCode::UnknownTopicOrPartition.to_string());
     };
     if topic.error_code != 0 {
@@ -80,15 +80,15 @@ pub(crate) fn leader(answer: &Response, partition: i32) -> Result<NodeId, String
 
 /// Returns the authentication error, if the request failed before it was sent because SASL
 /// authentication failed.
-pub(crate) fn refusal(answer: &Response) -> Option<ErrorCode> {
-    match kind(answer) {
-        Some(ResponseKind::SaslAuthenticate(answer)) => ErrorCode::from_code(answer.error_code),
+pub(crate) fn authentication_error(response: &Response) -> Option<ErrorCode> {
+    match kind(response) {
+        Some(ResponseKind::SaslAuthenticate(response)) => ErrorCode::from_code(response.error_code),
         _ => None,
     }
 }
 
-fn kind(answer: &Response) -> Option<&ResponseKind> {
-    match answer {
+fn kind(response: &Response) -> Option<&ResponseKind> {
+    match response {
         Response::Other(kind) => Some(kind),
         Response::Fetch(_) => None,
     }
@@ -104,12 +104,12 @@ pub(crate) fn init_producer_id() -> Request {
 }
 
 /// Returns the producer id and epoch from an InitProducerId response.
-pub(crate) fn identity(answer: &Response) -> Result<(i64, i16), String> {
-    match kind(answer) {
-        Some(ResponseKind::InitProducerId(answer)) if answer.error_code == 0 => {
-            Ok((answer.producer_id.0, answer.producer_epoch))
+pub(crate) fn producer_id_and_epoch(response: &Response) -> Result<(i64, i16), String> {
+    match kind(response) {
+        Some(ResponseKind::InitProducerId(response)) if response.error_code == 0 => {
+            Ok((response.producer_id.0, response.producer_epoch))
         }
-        Some(ResponseKind::InitProducerId(answer)) => Err(error_name(answer.error_code)),
+        Some(ResponseKind::InitProducerId(response)) => Err(error_name(response.error_code)),
         _ => Err("DISCONNECTED".to_owned()),
     }
 }
@@ -121,7 +121,7 @@ pub(crate) struct Produce<'a> {
     pub(crate) acks: i16,
     pub(crate) timeout_ms: i32,
     /// The producer id, epoch and base sequence.
-    pub(crate) identity: Option<(i64, i16, i32)>,
+    pub(crate) producer_id_and_epoch: Option<(i64, i16, i32)>,
     pub(crate) values: &'a [String],
     /// Whether to send the records with null values.
     pub(crate) tombstones: bool,
@@ -134,7 +134,7 @@ pub(crate) struct Produce<'a> {
 
 pub(crate) fn produce(produce: &Produce<'_>) -> Request {
     let mut builder = BatchBuilder::new();
-    if let Some((id, epoch, sequence)) = produce.identity {
+    if let Some((id, epoch, sequence)) = produce.producer_id_and_epoch {
         builder = builder.producer(id, epoch, sequence);
     }
     if produce.transactional_id.is_some() {
@@ -170,12 +170,12 @@ pub(crate) fn produce_bytes(
 
 /// Returns the error code and base offset of the only partition in a Produce response, and the
 /// throttle time in milliseconds.
-pub(crate) fn produced(answer: &Response) -> (i16, i64, i32) {
-    let Some(ResponseKind::Produce(answer)) = kind(answer) else {
-        return (refusal(answer).map_or(-1, ErrorCode::code), -1, 0);
+pub(crate) fn produced(response: &Response) -> (i16, i64, i32) {
+    let Some(ResponseKind::Produce(response)) = kind(response) else {
+        return (authentication_error(response).map_or(-1, ErrorCode::code), -1, 0);
     };
-    let throttle_ms = answer.throttle_time_ms;
-    let partition = answer.responses.first().and_then(|topic| topic.partition_responses.first());
+    let throttle_ms = response.throttle_time_ms;
+    let partition = response.responses.first().and_then(|topic| topic.partition_responses.first());
     partition
         .map_or((-1, -1, throttle_ms), |partition| (partition.error_code, partition.base_offset, throttle_ms))
 }
@@ -245,18 +245,18 @@ pub(crate) fn create_topic(spec: &TopicSpec) -> Request {
 }
 
 /// Returns the API key, version and request for an admin operation.
-pub(crate) fn admin(ask: &Admin) -> (ApiKey, i16, Request) {
-    match ask {
-        Admin::CreateTopic(topic) => {
+pub(crate) fn admin(op: &AdminOp) -> (ApiKey, i16, Request) {
+    match op {
+        AdminOp::CreateTopic(topic) => {
             (ApiKey::CreateTopics, topic.api_version.unwrap_or(7), create_topic(topic))
         }
-        Admin::DeleteTopic(topic) => {
+        AdminOp::DeleteTopic(topic) => {
             let request = DeleteTopicsRequest::default()
                 .with_topic_names(vec![topic_name(topic)])
                 .with_timeout_ms(ADMIN_TIMEOUT_MS);
             (ApiKey::DeleteTopics, 5, Request::DeleteTopics(request))
         }
-        Admin::AddPartitions { topic, count } => {
+        AdminOp::AddPartitions { topic, count } => {
             let topic = CreatePartitionsTopic::default()
                 .with_name(topic_name(topic))
                 .with_count(*count)
@@ -265,7 +265,7 @@ pub(crate) fn admin(ask: &Admin) -> (ApiKey, i16, Request) {
                 CreatePartitionsRequest::default().with_topics(vec![topic]).with_timeout_ms(ADMIN_TIMEOUT_MS);
             (ApiKey::CreatePartitions, 3, Request::CreatePartitions(request))
         }
-        Admin::DeleteRecords { partition, before } => {
+        AdminOp::DeleteRecords { partition, before } => {
             let records = DeleteRecordsPartition::default()
                 .with_partition_index(partition.partition)
                 .with_offset(*before);
@@ -276,7 +276,7 @@ pub(crate) fn admin(ask: &Admin) -> (ApiKey, i16, Request) {
                 DeleteRecordsRequest::default().with_topics(vec![topic]).with_timeout_ms(ADMIN_TIMEOUT_MS);
             (ApiKey::DeleteRecords, 2, Request::DeleteRecords(request))
         }
-        Admin::Elect { unclean, partition } => {
+        AdminOp::Elect { unclean, partition } => {
             let topic = TopicPartitions::default()
                 .with_topic(TopicName(partition.topic.clone()))
                 .with_partitions(vec![partition.partition]);
@@ -286,25 +286,25 @@ pub(crate) fn admin(ask: &Admin) -> (ApiKey, i16, Request) {
                 .with_timeout_ms(ADMIN_TIMEOUT_MS);
             (ApiKey::ElectLeaders, 2, Request::ElectLeaders(request))
         }
-        Admin::Reassign { partition, to } => {
+        AdminOp::Reassign { partition, to } => {
             let replicas = to.as_ref().map(|to| to.iter().map(|node| BrokerId(node.0)).collect());
-            let what = ReassignablePartition::default()
+            let reassignment = ReassignablePartition::default()
                 .with_partition_index(partition.partition)
                 .with_replicas(replicas);
             let topic = ReassignableTopic::default()
                 .with_name(TopicName(partition.topic.clone()))
-                .with_partitions(vec![what]);
+                .with_partitions(vec![reassignment]);
             let request = AlterPartitionReassignmentsRequest::default()
                 .with_topics(vec![topic])
                 .with_timeout_ms(ADMIN_TIMEOUT_MS);
             (ApiKey::AlterPartitionReassignments, 0, Request::AlterPartitionReassignments(request))
         }
-        Admin::Metadata { topic, create, .. } => (METADATA.0, METADATA.1, metadata(topic, *create)),
-        Admin::Unregister(broker) => {
+        AdminOp::Metadata { topic, create, .. } => (METADATA.0, METADATA.1, metadata(topic, *create)),
+        AdminOp::Unregister(broker) => {
             let request = UnregisterBrokerRequest::default().with_broker_id(BrokerId(broker.0));
             (ApiKey::UnregisterBroker, 0, Request::UnregisterBroker(request))
         }
-        Admin::AlterQuota { entity, values } => {
+        AdminOp::AlterQuota { entity, values } => {
             let parts = entity.iter().map(|(kind, name)| {
                 EntityData::default()
                     .with_entity_type(StrBytes::from_static_str(kind))
@@ -321,20 +321,20 @@ pub(crate) fn admin(ask: &Admin) -> (ApiKey, i16, Request) {
             (ApiKey::AlterClientQuotas, 1, Request::AlterClientQuotas(request))
         }
         // The runner sends one request per mechanism instead.
-        Admin::AlterUser { .. } => {
+        AdminOp::AlterUser { .. } => {
             let request = AlterUserScramCredentialsRequest::default();
             (ApiKey::AlterUserScramCredentials, 0, Request::AlterUserScramCredentials(request))
         }
-        Admin::CreateAcls(acls) => {
+        AdminOp::CreateAcls(acls) => {
             let request =
                 CreateAclsRequest::default().with_creations(acls.iter().map(Acl::creation).collect());
             (ApiKey::CreateAcls, 3, Request::CreateAcls(request))
         }
-        Admin::DeleteAcls(acls) => {
+        AdminOp::DeleteAcls(acls) => {
             let request = DeleteAclsRequest::default().with_filters(acls.iter().map(Acl::deletion).collect());
             (ApiKey::DeleteAcls, 3, Request::DeleteAcls(request))
         }
-        Admin::AlterConfig { resource, configs } => {
+        AdminOp::AlterConfig { resource, configs } => {
             let (kind, name) = match resource {
                 Resource::Topic(topic) => (2, topic.clone()),
                 Resource::Broker(node) => (4, node.map(|node| node.to_string()).unwrap_or_default()),
@@ -357,72 +357,72 @@ pub(crate) fn admin(ask: &Admin) -> (ApiKey, i16, Request) {
 }
 
 /// Returns the error name and the broker's error message for an admin request.
-pub(crate) fn admin_result(answer: &Answer) -> (String, Option<String>) {
-    let Answer::Response(answer) = answer else { return ("DISCONNECTED".to_owned(), None) };
+pub(crate) fn admin_result(response: &RequestOutcome) -> (String, Option<String>) {
+    let RequestOutcome::Response(response) = response else { return ("DISCONNECTED".to_owned(), None) };
     let text = |message: &Option<StrBytes>| message.as_ref().map(ToString::to_string);
-    let (code, message) = match kind(answer) {
-        Some(ResponseKind::CreateTopics(answer)) => {
-            answer.topics.first().map_or((0, None), |topic| (topic.error_code, text(&topic.error_message)))
+    let (code, message) = match kind(response) {
+        Some(ResponseKind::CreateTopics(response)) => {
+            response.topics.first().map_or((0, None), |topic| (topic.error_code, text(&topic.error_message)))
         }
-        Some(ResponseKind::DeleteTopics(answer)) => {
-            answer.responses.first().map_or((0, None), |topic| (topic.error_code, text(&topic.error_message)))
+        Some(ResponseKind::DeleteTopics(response)) => {
+            response.responses.first().map_or((0, None), |topic| (topic.error_code, text(&topic.error_message)))
         }
-        Some(ResponseKind::IncrementalAlterConfigs(answer)) => answer
+        Some(ResponseKind::IncrementalAlterConfigs(response)) => response
             .responses
             .first()
             .map_or((0, None), |resource| (resource.error_code, text(&resource.error_message))),
-        Some(ResponseKind::CreatePartitions(answer)) => {
-            answer.results.first().map_or((0, None), |topic| (topic.error_code, text(&topic.error_message)))
+        Some(ResponseKind::CreatePartitions(response)) => {
+            response.results.first().map_or((0, None), |topic| (topic.error_code, text(&topic.error_message)))
         }
-        Some(ResponseKind::DeleteRecords(answer)) => {
-            let partition = answer.topics.first().and_then(|topic| topic.partitions.first());
+        Some(ResponseKind::DeleteRecords(response)) => {
+            let partition = response.topics.first().and_then(|topic| topic.partitions.first());
             partition.map_or((0, None), |partition| (partition.error_code, None))
         }
-        Some(ResponseKind::ElectLeaders(answer)) => {
-            let topic = answer.replica_election_results.first();
+        Some(ResponseKind::ElectLeaders(response)) => {
+            let topic = response.replica_election_results.first();
             let partition = topic.and_then(|topic| topic.partition_result.first());
-            match (answer.error_code, partition) {
+            match (response.error_code, partition) {
                 (0, Some(partition)) => (partition.error_code, text(&partition.error_message)),
                 (code, _) => (code, None),
             }
         }
-        Some(ResponseKind::AlterPartitionReassignments(answer)) => {
-            let partition = answer.responses.first().and_then(|topic| topic.partitions.first());
-            match (answer.error_code, partition) {
+        Some(ResponseKind::AlterPartitionReassignments(response)) => {
+            let partition = response.responses.first().and_then(|topic| topic.partitions.first());
+            match (response.error_code, partition) {
                 (0, Some(partition)) => (partition.error_code, text(&partition.error_message)),
-                (code, _) => (code, text(&answer.error_message)),
+                (code, _) => (code, text(&response.error_message)),
             }
         }
-        Some(ResponseKind::Metadata(answer)) => {
-            let errors = answer.topics.iter().flat_map(|topic| {
+        Some(ResponseKind::Metadata(response)) => {
+            let errors = response.topics.iter().flat_map(|topic| {
                 let partitions = topic.partitions.iter().map(|partition| partition.error_code);
                 std::iter::once(topic.error_code).chain(partitions)
             });
             (errors.into_iter().find(|code| *code != 0).unwrap_or(0), None)
         }
-        Some(ResponseKind::AlterClientQuotas(answer)) => {
-            answer.entries.first().map_or((0, None), |entry| (entry.error_code, text(&entry.error_message)))
+        Some(ResponseKind::AlterClientQuotas(response)) => {
+            response.entries.first().map_or((0, None), |entry| (entry.error_code, text(&entry.error_message)))
         }
-        Some(ResponseKind::AlterUserScramCredentials(answer)) => {
-            answer.results.first().map_or((0, None), |user| (user.error_code, text(&user.error_message)))
+        Some(ResponseKind::AlterUserScramCredentials(response)) => {
+            response.results.first().map_or((0, None), |user| (user.error_code, text(&user.error_message)))
         }
-        Some(ResponseKind::CreateAcls(answer)) => {
-            let refused = answer.results.iter().find(|acl| acl.error_code != 0);
-            refused.map_or((0, None), |acl| (acl.error_code, text(&acl.error_message)))
+        Some(ResponseKind::CreateAcls(response)) => {
+            let failed = response.results.iter().find(|acl| acl.error_code != 0);
+            failed.map_or((0, None), |acl| (acl.error_code, text(&acl.error_message)))
         }
-        Some(ResponseKind::DeleteAcls(answer)) => {
-            let refused = answer.filter_results.iter().find(|acl| acl.error_code != 0);
-            match refused {
+        Some(ResponseKind::DeleteAcls(response)) => {
+            let failed = response.filter_results.iter().find(|acl| acl.error_code != 0);
+            match failed {
                 Some(acl) => (acl.error_code, text(&acl.error_message)),
                 // Kafka returns no error if nothing matches, but the step refers to an ACL that
                 // should exist.
-                None if answer.filter_results.iter().any(|acl| acl.matching_acls.is_empty()) => {
+                None if response.filter_results.iter().any(|acl| acl.matching_acls.is_empty()) => {
                     return (ErrorCode::ResourceNotFound.name().to_owned(), None);
                 }
                 None => (0, None),
             }
         }
-        Some(ResponseKind::UnregisterBroker(answer)) => (answer.error_code, text(&answer.error_message)),
+        Some(ResponseKind::UnregisterBroker(response)) => (response.error_code, text(&response.error_message)),
         _ => (-1, None),
     };
     (error_name(code), message)

@@ -1,0 +1,230 @@
+//! Builds the timeline of a run that has no scenario: a recording or a live cluster.
+//!
+//! An entry is created for a notable cluster event, and after client activity. It includes
+//! everything else that happened since the previous entry.
+
+mod clients;
+mod importance;
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use klamm_node::{NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
+use klamm_sorted::SortedMap;
+use klamm_world::{ClientRequest, Output, World};
+
+use self::clients::ClientActivity;
+use self::importance::importance;
+pub use self::importance::importance_of;
+use crate::report::{TimelineEntry, State};
+
+/// Maximum number of trace events per entry. The latest are kept.
+const MAX_EVENTS: usize = 200;
+/// Events within this interval are merged into one entry.
+const MIN_INTERVAL: Duration = Duration::from_millis(20);
+/// Added to the minimum interval with each entry, so that long runs get coarser entries.
+const INTERVAL_GROWTH: Duration = Duration::from_micros(20);
+/// Client activity gets an entry once the clients have been idle for this long.
+const CLIENT_IDLE_TIME: Duration = Duration::from_millis(250);
+/// Continuous client activity gets an entry after this long.
+const MAX_CLIENT_INTERVAL: Duration = Duration::from_secs(5);
+/// If the cluster takes longer than this to start, the timeline begins anyway.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
+/// A high watermark that was stalled for this long gets an entry when it advances.
+const HIGH_WATERMARK_STALL: Duration = Duration::from_secs(1);
+/// Maximum number of records that an entry shows per log, and across all logs.
+const MAX_RECORDS_PER_LOG: usize = 50;
+const MAX_RECORDS_TOTAL: usize = 1_000;
+
+/// Turns a cluster's activity into timeline entries.
+#[derive(Debug)]
+pub struct Timeline {
+    started_at: Timestamp,
+    is_up: bool,
+    /// The time of the last entry, and the number of entries so far.
+    last_entry_at: Timestamp,
+    entry_count: u32,
+    /// The latest events since the last entry, and the number of older ones that were dropped.
+    events: VecDeque<Arc<TraceEvent>>,
+    dropped_events: usize,
+    headline: Option<Headline>,
+    /// The time since which each replica has had records above its high watermark.
+    stalled_since: SortedMap<(NodeId, TopicPartition), Timestamp>,
+    clients: ClientActivity,
+}
+
+/// The headline of an entry.
+#[derive(Debug)]
+struct Headline {
+    importance: u8,
+    text: String,
+    /// The kind of the trace event, or `None` for an error returned to a client.
+    kind: Option<&'static str>,
+    /// The number of further events of the same kind.
+    more: usize,
+}
+
+impl Timeline {
+    /// Creates a timeline for a cluster that is about to start.
+    pub fn new() -> Self {
+        Self {
+            started_at: Timestamp::ZERO,
+            is_up: false,
+            last_entry_at: Timestamp::ZERO,
+            entry_count: 0,
+            events: VecDeque::new(),
+            dropped_events: 0,
+            headline: None,
+            stalled_since: SortedMap::new(),
+            clients: ClientActivity::default(),
+        }
+    }
+
+    /// Creates a timeline for a cluster that is already running, and returns it with its first
+    /// entry.
+    pub fn attach(world: &World) -> (Self, TimelineEntry) {
+        let mut timeline = Self { is_up: true, ..Self::new() };
+        let entry = timeline.create_entry(world, "Initial state".to_owned());
+        (timeline, entry)
+    }
+
+    /// Records trace events.
+    pub fn on_events(&mut self, events: impl IntoIterator<Item = Arc<TraceEvent>>) {
+        for event in events {
+            let is_internal = event.kind.topic().is_some_and(|topic| topic.starts_with("__"));
+            if !is_internal {
+                self.rank_event(&event);
+                self.clients.on_event(&event);
+            }
+            if self.events.len() == MAX_EVENTS {
+                self.events.pop_front();
+                self.dropped_events += 1;
+            }
+            self.events.push_back(event);
+        }
+    }
+
+    fn rank_event(&mut self, event: &TraceEvent) {
+        let importance = match &event.kind {
+            TraceKind::Appended { partition, .. } => {
+                let replica = (event.node.unwrap_or(NodeId(-1)), partition.clone());
+                self.stalled_since.entry(replica).or_insert(event.at);
+                None
+            }
+            TraceKind::HighWatermarkMoved { partition, .. } => {
+                let since = self.stalled_since.remove(&(event.node.unwrap_or(NodeId(-1)), partition.clone()));
+                since.filter(|since| event.at.since(*since) >= HIGH_WATERMARK_STALL).map(|_| 1)
+            }
+            kind => importance(kind),
+        };
+        if let Some(importance) = importance {
+            self.consider(importance, Some(event.kind.name()), || event.sentence());
+        }
+    }
+
+    /// Makes this the headline unless an earlier one is at least as important.
+    fn consider(&mut self, importance: u8, kind: Option<&'static str>, text: impl FnOnce() -> String) {
+        match &mut self.headline {
+            Some(headline) if headline.kind == kind => headline.more += 1,
+            Some(headline) if headline.importance >= importance => {}
+            headline => *headline = Some(Headline { importance, text: text(), kind, more: 0 }),
+        }
+    }
+
+    /// Records a client request.
+    pub fn on_request(&mut self, request: &ClientRequest) {
+        self.clients.on_request(request);
+    }
+
+    /// Records the responses to clients.
+    pub fn on_outputs(&mut self, outputs: &[Output], world: &World) {
+        for error in self.clients.on_outputs(outputs, world) {
+            self.consider(importance::ERROR, None, || error);
+        }
+    }
+
+    /// Returns an entry if one is due. Call it after each instant, or at least periodically.
+    pub fn poll_entry(&mut self, world: &World) -> Option<TimelineEntry> {
+        let now = world.now();
+        if !self.is_up {
+            self.is_up = world.is_ready() || now.since(self.started_at) >= STARTUP_TIMEOUT;
+            return self.is_up.then(|| {
+                let text = if world.is_ready() { "The cluster is up" } else { "The cluster did not start" };
+                self.create_entry(world, text.to_owned())
+            });
+        }
+        let elapsed = now.since(self.last_entry_at);
+        let is_due = match self.headline {
+            Some(_) => elapsed >= MIN_INTERVAL + INTERVAL_GROWTH * self.entry_count,
+            None => {
+                let quiet = now.since(self.clients.last_activity_at());
+                self.clients.has_activity() && (quiet >= CLIENT_IDLE_TIME || elapsed >= MAX_CLIENT_INTERVAL)
+            }
+        };
+        if is_due { self.flush(world) } else { None }
+    }
+
+    /// Returns the final entry, with any pending activity before `text`.
+    pub fn finish(&mut self, world: &World, text: &str) -> TimelineEntry {
+        let text = match self.pending_summary() {
+            Some(pending_summary) => format!("{}. {text}", pending_summary.trim_end_matches('.')),
+            None => text.to_owned(),
+        };
+        self.create_entry(world, text)
+    }
+
+    /// Returns the pending activity as an entry, if there is any.
+    pub fn flush(&mut self, world: &World) -> Option<TimelineEntry> {
+        let text = self.pending_summary()?;
+        Some(self.create_entry(world, text))
+    }
+
+    fn pending_summary(&mut self) -> Option<String> {
+        match self.headline.take() {
+            Some(Headline { text, more: 0, .. }) => Some(text),
+            Some(Headline { text, more, .. }) => Some(format!("{text} {more} more like this.")),
+            None => self.clients.summary(),
+        }
+    }
+
+    fn create_entry(&mut self, world: &World, text: String) -> TimelineEntry {
+        self.headline = None;
+        self.last_entry_at = world.now();
+        self.entry_count += 1;
+        let mut client_lines = self.clients.take();
+        if self.dropped_events > 0 {
+            client_lines.push(format!("{} earlier events omitted", self.dropped_events));
+            self.dropped_events = 0;
+        }
+        TimelineEntry {
+            at: self.last_entry_at.since(self.started_at),
+            started_at: self.started_at,
+            line: 0,
+            text,
+            block: Vec::new(),
+            is_event: true,
+            is_note: false,
+            is_expectation: false,
+            client_results: client_lines,
+            failures: Vec::new(),
+            trace: self.events.drain(..).map(|event| TraceEvent::clone(&event)).collect(),
+            state: State::of(world, records_per_log(world)),
+        }
+    }
+}
+
+impl Default for Timeline {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+/// Returns the number of records that an entry shows per log.
+pub fn records_per_log(world: &World) -> usize {
+    let user_topics = world.topics().into_iter().filter(|(topic, _)| !topic.starts_with("__"));
+    let partitions: usize = user_topics.map(|(_, count)| usize::try_from(count).unwrap_or_default()).sum();
+    // Most partitions have at most three replicas.
+    let logs = partitions * world.settings().brokers.len().min(3);
+    (MAX_RECORDS_TOTAL / logs.max(1)).clamp(1, MAX_RECORDS_PER_LOG)
+}

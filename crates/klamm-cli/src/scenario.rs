@@ -11,7 +11,7 @@ use clap::Subcommand;
 use klamm_scenario::report::{json, text};
 use klamm_scenario::syntax;
 use klamm_scenario::{ScenarioErrors, Options};
-use klamm_server::Visit;
+use klamm_server::RemoteControlClient;
 
 use klamm_theatre::{Remote, Served};
 
@@ -331,7 +331,7 @@ fn check_reachable(run: &Run, security: &ClientSecurityConfig) -> Result<(), Str
         return Remote::open(bootstrap, security).map(drop);
     };
     // Guard against resetting the wrong cluster.
-    let served_bootstrap = Visit::knock(scenario_server)?;
+    let served_bootstrap = RemoteControlClient::probe(scenario_server)?;
     let known: Vec<_> = served_bootstrap.split(',').collect();
     if bootstrap.split(',').any(|address| known.contains(&address.trim())) {
         return Ok(());

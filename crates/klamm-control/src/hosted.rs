@@ -72,7 +72,7 @@ struct Recording {
 impl HostedCluster {
     pub(crate) fn new(server: Arc<Server>, settings: ServerSettings) -> Self {
         Self {
-            settings: settings.at_ports_of(&server),
+            settings: settings.with_ports_of(&server),
             instance: RwLock::new(Instance::new(server)),
             reset_lock: Mutex::default(),
             recording: Mutex::default(),
@@ -91,13 +91,13 @@ impl HostedCluster {
 
     fn running_instance(&self) -> Result<Arc<Instance>, ApiError> {
         let instance = self.instance.read().clone();
-        if instance.server.death().is_none() {
+        if instance.server.stop_reason().is_none() {
             return Ok(instance);
         }
         // A reset may be in progress. Wait for it and check again.
         drop(self.reset_lock.lock());
         let instance = self.instance.read().clone();
-        instance.server.death().map_or(Ok(instance), |reason| Err(cluster_dead_error(&reason)))
+        instance.server.stop_reason().map_or(Ok(instance), |reason| Err(cluster_dead_error(&reason)))
     }
 
     /// Runs steps in the shared session, one request at a time.
@@ -108,7 +108,7 @@ impl HostedCluster {
     ) -> Result<T, ApiError> {
         let instance = self.running_instance()?;
         let result = instance.step_queue.run(request, run);
-        match (result, instance.server.death()) {
+        match (result, instance.server.stop_reason()) {
             (Some(result), None) => Ok(result),
             (_, Some(reason)) => Err(cluster_dead_error(&reason)),
             (None, None) => Err(ApiError::invalid("the steps were cancelled because the client disconnected")),
@@ -218,6 +218,6 @@ fn reset_blocker(settings: &ServerSettings) -> Option<String> {
     let files =
         files.as_ref().map(|path| format!("its logs are stored in the data directory {}", path.display()));
     let record = || Some(format!("its whole run is being recorded to {}", record.as_ref()?.display()));
-    let listen = || settings.listen.then(|| "its whole trace is being written out".to_owned());
+    let listen = || settings.trace_from_start.then(|| "its whole trace is being written out".to_owned());
     files.or_else(record).or_else(listen)
 }

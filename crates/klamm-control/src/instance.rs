@@ -16,7 +16,7 @@ pub(crate) struct Instance {
 impl Instance {
     pub(crate) fn new(server: Arc<Server>) -> Arc<Self> {
         let watched = server.clone();
-        let step_queue = StepQueue::new(Beside::new(server.clone()), move || watched.death().is_some());
+        let step_queue = StepQueue::new(Beside::new(server.clone()), move || watched.stop_reason().is_some());
         Arc::new(Self { server, step_queue })
     }
 }

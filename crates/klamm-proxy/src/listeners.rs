@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_node::{ConnectionId, NodeId, host_port};
-use klamm_server::{BrokerEndpoint, StartError, whereabouts};
+use klamm_server::{BrokerEndpoint, StartError, resolve_bind_and_advertised};
 use klamm_wire::ApiKey;
 use klamm_wire::addresses::Address;
 use klamm_world::fault::{Link, OUTSIDE};
@@ -77,7 +77,7 @@ struct Listener {
 
 impl Listeners {
     pub(crate) fn new(settings: &ProxySettings, runtime: Handle) -> Result<Self, StartError> {
-        let (ip, host) = whereabouts(&settings.host, settings.advertise.as_deref())?;
+        let (ip, host) = resolve_bind_and_advertised(&settings.host, settings.advertise.as_deref())?;
         let state = State {
             next_port: settings.port,
             listeners: BTreeMap::new(),

@@ -40,7 +40,7 @@ fn brokers(settings: &ServerSettings) -> Nodes {
 }
 
 /// Binds a port for each broker on each additional listener.
-pub(crate) fn bind_further(settings: &ServerSettings) -> Result<Vec<(Listener, Vec<Port>)>, StartError> {
+pub(crate) fn bind_extra_listeners(settings: &ServerSettings) -> Result<Vec<(Listener, Vec<Port>)>, StartError> {
     let mut bound: Vec<(Listener, Vec<Port>)> = Vec::new();
     let nodes = brokers(settings);
     for ListenerSpec { name, host, port, ports, advertise, advertised_port } in &settings.listeners {
@@ -56,10 +56,10 @@ pub(crate) fn bind_further(settings: &ServerSettings) -> Result<Vec<(Listener, V
         let (mut brokers, ports): (Vec<_>, Vec<_>) = each.into_iter().unzip();
         if let Some(first) = advertised_port {
             for (i, broker) in (0..).zip(&mut brokers) {
-                broker.port = nth(&nodes, *first, i)?;
+                broker.port = nth_port(&nodes, *first, i)?;
             }
         }
-        let listener = Listener { name: name.clone(), brokers, needs_login: false, protocol: String::new() };
+        let listener = Listener { name: name.clone(), brokers, requires_sasl: false, protocol: String::new() };
         bound.push((listener, ports));
     }
     Ok(bound)
@@ -68,11 +68,11 @@ pub(crate) fn bind_further(settings: &ServerSettings) -> Result<Vec<(Listener, V
 /// Returns the port of the node at index `i`: its entry in `ports` if there is one, or else the
 /// next consecutive port.
 fn port_of(nodes: &Nodes, ports: &[u16], first: u16, i: u16) -> Result<u16, StartError> {
-    ports.get(usize::from(i)).map_or_else(|| nth(nodes, first, i), |port| Ok(*port))
+    ports.get(usize::from(i)).map_or_else(|| nth_port(nodes, first, i), |port| Ok(*port))
 }
 
 /// Returns `first + i`, or 0 (any free port) if `first` is 0.
-fn nth(nodes: &Nodes, first: u16, i: u16) -> Result<u16, StartError> {
+fn nth_port(nodes: &Nodes, first: u16, i: u16) -> Result<u16, StartError> {
     if first == 0 {
         return Ok(0);
     }
@@ -90,7 +90,7 @@ fn bind_each(
     advertise: Option<&String>,
     port: impl Fn(u16) -> Result<u16, StartError>,
 ) -> Result<Vec<(BrokerEndpoint, Port)>, StartError> {
-    let (ip, host) = whereabouts(host, advertise.map(String::as_str))?;
+    let (ip, host) = resolve_bind_and_advertised(host, advertise.map(String::as_str))?;
     let bind = |(i, id): (u16, &i32)| {
         let address = SocketAddr::new(ip, port(i)?);
         let bound = Port::bind(address).map_err(|source| StartError::Bind { address, source })?;
@@ -105,9 +105,9 @@ fn bind_each(
 /// # Errors
 ///
 /// Returns an error if `host` does not resolve, or `advertise` is not a valid host.
-pub fn whereabouts(host: &str, advertise: Option<&str>) -> Result<(IpAddr, String), StartError> {
+pub fn resolve_bind_and_advertised(host: &str, advertise: Option<&str>) -> Result<(IpAddr, String), StartError> {
     let ip = resolve(host)?;
-    let told = match advertise {
+    let advertised = match advertise {
         Some(host) if is_host(host) => host,
         Some(other) => {
             return Err(StartError::Settings(format!(
@@ -118,42 +118,42 @@ pub fn whereabouts(host: &str, advertise: Option<&str>) -> Result<(IpAddr, Strin
         None if ip.is_unspecified() => "localhost",
         None => host,
     };
-    Ok((ip, told.to_owned()))
+    Ok((ip, advertised.to_owned()))
 }
 
 fn resolve(host: &str) -> Result<IpAddr, StartError> {
-    let bad = |source| StartError::Host { host: host.to_owned(), source };
-    let mut addresses = (host, 0).to_socket_addrs().map_err(bad)?;
+    let host_error = |source| StartError::Host { host: host.to_owned(), source };
+    let mut addresses = (host, 0).to_socket_addrs().map_err(host_error)?;
     addresses.next().map(|address| address.ip()).ok_or_else(|| {
-        bad(std::io::Error::new(std::io::ErrorKind::NotFound, "the host name resolves to no addresses"))
+        host_error(std::io::Error::new(std::io::ErrorKind::NotFound, "the host name resolves to no addresses"))
     })
 }
 
 /// The location of a host relative to this machine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum HostKind {
     /// A loopback address.
     Loopback,
     /// The wildcard address.
-    Everywhere,
+    Wildcard,
     /// Another address of this machine.
-    Here,
+    Local,
     /// A different machine, or a name that does not resolve.
-    Elsewhere,
+    Remote,
 }
 
 /// Classifies a host by resolving it and trying to bind to it. Nothing is sent to the host.
-pub(crate) fn place(host: &str) -> Place {
+pub(crate) fn classify_host(host: &str) -> HostKind {
     match resolve(host) {
-        Ok(ip) if ip.is_loopback() => Place::Loopback,
-        Ok(ip) if ip.is_unspecified() => Place::Everywhere,
-        Ok(ip) if Port::bind(SocketAddr::new(ip, 0)).is_ok() => Place::Here,
-        _ => Place::Elsewhere,
+        Ok(ip) if ip.is_loopback() => HostKind::Loopback,
+        Ok(ip) if ip.is_unspecified() => HostKind::Wildcard,
+        Ok(ip) if Port::bind(SocketAddr::new(ip, 0)).is_ok() => HostKind::Local,
+        _ => HostKind::Remote,
     }
 }
 
 /// Returns whether `text` is a host name or IP address without a port.
 fn is_host(text: &str) -> bool {
-    let named = |c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_');
-    text.parse::<IpAddr>().is_ok() || (!text.is_empty() && text.chars().all(named))
+    let is_name_char = |c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_');
+    text.parse::<IpAddr>().is_ok() || (!text.is_empty() && text.chars().all(is_name_char))
 }

@@ -6,31 +6,31 @@ use std::time::SystemTime;
 
 use klamm_tls::authority::{Authority, AuthorityError, DAYS, Issued, Validity};
 
-use crate::logins::User;
-use crate::secured::{ClientCertificates, SecurityProtocol};
+use crate::sasl_config::User;
+use crate::secure_mode::{ClientCertificates, SecurityProtocol};
 use crate::settings::{ServerSettings, StartError};
 
 /// The property for the brokers' certificate chain.
-pub(crate) const CHAIN: &str = "ssl.keystore.certificate.chain";
+pub(crate) const CERTIFICATE_CHAIN: &str = "ssl.keystore.certificate.chain";
 /// The property for the brokers' private key.
-pub(crate) const KEY: &str = "ssl.keystore.key";
+pub(crate) const KEYSTORE_KEY: &str = "ssl.keystore.key";
 /// The property for the trusted certificates.
-pub(crate) const TRUSTED: &str = "ssl.truststore.certificates";
+pub(crate) const TRUSTED_CERTIFICATES: &str = "ssl.truststore.certificates";
 const CLIENT_AUTH: &str = "ssl.client.auth";
 
 /// The generated CA that issued the brokers' certificate, and can reissue it with a different
 /// validity period.
 #[derive(Debug)]
-pub struct OwnAuthority {
-    pub(crate) authority: Authority,
+pub struct GeneratedCa {
+    pub(crate) ca: Authority,
     /// The host names and addresses by which clients reach the brokers.
     pub(crate) hosts: Vec<String>,
     /// The brokers' initial certificate.
     pub(crate) first: Issued,
     /// The time at which the certificates were issued.
-    pub(crate) begun: SystemTime,
+    pub(crate) issued_at: SystemTime,
     /// The time at which they expire.
-    pub(crate) until: SystemTime,
+    pub(crate) expires_at: SystemTime,
     /// The validity period of a certificate, in days.
     pub(crate) days: u32,
     /// The first user's certificates.
@@ -38,10 +38,10 @@ pub struct OwnAuthority {
 }
 
 /// Issues a certificate for the brokers and one for each user.
-pub(crate) fn make_certificates(
+pub(crate) fn issue_certificates(
     settings: &mut ServerSettings,
     protocol: SecurityProtocol,
-    folder: Option<&Path>,
+    dir: Option<&Path>,
     users: &[User],
 ) -> Result<std::vec::IntoIter<ClientCertificates>, StartError> {
     if !protocol.has_tls() {
@@ -49,28 +49,28 @@ pub(crate) fn make_certificates(
     }
     let (now, days) = (SystemTime::now(), DAYS);
     let validity = Validity::days(now, days);
-    let wrong = |error: AuthorityError| StartError::Settings(error.to_string());
-    let authority = match folder {
-        Some(folder) => Authority::keep(folder, now),
+    let settings_error = |error: AuthorityError| StartError::Settings(error.to_string());
+    let ca = match dir {
+        Some(dir) => Authority::keep(dir, now),
         None => Authority::new(now),
     };
-    let authority = authority.map_err(wrong)?;
+    let ca = ca.map_err(settings_error)?;
     let hosts = hosts(settings);
-    let first = authority.server(&hosts, validity).map_err(wrong)?;
-    let trusted = authority.certificate().to_owned();
-    let make = |name: &str| {
-        let Issued { certificate, key } = authority.client(name, validity).map_err(wrong)?;
-        Ok(ClientCertificates { authority: trusted.clone(), certificate, key })
+    let first = ca.server(&hosts, validity).map_err(settings_error)?;
+    let trusted = ca.certificate().to_owned();
+    let issue = |name: &str| {
+        let Issued { certificate, key } = ca.client(name, validity).map_err(settings_error)?;
+        Ok(ClientCertificates { ca_certificate: trusted.clone(), certificate, key })
     };
-    let certificates = users.iter().map(|user| make(&user.name)).collect::<Result<Vec<_>, StartError>>()?;
-    let client = certificates.first().cloned().map_or_else(|| make("klamm"), Ok)?;
-    set(settings, protocol, &first, &trusted);
-    settings.authority = Some(Arc::new(OwnAuthority {
-        authority,
+    let certificates = users.iter().map(|user| issue(&user.name)).collect::<Result<Vec<_>, StartError>>()?;
+    let client = certificates.first().cloned().map_or_else(|| issue("klamm"), Ok)?;
+    configure_stores(settings, protocol, &first, &trusted);
+    settings.generated_ca = Some(Arc::new(GeneratedCa {
+        ca,
         hosts,
         first,
-        begun: now,
-        until: validity.until,
+        issued_at: now,
+        expires_at: validity.until,
         days,
         client,
     }));
@@ -79,24 +79,24 @@ pub(crate) fn make_certificates(
 
 /// Replaces the configured keystore and truststore. If users authenticate only by certificate, also
 /// requires client certificates, unless `ssl.client.auth` is set.
-fn set(settings: &mut ServerSettings, protocol: SecurityProtocol, own: &Issued, trusted: &str) {
-    let of_first = format!("listener.name.{}.", protocol.name().to_lowercase());
+fn configure_stores(settings: &mut ServerSettings, protocol: SecurityProtocol, issued: &Issued, trusted: &str) {
+    let listener_key = format!("listener.name.{}.", protocol.name().to_lowercase());
     let is_replaced = |key: &str| {
-        let key = key.strip_prefix(&of_first).unwrap_or(key);
+        let key = key.strip_prefix(&listener_key).unwrap_or(key);
         key.starts_with("ssl.keystore.") || key.starts_with("ssl.truststore.") || key == "ssl.key.password"
     };
     settings.config.retain(|key, _| !is_replaced(key));
-    let of_first = format!("{of_first}{CLIENT_AUTH}");
-    let is_said = [CLIENT_AUTH, &of_first].iter().any(|key| settings.config.contains_key(*key));
-    if !protocol.has_login() && !settings.users.is_empty() && !is_said {
-        settings.config.insert(of_first, "required".to_owned());
+    let listener_key = format!("{listener_key}{CLIENT_AUTH}");
+    let is_configured = [CLIENT_AUTH, &listener_key].iter().any(|key| settings.config.contains_key(*key));
+    if !protocol.has_login() && !settings.users.is_empty() && !is_configured {
+        settings.config.insert(listener_key, "required".to_owned());
     }
     for (key, value) in [
         ("ssl.keystore.type", "PEM"),
-        (CHAIN, &own.certificate),
-        (KEY, &own.key),
+        (CERTIFICATE_CHAIN, &issued.certificate),
+        (KEYSTORE_KEY, &issued.key),
         ("ssl.truststore.type", "PEM"),
-        (TRUSTED, trusted),
+        (TRUSTED_CERTIFICATES, trusted),
     ] {
         settings.config.insert(key.to_owned(), value.to_owned());
     }
@@ -104,12 +104,12 @@ fn set(settings: &mut ServerSettings, protocol: SecurityProtocol, own: &Issued, 
 
 /// Returns the host names and addresses by which clients reach the brokers.
 fn hosts(settings: &ServerSettings) -> Vec<String> {
-    let listeners = settings.listeners.iter().flat_map(|one| [Some(&one.host), one.advertise.as_ref()]);
-    let told = [Some(&settings.host), settings.advertise.as_ref()].into_iter().chain(listeners).flatten();
+    let listeners = settings.listeners.iter().flat_map(|listener| [Some(&listener.host), listener.advertise.as_ref()]);
+    let configured = [Some(&settings.host), settings.advertise.as_ref()].into_iter().chain(listeners).flatten();
     let mut hosts = ["localhost", "127.0.0.1", "::1"].map(str::to_owned).to_vec();
-    for host in told {
-        let is_everywhere = host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_unspecified());
-        if !is_everywhere && !hosts.contains(host) {
+    for host in configured {
+        let is_wildcard = host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_unspecified());
+        if !is_wildcard && !hosts.contains(host) {
             hosts.push(host.clone());
         }
     }

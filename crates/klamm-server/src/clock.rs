@@ -42,21 +42,21 @@ impl Clock {
     }
 
     /// Creates a clock that is paused at time zero.
-    pub(crate) fn stopped() -> Self {
+    pub(crate) fn paused() -> Self {
         Self { rate: 0.0, ..Self::start() }
     }
 
     /// Returns the real time until the clock reaches `at`, or `None` if it is paused before that.
     pub(crate) fn until(&self, at: Timestamp) -> Option<Duration> {
-        let left = at.since(self.now());
+        let remaining = at.since(self.now());
         if self.rate == 1.0 {
-            return Some(left);
+            return Some(remaining);
         }
-        if left.is_zero() {
+        if remaining.is_zero() {
             return Some(Duration::ZERO);
         }
         (self.rate > 0.0).then(|| {
-            let seconds = left.as_secs_f64() / self.rate;
+            let seconds = remaining.as_secs_f64() / self.rate;
             Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)
         })
     }
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_paused_clock_moves_only_by_hand() {
+    fn paused_clock_moves_only_when_advanced() {
         let mut clock = Clock::start();
         clock.pause();
         let at = clock.now();
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn a_scaled_clock_waits_less() {
+    fn scaled_clock_shortens_real_waits() {
         let mut clock = Clock::start();
         clock.set_scale(100.0);
         let wait = clock.until(clock.now() + Duration::from_secs(100)).unwrap();

@@ -14,7 +14,7 @@ use parking_lot::{Mutex, MutexGuard};
 
 /// Maximum decompressed size of one request's records that is handled on a runtime thread, in
 /// bytes. That takes 1 to 2 ms.
-const EXPANDED: usize = 1 << 20;
+const MAX_INLINE_DECOMPRESSED: usize = 1 << 20;
 
 /// A decoded frame.
 #[derive(Debug)]
@@ -29,7 +29,7 @@ pub(crate) enum Received {
 
 /// Held while a batch of up to the maximum size is decompressed, so that only one is in memory at a
 /// time.
-static TURN: Mutex<()> = Mutex::new(());
+static LARGE_BATCH_LOCK: Mutex<()> = Mutex::new(());
 
 /// Validates the records of a [`Received::Large`] request. This may take seconds, so call it on a
 /// blocking thread.
@@ -38,24 +38,24 @@ static TURN: Mutex<()> = Mutex::new(());
 pub(crate) fn inspect_large(request: &mut ClientRequest) {
     let Request::Produce(produce) = &request.request else { return };
     request.inspected = Some(inspect_each(produce, |records| {
-        let turn = TURN.lock();
+        let guard = LARGE_BATCH_LOCK.lock();
         let inspected = inspect_partition(records, request.api_version);
-        MutexGuard::unlock_fair(turn);
+        MutexGuard::unlock_fair(guard);
         inspected
     }));
 }
 
 /// Recompresses the records of a Produce request with their topics' codecs. This may take seconds,
 /// so call it on a blocking thread.
-pub(crate) fn recode_all(request: &mut ClientRequest, codecs: &Codecs) {
+pub(crate) fn recompress_all(request: &mut ClientRequest, codecs: &Codecs) {
     let inspected = request.inspected.iter_mut().flatten().flatten();
     for (batches, codec) in inspected.zip(codecs.iter().flatten()) {
         let (Ok(batches), Some(codec)) = (batches, *codec) else { continue };
         for inspected in batches {
-            let batch = recode(&inspected.batch, codec, EXPANDED).or_else(|_| {
-                let turn = TURN.lock();
+            let batch = recode(&inspected.batch, codec, MAX_INLINE_DECOMPRESSED).or_else(|_| {
+                let guard = LARGE_BATCH_LOCK.lock();
                 let batch = recode(&inspected.batch, codec, DECOMPRESSED_LIMIT);
-                MutexGuard::unlock_fair(turn);
+                MutexGuard::unlock_fair(guard);
                 batch
             });
             inspected.recoded = Some(Box::new(Recoded { codec, batch }));
@@ -83,7 +83,7 @@ pub(crate) fn next_token(
 }
 
 /// Encodes the response to a raw SASL token, which is also a raw token.
-pub(crate) fn bare_answer(response: &Response) -> Vec<Bytes> {
+pub(crate) fn encode_raw_token(response: &Response) -> Vec<Bytes> {
     let token = match response {
         Response::Other(response) => match &**response {
             ResponseKind::SaslAuthenticate(response) => response.auth_bytes.clone(),
@@ -117,7 +117,7 @@ pub(crate) fn next_request(
         return Err(FrameError::NotServed(header.api_key));
     }
     let inspected = match &decoded.request {
-        Request::Produce(produce) => inspect_small_produce(produce, header.api_version, EXPANDED),
+        Request::Produce(produce) => inspect_small_produce(produce, header.api_version, MAX_INLINE_DECOMPRESSED),
         _ => None,
     };
     let is_large = inspected.is_none() && header.api_key == ApiKey::Produce;

@@ -19,14 +19,14 @@ use smallvec::SmallVec;
 use tokio::sync::Semaphore;
 use tokio::time::{Sleep, sleep_until};
 
-use crate::addresses::Addresses;
+use crate::advertised_addresses::AdvertisedAddresses;
 use crate::codec::{self, Received};
 use crate::driver::Driver;
-use crate::listener::{Manner, waiting};
-use crate::outbox::{Answer, End, Outbox};
+use crate::listener::{ListenerConfig, awaiting_unfence};
+use crate::outbox::{Reply, CloseReason, Outbox};
 use crate::runtime;
 use crate::stream::Stream;
-use crate::tls::{Keyring, Refused};
+use crate::tls::{Keyring, ReloadError};
 
 /// Maximum in-flight requests per connection. Beyond that, the socket is not read.
 const MAX_IN_FLIGHT: usize = 256;
@@ -37,18 +37,18 @@ const MAX_FETCHES: usize = 4;
 const MAX_UNSENT: usize = 1 << 20;
 /// Minimum and maximum size of the read buffer, which adapts to recent reads. It does not grow
 /// speculatively, because any retained part of a request pins the whole buffer.
-const ROOM: (usize, usize) = (16 << 10, 512 << 10);
+const READ_BUFFER_SIZE: (usize, usize) = (16 << 10, 512 << 10);
 /// Read buffer size at which a connection counts as bulk traffic, as opposed to a few small
 /// requests at a time.
-const BULK: usize = 64 << 10;
+const BULK_THRESHOLD: usize = 64 << 10;
 /// Time that a connection may run on a shared runtime thread before it yields.
-const TURN: Duration = Duration::from_micros(250);
+const TIME_SLICE: Duration = Duration::from_micros(250);
 /// Space reserved for a partial frame while less than this has been received. The size prefix is
 /// untrusted.
-const CLAIM: usize = 1 << 20;
+const MAX_SPECULATIVE_RESERVE: usize = 1 << 20;
 /// Limits concurrent inspection and recompression, so that blocking threads remain available for
 /// fsyncs.
-static LARGE: Semaphore = Semaphore::const_new(16);
+static BLOCKING_PERMITS: Semaphore = Semaphore::const_new(16);
 /// Maximum number of slices in one vectored write.
 const MAX_SLICES: usize = 64;
 
@@ -58,7 +58,7 @@ pub(crate) struct Limits {
     /// `socket.request.max.bytes`.
     pub(crate) max_request: usize,
     /// `sasl.server.max.receive.size`.
-    pub(crate) max_login: usize,
+    pub(crate) max_sasl_receive: usize,
     /// `connections.max.idle.ms`, or `None` for no limit.
     pub(crate) max_idle: Option<Duration>,
     /// The Kafka release whose API versions are served.
@@ -68,7 +68,7 @@ pub(crate) struct Limits {
 }
 
 /// An accepted client connection.
-pub(crate) struct Guest {
+pub(crate) struct AcceptedConnection {
     pub(crate) stream: Stream,
     /// The client's address.
     pub(crate) source: ClientAddress,
@@ -85,27 +85,27 @@ struct Connection {
     outbox: Arc<Outbox>,
     limits: Limits,
     /// The addresses to advertise, if the client connected to an additional listener.
-    told: Option<Arc<Addresses>>,
+    advertised: Option<Arc<AdvertisedAddresses>>,
     /// The keystores that a request on this connection may reload.
     keyring: Arc<Keyring>,
     /// Failed keystore reloads, kept until the responses to their requests are sent.
-    refused: Vec<Refused>,
+    reload_errors: Vec<ReloadError>,
     /// Whether the next frame may be part of a SASL exchange. If so, the world is queried for the
     /// stage before each frame.
-    may_log_in: bool,
+    may_authenticate: bool,
     /// Whether the in-flight frame is a raw SASL token, which makes its response a raw token too.
-    is_bare: bool,
+    is_raw_token: bool,
     /// Received bytes that have not been split into frames.
     received: BytesMut,
     /// The space to reserve when the read buffer runs low.
-    room: usize,
+    read_buffer_size: usize,
     /// Decoded requests that have not been passed to the world.
     requests: Vec<ClientRequest>,
     /// The codecs with which the first of `requests` must be recompressed.
     codecs: Option<Codecs>,
     /// A decoded request under backpressure: one Fetch too many, or a Produce while write-behind
     /// I/O is lagging.
-    waiting: Option<Box<ClientRequest>>,
+    deferred: Option<Box<ClientRequest>>,
     /// A decoded request whose records or keystores must be checked on a blocking thread.
     large: Option<Box<ClientRequest>>,
     /// The number of requests that the world has not responded to.
@@ -113,19 +113,19 @@ struct Connection {
     /// The number of in-flight Fetch requests.
     fetches: usize,
     /// The response to a frame that bypassed the world. It is sent after all earlier responses.
-    held_back: Option<Bytes>,
+    local_response: Option<Bytes>,
     /// Responses taken from the outbox. Empty between loop iterations.
-    answers: Vec<Answer>,
+    responses: Vec<Reply>,
     /// Encoded responses that have not been written.
     unsent: VecDeque<Bytes>,
     unsent_bytes: usize,
     /// The reason for closing the connection once `unsent` has been written.
-    closing: Option<End>,
+    closing: Option<CloseReason>,
     /// Whether reading has stopped, because the client closed its side or sent an invalid request.
     ended: bool,
     idle: IdleTimer,
     /// The time at which this task last yielded its thread.
-    turn: Instant,
+    slice_start: Instant,
     /// Whether the connection has moved to a runtime for bulk traffic.
     is_bulk: bool,
 }
@@ -151,7 +151,7 @@ impl IdleTimer {
 /// The event that woke a connection.
 enum Woken {
     /// The world has put something in the outbox.
-    Answered,
+    Responded,
     /// The number of bytes read. 0 means end of stream.
     Read(usize),
     /// The socket is writable again.
@@ -163,19 +163,19 @@ enum Woken {
 /// Serves one connection until it closes.
 pub(crate) async fn serve(
     driver: Arc<Driver>,
-    Guest { stream, source, certificate }: Guest,
+    AcceptedConnection { stream, source, certificate }: AcceptedConnection,
     broker: NodeId,
     limits: Limits,
-    Manner { told, login, listener, keyring, .. }: Manner,
+    ListenerConfig { advertised, sasl_listener: sasl, listener, keyring, .. }: ListenerConfig,
 ) {
     let (id, outbox) = (driver.next_connection(), Outbox::new());
-    let may_log_in = login.is_some();
+    let may_authenticate = sasl.is_some();
     let host = source.host.clone();
     driver.with("connect", |state| {
-        state.connect(id, broker, source, login, outbox.clone());
+        state.connect(id, broker, source, sasl, outbox.clone());
         // With SASL, the principal comes from SASL and not from the certificate.
-        if let Some(name) = certificate.filter(|_| !may_log_in) {
-            state.show_certificate(id, listener, name);
+        if let Some(name) = certificate.filter(|_| !may_authenticate) {
+            state.set_client_certificate(id, listener, name);
         }
     });
     let mut connection = Connection {
@@ -185,46 +185,46 @@ pub(crate) async fn serve(
         broker,
         outbox,
         limits,
-        told,
+        advertised,
         keyring,
-        refused: Vec::new(),
-        may_log_in,
-        is_bare: false,
+        reload_errors: Vec::new(),
+        may_authenticate,
+        is_raw_token: false,
         received: BytesMut::new(),
-        room: ROOM.0,
+        read_buffer_size: READ_BUFFER_SIZE.0,
         requests: Vec::new(),
         codecs: None,
-        waiting: None,
+        deferred: None,
         large: None,
         in_flight: 0,
         fetches: 0,
-        held_back: None,
-        answers: Vec::new(),
+        local_response: None,
+        responses: Vec::new(),
         unsent: VecDeque::new(),
         unsent_bytes: 0,
         closing: None,
         ended: false,
         idle: IdleTimer::default(),
-        turn: Instant::now(),
+        slice_start: Instant::now(),
         is_bulk: false,
     };
     let driver = connection.driver.clone();
     let mut ended = connection.run().await;
     if matches!(ended, Ok(None)) {
-        let bulk = runtime::for_bulk(broker).spawn(connection.carry_bulk());
+        let bulk = runtime::for_bulk(broker).spawn(connection.run_as_bulk());
         ended = bulk.await.unwrap_or_else(|panicked| Err(io::Error::other(panicked)));
     }
     match ended {
-        Ok(Some(End::Closed(why))) => {
-            tracing::debug!(client = &*host, broker = broker.0, why, "connection closed");
+        Ok(Some(CloseReason::Closed(reason))) => {
+            tracing::debug!(client = &*host, broker = broker.0, reason, "connection closed");
         }
         // Not worth a warning: Kafka's port would still be closed at this point.
-        Ok(Some(End::Dropped(_))) if driver.look("broker", |state| waiting(state, broker).is_some()) => {
-            let why = "the controller has not unfenced the broker yet";
-            tracing::debug!(client = &*host, broker = broker.0, why, "connection closed");
+        Ok(Some(CloseReason::Dropped(_))) if driver.inspect("broker", |state| awaiting_unfence(state, broker).is_some()) => {
+            let reason = "the controller has not unfenced the broker yet";
+            tracing::debug!(client = &*host, broker = broker.0, reason, "connection closed");
         }
-        Ok(Some(End::Dropped(why))) => {
-            tracing::warn!(client = &*host, broker = broker.0, why, "connection dropped");
+        Ok(Some(CloseReason::Dropped(reason))) => {
+            tracing::warn!(client = &*host, broker = broker.0, reason, "connection dropped");
         }
         // Unreachable: a connection moves to the bulk runtime only once.
         Ok(None) => {}
@@ -235,83 +235,83 @@ pub(crate) async fn serve(
 }
 
 /// Runs slow `work` on a blocking thread.
-async fn at_leisure<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
-    let _turn = LARGE.acquire().await;
+async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
+    let _permit = BLOCKING_PERMITS.acquire().await;
     Ok(tokio::task::spawn_blocking(work).await?)
 }
 
 impl Connection {
     /// Continues on the current runtime. The socket and the timer are re-registered, because they
     /// belong to the previous one.
-    async fn carry_bulk(mut self) -> io::Result<Option<End>> {
-        self.stream = self.stream.settle_here()?;
+    async fn run_as_bulk(mut self) -> io::Result<Option<CloseReason>> {
+        self.stream = self.stream.move_to_current_runtime()?;
         self.idle = IdleTimer::default();
         self.run().await
     }
 
     /// Serves the connection until it ends. Returns `None` if it must move to the bulk runtime.
-    async fn run(&mut self) -> io::Result<Option<End>> {
+    async fn run(&mut self) -> io::Result<Option<CloseReason>> {
         let mut active = Instant::now();
         loop {
-            let mut progress = self.hand_over();
+            let mut progress = self.dispatch_requests();
             if let Some(codecs) = self.codecs.take() {
                 let mut request = self.requests.remove(0);
-                let recoded = at_leisure(move || {
-                    codec::recode_all(&mut request, &codecs);
+                let recoded = run_blocking(move || {
+                    codec::recompress_all(&mut request, &codecs);
                     request
                 });
                 self.requests.insert(0, recoded.await?);
             }
             if let Some(mut request) = self.large.take() {
                 let (keyring, driver, broker) = (self.keyring.clone(), self.driver.clone(), self.broker);
-                let inspected = at_leisure(move || {
+                let inspected = run_blocking(move || {
                     codec::inspect_large(&mut request);
-                    let refused = keyring.check(&driver, broker, &mut request);
-                    (request, refused)
+                    let reload_errors = keyring.validate_configs(&driver, broker, &mut request);
+                    (request, reload_errors)
                 });
-                let (request, refused) = inspected.await?;
-                self.waiting = Some(request);
-                self.refused.extend(refused);
+                let (request, reload_errors) = inspected.await?;
+                self.deferred = Some(request);
+                self.reload_errors.extend(reload_errors);
                 progress = true;
             }
-            let closed = self.outbox.take(&mut self.answers);
-            progress |= !self.answers.is_empty();
+            let closed = self.outbox.take(&mut self.responses);
+            progress |= !self.responses.is_empty();
             self.encode();
-            if let Some(why) = closed {
-                self.close_behind_answers(why);
+            if let Some(reason) = closed {
+                self.close_after_responses(reason);
             }
             progress |= self.write()?;
             if progress {
                 active = Instant::now();
-                if active - self.turn > TURN {
+                if active - self.slice_start > TIME_SLICE {
                     tokio::task::yield_now().await;
-                    self.turn = Instant::now();
+                    self.slice_start = Instant::now();
                 }
                 continue;
             }
-            let is_all_sent = self.unsent.is_empty() && !self.stream.holds_back();
-            if let Some(why) = self.closing
+            let is_all_sent = self.unsent.is_empty() && !self.stream.has_buffered_output();
+            if let Some(reason) = self.closing
                 && is_all_sent
             {
-                return Ok(Some(why));
+                return Ok(Some(reason));
             }
             if self.ended && self.in_flight == 0 && is_all_sent {
                 return Ok(Some(match self.received.is_empty() {
-                    true => End::Closed("the client disconnected"),
-                    false => End::Dropped("the client disconnected in the middle of a request"),
+                    true => CloseReason::Closed("the client disconnected"),
+                    false => CloseReason::Dropped("the client disconnected in the middle of a request"),
                 }));
             }
-            if self.room >= BULK && !self.is_bulk {
+            if self.read_buffer_size >= BULK_THRESHOLD && !self.is_bulk {
                 self.is_bulk = true;
                 return Ok(None);
             }
             match self.wait(active).await? {
                 Woken::Read(0) => self.ended = true,
                 Woken::Read(_) => active = Instant::now(),
-                Woken::Answered | Woken::Writable => {}
+                Woken::Responded | Woken::Writable => {}
                 // This also closes clients that are waiting for a response
                 // (`Selector.maybeCloseOldestConnection`).
-                Woken::Idle => return Ok(Some(End::Dropped("idle for connections.max.idle.ms"))),
+                Woken::Idle => return Ok(Some(CloseReason::Dropped("idle for connections.max.idle.ms"))),
             }
         }
     }
@@ -320,7 +320,7 @@ impl Connection {
     /// or has too many requests in flight.
     fn wants_input(&self) -> bool {
         !self.ended
-            && self.waiting.is_none()
+            && self.deferred.is_none()
             && self.unsent_bytes < MAX_UNSENT
             && self.in_flight < MAX_IN_FLIGHT
     }
@@ -328,18 +328,18 @@ impl Connection {
     /// Waits until the connection can make progress.
     async fn wait(&mut self, active: Instant) -> io::Result<Woken> {
         let wants_input = self.wants_input();
-        let has_unsent = !self.unsent.is_empty() || self.stream.holds_back();
+        let has_unsent = !self.unsent.is_empty() || self.stream.has_buffered_output();
         if wants_input {
-            self.make_room();
+            self.reserve_read_buffer();
         }
         let spare = self.received.capacity() - self.received.len();
         let max_idle = self.limits.max_idle;
         let Self { stream, received, outbox, idle, .. } = self;
-        let mut looks = 0;
+        let mut polls = 0;
         let woken = poll_fn(|context| {
-            looks += 1;
+            polls += 1;
             if outbox.poll_woken(context).is_ready() {
-                return Poll::Ready(Ok(Woken::Answered));
+                return Poll::Ready(Ok(Woken::Responded));
             }
             if wants_input && let Poll::Ready(read) = stream.poll_read(context, received) {
                 return Poll::Ready(read.map(Woken::Read));
@@ -353,15 +353,15 @@ impl Connection {
             }
         })
         .await?;
-        if looks > 1 {
+        if polls > 1 {
             // The task was suspended, so its time slice starts again.
-            self.turn = Instant::now();
+            self.slice_start = Instant::now();
         }
         if let Woken::Read(count) = woken {
             if count == spare {
-                self.room = (self.room * 2).min(ROOM.1);
-            } else if count < self.room / 8 {
-                self.room = (self.room / 2).max(ROOM.0);
+                self.read_buffer_size = (self.read_buffer_size * 2).min(READ_BUFFER_SIZE.1);
+            } else if count < self.read_buffer_size / 8 {
+                self.read_buffer_size = (self.read_buffer_size / 2).max(READ_BUFFER_SIZE.0);
             }
         }
         Ok(woken)
@@ -369,31 +369,31 @@ impl Connection {
 
     /// Decodes the received frames and passes them to the world under one lock. Returns `true` if
     /// there were any.
-    fn hand_over(&mut self) -> bool {
-        while self.held_back.is_none()
+    fn dispatch_requests(&mut self) -> bool {
+        while self.local_response.is_none()
             && self.unsent_bytes < MAX_UNSENT
             && self.in_flight + self.requests.len() < MAX_IN_FLIGHT
         {
-            if self.may_log_in && self.in_flight + self.requests.len() > 0 {
+            if self.may_authenticate && self.in_flight + self.requests.len() > 0 {
                 break;
             }
             let Some(request) = self.next_request() else { break };
             if request.api_key == ApiKey::SaslHandshake {
-                self.may_log_in = true;
+                self.may_authenticate = true;
                 #[cfg(feature = "oauth")]
-                if let Err(why) = crate::authority::read_files(&self.driver) {
-                    tracing::warn!(why, "cannot read the JWKS file; keeping the previous keys");
+                if let Err(reason) = crate::jwks::read_files(&self.driver) {
+                    tracing::warn!(reason, "cannot read the JWKS file; keeping the previous keys");
                 }
             }
             if request.api_key == ApiKey::Fetch {
                 if self.fetches == MAX_FETCHES {
-                    self.waiting = Some(request);
+                    self.deferred = Some(request);
                     break;
                 }
                 self.fetches += 1;
             }
-            if request.api_key == ApiKey::Produce && !self.driver.written.takes_records(&self.outbox) {
-                self.waiting = Some(request);
+            if request.api_key == ApiKey::Produce && !self.driver.write_barrier.accepts_records(&self.outbox) {
+                self.deferred = Some(request);
                 break;
             }
             self.requests.push(*request);
@@ -410,29 +410,29 @@ impl Connection {
 
     /// Returns the next complete request.
     fn next_request(&mut self) -> Option<Box<ClientRequest>> {
-        if let Some(request) = self.waiting.take() {
+        if let Some(request) = self.deferred.take() {
             return Some(request);
         }
-        let Limits { mut max_request, max_login, release, is_controller, .. } = self.limits;
-        if self.may_log_in {
-            match self.driver.look("login", |state| state.world.login_stage(self.id)) {
-                SaslState::Over => self.may_log_in = false,
-                SaslState::Requests => max_request = max_request.min(max_login),
+        let Limits { mut max_request, max_sasl_receive, release, is_controller, .. } = self.limits;
+        if self.may_authenticate {
+            match self.driver.inspect("login", |state| state.world.login_stage(self.id)) {
+                SaslState::Over => self.may_authenticate = false,
+                SaslState::Requests => max_request = max_request.min(max_sasl_receive),
                 SaslState::Token => {
-                    max_request = max_request.min(max_login);
-                    self.is_bare = true;
+                    max_request = max_request.min(max_sasl_receive);
+                    self.is_raw_token = true;
                 }
             }
         }
-        let begins_with_tls = self.received.starts_with(&[22, 3]);
-        let next = match self.is_bare {
+        let starts_with_tls = self.received.starts_with(&[22, 3]);
+        let next = match self.is_raw_token {
             true => codec::next_token(self.id, &mut self.received, max_request),
             false => codec::next_request(self.id, &mut self.received, max_request, release, is_controller),
         };
         match next {
             // Only authenticated clients may trigger reading keystore files.
             Ok(Some(Received::Request(request)))
-                if !self.may_log_in && self.keyring.may_be_renewed(&request) =>
+                if !self.may_authenticate && self.keyring.may_reload(&request) =>
             {
                 self.large = Some(request);
                 None
@@ -442,15 +442,15 @@ impl Connection {
                 self.large = Some(request);
                 None
             }
-            Ok(Some(Received::Unsupported(answer))) => {
-                self.held_back = Some(answer);
+            Ok(Some(Received::Unsupported(reply))) => {
+                self.local_response = Some(reply);
                 None
             }
             Ok(None) => None,
             Err(error) => {
-                let client = self.stream.client();
+                let client = self.stream.peer_label();
                 // These are the first bytes of a TLS handshake.
-                if begins_with_tls {
+                if starts_with_tls {
                     tracing::warn!(
                         client,
                         "closing connection: the client sent a TLS handshake to a listener without TLS"
@@ -467,37 +467,37 @@ impl Connection {
 
     /// Handles a close by the broker. Reading stops, but pending responses are still sent, because
     /// Kafka starts a request only after writing the previous response.
-    fn close_behind_answers(&mut self, why: End) {
-        self.closing.get_or_insert(why);
+    fn close_after_responses(&mut self, reason: CloseReason) {
+        self.closing.get_or_insert(reason);
         self.ended = true;
         self.received.clear();
         self.requests.clear();
-        self.waiting = None;
-        self.held_back = None;
+        self.deferred = None;
+        self.local_response = None;
     }
 
     fn encode(&mut self) {
-        for answer in self.answers.drain(..) {
+        for reply in self.responses.drain(..) {
             if self.closing.is_some() {
                 break;
             }
             self.in_flight = self.in_flight.saturating_sub(1);
-            let (correlation_id, api_key, api_version, mut response, damage) = match answer {
-                Answer::Response { correlation_id, api_key, api_version, response } => {
+            let (correlation_id, api_key, api_version, mut response, damage) = match reply {
+                Reply::Response { correlation_id, api_key, api_version, response } => {
                     (correlation_id, api_key, api_version, response, None)
                 }
-                Answer::Damaged { correlation_id, api_key, api_version, response, damage } => {
+                Reply::Damaged { correlation_id, api_key, api_version, response, damage } => {
                     (correlation_id, api_key, api_version, response, Some(damage))
                 }
-                Answer::Nothing => continue,
+                Reply::NoResponse => continue,
             };
             self.fetches = self.fetches.saturating_sub(usize::from(api_key == ApiKey::Fetch));
-            if let Some(told) = &self.told {
-                told.put_into(&mut response);
+            if let Some(advertised) = &self.advertised {
+                advertised.apply_to(&mut response);
             }
-            self.refused.retain(|refused| !refused.put_into(correlation_id, &mut response));
-            let encoded = match std::mem::take(&mut self.is_bare) {
-                true => Ok(codec::bare_answer(&response)),
+            self.reload_errors.retain(|reload_errors| !reload_errors.apply_to(correlation_id, &mut response));
+            let encoded = match std::mem::take(&mut self.is_raw_token) {
+                true => Ok(codec::encode_raw_token(&response)),
                 false => encode_response(api_key, api_version, correlation_id, &response),
             };
             match encoded {
@@ -507,7 +507,7 @@ impl Connection {
                         Some(damage) => {
                             let mut frame = slices.concat();
                             if damage.apply(&mut frame) {
-                                self.closing = Some(End::Closed("a fault truncated a response"));
+                                self.closing = Some(CloseReason::Closed("a fault truncated a response"));
                             }
                             vec![frame.into()]
                         }
@@ -522,17 +522,17 @@ impl Connection {
             }
         }
         if self.in_flight == 0
-            && let Some(answer) = self.held_back.take()
+            && let Some(reply) = self.local_response.take()
         {
-            self.unsent_bytes += answer.len();
-            self.unsent.push_back(answer);
+            self.unsent_bytes += reply.len();
+            self.unsent.push_back(reply);
         }
     }
 
     /// Writes as much as the socket accepts without blocking. Returns `true` if any bytes were
     /// written.
     fn write(&mut self) -> io::Result<bool> {
-        let mut wrote = self.stream.push()?;
+        let mut wrote = self.stream.flush_buffered()?;
         while !self.unsent.is_empty() {
             let slices: SmallVec<[_; MAX_SLICES]> =
                 self.unsent.iter().take(MAX_SLICES).map(|bytes| IoSlice::new(bytes)).collect();
@@ -563,14 +563,14 @@ impl Connection {
     }
 
     /// Reserves buffer space for the next read.
-    fn make_room(&mut self) {
+    fn reserve_read_buffer(&mut self) {
         // Reserve the rest of a partial frame, but at most `MAX_SPECULATIVE_RESERVE` or as much as
         // has been received so far, because the size prefix is untrusted.
         let missing = frame::missing(&self.received, self.limits.max_request).unwrap_or(0);
-        let missing = missing.min(self.received.len().max(CLAIM));
+        let missing = missing.min(self.received.len().max(MAX_SPECULATIVE_RESERVE));
         // Abandon a small remainder of the buffer instead of spending a system call to fill it.
-        if self.received.capacity() - self.received.len() < missing.max(self.room / 16) {
-            self.received.reserve(missing.max(self.room));
+        if self.received.capacity() - self.received.len() < missing.max(self.read_buffer_size / 16) {
+            self.received.reserve(missing.max(self.read_buffer_size));
         }
     }
 }

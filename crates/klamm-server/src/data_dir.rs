@@ -15,11 +15,11 @@ use crate::settings::StartError;
 
 /// The file with the cluster id. The id must persist across runs, because a node rejects a disk
 /// from another cluster.
-const CLUSTER_ID: &str = "cluster.id";
+const CLUSTER_ID_FILE: &str = "cluster.id";
 /// The file that is locked while a cluster runs. It contains the process id.
-const LOCK: &str = ".lock";
+const LOCK_FILE: &str = ".lock";
 /// The name prefix of a node's directory.
-const NODE: &str = "node-";
+const NODE_DIR_PREFIX: &str = "node-";
 
 /// A data directory, locked for exclusive use.
 #[derive(Debug)]
@@ -49,9 +49,9 @@ pub(crate) struct LogDir {
 impl DataDir {
     /// Opens a data directory. Creates it if needed, with a cluster id derived from `seed`.
     pub(crate) fn open(path: &Path, seed: u64) -> Result<Self, StartError> {
-        let bad = |source| StartError::DataDir { path: path.to_owned(), source };
-        fs::create_dir_all(path).map_err(bad)?;
-        let lock = lock(&path.join(LOCK)).map_err(bad)?;
+        let io_error = |source| StartError::DataDir { path: path.to_owned(), source };
+        fs::create_dir_all(path).map_err(io_error)?;
+        let lock = lock(&path.join(LOCK_FILE)).map_err(io_error)?;
         let mut dir = Self {
             path: path.to_owned(),
             cluster_id: StrBytes::default(),
@@ -61,26 +61,26 @@ impl DataDir {
             lock,
         };
         let entries =
-            fs::read_dir(path).and_then(|entries| entries.collect::<io::Result<Vec<_>>>()).map_err(bad)?;
+            fs::read_dir(path).and_then(|entries| entries.collect::<io::Result<Vec<_>>>()).map_err(io_error)?;
         let nodes =
-            entries.iter().filter_map(|entry| entry.file_name().to_str()?.strip_prefix(NODE)?.parse().ok());
+            entries.iter().filter_map(|entry| entry.file_name().to_str()?.strip_prefix(NODE_DIR_PREFIX)?.parse().ok());
         dir.add_nodes(nodes.map(NodeId))?;
-        let owners = dir.survey();
-        let file = path.join(CLUSTER_ID);
-        let told = match fs::read_to_string(&file) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(bad(error)),
+        let owners = dir.scan_log_dirs();
+        let file = path.join(CLUSTER_ID_FILE);
+        let stored_id = match fs::read_to_string(&file) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(io_error(error)),
             text => text.unwrap_or_default().trim_start_matches('\u{feff}').trim().to_owned(),
         };
         // If the file is missing, take the cluster id from a node's `meta.properties`.
-        let known =
-            if told.is_empty() { owners.first().map(|(_, meta)| meta.cluster_id.clone()) } else { None };
-        dir.cluster_id = match known {
+        let id_from_nodes =
+            if stored_id.is_empty() { owners.first().map(|(_, meta)| meta.cluster_id.clone()) } else { None };
+        dir.cluster_id = match id_from_nodes {
             Some(id) => StrBytes::from(id),
-            None if told.is_empty() => cluster_id(seed),
-            None => StrBytes::from(told.clone()),
+            None if stored_id.is_empty() => cluster_id(seed),
+            None => StrBytes::from(stored_id.clone()),
         };
-        if told.is_empty() {
-            fs::write(&file, format!("{}\n", dir.cluster_id)).map_err(bad)?;
+        if stored_id.is_empty() {
+            fs::write(&file, format!("{}\n", dir.cluster_id)).map_err(io_error)?;
         }
         dir.foreign.extend(
             owners
@@ -102,13 +102,13 @@ impl DataDir {
         for node in nodes {
             if let Some(meta) = self.foreign.get(&node) {
                 return Err(self.unusable(&format!(
-                    "{NODE}{node} belongs to node {} of cluster {}, but the data directory belongs to \
-                     cluster {}; remove {NODE}{node}, or restore the original",
+                    "{NODE_DIR_PREFIX}{node} belongs to node {} of cluster {}, but the data directory belongs to \
+                     cluster {}; remove {NODE_DIR_PREFIX}{node}, or restore the original",
                     meta.node_id, meta.cluster_id, self.cluster_id
                 )));
             }
             if !self.disks.contains_key(&node) {
-                let path = self.path.join(format!("{NODE}{node}"));
+                let path = self.path.join(format!("{NODE_DIR_PREFIX}{node}"));
                 let disk = FileDisk::open(&path)
                     .map_err(|error| StartError::DataDir { path, source: io::Error::other(error) })?;
                 self.disks.insert(node, Box::new(disk));
@@ -119,15 +119,15 @@ impl DataDir {
 
     /// Finds the log directories on the disks and returns their owners. Unreadable ones are
     /// skipped, because their node reports them.
-    fn survey(&mut self) -> Vec<(NodeId, MetaProperties)> {
+    fn scan_log_dirs(&mut self) -> Vec<(NodeId, MetaProperties)> {
         let mut owners = Vec::new();
         for (node, disk) in &self.disks {
             let dirs_in = |path: &str| {
                 let entries = disk.list(path).unwrap_or_default().into_iter().filter(|entry| entry.is_dir);
                 entries.map(|entry| entry.name).collect::<Vec<_>>()
             };
-            let mut left = dirs_in("");
-            while let Some(path) = left.pop() {
+            let mut pending = dirs_in("");
+            while let Some(path) = pending.pop() {
                 match MetaProperties::read(disk.as_ref(), &path) {
                     Ok(Some(meta)) => {
                         let logs = closed_logs(disk.as_ref(), &path).unwrap_or_default();
@@ -135,7 +135,7 @@ impl DataDir {
                         self.log_dirs.push(LogDir { node: *node, path, logs });
                     }
                     // `log.dirs` may name a nested directory.
-                    Ok(None) => left.extend(dirs_in(&path).into_iter().map(|name| format!("{path}/{name}"))),
+                    Ok(None) => pending.extend(dirs_in(&path).into_iter().map(|name| format!("{path}/{name}"))),
                     Err(_) => {}
                 }
             }
@@ -144,14 +144,14 @@ impl DataDir {
     }
 
     /// Wraps an error of a node's disk.
-    pub(crate) fn failed(&self, node: NodeId, error: LogError) -> StartError {
-        let path = self.path.join(format!("{NODE}{node}"));
+    pub(crate) fn disk_error(&self, node: NodeId, error: LogError) -> StartError {
+        let path = self.path.join(format!("{NODE_DIR_PREFIX}{node}"));
         StartError::DataDir { path, source: io::Error::other(error) }
     }
 
     /// Returns the error for an unusable data directory.
-    pub(crate) fn unusable(&self, why: &str) -> StartError {
-        StartError::DataDir { path: self.path.clone(), source: io::Error::other(why) }
+    pub(crate) fn unusable(&self, reason: &str) -> StartError {
+        StartError::DataDir { path: self.path.clone(), source: io::Error::other(reason) }
     }
 }
 
@@ -166,8 +166,8 @@ fn lock(path: &Path) -> io::Result<File> {
             // If the file is unreadable, the message omits the process id.
             let _ = file.read_to_string(&mut holder);
             let holder = holder.trim();
-            let of = if holder.is_empty() { String::new() } else { format!(" (process {holder})") };
-            return Err(io::Error::other(format!("already in use by another cluster{of}")));
+            let by_process = if holder.is_empty() { String::new() } else { format!(" (process {holder})") };
+            return Err(io::Error::other(format!("already in use by another cluster{by_process}")));
         }
     }
     file.set_len(0)?;

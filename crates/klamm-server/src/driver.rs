@@ -18,14 +18,14 @@ use rustc_hash::FxHashMap;
 use tokio::sync::{Notify, broadcast, watch};
 
 #[cfg(feature = "oauth")]
-use crate::authority::Authorities;
+use crate::jwks::JwksSources;
 use crate::clock::Clock;
-use crate::follow::Teller;
-use crate::network::Watched;
-use crate::outbox::{Answer, End, Outbox};
-use crate::recorder::{FileRecorder, Kept, NotKept};
+use crate::mirror::InputPublisher;
+use crate::network_capture::CaptureBuffer;
+use crate::outbox::{Reply, CloseReason, Outbox};
+use crate::recorder::{FileRecorder, MemoryRecorder, NoRecording};
 use crate::trace::TraceStream;
-use crate::written::Written;
+use crate::write_barrier::WriteBarrier;
 
 use self::disks::Disks;
 
@@ -35,10 +35,10 @@ const ADVANCE_STEP: Duration = Duration::from_secs(1);
 
 /// Time for which one connection's requests may hold the lock. The last batch of
 /// [`REQUESTS_PER_TIME_CHECK`] may exceed it.
-const TURN: Duration = Duration::from_micros(250);
+const TIME_SLICE: Duration = Duration::from_micros(250);
 
 /// Number of requests handled between checks of the elapsed time.
-const FEW: usize = 4;
+const REQUESTS_PER_TIME_CHECK: usize = 4;
 
 /// Number of trace events buffered for a slow subscriber. It misses older events, and is notified
 /// of that.
@@ -52,7 +52,7 @@ pub(crate) struct Driver {
     /// Signals every change, so that waiters recheck their conditions.
     changed: watch::Sender<u64>,
     next_connection: AtomicU64,
-    pub(crate) written: Arc<Written>,
+    pub(crate) write_barrier: Arc<WriteBarrier>,
 }
 
 impl fmt::Debug for Driver {
@@ -67,13 +67,13 @@ pub(crate) struct State {
     pub(crate) clock: Clock,
     pub(crate) recorder: Option<FileRecorder>,
     /// The in-memory recording, or the reason that there is none.
-    pub(crate) kept: Result<Kept, NotKept>,
+    pub(crate) memory_recorder: Result<MemoryRecorder, NoRecording>,
     /// The latest trace events since the in-memory recording was abandoned.
-    since: Option<TraceStream>,
+    fallback_trace: Option<TraceStream>,
     /// Streams the inputs to a mirror.
-    pub(crate) teller: Option<Teller>,
+    pub(crate) publisher: Option<InputPublisher>,
     #[cfg(feature = "oauth")]
-    pub(crate) authorities: Arc<Authorities>,
+    pub(crate) jwks_sources: Arc<JwksSources>,
     /// The errors of nodes that failed to start, kept until they are read.
     pub(crate) failures: SortedMap<NodeId, String>,
     connections: FxHashMap<ConnectionId, Arc<Outbox>>,
@@ -84,56 +84,56 @@ pub(crate) struct State {
     wakes: Vec<Arc<Outbox>>,
     /// The connection whose task holds the lock. It needs no wakeup, because it checks its outbox
     /// afterwards.
-    holder: Option<ConnectionId>,
+    lock_holder: Option<ConnectionId>,
     /// The time at which the timer task next wakes.
-    armed: Timestamp,
+    timer_deadline: Timestamp,
     /// The reason that the world has stopped, if it has.
     dead: Option<String>,
-    inside: Option<&'static str>,
+    lock_purpose: Option<&'static str>,
     /// The error of the current fault command, if it was rejected.
-    refused: Option<FaultError>,
-    written: Arc<Written>,
+    fault_error: Option<FaultError>,
+    write_barrier: Arc<WriteBarrier>,
     /// The queues for disk I/O. `None` if all disks are in memory.
     disks: Option<Disks>,
     /// The channel to trace subscribers. `None` while there are none.
-    listeners: Option<broadcast::Sender<Arc<TraceEvent>>>,
+    trace_subscribers: Option<broadcast::Sender<Arc<TraceEvent>>>,
     /// The captured network messages.
-    pub(crate) watched: Watched,
+    pub(crate) watched: CaptureBuffer,
 }
 
 impl Driver {
     pub(crate) fn new(world: World) -> Self {
-        let written = Arc::<Written>::default();
+        let write_barrier = Arc::<WriteBarrier>::default();
         let state = State {
             world,
             clock: Clock::start(),
             recorder: None,
-            kept: Err(NotKept::Off),
-            since: None,
-            teller: None,
+            memory_recorder: Err(NoRecording::Off),
+            fallback_trace: None,
+            publisher: None,
             #[cfg(feature = "oauth")]
-            authorities: Arc::default(),
+            jwks_sources: Arc::default(),
             failures: SortedMap::new(),
             connections: FxHashMap::default(),
             listening: Vec::new(),
             outputs: Vec::new(),
             wakes: Vec::new(),
-            holder: None,
-            armed: Timestamp::MAX,
+            lock_holder: None,
+            timer_deadline: Timestamp::MAX,
             dead: None,
-            inside: None,
-            refused: None,
-            written: written.clone(),
+            lock_purpose: None,
+            fault_error: None,
+            write_barrier: write_barrier.clone(),
             disks: None,
-            listeners: None,
-            watched: Watched::default(),
+            trace_subscribers: None,
+            watched: CaptureBuffer::default(),
         };
         Self {
             state: Mutex::new(state),
             timer: Notify::new(),
             changed: watch::Sender::new(0),
             next_connection: AtomicU64::new(1),
-            written,
+            write_barrier,
         }
     }
 
@@ -141,15 +141,15 @@ impl Driver {
     /// is reported if `f` panics.
     pub(crate) fn with<T>(&self, purpose: &'static str, f: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock();
-        if let Some(purpose) = state.inside.replace(purpose) {
+        if let Some(purpose) = state.lock_purpose.replace(purpose) {
             // The previous holder of the lock panicked, so the world may be inconsistent.
             state.die(format!("klamm has a bug: it panicked while handling \"{purpose}\""));
         }
         let result = f(&mut state);
-        state.tell_listeners();
-        state.inside = None;
+        state.publish_trace();
+        state.lock_purpose = None;
         let wakes = std::mem::take(&mut state.wakes);
-        let rearm = state.world.next_deadline().is_some_and(|next| next < state.armed);
+        let rearm = state.world.next_deadline().is_some_and(|next| next < state.timer_deadline);
         drop(state);
 
         for outbox in wakes {
@@ -165,7 +165,7 @@ impl Driver {
     }
 
     /// Runs the world's timers until the driver is dropped.
-    pub(crate) async fn keep_time(self: Arc<Self>) {
+    pub(crate) async fn run_timers(self: Arc<Self>) {
         loop {
             let sleep = self.with("timer", |state| {
                 state.input(Input::Tick);
@@ -176,9 +176,9 @@ impl Driver {
                 // Nothing becomes due while paused. Resuming or advancing the clock wakes this
                 // task.
                 let sleep = next.and_then(|at| state.clock.until(at));
-                state.armed = if sleep.is_some() { next.unwrap_or(Timestamp::MAX) } else { Timestamp::ZERO };
+                state.timer_deadline = if sleep.is_some() { next.unwrap_or(Timestamp::MAX) } else { Timestamp::ZERO };
                 if next.is_none() {
-                    state.armed = Timestamp::MAX;
+                    state.timer_deadline = Timestamp::MAX;
                 }
                 sleep
             });
@@ -203,7 +203,7 @@ impl Driver {
     /// Changes the clock and rearms the timer.
     pub(crate) fn set_clock(&self, change: impl FnOnce(&mut Clock)) {
         self.with("clock", |state| {
-            state.present();
+            state.current_time();
             change(&mut state.clock);
         });
         self.timer.notify_one();
@@ -211,19 +211,19 @@ impl Driver {
 
     /// Advances cluster time without waiting. Every timer fires at its own time, and periods with
     /// only idle traffic are skipped. Stops early if `should_continue` returns `false`.
-    pub(crate) fn advance(&self, by: Duration, mut go_on: impl FnMut() -> bool) {
-        let mut left = by;
-        while !left.is_zero() && go_on() {
-            left -= self.with("advance", |state| {
+    pub(crate) fn advance(&self, by: Duration, mut should_continue: impl FnMut() -> bool) {
+        let mut remaining = by;
+        while !remaining.is_zero() && should_continue() {
+            remaining -= self.with("advance", |state| {
                 if state.dead.is_some() {
                     // A dead world has no timers.
-                    state.clock.advance(left);
-                    return left;
+                    state.clock.advance(remaining);
+                    return remaining;
                 }
                 state.input(Input::Tick);
                 let from = state.clock.now();
-                let idle = state.world.idle_until(from + left).since(from);
-                let step = left.min(idle.max(ADVANCE_STEP));
+                let idle = state.world.idle_until(from + remaining).since(from);
+                let step = remaining.min(idle.max(ADVANCE_STEP));
                 state.clock.advance(step);
                 state.input_at(state.clock.now(), Input::Pass { from });
                 step
@@ -237,17 +237,17 @@ impl Driver {
         let mut input = Some(input);
         while input.is_some() {
             self.with("play", |state| {
-                let left = at.since(state.clock.now());
-                let at_once = matches!(input, Some(Input::Pass { .. }));
-                state.clock.advance(if at_once { left } else { left.min(ADVANCE_STEP) });
-                if left > ADVANCE_STEP && !at_once {
+                let remaining = at.since(state.clock.now());
+                let is_jump = matches!(input, Some(Input::Pass { .. }));
+                state.clock.advance(if is_jump { remaining } else { remaining.min(ADVANCE_STEP) });
+                if remaining > ADVANCE_STEP && !is_jump {
                     return state.input(Input::Tick);
                 }
                 if let Some(input) = input.take() {
                     state.input(input);
                 }
-                if let Some(teller) = &state.teller {
-                    teller.reached(&state.world);
+                if let Some(publisher) = &state.publisher {
+                    publisher.send_checkpoint(&state.world);
                 }
             });
         }
@@ -259,13 +259,13 @@ impl Driver {
     ///
     /// Fsyncs run synchronously, so that time cannot overtake them. [`Driver::flush_disks`] takes
     /// over afterwards.
-    pub(crate) fn pass_alone(&self, span: Duration, mut enough: impl FnMut(&World) -> bool) {
+    pub(crate) fn advance_during_startup(&self, span: Duration, mut is_done: impl FnMut(&World) -> bool) {
         self.with("start", |state| {
             let end = state.clock.now() + span;
             state.input(Input::Tick);
             loop {
                 let jobs = state.world.take_flush_jobs();
-                let asked = !jobs.is_empty();
+                let has_jobs = !jobs.is_empty();
                 for (node, job) in jobs {
                     let writes = job.writes.is_some();
                     let outcome = job.run();
@@ -273,11 +273,11 @@ impl Driver {
                         state.input(Input::Flushed { node, outcome });
                     }
                 }
-                if asked {
+                if has_jobs {
                     continue;
                 }
                 let now = state.clock.now();
-                if now >= end || enough(&state.world) {
+                if now >= end || is_done(&state.world) {
                     return;
                 }
                 let next = state.world.next_deadline().unwrap_or(end).min(end);
@@ -297,7 +297,7 @@ impl Driver {
         loop {
             changed.mark_unchanged();
             // Checking must not count as a change, or two waiters would keep waking each other.
-            if let Some(result) = self.look(purpose, &mut condition) {
+            if let Some(result) = self.inspect(purpose, &mut condition) {
                 return result;
             }
             if changed.changed().await.is_err() {
@@ -309,61 +309,61 @@ impl Driver {
     /// Waits until the cluster clock reaches `at`. It may return slightly late, because the clock
     /// is polled.
     #[cfg(feature = "oauth")]
-    pub(crate) async fn reach(&self, at: Timestamp) {
-        const EVERY: Duration = Duration::from_millis(100);
+    pub(crate) async fn sleep_until(&self, at: Timestamp) {
+        const POLL_INTERVAL: Duration = Duration::from_millis(100);
         let mut changed = self.changed.subscribe();
         loop {
             changed.mark_unchanged();
-            if self.look("clock", |state| state.clock.now() >= at) {
+            if self.inspect("clock", |state| state.clock.now() >= at) {
                 return;
             }
             if changed.changed().await.is_err() {
                 std::future::pending::<()>().await;
             }
-            tokio::time::sleep(EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Runs `f` under the lock without signaling a change.
-    pub(crate) fn look<T>(&self, purpose: &'static str, f: impl FnOnce(&mut State) -> T) -> T {
+    pub(crate) fn inspect<T>(&self, purpose: &'static str, f: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock();
-        let before = state.inside.replace(purpose);
+        let before = state.lock_purpose.replace(purpose);
         let result = f(&mut state);
-        state.inside = before;
+        state.lock_purpose = before;
         result
     }
 }
 
 impl State {
     /// Subscribes to the trace.
-    pub(crate) fn listen(&mut self) -> broadcast::Receiver<Arc<TraceEvent>> {
+    pub(crate) fn subscribe_trace(&mut self) -> broadcast::Receiver<Arc<TraceEvent>> {
         self.world.listen_to_trace(true);
-        match &self.listeners {
-            Some(listeners) => listeners.subscribe(),
+        match &self.trace_subscribers {
+            Some(trace_subscribers) => trace_subscribers.subscribe(),
             None => {
-                let (listeners, first) = broadcast::channel(TRACE_BACKLOG);
-                self.listeners = Some(listeners);
+                let (trace_subscribers, first) = broadcast::channel(TRACE_BACKLOG);
+                self.trace_subscribers = Some(trace_subscribers);
                 first
             }
         }
     }
 
     /// Publishes the trace events emitted while the lock was held.
-    fn tell_listeners(&mut self) {
-        let Some(listeners) = &self.listeners else { return };
+    fn publish_trace(&mut self) {
+        let Some(trace_subscribers) = &self.trace_subscribers else { return };
         for event in self.world.take_heard() {
             // An error only means that there are no subscribers left.
-            let _ = listeners.send(event);
+            let _ = trace_subscribers.send(event);
         }
-        if listeners.receiver_count() == 0 {
-            self.listeners = None;
+        if trace_subscribers.receiver_count() == 0 {
+            self.trace_subscribers = None;
             self.world.listen_to_trace(false);
         }
     }
 
     /// Applies `input` at the current time and routes its outputs.
     pub(crate) fn input(&mut self, input: Input) {
-        let now = self.present();
+        let now = self.current_time();
         self.input_at(now, input);
     }
 
@@ -372,7 +372,7 @@ impl State {
     /// A fast clock is held to at most one step ahead of the world. Catching up without a limit
     /// could take so long that the backlog grows each time, and would starve the other tasks on the
     /// thread.
-    pub(crate) fn present(&mut self) -> Timestamp {
+    pub(crate) fn current_time(&mut self) -> Timestamp {
         let (from, now) = (self.world.now(), self.clock.now());
         if !self.clock.is_fast() || now.since(from) <= ADVANCE_STEP {
             return now;
@@ -387,17 +387,17 @@ impl State {
         if self.dead.is_some() {
             return;
         }
-        self.write_down(now, &input);
-        if let Some(teller) = &mut self.teller {
-            teller.input(now, &input);
+        self.record_input(now, &input);
+        if let Some(publisher) = &mut self.publisher {
+            publisher.input(now, &input);
         }
         let mut outputs = std::mem::take(&mut self.outputs);
         self.world.handle(now, input, &mut outputs);
-        self.wrote_down();
+        self.record_handled();
         // Submit disk jobs first, because responses wait for the writes submitted before them.
         if self.disks.is_some() {
             for (node, job) in self.world.take_flush_jobs() {
-                self.hand_out(node, job);
+                self.submit_disk_job(node, job);
             }
         }
         for output in outputs.drain(..) {
@@ -419,9 +419,9 @@ impl State {
     }
 
     fn fault_command(&mut self, command: Command) -> Result<(), FaultError> {
-        self.refused = None;
+        self.fault_error = None;
         self.command(command);
-        self.refused.take().map_or(Ok(()), Err)
+        self.fault_error.take().map_or(Ok(()), Err)
     }
 
     /// Applies a command to the world.
@@ -435,20 +435,20 @@ impl State {
         connection: ConnectionId,
         broker: NodeId,
         host: ClientAddress,
-        login: Option<StrBytes>,
+        sasl_listener: Option<StrBytes>,
         outbox: Arc<Outbox>,
     ) {
         if self.dead.is_some() {
-            outbox.close(End::Closed("the cluster is no longer running"));
+            outbox.close(CloseReason::Closed("the cluster is no longer running"));
             self.wakes.push(outbox);
             return;
         }
         self.connections.insert(connection, outbox);
-        self.input(Input::Connect { connection, broker, host, login });
+        self.input(Input::Connect { connection, broker, host, login: sasl_listener });
     }
 
     /// Reports the distinguished name of the certificate that a connection's client presented.
-    pub(crate) fn show_certificate(&mut self, connection: ConnectionId, listener: StrBytes, name: StrBytes) {
+    pub(crate) fn set_client_certificate(&mut self, connection: ConnectionId, listener: StrBytes, name: StrBytes) {
         self.input(Input::Certificate { connection, listener, name });
     }
 
@@ -461,9 +461,9 @@ impl State {
 
     /// Handles a request. The caller is the connection's task, which checks its outbox afterwards.
     pub(crate) fn request(&mut self, connection: ConnectionId, request: ClientRequest) {
-        self.holder = Some(connection);
+        self.lock_holder = Some(connection);
         self.input(Input::Request(request));
-        self.holder = None;
+        self.lock_holder = None;
     }
 
     /// Like [`State::request`], for several requests.
@@ -476,18 +476,18 @@ impl State {
         connection: ConnectionId,
         requests: &mut Vec<ClientRequest>,
     ) -> Option<Codecs> {
-        let left = requests.iter().enumerate().find_map(|(at, it)| Some((at, self.world.codecs(it)?)));
-        let (mut count, codecs) = left.map_or((requests.len(), None), |(at, codecs)| (at, Some(codecs)));
-        let begun = Instant::now();
+        let remaining = requests.iter().enumerate().find_map(|(at, it)| Some((at, self.world.codecs(it)?)));
+        let (mut count, codecs) = remaining.map_or((requests.len(), None), |(at, codecs)| (at, Some(codecs)));
+        let started_at = Instant::now();
         while count > 0 {
-            if begun.elapsed() > TURN {
+            if started_at.elapsed() > TIME_SLICE {
                 return None;
             }
-            let few = count.min(FEW);
-            for request in requests.drain(..few) {
+            let batch = count.min(REQUESTS_PER_TIME_CHECK);
+            for request in requests.drain(..batch) {
                 self.request(connection, request);
             }
-            count -= few;
+            count -= batch;
         }
         codecs
     }
@@ -498,7 +498,7 @@ impl State {
     }
 
     fn set_listening(&self, broker: NodeId, up: bool) {
-        for (_, listening) in self.listening.iter().filter(|(whose, _)| *whose == broker) {
+        for (_, listening) in self.listening.iter().filter(|(node, _)| *node == broker) {
             listening.send_replace(up);
         }
     }
@@ -511,16 +511,16 @@ impl State {
     fn route(&mut self, output: Output) {
         match output {
             Output::Response { connection, correlation_id, api_key, api_version, response } => {
-                self.answer(connection, Answer::Response { correlation_id, api_key, api_version, response });
+                self.send_reply(connection, Reply::Response { correlation_id, api_key, api_version, response });
             }
             Output::Damaged { connection, correlation_id, api_key, api_version, response, damage } => {
-                let answer = Answer::Damaged { correlation_id, api_key, api_version, response, damage };
-                self.answer(connection, answer);
+                let reply = Reply::Damaged { correlation_id, api_key, api_version, response, damage };
+                self.send_reply(connection, reply);
             }
-            Output::NoResponse { connection, .. } => self.answer(connection, Answer::Nothing),
+            Output::NoResponse { connection, .. } => self.send_reply(connection, Reply::NoResponse),
             Output::Close { connection } => {
                 if let Some(outbox) = self.connections.remove(&connection) {
-                    outbox.close(self.why_closed(connection));
+                    outbox.close(self.close_reason(connection));
                     self.wakes.push(outbox);
                 }
             }
@@ -535,38 +535,38 @@ impl State {
                 self.failures.insert(node, message);
             }
             #[cfg(feature = "oauth")]
-            Output::KeyMissing { url, key } => self.authorities.miss((url, key), self.world.now()),
+            Output::KeyMissing { url, key } => self.jwks_sources.on_unknown_key((url, key), self.world.now()),
             #[cfg(not(feature = "oauth"))]
             Output::KeyMissing { .. } => {}
             Output::FaultRefused { id, error } => {
                 tracing::warn!(fault = id.0, %error, "fault rejected");
-                self.refused = Some(error);
+                self.fault_error = Some(error);
             }
             Output::LoginRefused { client, cause } => {
                 if let Some(cause) = cause {
                     tracing::warn!(%client, why = cause, "client authentication failed");
                 }
                 // That warning already explains why the connection is closed.
-                self.holder = None;
+                self.lock_holder = None;
             }
             Output::Stalled(stall) => self.die(stall.to_string()),
         }
     }
 
-    fn why_closed(&self, connection: ConnectionId) -> End {
-        if self.holder == Some(connection) {
-            return End::Dropped("a request failed with acks=0, has no response, or was hit by a fault");
+    fn close_reason(&self, connection: ConnectionId) -> CloseReason {
+        if self.lock_holder == Some(connection) {
+            return CloseReason::Dropped("a request failed with acks=0, has no response, or was hit by a fault");
         }
-        End::Closed("closed by the broker")
+        CloseReason::Closed("closed by the broker")
     }
 
-    fn answer(&mut self, connection: ConnectionId, answer: Answer) {
+    fn send_reply(&mut self, connection: ConnectionId, reply: Reply) {
         let Some(outbox) = self.connections.get(&connection) else { return };
         match self.disks {
-            Some(_) => self.written.answer(outbox, answer),
-            None => outbox.push(answer),
+            Some(_) => self.write_barrier.send(outbox, reply),
+            None => outbox.push(reply),
         }
-        if self.holder != Some(connection) {
+        if self.lock_holder != Some(connection) {
             self.wakes.push(outbox.clone());
         }
     }
@@ -585,7 +585,7 @@ impl State {
         self.dead = Some(why);
         #[expect(clippy::iter_over_hash_type, reason = "the order in which sockets close does not matter")]
         for (_, outbox) in self.connections.drain() {
-            outbox.cut(End::Closed("the cluster stopped after a fatal error"));
+            outbox.abort(CloseReason::Closed("the cluster stopped after a fatal error"));
             self.wakes.push(outbox);
         }
         for (_, listening) in &self.listening {
@@ -595,12 +595,12 @@ impl State {
 
     /// Permanently closes every connection and listener, and ends the trace.
     pub(crate) fn close_all(&mut self) {
-        self.tell_listeners();
-        self.listeners = None;
+        self.publish_trace();
+        self.trace_subscribers = None;
         self.dead.get_or_insert_with(|| "the cluster was stopped".to_owned());
         #[expect(clippy::iter_over_hash_type, reason = "the order in which sockets close does not matter")]
         for (_, outbox) in self.connections.drain() {
-            outbox.cut(End::Closed("the cluster was stopped"));
+            outbox.abort(CloseReason::Closed("the cluster was stopped"));
             self.wakes.push(outbox);
         }
         self.listening.clear();
@@ -615,12 +615,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_panic_ends_its_own_world_and_is_told() {
+    fn panic_under_the_lock_stops_the_world_and_is_reported() {
         let driver = Arc::new(Driver::new(World::new(WorldSettings::default(), SortedMap::new())));
         let outbox = Outbox::new();
         driver.with("connect", |state| state.connections.insert(ConnectionId(1), outbox.clone()));
-        let unlucky = driver.clone();
-        std::thread::spawn(move || unlucky.with("bad luck", |_| panic!("bad luck"))).join().unwrap_err();
+        let panicking = driver.clone();
+        std::thread::spawn(move || panicking.with("bad luck", |_| panic!("bad luck"))).join().unwrap_err();
 
         driver.with("afterwards", |state| {
             assert_eq!(state.dead(), Some("klamm has a bug: it panicked while handling \"bad luck\""));

@@ -4,7 +4,7 @@ use klamm_node::{NodeId, host_port};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
-use crate::logins::PLAINTEXT;
+use crate::sasl_config::PLAINTEXT;
 
 /// A broker's advertised endpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct Listener {
     /// The brokers' advertised endpoints, sorted by id.
     pub brokers: Vec<BrokerEndpoint>,
     /// Whether clients must authenticate with SASL.
-    pub needs_login: bool,
+    pub requires_sasl: bool,
     /// The `security.protocol` for clients, such as `SASL_SSL`.
     pub protocol: String,
 }
@@ -32,22 +32,22 @@ pub struct Listener {
 impl Listener {
     /// Returns the endpoints as a `bootstrap.servers` value.
     pub fn bootstrap_servers(&self) -> String {
-        joined(&self.brokers)
+        to_bootstrap_servers(&self.brokers)
     }
 }
 
 /// Returns each broker's `listeners` value. Empty if the only listener is `PLAINTEXT`.
-pub(crate) fn shown(
+pub(crate) fn listeners_config(
     first: &str,
     endpoints: &[BrokerEndpoint],
-    further: &[&Listener],
+    extra: &[&Listener],
 ) -> SortedMap<NodeId, StrBytes> {
-    if first == PLAINTEXT && further.is_empty() {
+    if first == PLAINTEXT && extra.is_empty() {
         return SortedMap::new();
     }
     let all = |(i, endpoint): (usize, &BrokerEndpoint)| {
-        let further = further.iter().filter_map(|listener| Some((&*listener.name, listener.brokers.get(i)?)));
-        let all = [(first, endpoint)].into_iter().chain(further);
+        let extra = extra.iter().filter_map(|listener| Some((&*listener.name, listener.brokers.get(i)?)));
+        let all = [(first, endpoint)].into_iter().chain(extra);
         let all = all.map(|(name, at)| format!("{name}://{}", host_port(&at.host, at.port)));
         (NodeId(endpoint.id), StrBytes::from(all.collect::<Vec<_>>().join(",")))
     };
@@ -55,7 +55,7 @@ pub(crate) fn shown(
 }
 
 /// Formats endpoints as a `bootstrap.servers` value.
-pub(crate) fn joined(endpoints: &[BrokerEndpoint]) -> String {
+pub(crate) fn to_bootstrap_servers(endpoints: &[BrokerEndpoint]) -> String {
     let addresses: Vec<_> =
         endpoints.iter().map(|endpoint| host_port(&endpoint.host, endpoint.port)).collect();
     addresses.join(",")

@@ -4,38 +4,38 @@
 //! independent of the caller's runtime, if any. A test that blocks its own thread therefore does
 //! not block the cluster.
 
-mod addresses;
+mod advertised_addresses;
 #[cfg(feature = "oauth")]
-mod authority;
+mod jwks;
 mod bind;
-mod call;
+mod local_request;
 #[cfg(feature = "authority")]
 mod certificates;
 mod clock;
 mod codec;
 mod connection;
 mod data_dir;
-mod door;
+mod remote_control;
 mod driver;
-mod earlier;
+mod data_dir_compatibility;
 mod endpoint;
-mod follow;
-mod listed;
+mod mirror;
+mod listener_properties;
 mod listener;
-mod logins;
-mod network;
-mod newcomer;
+mod sasl_config;
+mod network_capture;
+mod added_controller;
 mod outbox;
 mod properties;
 mod recorder;
 mod replay;
-mod resolved;
-mod rights;
+mod resolve_settings;
+mod admin;
 mod runtime;
-mod secured;
+mod secure_mode;
 mod server;
 mod settings;
-mod shape;
+mod topology;
 mod stream;
 #[cfg(feature = "tls")]
 mod tls;
@@ -44,22 +44,22 @@ mod tls;
 mod tls;
 mod topics;
 mod trace;
-mod written;
+mod write_barrier;
 
-pub use bind::whereabouts;
+pub use bind::resolve_bind_and_advertised;
 #[cfg(feature = "authority")]
-pub use certificates::OwnAuthority;
-pub use door::{Door, Visit};
+pub use certificates::GeneratedCa;
+pub use remote_control::{RemoteControlServer, RemoteControlClient};
 pub use endpoint::{BrokerEndpoint, Listener};
-pub use follow::{Followed, Mirror};
-pub use logins::User;
-pub use network::Network;
+pub use mirror::{MirrorMessage, Mirror};
+pub use sasl_config::User;
+pub use network_capture::NetworkCapture;
 pub use properties::Properties;
-pub use recorder::NotKept;
+pub use recorder::NoRecording;
 pub use replay::{Extent, Replayed, replay, replay_run, replay_trace, replay_world};
 pub use runtime::block_on;
-pub use secured::{Client, ClientCertificates, SecurityProtocol};
+pub use secure_mode::{ClientSettings, ClientCertificates, SecurityProtocol};
 pub use server::{NodeError, Server};
 pub use settings::{ListenerSpec, ServerSettings, StartError, TopicSpec};
-pub use shape::Shape;
+pub use topology::TopologyOverrides;
 pub use trace::TraceStream;

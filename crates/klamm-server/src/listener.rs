@@ -13,8 +13,8 @@ use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, watch};
 
-use crate::addresses::Addresses;
-use crate::connection::{self, Guest, Limits};
+use crate::advertised_addresses::AdvertisedAddresses;
+use crate::connection::{self, AcceptedConnection, Limits};
 use crate::driver::{Driver, State};
 use crate::stream::Stream;
 use crate::tls::Keyring;
@@ -22,7 +22,7 @@ use crate::tls::Keyring;
 /// The listen backlog.
 const BACKLOG: i32 = 1024;
 /// The incarnation of a node that has been started once.
-const FIRST_LIFE: u32 = 1;
+const FIRST_INCARNATION: u32 = 1;
 
 /// A port that stays reserved whether or not it is being listened on.
 #[derive(Debug)]
@@ -49,9 +49,9 @@ impl Port {
     }
 
     /// Starts listening. From now on the kernel completes incoming connections.
-    pub(crate) fn open(mut self, manner: Manner) -> io::Result<Listening> {
+    pub(crate) fn open(mut self, config: ListenerConfig) -> io::Result<Listening> {
         let socket = self.listen()?;
-        Ok(Listening { port: self, socket, manner })
+        Ok(Listening { port: self, socket, config })
     }
 
     fn listen(&mut self) -> io::Result<Socket> {
@@ -75,11 +75,11 @@ impl Port {
 
 /// The settings that a listener applies to its connections.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Manner {
+pub(crate) struct ListenerConfig {
     /// The addresses to advertise. `None` keeps the cluster's own.
-    pub(crate) told: Option<Arc<Addresses>>,
+    pub(crate) advertised: Option<Arc<AdvertisedAddresses>>,
     /// The listener's name, if it requires SASL.
-    pub(crate) login: Option<StrBytes>,
+    pub(crate) sasl_listener: Option<StrBytes>,
     /// The listener's name.
     pub(crate) listener: StrBytes,
     pub(crate) has_tls: bool,
@@ -92,7 +92,7 @@ pub(crate) struct Manner {
 pub(crate) struct Listening {
     port: Port,
     socket: Socket,
-    manner: Manner,
+    config: ListenerConfig,
 }
 
 fn socket(address: SocketAddr) -> io::Result<Socket> {
@@ -110,7 +110,7 @@ fn socket(address: SocketAddr) -> io::Result<Socket> {
 pub(crate) async fn run(
     driver: Arc<Driver>,
     broker: NodeId,
-    Listening { mut port, mut socket, manner }: Listening,
+    Listening { mut port, mut socket, config }: Listening,
     mut listening: watch::Receiver<bool>,
     is_listening: watch::Sender<bool>,
     limits: Limits,
@@ -121,7 +121,7 @@ pub(crate) async fn run(
         match TcpListener::from_std(socket.into()) {
             Ok(listener) => {
                 is_listening.send_replace(true);
-                accept(&driver, broker, listener, &manner, &mut listening, limits, &alive).await;
+                accept(&driver, broker, listener, &config, &mut listening, limits, &alive).await;
             }
             Err(error) => tracing::error!(%address, %error, "cannot listen"),
         }
@@ -138,12 +138,12 @@ pub(crate) async fn run(
                 return;
             }
         };
-        manner.keyring.start_again(broker);
+        config.keyring.reload_on_restart(broker);
     }
 }
 
 /// Returns a broker's incarnation if it has started but the controller has not unfenced it yet.
-pub(crate) fn waiting(state: &State, broker: NodeId) -> Option<u32> {
+pub(crate) fn awaiting_unfence(state: &State, broker: NodeId) -> Option<u32> {
     let nodes = state.world.nodes();
     let found = nodes.iter().find(|node| node.node == broker && node.state == NodeState::Waiting);
     found.map(|node| node.incarnation)
@@ -153,20 +153,20 @@ pub(crate) fn waiting(state: &State, broker: NodeId) -> Option<u32> {
 ///
 /// Kafka opens its port only then, but here it is open from the start. Early clients wait, because
 /// no other broker could serve them sooner.
-async fn until_begun(driver: &Driver, broker: NodeId) {
-    driver.wait_for("listener", |state| (waiting(state, broker) != Some(FIRST_LIFE)).then_some(())).await;
+async fn wait_until_first_unfenced(driver: &Driver, broker: NodeId) {
+    driver.wait_for("listener", |state| (awaiting_unfence(state, broker) != Some(FIRST_INCARNATION)).then_some(())).await;
 }
 
 /// Sets up an accepted socket, including the TLS handshake if the listener uses TLS. Runs in the
 /// connection's own task.
-async fn welcome(
+async fn handshake(
     driver: &Arc<Driver>,
     broker: NodeId,
     socket: TcpStream,
     peer: SocketAddr,
-    manner: &Manner,
+    config: &ListenerConfig,
     limits: Limits,
-) -> Option<Guest> {
+) -> Option<AcceptedConnection> {
     if let Err(error) = socket.set_nodelay(true) {
         tracing::debug!(%error, "cannot set TCP_NODELAY");
     }
@@ -175,15 +175,15 @@ async fn welcome(
         tracing::debug!(%error, "cannot set SO_KEEPALIVE");
     }
     let source = ClientAddress { host: StrBytes::from(peer.ip().to_string()), port: Some(peer.port()) };
-    if !manner.has_tls {
-        return Some(Guest { stream: Stream::Plain(socket), source, certificate: None });
+    if !config.has_tls {
+        return Some(AcceptedConnection { stream: Stream::Plain(socket), source, certificate: None });
     }
-    match manner.keyring.welcome(driver, (broker, &manner.listener), socket, limits).await {
+    match config.keyring.handshake(driver, (broker, &config.listener), socket, limits).await {
         Ok((stream, certificate)) => {
-            Some(Guest { stream: Stream::Tls(Box::new(stream)), source, certificate })
+            Some(AcceptedConnection { stream: Stream::Tls(Box::new(stream)), source, certificate })
         }
-        Err(why) => {
-            tracing::warn!(client = %peer, broker = broker.0, why, "TLS handshake failed");
+        Err(reason) => {
+            tracing::warn!(client = %peer, broker = broker.0, reason, "TLS handshake failed");
             None
         }
     }
@@ -194,7 +194,7 @@ async fn accept(
     driver: &Arc<Driver>,
     broker: NodeId,
     listener: TcpListener,
-    manner: &Manner,
+    config: &ListenerConfig,
     listening: &mut watch::Receiver<bool>,
     limits: Limits,
     alive: &mpsc::Sender<()>,
@@ -207,22 +207,22 @@ async fn accept(
         };
         match accepted {
             Ok((stream, peer)) => {
-                let (driver, manner, alive) = (driver.clone(), manner.clone(), alive.clone());
+                let (driver, config, alive) = (driver.clone(), config.clone(), alive.clone());
                 let mut listening = listening.clone();
                 // The task is spawned on the server's own runtime, where this loop runs.
                 tokio::spawn(async move {
                     tokio::select! {
                         biased;
-                        () = until_begun(&driver, broker) => {}
+                        () = wait_until_first_unfenced(&driver, broker) => {}
                         _ = listening.wait_for(|up| !*up) => {}
                     }
-                    let guest = tokio::select! {
+                    let established = tokio::select! {
                         biased;
-                        _ = listening.wait_for(|up| !*up), if manner.has_tls => None,
-                        guest = welcome(&driver, broker, stream, peer, &manner, limits) => guest,
+                        _ = listening.wait_for(|up| !*up), if config.has_tls => None,
+                        established = handshake(&driver, broker, stream, peer, &config, limits) => established,
                     };
-                    if let Some(guest) = guest {
-                        connection::serve(driver, guest, broker, limits, manner).await;
+                    if let Some(established) = established {
+                        connection::serve(driver, established, broker, limits, config).await;
                     }
                     drop(alive);
                 });

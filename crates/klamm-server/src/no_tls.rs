@@ -25,7 +25,7 @@ pub(crate) struct TlsStream(Infallible);
 
 /// An uninhabited keystore reload error.
 #[derive(Debug)]
-pub(crate) struct Refused(Infallible);
+pub(crate) struct ReloadError(Infallible);
 
 impl Keyring {
     pub(crate) fn read(
@@ -41,7 +41,7 @@ impl Keyring {
         }
     }
 
-    pub(crate) async fn welcome(
+    pub(crate) async fn handshake(
         &self,
         _driver: &Arc<Driver>,
         _place: (NodeId, &str),
@@ -51,24 +51,24 @@ impl Keyring {
         Err("klamm was built without TLS".to_owned())
     }
 
-    pub(crate) fn start_again(&self, _broker: NodeId) {}
+    pub(crate) fn reload_on_restart(&self, _broker: NodeId) {}
 
-    pub(crate) fn may_be_renewed(&self, _request: &ClientRequest) -> bool {
+    pub(crate) fn may_reload(&self, _request: &ClientRequest) -> bool {
         false
     }
 
-    pub(crate) fn check(
+    pub(crate) fn validate_configs(
         &self,
         _driver: &Driver,
         _broker: NodeId,
         _request: &mut ClientRequest,
-    ) -> Vec<Refused> {
+    ) -> Vec<ReloadError> {
         Vec::new()
     }
 }
 
-impl Refused {
-    pub(crate) fn put_into(&self, _correlation_id: i32, _response: &mut Response) -> bool {
+impl ReloadError {
+    pub(crate) fn apply_to(&self, _correlation_id: i32, _response: &mut Response) -> bool {
         match self.0 {}
     }
 }
@@ -97,7 +97,7 @@ impl TlsStream {
         match self.0 {}
     }
 
-    pub(crate) fn holds_back(&self) -> bool {
+    pub(crate) fn has_buffered_output(&self) -> bool {
         match self.0 {}
     }
 

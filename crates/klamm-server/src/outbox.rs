@@ -12,18 +12,18 @@ use parking_lot::Mutex;
 
 /// The outcome of one request. Replies are queued in request order.
 #[derive(Debug)]
-pub(crate) enum Answer {
+pub(crate) enum Reply {
     /// A response to encode and send.
     Response { correlation_id: i32, api_key: ApiKey, api_version: i16, response: Response },
     /// A response whose frame is corrupted or truncated after encoding.
     Damaged { correlation_id: i32, api_key: ApiKey, api_version: i16, response: Response, damage: Damage },
     /// The request completed without a response.
-    Nothing,
+    NoResponse,
 }
 
 /// The reason that a connection closes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum End {
+pub(crate) enum CloseReason {
     /// An intentional or routine close.
     Closed(&'static str),
     /// A close caused by the client's behavior, which is logged as a warning.
@@ -39,15 +39,15 @@ pub(crate) struct Outbox {
 
 #[derive(Debug, Default)]
 struct Contents {
-    answers: Vec<Answer>,
+    replies: Vec<Reply>,
     /// Replies that wait for a write, and those queued after them, each with the number of the
     /// write that it waits for.
-    held: VecDeque<(u64, Answer)>,
-    closed: Option<End>,
+    held: VecDeque<(u64, Reply)>,
+    closed: Option<CloseReason>,
     /// Whether the task has been woken and has not polled since.
     woken: bool,
     /// The waker of the waiting task.
-    waiting: Option<Waker>,
+    waker: Option<Waker>,
 }
 
 impl Outbox {
@@ -56,40 +56,40 @@ impl Outbox {
     }
 
     /// Queues a reply after all earlier ones.
-    pub(crate) fn push(&self, answer: Answer) {
+    pub(crate) fn push(&self, reply: Reply) {
         let mut contents = self.contents.lock();
         if contents.held.is_empty() {
-            contents.answers.push(answer);
+            contents.replies.push(reply);
         } else {
-            contents.held.push_back((0, answer));
+            contents.held.push_back((0, reply));
         }
     }
 
     /// Queues a reply that is held until write number `until` has completed.
-    pub(crate) fn hold(&self, answer: Answer, until: u64) {
-        self.contents.lock().held.push_back((until, answer));
+    pub(crate) fn hold(&self, reply: Reply, until: u64) {
+        self.contents.lock().held.push_back((until, reply));
     }
 
     /// Releases the replies that waited for writes up to `done`. Returns `true` if there were any.
     pub(crate) fn release(&self, done: u64) -> bool {
         let mut contents = self.contents.lock();
         let before = contents.held.len();
-        while let Some((_, answer)) = contents.held.pop_front_if(|(until, _)| *until <= done) {
-            contents.answers.push(answer);
+        while let Some((_, reply)) = contents.held.pop_front_if(|(until, _)| *until <= done) {
+            contents.replies.push(reply);
         }
         contents.held.len() < before
     }
 
     /// Closes the connection after the held replies have been sent.
-    pub(crate) fn close(&self, why: End) {
-        self.contents.lock().closed = Some(why);
+    pub(crate) fn close(&self, reason: CloseReason) {
+        self.contents.lock().closed = Some(reason);
     }
 
     /// Closes the connection, discarding the held replies.
-    pub(crate) fn cut(&self, why: End) {
+    pub(crate) fn abort(&self, reason: CloseReason) {
         let mut contents = self.contents.lock();
         contents.held.clear();
-        contents.closed = Some(why);
+        contents.closed = Some(reason);
     }
 
     /// Wakes the task. Do not call this under the world's lock, because waking may make a system
@@ -97,10 +97,10 @@ impl Outbox {
     pub(crate) fn wake(&self) {
         let mut contents = self.contents.lock();
         contents.woken = true;
-        let waiting = contents.waiting.take();
+        let waker = contents.waker.take();
         drop(contents);
-        if let Some(waiting) = waiting {
-            waiting.wake();
+        if let Some(waker) = waker {
+            waker.wake();
         }
     }
 
@@ -115,17 +115,17 @@ impl Outbox {
         if std::mem::take(&mut contents.woken) {
             return Poll::Ready(());
         }
-        if !contents.waiting.as_ref().is_some_and(|waiting| waiting.will_wake(context.waker())) {
-            contents.waiting = Some(context.waker().clone());
+        if !contents.waker.as_ref().is_some_and(|waker| waker.will_wake(context.waker())) {
+            contents.waker = Some(context.waker().clone());
         }
         Poll::Pending
     }
 
     /// Swaps the ready replies into `into`, which must be empty. Returns the close reason if the
     /// connection should now close.
-    pub(crate) fn take(&self, into: &mut Vec<Answer>) -> Option<End> {
+    pub(crate) fn take(&self, into: &mut Vec<Reply>) -> Option<CloseReason> {
         let mut contents = self.contents.lock();
-        std::mem::swap(&mut contents.answers, into);
+        std::mem::swap(&mut contents.replies, into);
         contents.closed.filter(|_| contents.held.is_empty())
     }
 }

@@ -11,17 +11,17 @@ use klamm_node::config::{
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::settings::{ServerSettings, StartError};
-use crate::shape::{self, Shape};
+use crate::topology::{self, TopologyOverrides};
 
 /// Maximum size of a properties file, in bytes.
-const LARGEST_FILE: u64 = 1 << 20;
+const MAX_FILE_BYTES: u64 = 1 << 20;
 
 /// Validated server properties, keyed by Kafka's names.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Properties {
     values: SortedMap<String, String>,
     /// Keys from a file that do not exist in Kafka 4.
-    foreign: SortedSet<String>,
+    unknown: SortedSet<String>,
     /// Whether a file sets `log.dir` or `log.dirs`.
     has_paths: bool,
 }
@@ -34,25 +34,25 @@ impl Properties {
     /// Returns an error if the file cannot be read, or contains a misspelled key or a value that
     /// Kafka rejects. The error includes the line number.
     pub fn read(path: &Path) -> Result<Self, StartError> {
-        let wrong = |why: String| StartError::Settings(format!("{}: {why}", path.display()));
+        let file_error = |reason: String| StartError::Settings(format!("{}: {reason}", path.display()));
         let mut bytes = Vec::new();
         File::open(path)
-            .and_then(|file| file.take(LARGEST_FILE + 1).read_to_end(&mut bytes))
-            .map_err(|error| wrong(format!("cannot read the properties file: {}", plain(&error))))?;
-        if bytes.len() as u64 > LARGEST_FILE {
-            return Err(wrong("not a properties file: larger than 1 MiB".to_owned()));
+            .and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes))
+            .map_err(|error| file_error(format!("cannot read the properties file: {}", without_errno(&error))))?;
+        if bytes.len() as u64 > MAX_FILE_BYTES {
+            return Err(file_error("not a properties file: larger than 1 MiB".to_owned()));
         }
         let mut properties = Self::default();
-        for entry in read_properties(&bytes).map_err(|error| wrong(error.to_string()))? {
+        for entry in read_properties(&bytes).map_err(|error| file_error(error.to_string()))? {
             if broker_key(&entry.name).is_none() && is_foreign(&entry.name) {
-                properties.foreign.insert(entry.name);
+                properties.unknown.insert(entry.name);
                 continue;
             }
             properties.has_paths |= matches!(&*entry.name, "log.dir" | "log.dirs");
             let line = entry.line;
             properties
                 .set(entry.name, entry.value.trim().to_owned())
-                .map_err(|error| wrong(format!("line {line}: {error}")))?;
+                .map_err(|error| file_error(format!("line {line}: {error}")))?;
         }
         Ok(properties)
     }
@@ -89,12 +89,12 @@ impl ServerSettings {
     ///
     /// Returns an error if there is no listener that clients can use, or a value is a reference
     /// (`${file:…}`) that needs `config.providers`.
-    pub fn take_properties(
+    pub fn apply_properties(
         &mut self,
         properties: Properties,
-        given: &Shape,
+        given: &TopologyOverrides,
     ) -> Result<Option<String>, StartError> {
-        let Properties { mut values, foreign, has_paths } = properties;
+        let Properties { mut values, unknown, has_paths } = properties;
         let mut notes = Vec::new();
         let has_no_effect =
             |(name, value): &(&String, &String)| is_unused(name) || is_unsupported_class(name, value);
@@ -102,9 +102,9 @@ impl ServerSettings {
         if !unused.is_empty() {
             notes.push(format!("ignored by klamm: {}", unused.join(", ")));
         }
-        if !foreign.is_empty() {
-            let foreign: Vec<&str> = foreign.iter().map(String::as_str).collect();
-            notes.push(format!("unknown to Kafka 4: {}", foreign.join(", ")));
+        if !unknown.is_empty() {
+            let unknown: Vec<&str> = unknown.iter().map(String::as_str).collect();
+            notes.push(format!("unknown to Kafka 4: {}", unknown.join(", ")));
         }
         // Hide unused passwords, because a recording contains the settings.
         for (_, value) in values.iter_mut().filter(|(name, _)| is_secret(name) && is_unused(name)) {
@@ -120,7 +120,7 @@ impl ServerSettings {
                  value"
             )));
         }
-        shape::settle(self, &values, given, &mut notes)?;
+        topology::apply(self, &values, given, &mut notes)?;
         values.retain(|_, value| !is_reference(value));
         if has_paths && self.data_dir.is_none() {
             notes.push("log.dirs: ignored, because logs are kept in memory".to_owned());
@@ -145,7 +145,7 @@ pub(crate) fn is_reference(value: &str) -> bool {
 }
 
 /// Formats an I/O error without its OS error number.
-fn plain(error: &io::Error) -> String {
+fn without_errno(error: &io::Error) -> String {
     let text = error.to_string();
     text.split(" (os error").next().unwrap_or_default().to_owned()
 }

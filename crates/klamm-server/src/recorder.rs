@@ -1,11 +1,11 @@
 //! Records a live run. Entries are built under the world's lock, which determines their order.
 
 mod file;
-mod kept;
+mod memory;
 
 pub(crate) use file::FileRecorder;
-pub(crate) use kept::Kept;
-pub use kept::NotKept;
+pub(crate) use memory::MemoryRecorder;
+pub use memory::NoRecording;
 
 use std::io::{self, Write};
 use std::time::Duration;
@@ -15,7 +15,7 @@ use klamm_world::recording::RecordingWriter;
 use klamm_world::{Input, World, WorldSettings};
 
 /// Minimum cluster time between two digests.
-const BETWEEN_DIGESTS: Duration = Duration::from_millis(10);
+const DIGEST_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A recorder of every input.
 #[derive(Debug)]
@@ -30,7 +30,7 @@ pub(crate) struct Recorder<W> {
 
 impl<W: Write> Recorder<W> {
     /// Starts a recording. The world must be in its initial state, with trace digests enabled.
-    pub(crate) fn begin(out: W, settings: &WorldSettings) -> io::Result<Self> {
+    pub(crate) fn new(out: W, settings: &WorldSettings) -> io::Result<Self> {
         let writer = RecordingWriter::begin_digested(out, settings)?;
         Ok(Self { writer: Some(writer), digested: 0, due: Timestamp::ZERO })
     }
@@ -54,12 +54,12 @@ impl<W: Write> Recorder<W> {
     fn digest(&mut self, world: &World) {
         let (now, trace) = (world.now(), world.trace());
         self.digested = trace.recorded();
-        self.due = now + BETWEEN_DIGESTS;
+        self.due = now + DIGEST_INTERVAL;
         self.write(|writer| writer.digest(now, trace.digest()));
     }
 
     /// Writes a checkpoint, so that replaying the recording so far ends in the current state.
-    pub(crate) fn reached(&mut self, world: &World) {
+    pub(crate) fn checkpoint(&mut self, world: &World) {
         self.write(|writer| writer.input(world.now(), &Input::Tick));
         self.digest(world);
         self.flush();

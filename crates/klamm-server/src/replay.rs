@@ -43,7 +43,7 @@ pub fn replay_run(path: &Path, extent: Extent) -> Result<Replayed, RecordingErro
 ///
 /// See [`replay_run`].
 pub fn replay(path: &Path, extent: Extent) -> Result<String, RecordingError> {
-    Ok(told(replay_run(path, extent)?).status().to_string())
+    Ok(warn_if_diverged(replay_run(path, extent)?).status().to_string())
 }
 
 /// Replays the recording at `path`, and returns the final world.
@@ -52,7 +52,7 @@ pub fn replay(path: &Path, extent: Extent) -> Result<String, RecordingError> {
 ///
 /// See [`replay_run`].
 pub fn replay_world(path: &Path) -> Result<World, RecordingError> {
-    replay_run(path, Extent::All).map(told)
+    replay_run(path, Extent::All).map(warn_if_diverged)
 }
 
 /// Replays the recording at `path`, calling `on_event` with each trace event. Returns whether the
@@ -64,34 +64,34 @@ pub fn replay_world(path: &Path) -> Result<World, RecordingError> {
 pub fn replay_trace(
     path: &Path,
     extent: Extent,
-    mut show: impl FnMut(&TraceEvent),
+    mut on_event: impl FnMut(&TraceEvent),
 ) -> Result<Fidelity, RecordingError> {
     let replayed = run(path, extent, |world| {
         world.listen_to_trace(true);
         for event in world.take_heard() {
-            show(&event);
+            on_event(&event);
         }
     })?;
     Ok(replayed.fidelity)
 }
 
 /// Replays a recording, calling `observe` at the start and after each input.
-fn run(path: &Path, extent: Extent, mut see: impl FnMut(&mut World)) -> Result<Replayed, RecordingError> {
+fn run(path: &Path, extent: Extent, mut observe: impl FnMut(&mut World)) -> Result<Replayed, RecordingError> {
     let reader = RecordingReader::begin(BufReader::new(File::open(path)?))?;
     let mut replay = Replay::begin(match extent {
         Extent::All => reader,
         Extent::WhatIsWhole => reader.what_is_whole(),
     });
-    see(replay.world_mut());
+    observe(replay.world_mut());
     while replay.step()? {
-        see(replay.world_mut());
+        observe(replay.world_mut());
     }
     let (world, fidelity) = replay.end();
     Ok(Replayed { world, fidelity })
 }
 
 /// Returns the world, and logs a warning if the replay diverged.
-fn told(replayed: Replayed) -> World {
+fn warn_if_diverged(replayed: Replayed) -> World {
     if matches!(replayed.fidelity, Fidelity::Departed { .. }) {
         tracing::warn!("{}", replayed.fidelity);
     }

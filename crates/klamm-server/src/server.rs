@@ -18,26 +18,26 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
-use crate::addresses::Addresses;
+use crate::advertised_addresses::AdvertisedAddresses;
 #[cfg(feature = "oauth")]
-use crate::authority;
-use crate::bind::{bind, bind_controllers, bind_further, whereabouts};
+use crate::jwks;
+use crate::bind::{bind, bind_controllers, bind_extra_listeners, resolve_bind_and_advertised};
 use crate::clock::Clock;
 use crate::connection::Limits;
 use crate::data_dir::DataDir;
 use crate::driver::{Driver, State};
-use crate::earlier;
-use crate::endpoint::{self, BrokerEndpoint, Listener, joined};
-use crate::follow::Teller;
-use crate::listener::{self, Listening, Manner, Port};
-use crate::logins::{self, User};
-use crate::network::Network;
-use crate::newcomer::Room;
-use crate::recorder::{FileRecorder, Kept, NotKept};
-use crate::resolved::{broker_specs, controllers, hide_keys, limits, profile, properties};
-use crate::rights;
+use crate::data_dir_compatibility;
+use crate::endpoint::{self, BrokerEndpoint, Listener, to_bootstrap_servers};
+use crate::mirror::InputPublisher;
+use crate::listener::{self, Listening, ListenerConfig, Port};
+use crate::sasl_config::{self, User};
+use crate::network_capture::NetworkCapture;
+use crate::added_controller::ControllerListenerFactory;
+use crate::recorder::{FileRecorder, MemoryRecorder, NoRecording};
+use crate::resolve_settings::{broker_specs, controllers, hide_tls_secrets, limits, profile, properties};
+use crate::admin;
 use crate::runtime::{self, block_on, enter};
-use crate::secured::ClientCertificates;
+use crate::secure_mode::ClientCertificates;
 use crate::settings::{ServerSettings, StartError, TopicSpec};
 use crate::tls::Keyring;
 use crate::topics;
@@ -71,9 +71,9 @@ pub enum NodeError {
 pub struct Server {
     core: Core,
     /// Closes when the server's last task has finished.
-    all_ended: Mutex<mpsc::Receiver<()>>,
+    tasks_done: Mutex<mpsc::Receiver<()>>,
     /// A trace subscription from startup, kept until `trace` is first called.
-    heard: Mutex<Option<TraceStream>>,
+    startup_trace: Mutex<Option<TraceStream>>,
 }
 
 /// State shared by a server's tasks and handles.
@@ -93,7 +93,7 @@ struct Core {
     /// For each listener, its node and whether it is accepting connections.
     is_listening: Mutex<Vec<(NodeId, watch::Receiver<bool>)>>,
     /// Opens the listeners of controllers that are added later.
-    room: Room,
+    controller_listeners: ControllerListenerFactory,
     /// Stops the background tasks.
     stop: watch::Sender<bool>,
     on_disk: bool,
@@ -129,16 +129,16 @@ impl Server {
 
     async fn start_inner(mut settings: ServerSettings) -> Result<Self, StartError> {
         let mut config = properties(&settings)?;
-        logins::prepare(&mut settings, &mut config)?;
+        sasl_config::prepare(&mut settings, &mut config)?;
         #[cfg(feature = "oauth")]
-        let authorities = logins::authorities(&settings, &config)?;
+        let jwks_sources = sasl_config::jwks_sources(&settings, &config)?;
         let (kafka_version, eras) = profile(&settings)?;
         let limits = limits(&config, kafka_version);
         let controllers = controllers(&settings)?;
         let (endpoints, bound): (Vec<_>, Vec<_>) = bind(&settings)?.into_iter().unzip();
-        let further = bind_further(&settings)?;
+        let extra = bind_extra_listeners(&settings)?;
         let quorum = bind_controllers(&settings, &controllers)?;
-        let (ip, host) = whereabouts(&settings.host, settings.advertise.as_deref())?;
+        let (ip, host) = resolve_bind_and_advertised(&settings.host, settings.advertise.as_deref())?;
         let address = |at: &BrokerEndpoint| Address { host: at.host.clone().into(), port: at.port };
         let seed = settings.seed.unwrap_or_else(random_seed);
         let mut data_dir = settings.data_dir.as_deref().map(|path| DataDir::open(path, seed)).transpose()?;
@@ -152,12 +152,12 @@ impl Server {
             return Err(StartError::Record { path: path.clone(), source });
         }
         let metadata_end = match &mut data_dir {
-            Some(dir) => earlier::take_up(dir, &settings, (kafka_version, eras), &controllers, &mut config)?,
+            Some(dir) => data_dir_compatibility::open_existing(dir, &settings, (kafka_version, eras), &controllers, &mut config)?,
             None => 0,
         };
-        let mechanism = logins::mechanism(&config, &settings.listener_name);
-        let names = || further.iter().map(|(listener, _)| &*listener.name).chain([&*settings.listener_name]);
-        let with_tls: Vec<_> = names().filter(|name| logins::has_tls(&config, name)).collect();
+        let mechanism = sasl_config::mechanism(&config, &settings.listener_name);
+        let names = || extra.iter().map(|(listener, _)| &*listener.name).chain([&*settings.listener_name]);
+        let with_tls: Vec<_> = names().filter(|name| sasl_config::has_tls(&config, name)).collect();
         let brokers: Vec<_> = endpoints.iter().map(|endpoint| NodeId(endpoint.id)).collect();
         #[cfg_attr(
             not(feature = "authority"),
@@ -165,36 +165,36 @@ impl Server {
         )]
         let mut keyring = Keyring::read(&config, &with_tls, &brokers)?;
         #[cfg(feature = "authority")]
-        if let Some(authority) = &settings.authority {
-            keyring.age(authority, &brokers);
+        if let Some(ca) = &settings.generated_ca {
+            keyring.follow_cluster_clock(ca, &brokers);
         }
         #[cfg(feature = "authority")]
-        let certificates = settings.authority.as_ref().map(|authority| authority.client.clone());
+        let certificates = settings.generated_ca.as_ref().map(|ca| ca.client.clone());
         #[cfg(not(feature = "authority"))]
         let certificates = None;
         let keyring = Arc::new(keyring);
-        let manner = |listener: &str| Manner {
-            told: None,
-            login: logins::are_needed(&config, listener).then(|| listener.to_owned().into()),
+        let listener_config = |listener: &str| ListenerConfig {
+            advertised: None,
+            sasl_listener: sasl_config::listener_requires_sasl(&config, listener).then(|| listener.to_owned().into()),
             listener: listener.to_owned().into(),
             has_tls: with_tls.contains(&listener),
             keyring: keyring.clone(),
         };
-        let protocol = logins::client_protocol(&config, &settings.listener_name);
+        let protocol = sasl_config::client_protocol(&config, &settings.listener_name);
         let protocols: Vec<_> =
-            further.iter().map(|(at, _)| logins::client_protocol(&config, &at.name)).collect();
-        let first = manner(&settings.listener_name);
-        let manners: Vec<_> = further.iter().map(|(listener, _)| manner(&listener.name)).collect();
-        hide_keys(&mut config);
-        logins::map_all(&mut config, names());
-        let shown = further.iter().map(|(listener, _)| listener).collect::<Vec<_>>();
-        let shown = endpoint::shown(&settings.listener_name, &endpoints, &shown);
+            extra.iter().map(|(at, _)| sasl_config::client_protocol(&config, &at.name)).collect();
+        let first = listener_config(&settings.listener_name);
+        let extra_configs: Vec<_> = extra.iter().map(|(listener, _)| listener_config(&listener.name)).collect();
+        hide_tls_secrets(&mut config);
+        sasl_config::complete_protocol_map(&mut config, names());
+        let listeners_config = extra.iter().map(|(listener, _)| listener).collect::<Vec<_>>();
+        let listeners_config = endpoint::listeners_config(&settings.listener_name, &endpoints, &listeners_config);
         let world_settings = WorldSettings {
             seed,
             cluster_id: data_dir.as_ref().map(|dir| dir.cluster_id.clone()),
             brokers: broker_specs(&settings, &endpoints),
             controllers: controllers.clone(),
-            listeners: shown,
+            listeners: listeners_config,
             own_certificates: certificates.is_some(),
             controller_addresses: quorum.iter().map(|(at, _)| (NodeId(at.id), address(at))).collect(),
             config,
@@ -211,42 +211,42 @@ impl Server {
                 .map_err(|source| StartError::Record { path: path.clone(), source })
         });
         let recorder = recorder.transpose()?;
-        let kept = match &data_dir {
-            _ if !settings.keep_recording => Err(NotKept::Off),
-            Some(dir) if !dir.is_new() => Err(NotKept::OldData),
-            _ => Kept::begin(&world_settings),
+        let memory_recorder = match &data_dir {
+            _ if !settings.keep_recording => Err(NoRecording::Off),
+            Some(dir) if !dir.is_new() => Err(NoRecording::OldData),
+            _ => MemoryRecorder::new(&world_settings),
         };
-        let teller = settings.follow.map(|follow| Teller::begin(follow, &world_settings)).transpose();
-        let teller =
-            teller.map_err(|error| StartError::Settings(format!("the mirror disconnected: {error}")))?;
+        let publisher = settings.mirror.map(|desired| InputPublisher::new(desired, &world_settings)).transpose();
+        let publisher =
+            publisher.map_err(|error| StartError::Settings(format!("the mirror disconnected: {error}")))?;
         let (disks, lock) = data_dir.map(|dir| (dir.disks, dir.lock)).unzip();
         let mut world = World::new(world_settings, disks.unwrap_or_default());
         world.take_up(metadata_end);
-        if recorder.is_some() || kept.is_ok() {
+        if recorder.is_some() || memory_recorder.is_ok() {
             world.digest_trace(|_| true);
         }
         let driver = Arc::new(Driver::new(world));
         driver.with("settings", |state| {
             state.recorder = recorder;
-            state.kept = kept;
-            state.teller = teller;
+            state.memory_recorder = memory_recorder;
+            state.publisher = publisher;
             if settings.paused {
-                state.clock = Clock::stopped();
+                state.clock = Clock::paused();
             }
         });
         #[cfg(feature = "oauth")]
         {
-            driver.with("authorities", |state| state.authorities = Arc::new(authorities));
-            authority::read_files(&driver).map_err(StartError::Settings)?;
+            driver.with("authorities", |state| state.jwks_sources = Arc::new(jwks_sources));
+            jwks::read_files(&driver).map_err(StartError::Settings)?;
         }
-        let heard = settings.listen.then(|| TraceStream::new(driver.with("listen", State::listen)));
+        let startup_trace = settings.trace_from_start.then(|| TraceStream::new(driver.with("listen", State::subscribe_trace)));
 
-        let others = further.iter().flat_map(|(_, ports)| ports).chain(quorum.iter().map(|(_, port)| port));
+        let others = extra.iter().flat_map(|(_, ports)| ports).chain(quorum.iter().map(|(_, port)| port));
         let ports = bound.iter().chain(others).filter_map(Port::reservation).collect();
         let mut sockets = Vec::new();
-        let mut open = |node: &BrokerEndpoint, port: Port, manner: &Manner, limits: Limits| {
+        let mut open = |node: &BrokerEndpoint, port: Port, listener_config: &ListenerConfig, limits: Limits| {
             let address = port.address;
-            let socket = port.open(manner.clone()).map_err(|source| StartError::Bind { address, source })?;
+            let socket = port.open(listener_config.clone()).map_err(|source| StartError::Bind { address, source })?;
             sockets.push((NodeId(node.id), socket, limits));
             Ok(())
         };
@@ -254,52 +254,52 @@ impl Server {
             open(endpoint, bound, &first, limits)?;
         }
         for (endpoint, bound) in quorum {
-            open(&endpoint, bound, &Manner::default(), Limits { is_controller: true, ..limits })?;
+            open(&endpoint, bound, &ListenerConfig::default(), Limits { is_controller: true, ..limits })?;
         }
         let mut listeners = Vec::new();
-        for (((mut listener, ports), manner), protocol) in further.into_iter().zip(manners).zip(protocols) {
-            let told = Some(Arc::new(Addresses::of(&listener.brokers)));
-            let manner = Manner { told, ..manner };
-            listener.needs_login = manner.login.is_some();
+        for (((mut listener, ports), listener_config), protocol) in extra.into_iter().zip(extra_configs).zip(protocols) {
+            let advertised = Some(Arc::new(AdvertisedAddresses::new(&listener.brokers)));
+            let listener_config = ListenerConfig { advertised, ..listener_config };
+            listener.requires_sasl = listener_config.sasl_listener.is_some();
             protocol.clone_into(&mut listener.protocol);
             for (endpoint, bound) in listener.brokers.iter().zip(ports) {
-                open(endpoint, bound, &manner, limits)?;
+                open(endpoint, bound, &listener_config, limits)?;
             }
             listeners.push(listener);
         }
-        if let Some(listener) = listeners.iter().find(|listener: &&Listener| listener.needs_login) {
-            driver.with("logins", |state| state.teller.iter().for_each(|teller| teller.logins(listener)));
+        if let Some(listener) = listeners.iter().find(|listener: &&Listener| listener.requires_sasl) {
+            driver.with("logins", |state| state.publisher.iter().for_each(|publisher| publisher.send_sasl_addresses(listener)));
         }
-        let (alive, all_ended) = mpsc::channel(1);
+        let (alive, tasks_done) = mpsc::channel(1);
         let limits = Limits { is_controller: true, ..limits };
         let core = Core {
             driver: driver.clone(),
             endpoints,
             listeners,
             protocol,
-            users: first.login.is_some().then(|| settings.users.clone()),
+            users: first.sasl_listener.is_some().then(|| settings.users.clone()),
             mechanism,
             certificates,
             is_listening: Mutex::default(),
-            room: Room { ip, host: host.into(), limits, alive: alive.downgrade() },
+            controller_listeners: ControllerListenerFactory { ip, host: host.into(), limits, alive: alive.downgrade() },
             stop: watch::Sender::new(false),
             on_disk: settings.data_dir.is_some(),
             _data_dir: lock,
             ports: Mutex::new(ports),
         };
         // From here on, an error drops `server`, which releases everything started so far.
-        let mut server = Self { core, all_ended: Mutex::new(all_ended), heard: Mutex::new(heard) };
+        let mut server = Self { core, tasks_done: Mutex::new(tasks_done), startup_trace: Mutex::new(startup_trace) };
         let brokers: Vec<_> = server.core.endpoints.iter().map(|endpoint| NodeId(endpoint.id)).collect();
         boot(&driver, controllers.iter().chain(&brokers))?;
         if settings.paused {
-            driver.pass_alone(settings.start_timeout, World::is_ready);
+            driver.advance_during_startup(settings.start_timeout, World::is_ready);
         }
         if server.core.on_disk {
             spawn(&alive, driver.flush_disks());
         }
-        spawn(&alive, unless_stopped(driver.clone().keep_time(), server.core.stop.subscribe()));
+        spawn(&alive, unless_stopped(driver.clone().run_timers(), server.core.stop.subscribe()));
         #[cfg(feature = "oauth")]
-        authority::ask(&driver, |task| {
+        jwks::start_refreshers(&driver, |task| {
             spawn(&alive, unless_stopped(task.run(), server.core.stop.subscribe()))
         })
         .await;
@@ -309,13 +309,13 @@ impl Server {
         let driver = &server.core.driver;
         let ready = async {
             driver.wait_for("ready", |state| state.world.is_ready().then_some(())).await;
-            logins::keep(driver, &settings.users).await?;
+            sasl_config::create_scram_credentials(driver, &settings.users).await?;
             topics::create(driver, &settings.topics).await
         };
         match timeout(settings.start_timeout, ready).await {
             Ok(created) => created?,
             Err(_) => {
-                let state = driver.look("start", |state| state.world.status().to_string());
+                let state = driver.inspect("start", |state| state.world.status().to_string());
                 return Err(StartError::NotReady { after: settings.start_timeout, state });
             }
         }
@@ -329,7 +329,7 @@ impl Server {
 
     /// Returns the brokers' endpoints as a `bootstrap.servers` value.
     pub fn bootstrap_servers(&self) -> String {
-        joined(&self.core.endpoints)
+        to_bootstrap_servers(&self.core.endpoints)
     }
 
     /// Returns the `security.protocol` of the brokers' first listener, such as `SASL_PLAINTEXT`.
@@ -347,7 +347,7 @@ impl Server {
     /// `listener` is `None`. Prefers `PLAIN` if it is enabled.
     pub fn mechanism(&self, listener: Option<&Listener>) -> &'static str {
         listener.map_or(self.core.mechanism, |listener| {
-            self.look(|world| logins::mechanism(&world.settings().config, &listener.name))
+            self.inspect(|world| sasl_config::mechanism(&world.settings().config, &listener.name))
         })
     }
 
@@ -359,7 +359,7 @@ impl Server {
 
     /// Returns the controllers' endpoints as a `bootstrap.controllers` value.
     pub fn bootstrap_controllers(&self) -> String {
-        self.look(|world| world.settings().bootstrap_controllers())
+        self.inspect(|world| world.settings().bootstrap_controllers())
     }
 
     /// Returns the additional listeners ([`ServerSettings::listeners`]).
@@ -368,27 +368,27 @@ impl Server {
     }
 
     /// Calls `f` with the world. The cluster is blocked meanwhile, so `f` should be quick.
-    pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
-        self.core.driver.look("look", |state| f(&state.world))
+    pub fn inspect<T>(&self, f: impl FnOnce(&World) -> T) -> T {
+        self.core.driver.inspect("look", |state| f(&state.world))
     }
 
     /// Subscribes to the trace from now on. If [`ServerSettings::trace_from_start`] is set, the
     /// first subscriber receives all events since startup.
     pub fn trace(&self) -> TraceStream {
-        if let Some(heard) = self.heard.lock().take() {
-            return heard;
+        if let Some(startup_trace) = self.startup_trace.lock().take() {
+            return startup_trace;
         }
-        TraceStream::new(self.core.driver.with("listen", State::listen))
+        TraceStream::new(self.core.driver.with("listen", State::subscribe_trace))
     }
 
     /// Starts capturing network messages.
-    pub fn network(&self) -> Network {
-        Network::watch(self.core.driver.clone())
+    pub fn network(&self) -> NetworkCapture {
+        NetworkCapture::watch(self.core.driver.clone())
     }
 
     /// Returns a partition's state according to the controller and to each replica.
     pub fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {
-        self.look(|world| world.partition(topic, partition))
+        self.inspect(|world| world.partition(topic, partition))
     }
 
     /// Creates a topic, and waits until each of its partitions has a leader.
@@ -417,7 +417,7 @@ impl Server {
     ///
     /// Returns [`StartError::Settings`] if the cluster rejects the change or times out.
     pub async fn alter_user(&self, user: &User) -> Result<(), StartError> {
-        enter(rights::alter_user(&self.core.driver, user)).await
+        enter(admin::alter_user(&self.core.driver, user)).await
     }
 
     /// Deletes a user's SCRAM credentials. Authenticated connections stay valid until their session
@@ -427,7 +427,7 @@ impl Server {
     ///
     /// Like [`Server::alter_user`]. Also fails if the user does not exist.
     pub async fn delete_user(&self, name: &str) -> Result<(), StartError> {
-        enter(rights::delete_user(&self.core.driver, name)).await
+        enter(admin::delete_user(&self.core.driver, name)).await
     }
 
     /// Creates an ACL, and waits until every broker enforces it.
@@ -436,7 +436,7 @@ impl Server {
     ///
     /// Like [`Server::alter_user`]. Also fails if the cluster has no authorizer.
     pub async fn create_acl(&self, acl: &Acl) -> Result<(), StartError> {
-        enter(rights::create_acl(&self.core.driver, acl)).await
+        enter(admin::create_acl(&self.core.driver, acl)).await
     }
 
     /// Deletes an ACL, and waits until no broker enforces it.
@@ -445,7 +445,7 @@ impl Server {
     ///
     /// Like [`Server::create_acl`]. Also fails if the ACL does not exist.
     pub async fn delete_acl(&self, acl: &Acl) -> Result<(), StartError> {
-        enter(rights::delete_acl(&self.core.driver, acl)).await
+        enter(admin::delete_acl(&self.core.driver, acl)).await
     }
 
     /// Waits until `condition` returns `Some`. It is evaluated immediately and after every change.
@@ -468,7 +468,7 @@ impl Server {
     ///
     /// Returns an error if the node does not exist.
     pub async fn stop_node(&self, node: i32) -> Result<(), NodeError> {
-        let id = self.known(node)?;
+        let id = self.check_node(node)?;
         enter(self.core.stop_node(id)).await
     }
 
@@ -478,8 +478,8 @@ impl Server {
     ///
     /// Returns an error if the node does not exist.
     pub async fn crash_node(&self, node: i32) -> Result<(), NodeError> {
-        let id = self.known(node)?;
-        enter(self.core.down(id, Command::Crash(id))).await
+        let id = self.check_node(node)?;
+        enter(self.core.take_down(id, Command::Crash(id))).await
     }
 
     /// Simulates a power loss on a node. Flushed data survives.
@@ -488,8 +488,8 @@ impl Server {
     ///
     /// Returns an error if the node does not exist.
     pub async fn power_loss(&self, node: i32) -> Result<(), NodeError> {
-        let id = self.known(node)?;
-        enter(self.core.down(id, Command::PowerLoss(id))).await
+        let id = self.check_node(node)?;
+        enter(self.core.take_down(id, Command::PowerLoss(id))).await
     }
 
     /// Restarts a stopped node with its previous disk and port. Returns once it accepts
@@ -499,13 +499,13 @@ impl Server {
     ///
     /// Returns an error if the node does not exist or fails to start.
     pub async fn start_node(&self, node: i32) -> Result<(), NodeError> {
-        let id = self.known(node)?;
+        let id = self.check_node(node)?;
         enter(self.core.start_node(id)).await
     }
 
     /// Returns the cluster time since startup.
     pub fn elapsed(&self) -> Duration {
-        self.core.driver.with("elapsed", |state| Duration::from_nanos(state.present().0))
+        self.core.driver.with("elapsed", |state| Duration::from_nanos(state.current_time().0))
     }
 
     /// Pauses the cluster clock. Requests are still served.
@@ -520,17 +520,17 @@ impl Server {
 
     /// Returns whether the cluster clock is paused.
     pub fn is_clock_paused(&self) -> bool {
-        self.core.driver.look("clock", |state| state.clock.is_paused())
+        self.core.driver.inspect("clock", |state| state.clock.is_paused())
     }
 
     /// Returns the speed of the cluster clock relative to real time, ignoring any pause.
     pub fn clock_scale(&self) -> f64 {
-        self.core.driver.look("clock", |state| state.clock.scale())
+        self.core.driver.inspect("clock", |state| state.clock.scale())
     }
 
     /// Returns the reason that the cluster has stopped, if it has.
-    pub fn death(&self) -> Option<String> {
-        self.core.driver.look("death", |state| state.dead().map(str::to_owned))
+    pub fn stop_reason(&self) -> Option<String> {
+        self.core.driver.inspect("death", |state| state.dead().map(str::to_owned))
     }
 
     /// Runs the cluster clock at `scale` times real time, or as fast as this machine can simulate.
@@ -546,8 +546,8 @@ impl Server {
 
     /// Like [`Server::advance_clock`], but stops early if `should_continue` returns `false`.
     /// Simulating a long interval can be slow.
-    pub fn advance_clock_while(&self, by: Duration, go_on: impl FnMut() -> bool) {
-        self.core.driver.advance(by, go_on);
+    pub fn advance_clock_while(&self, by: Duration, should_continue: impl FnMut() -> bool) {
+        self.core.driver.advance(by, should_continue);
     }
 
     /// Advances the cluster clock to `at`, applies `input`, and sends a checkpoint to the mirror. A
@@ -598,10 +598,10 @@ impl Server {
     /// The world can still be inspected. The ports stay reserved until the server is dropped, so
     /// that another cluster in this process can take them over.
     pub fn close(&self) {
-        block_on(self.end());
+        block_on(self.shut_down());
     }
 
-    async fn end(&self) {
+    async fn shut_down(&self) {
         if *self.core.stop.borrow() {
             return;
         }
@@ -611,8 +611,8 @@ impl Server {
         }
         self.core.end_recording().await;
         self.core.tear_down();
-        let all_ended = std::future::poll_fn(|context| self.all_ended.lock().poll_recv(context));
-        if timeout(TEARDOWN_TIMEOUT, all_ended).await.is_err() {
+        let tasks_done = std::future::poll_fn(|context| self.tasks_done.lock().poll_recv(context));
+        if timeout(TEARDOWN_TIMEOUT, tasks_done).await.is_err() {
             tracing::error!("a task of a stopped cluster did not finish in time");
         }
     }
@@ -628,7 +628,7 @@ impl Server {
     /// # Errors
     ///
     /// Returns an error if there is no in-memory recording.
-    pub fn recording(&self) -> Result<Vec<u8>, NotKept> {
+    pub fn recording(&self) -> Result<Vec<u8>, NoRecording> {
         self.core.driver.recording()
     }
 
@@ -645,7 +645,7 @@ impl Server {
         self.core.controllers().iter().map(|id| id.0).collect()
     }
 
-    fn known(&self, node: i32) -> Result<NodeId, NodeError> {
+    fn check_node(&self, node: i32) -> Result<NodeId, NodeError> {
         let id = NodeId(node);
         let known = self.core.endpoints.iter().any(|endpoint| endpoint.id == node)
             || self.core.controllers().contains(&id);
@@ -697,16 +697,16 @@ fn listen(
     alive: &mpsc::Sender<()>,
 ) -> Vec<(NodeId, watch::Receiver<bool>)> {
     let mut is_listening = Vec::new();
-    let home = runtime::for_next_server();
+    let server_runtime = runtime::for_next_server();
     for (node, socket, limits) in sockets {
-        let (listening, follow) = watch::channel(true);
+        let (listening, desired) = watch::channel(true);
         // Start as `true`: the kernel already completes connections, so there is no need to wait
         // for the accept task.
-        let (accepting, follow_accepting) = watch::channel(true);
+        let (accepting, is_accepting) = watch::channel(true);
         driver.with("listen", |state| state.add_listener(node, listening));
-        is_listening.push((node, follow_accepting));
-        let task = listener::run(driver.clone(), node, socket, follow, accepting, limits, alive.clone());
-        spawn_on(home, alive, task);
+        is_listening.push((node, is_accepting));
+        let task = listener::run(driver.clone(), node, socket, desired, accepting, limits, alive.clone());
+        spawn_on(server_runtime, alive, task);
     }
     is_listening
 }

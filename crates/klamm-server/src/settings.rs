@@ -13,8 +13,8 @@ use klamm_sorted::SortedMap;
 use klamm_world::LinkSettings;
 
 use crate::endpoint::BrokerEndpoint;
-use crate::follow::Followed;
-use crate::logins::{PLAINTEXT, User};
+use crate::mirror::MirrorMessage;
+use crate::sasl_config::{PLAINTEXT, User};
 use crate::server::Server;
 
 /// The settings for starting a [`Server`].
@@ -50,7 +50,7 @@ pub struct ServerSettings {
     pub users: Vec<User>,
     /// The CA that issued the brokers' certificates, set by [`ServerSettings::secure`].
     #[cfg(feature = "authority")]
-    pub authority: Option<std::sync::Arc<crate::certificates::OwnAuthority>>,
+    pub generated_ca: Option<std::sync::Arc<crate::certificates::GeneratedCa>>,
     /// Listeners of each broker in addition to the one at `host`.
     pub listeners: Vec<ListenerSpec>,
     /// Topics to create during startup.
@@ -61,7 +61,7 @@ pub struct ServerSettings {
     pub kafka_version: Option<String>,
     /// Overrides of that release's behavior: `NAME=on`, `NAME=off`, or `NAME` for the legacy
     /// behavior.
-    pub eras: Vec<String>,
+    pub legacy_behaviors: Vec<String>,
     /// The brokers' racks, in order. An empty string means no rack, and brokers beyond the end of
     /// the list have none.
     pub racks: Vec<String>,
@@ -84,7 +84,7 @@ pub struct ServerSettings {
     pub trace_capacity: usize,
     /// Whether the first call to [`Server::trace`](crate::Server::trace) receives all events since
     /// startup.
-    pub listen: bool,
+    pub trace_from_start: bool,
     /// The wall-clock time at cluster time zero. Defaults to the real time.
     pub wall_epoch: Option<WallTime>,
     /// Whether the cluster clock starts paused. Startup advances it only as far as needed, so the
@@ -92,7 +92,7 @@ pub struct ServerSettings {
     pub paused: bool,
     /// A channel that receives every input as it happens; see [`Mirror`](crate::Mirror). Only for
     /// in-memory clusters.
-    pub follow: Option<Sender<Followed>>,
+    pub mirror: Option<Sender<MirrorMessage>>,
     /// Timeout for the cluster to become ready.
     pub start_timeout: Duration,
 }
@@ -112,12 +112,12 @@ impl Default for ServerSettings {
             listener_name: PLAINTEXT.to_owned(),
             users: Vec::new(),
             #[cfg(feature = "authority")]
-            authority: None,
+            generated_ca: None,
             listeners: Vec::new(),
             topics: Vec::new(),
             config: SortedMap::new(),
             kafka_version: None,
-            eras: Vec::new(),
+            legacy_behaviors: Vec::new(),
             racks: Vec::new(),
             data_dir: None,
             record: None,
@@ -125,10 +125,10 @@ impl Default for ServerSettings {
             seed: None,
             link: LinkSettings::default(),
             trace_capacity: 0,
-            listen: false,
+            trace_from_start: false,
             wall_epoch: None,
             paused: false,
-            follow: None,
+            mirror: None,
             start_timeout: Duration::from_secs(30),
         }
     }
@@ -137,12 +137,12 @@ impl Default for ServerSettings {
 impl ServerSettings {
     /// Returns these settings with the ports that `server` is using.
     #[must_use]
-    pub fn at_ports_of(mut self, server: &Server) -> Self {
+    pub fn with_ports_of(mut self, server: &Server) -> Self {
         let ports = |brokers: &[BrokerEndpoint]| brokers.iter().map(|endpoint| endpoint.port).collect();
         self.ports = ports(server.brokers());
-        self.controller_ports = server.look(|world| {
-            let of = |controller| Some(world.settings().controller_addresses.get(controller)?.port);
-            world.settings().controllers.iter().filter_map(of).collect()
+        self.controller_ports = server.inspect(|world| {
+            let port_of = |controller| Some(world.settings().controller_addresses.get(controller)?.port);
+            world.settings().controllers.iter().filter_map(port_of).collect()
         });
         for (spec, listener) in self.listeners.iter_mut().zip(server.listeners()) {
             // In the other cases the ports are fixed already, or the advertised ports differ from
@@ -180,25 +180,25 @@ impl FromStr for ListenerSpec {
     /// Parses `NAME=HOST:PORT` or `NAME=HOST:PORT@ADVERTISED`, where `ADVERTISED` is `HOST` or
     /// `HOST:PORT`.
     fn from_str(text: &str) -> Result<Self, String> {
-        let wrong = || {
+        let invalid = || {
             "expected NAME=HOST:PORT, optionally followed by @HOST or @HOST:PORT to advertise another \
              address, such as outside=0.0.0.0:19092@localhost"
                 .to_owned()
         };
-        let bare = |host: &str| host.trim_start_matches('[').trim_end_matches(']').to_owned();
+        let strip_brackets = |host: &str| host.trim_start_matches('[').trim_end_matches(']').to_owned();
         let address = |text: &str| {
             let (host, port) = text.rsplit_once(':')?;
-            let is_whole = !host.is_empty() && (!host.contains(':') || host.ends_with(']'));
-            Some((bare(host), port.parse().ok().filter(|_| is_whole)?))
+            let is_valid_host = !host.is_empty() && (!host.contains(':') || host.ends_with(']'));
+            Some((strip_brackets(host), port.parse().ok().filter(|_| is_valid_host)?))
         };
-        let (name, rest) = text.split_once('=').filter(|(name, _)| !name.is_empty()).ok_or_else(wrong)?;
-        let (at, told) = rest.split_once('@').map_or((rest, None), |(at, told)| (at, Some(told)));
-        let (host, port) = address(at).ok_or_else(wrong)?;
-        let (advertise, advertised_port) = match told {
+        let (name, rest) = text.split_once('=').filter(|(name, _)| !name.is_empty()).ok_or_else(invalid)?;
+        let (at, advertised) = rest.split_once('@').map_or((rest, None), |(at, advertised)| (at, Some(advertised)));
+        let (host, port) = address(at).ok_or_else(invalid)?;
+        let (advertise, advertised_port) = match advertised {
             None => (None, None),
-            Some(told) => match address(told) {
+            Some(advertised) => match address(advertised) {
                 Some((host, port)) => (Some(host), Some(port)),
-                None => (Some(bare(told)), None),
+                None => (Some(strip_brackets(advertised)), None),
             },
         };
         if advertised_port == Some(0) {
@@ -304,13 +304,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_a_listener() {
+    fn parses_listener_specs() {
         let read = |text: &str| {
             let spec: ListenerSpec = text.parse().ok()?;
             Some((spec.name, spec.host, spec.port, spec.advertise, spec.advertised_port))
         };
-        let listener = |host: &str, port, told: Option<&str>, told_port| {
-            Some(("a".to_owned(), host.to_owned(), port, told.map(str::to_owned), told_port))
+        let listener = |host: &str, port, advertised: Option<&str>, advertised_port| {
+            Some(("a".to_owned(), host.to_owned(), port, advertised.map(str::to_owned), advertised_port))
         };
         for (text, expected) in [
             ("a=0.0.0.0:1", listener("0.0.0.0", 1, None, None)),

@@ -25,16 +25,16 @@ impl Stream {
     }
 
     /// Returns the client's address for log messages.
-    pub(crate) fn client(&self) -> String {
+    pub(crate) fn peer_label(&self) -> String {
         self.socket().peer_addr().map_or_else(|_| "?".to_owned(), |address| address.to_string())
     }
 
     /// Re-registers the socket with the current runtime.
-    pub(crate) fn settle_here(self) -> io::Result<Self> {
-        let here = |socket: TcpStream| TcpStream::from_std(socket.into_std()?);
+    pub(crate) fn move_to_current_runtime(self) -> io::Result<Self> {
+        let reregister = |socket: TcpStream| TcpStream::from_std(socket.into_std()?);
         Ok(match self {
-            Self::Plain(socket) => Self::Plain(here(socket)?),
-            Self::Tls(stream) => Self::Tls(Box::new(stream.with_socket(here)?)),
+            Self::Plain(socket) => Self::Plain(reregister(socket)?),
+            Self::Tls(stream) => Self::Tls(Box::new(stream.with_socket(reregister)?)),
         })
     }
 
@@ -64,18 +64,18 @@ impl Stream {
     }
 
     /// Returns whether there is buffered TLS output that has not been sent.
-    pub(crate) fn holds_back(&self) -> bool {
+    pub(crate) fn has_buffered_output(&self) -> bool {
         match self {
             Self::Plain(_) => false,
-            Self::Tls(stream) => stream.holds_back(),
+            Self::Tls(stream) => stream.has_buffered_output(),
         }
     }
 
     /// Flushes buffered TLS output without blocking. Returns `true` if any bytes were written.
-    pub(crate) fn push(&mut self) -> io::Result<bool> {
+    pub(crate) fn flush_buffered(&mut self) -> io::Result<bool> {
         match self {
             Self::Plain(_) => Ok(false),
-            Self::Tls(stream) => stream.push(),
+            Self::Tls(stream) => stream.flush_buffered(),
         }
     }
 }

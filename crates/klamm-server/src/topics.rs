@@ -14,12 +14,12 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use klamm_world::{NodeRole, NodeState, World};
 use tokio::time::timeout;
 
-use crate::call::call;
+use crate::local_request::send_request;
 use crate::driver::Driver;
 use crate::settings::{StartError, TopicSpec};
 
 /// The CreateTopics version to use: the first whose response describes the created topics.
-const VERSION: i16 = 7;
+const CREATE_VERSION: i16 = 7;
 
 /// The DeleteTopics version to use.
 const DELETE_VERSION: i16 = 6;
@@ -30,10 +30,10 @@ pub(crate) async fn create(driver: &Arc<Driver>, topics: &[TopicSpec]) -> Result
     if topics.is_empty() {
         return Ok(());
     }
-    let broker = driver.look("topics", |state| state.world.settings().brokers[0].node);
-    for result in ask(driver, broker, topics).await? {
+    let broker = driver.inspect("topics", |state| state.world.settings().brokers[0].node);
+    for result in send_create_topics(driver, broker, topics).await? {
         if result.error_code != ErrorCode::TopicAlreadyExists.code() {
-            created(topics, &result)?;
+            check_created(topics, &result)?;
         }
     }
     driver
@@ -51,16 +51,16 @@ pub(crate) async fn add(
     deadline: Duration,
 ) -> Result<(), StartError> {
     let ready = async {
-        let broker = driver.wait_for("topics", |state| broker_that_is_up(&state.world)).await;
+        let broker = driver.wait_for("topics", |state| live_broker(&state.world)).await;
         let topics = std::slice::from_ref(topic);
-        for result in ask(driver, broker, topics).await? {
-            created(topics, &result)?;
+        for result in send_create_topics(driver, broker, topics).await? {
+            check_created(topics, &result)?;
         }
         driver.wait_for("topics", |state| state.world.is_topic_ready(&topic.name).then_some(())).await;
         Ok(())
     };
-    timeout(deadline, while_it_lives(driver, &topic.name, ready)).await.unwrap_or_else(|_| {
-        let mut status = driver.look("topics", |state| state.world.status());
+    timeout(deadline, unless_cluster_stops(driver, &topic.name, ready)).await.unwrap_or_else(|_| {
+        let mut status = driver.inspect("topics", |state| state.world.status());
         status.partitions.retain(|partition, _| *partition.topic == *topic.name);
         status.groups.clear();
         let message = format!("not ready after {deadline:?}; cluster state:\n{status}");
@@ -72,12 +72,12 @@ pub(crate) async fn add(
 pub(crate) async fn delete(driver: &Arc<Driver>, topic: &str, deadline: Duration) -> Result<(), StartError> {
     let failed = |message: String| StartError::Topic { topic: topic.to_owned(), message };
     let gone = async {
-        let broker = driver.wait_for("topics", |state| broker_that_is_up(&state.world)).await;
+        let broker = driver.wait_for("topics", |state| live_broker(&state.world)).await;
         let name = TopicName(StrBytes::from(topic.to_owned()));
         let state = DeleteTopicState::default().with_name(Some(name));
         let request = DeleteTopicsRequest::default().with_topics(vec![state]).with_timeout_ms(30_000);
         let request = Request::DeleteTopics(request);
-        let response = call(driver, broker, ApiKey::DeleteTopics, DELETE_VERSION, request).await;
+        let response = send_request(driver, broker, ApiKey::DeleteTopics, DELETE_VERSION, request).await;
         let Some(Response::Other(response)) = response else {
             return Err(failed("the broker went down".to_owned()));
         };
@@ -94,12 +94,12 @@ pub(crate) async fn delete(driver: &Arc<Driver>, topic: &str, deadline: Duration
         driver.wait_for("topics", |state| is_gone(&state.world).then_some(())).await;
         Ok(())
     };
-    let late = |_| Err(failed(format!("the topic still exists after {deadline:?}")));
-    timeout(deadline, while_it_lives(driver, topic, gone)).await.unwrap_or_else(late)
+    let timed_out = |_| Err(failed(format!("the topic still exists after {deadline:?}")));
+    timeout(deadline, unless_cluster_stops(driver, topic, gone)).await.unwrap_or_else(timed_out)
 }
 
 /// Awaits `request`, or fails if the cluster stops first.
-async fn while_it_lives(
+async fn unless_cluster_stops(
     driver: &Arc<Driver>,
     topic: &str,
     request: impl Future<Output = Result<(), StartError>>,
@@ -108,22 +108,22 @@ async fn while_it_lives(
     tokio::select! {
         biased;
         result = request => result,
-        why = died => {
-            let message = format!("the cluster is no longer running: {why}");
+        reason = died => {
+            let message = format!("the cluster is no longer running: {reason}");
             Err(StartError::Topic { topic: topic.to_owned(), message })
         }
     }
 }
 
 /// Returns any broker that is up.
-pub(crate) fn broker_that_is_up(world: &World) -> Option<NodeId> {
+pub(crate) fn live_broker(world: &World) -> Option<NodeId> {
     let mut nodes = world.nodes().into_iter();
     let up = nodes.find(|node| node.role == NodeRole::Broker && node.state == NodeState::Up);
     up.map(|node| node.node)
 }
 
 /// Sends CreateTopics to a broker and returns the result for each topic.
-async fn ask(
+async fn send_create_topics(
     driver: &Arc<Driver>,
     broker: NodeId,
     topics: &[TopicSpec],
@@ -131,7 +131,7 @@ async fn ask(
     let request = CreateTopicsRequest::default()
         .with_topics(topics.iter().map(creatable).collect())
         .with_timeout_ms(30_000);
-    let response = call(driver, broker, ApiKey::CreateTopics, VERSION, Request::CreateTopics(request)).await;
+    let response = send_request(driver, broker, ApiKey::CreateTopics, CREATE_VERSION, Request::CreateTopics(request)).await;
     let failed = |message: &str| {
         let (topic, message) = (topics[0].name.clone(), message.to_owned());
         Err(StartError::Topic { topic, message })
@@ -144,7 +144,7 @@ async fn ask(
 }
 
 /// Converts one topic's result to an error with Kafka's message and a hint, unless it was created.
-fn created(topics: &[TopicSpec], result: &CreatableTopicResult) -> Result<(), StartError> {
+fn check_created(topics: &[TopicSpec], result: &CreatableTopicResult) -> Result<(), StartError> {
     let error = ErrorCode::from_code(result.error_code).unwrap_or(ErrorCode::UnknownServerError);
     if error == ErrorCode::None {
         return Ok(());
@@ -180,10 +180,10 @@ fn hint(topic: &TopicSpec, error: ErrorCode) -> Option<String> {
 /// Returns the topic config closest to a misspelled one. Searches the broker configs, because most
 /// topic configs have one of the same name with the prefix `log.`.
 fn nearest_topic_key(name: &str) -> Option<&'static str> {
-    let of_topics = name.strip_prefix("log.").unwrap_or(name);
-    let broker_key = suggest_key(&format!("log.{of_topics}")).or_else(|| suggest_key(name))?;
-    let of_topics = broker_key.strip_prefix("log.").unwrap_or(broker_key);
-    topic_key(of_topics).map(|key| key.name)
+    let topic_key_name = name.strip_prefix("log.").unwrap_or(name);
+    let broker_key = suggest_key(&format!("log.{topic_key_name}")).or_else(|| suggest_key(name))?;
+    let topic_key_name = broker_key.strip_prefix("log.").unwrap_or(broker_key);
+    topic_key(topic_key_name).map(|key| key.name)
 }
 
 /// Returns whether a topic is ready. Partitions without any live eligible leader are ignored,

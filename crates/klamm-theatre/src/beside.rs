@@ -47,13 +47,13 @@ fn endpoints(server: &Server, login: bool) -> Option<&[BrokerEndpoint]> {
     if server.users().is_some() == login {
         return Some(server.brokers());
     }
-    let listener = server.listeners().iter().find(|listener| listener.needs_login == login);
+    let listener = server.listeners().iter().find(|listener| listener.requires_sasl == login);
     listener.map(|listener| listener.brokers.as_slice())
 }
 
 /// Creates the sockets. They use TLS, with the first user's certificate, if the brokers do.
 fn sockets(server: &Server) -> Sockets {
-    let Some(ClientCertificates { authority, certificate, key }) = server.certificates() else {
+    let Some(ClientCertificates { ca_certificate: authority, certificate, key }) = server.certificates() else {
         return Sockets::default();
     };
     let tls = [
@@ -93,7 +93,7 @@ impl Beside {
 
     /// Returns `true` if the steps were cancelled or the cluster has terminated.
     fn is_given_up(&self) -> bool {
-        self.gone.load(Ordering::Relaxed) || self.server.death().is_some()
+        self.gone.load(Ordering::Relaxed) || self.server.stop_reason().is_some()
     }
 
     /// Converts real time to cluster time.
@@ -113,7 +113,7 @@ impl Transport for Beside {
 
     fn wall_millis(&self) -> i64 {
         let now = Timestamp::ZERO + self.server.elapsed();
-        self.server.look(|world| world.settings().wall_epoch.millis()) + now.as_millis()
+        self.server.inspect(|world| world.settings().wall_epoch.millis()) + now.as_millis()
     }
 
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
@@ -142,7 +142,7 @@ impl Transport for Beside {
 
 impl Backend for Beside {
     fn with_world<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R> {
-        Some(self.server.look(f))
+        Some(self.server.inspect(f))
     }
 
     fn boot(&mut self) -> Result<(), String> {
@@ -233,7 +233,7 @@ impl Backend for Beside {
 
     fn take_problems(&mut self) -> Vec<String> {
         let mut trouble = std::mem::take(&mut self.trouble);
-        trouble.extend(self.server.death().map(|why| format!("the cluster has terminated: {why}")));
+        trouble.extend(self.server.stop_reason().map(|why| format!("the cluster has terminated: {why}")));
         trouble
     }
 
@@ -246,7 +246,7 @@ impl Backend for Beside {
     }
 
     fn fault(&self, id: FaultId) -> Option<FaultStatus> {
-        self.server.look(|world| world.fault(self.named(id)))
+        self.server.inspect(|world| world.fault(self.named(id)))
     }
 
     fn propagation_delay(&self) -> Duration {

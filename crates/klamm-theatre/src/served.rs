@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use klamm_node::{ConnectionId, NodeId, Timestamp, WallTime};
 use klamm_scenario::RunSetup;
 use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};
-use klamm_server::{Followed, Mirror, Server, ServerSettings, Visit};
+use klamm_server::{MirrorMessage, Mirror, Server, ServerSettings, RemoteControlClient};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{BrokerSpec, Command, Input, LinkSettings, World, WorldSettings};
 
@@ -46,8 +46,8 @@ pub struct Served {
 
 /// The channel that controls the cluster.
 enum Way {
-    Here { server: Box<Server>, told: Receiver<Followed> },
-    Door(Visit),
+    Here { server: Box<Server>, told: Receiver<MirrorMessage> },
+    Door(RemoteControlClient),
 }
 
 /// Returns the world settings for a run.
@@ -80,7 +80,7 @@ fn settings(setting: &RunSetup<'_>) -> WorldSettings {
 
 impl Way {
     /// Returns the next message from the cluster, or `None` if none arrives within `wait`.
-    fn next(&self, wait: Duration) -> Result<Option<Followed>, String> {
+    fn next(&self, wait: Duration) -> Result<Option<MirrorMessage>, String> {
         match self {
             Self::Here { told, .. } => match told.recv_timeout(wait) {
                 Ok(told) => Ok(Some(told)),
@@ -109,14 +109,14 @@ impl Served {
             controllers: u16::try_from(world.controllers.len()).map_err(|error| error.to_string())?,
             config: world.config.clone(),
             kafka_version: Some(world.kafka_version.to_string()),
-            eras: eras.collect(),
+            legacy_behaviors: eras.collect(),
             racks: if racks.iter().all(String::is_empty) { Vec::new() } else { racks },
             seed: Some(world.seed),
             link: world.link,
             wall_epoch: Some(world.wall_epoch),
             trace_capacity: world.trace_capacity,
             paused: true,
-            follow: Some(follow),
+            mirror: Some(follow),
             listeners: logins.into_iter().collect(),
             ..ServerSettings::default()
         });
@@ -126,14 +126,14 @@ impl Served {
 
     /// Resets and connects to the cluster at a `--scenario-port` address.
     pub fn behind(door: &str, setting: &RunSetup<'_>) -> Result<Self, String> {
-        Self::begin(Way::Door(Visit::begin(door, &settings(setting))?))
+        Self::begin(Way::Door(RemoteControlClient::start(door, &settings(setting))?))
     }
 
     fn begin(way: Way) -> Result<Self, String> {
-        let Some(Followed::Inputs(first)) = way.next(PATIENCE)? else {
+        let Some(MirrorMessage::Inputs(first)) = way.next(PATIENCE)? else {
             return Err("the cluster did not send its settings".to_owned());
         };
-        let mirror = Mirror::begin(first).map_err(|error| error.to_string())?;
+        let mirror = Mirror::new(first).map_err(|error| error.to_string())?;
         let (seen, sockets) = (Seen::default(), Sockets::default());
         let (logins, users, open) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
         let mut served = Self { way, mirror, seen, sockets, logins, users, open, trouble: Vec::new() };
@@ -164,21 +164,21 @@ impl Served {
 
     /// Applies a message to the mirror. Returns `true` if the cluster has reached the requested
     /// point.
-    fn take(&mut self, followed: Followed) -> bool {
+    fn take(&mut self, followed: MirrorMessage) -> bool {
         match followed {
-            Followed::Inputs(bytes) => {
+            MirrorMessage::Inputs(bytes) => {
                 let seen = &mut self.seen;
                 if let Err(error) = self.mirror.feed(bytes, |input, outputs| seen.see(input, outputs)) {
                     self.fail(error.to_string());
                 }
                 false
             }
-            Followed::Logins(addresses) => {
+            MirrorMessage::SaslAddresses(addresses) => {
                 self.logins = addresses;
                 false
             }
-            Followed::Reached { events, hash } => {
-                if !self.mirror.is(events, hash) {
+            MirrorMessage::Checkpoint { events, hash } => {
+                if !self.mirror.matches_checkpoint(events, hash) {
                     self.fail(format!(
                         "the mirror diverged from the cluster (the cluster has {events} trace events, \
                          the mirror has {}, or their hashes differ); this is a bug in klamm",

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use klamm_server::{
-    Client, Properties, SecurityProtocol, Server, ServerSettings, Shape, StartError, TopicSpec, User,
+    ClientSettings, Properties, SecurityProtocol, Server, ServerSettings, TopologyOverrides, StartError, TopicSpec, User,
 };
 use klamm_world::LinkSettings;
 
@@ -35,7 +35,7 @@ use crate::report::Report;
 pub struct Builder {
     settings: ServerSettings,
     /// Topology settings, which override the server properties.
-    topology: Shape,
+    topology: TopologyOverrides,
     /// The path of a `server.properties` file.
     properties: Option<PathBuf>,
     secure: Option<SecurityProtocol>,
@@ -169,7 +169,7 @@ impl Builder {
     ///
     /// If the name is unknown, startup fails with an error that suggests the closest name.
     pub fn era(mut self, switch: impl Into<String>) -> Self {
-        self.settings.eras.push(switch.into());
+        self.settings.legacy_behaviors.push(switch.into());
         self
     }
 
@@ -321,7 +321,7 @@ impl Builder {
     }
 
     /// Resolves the server settings and each user's client configuration.
-    fn settings(self) -> Result<(ServerSettings, Vec<Client>), StartError> {
+    fn settings(self) -> Result<(ServerSettings, Vec<ClientSettings>), StartError> {
         let mut settings = self.settings;
         let mut properties = match &self.properties {
             Some(file) => Properties::read(file)?,
@@ -330,10 +330,10 @@ impl Builder {
         for (key, value) in std::mem::take(&mut settings.config) {
             properties.set(key, value).map_err(|error| StartError::Settings(error.to_string()))?;
         }
-        if let Some(notes) = settings.take_properties(properties, &self.topology)? {
+        if let Some(notes) = settings.apply_properties(properties, &self.topology)? {
             tracing::warn!("server properties: {notes}");
         }
-        let needs_default_sasl = !settings.users.is_empty() && settings.is_open();
+        let needs_default_sasl = !settings.users.is_empty() && settings.is_unauthenticated();
         let secure = self.secure.or_else(|| needs_default_sasl.then_some(SecurityProtocol::SaslPlaintext));
         let secure_dir = settings.data_dir.as_ref().map(|dir| dir.join("secure"));
         let clients = match secure {

@@ -118,7 +118,7 @@ impl Cluster {
 
     /// Returns the id of the active controller, or `None` if there is none.
     pub fn active_controller(&self) -> Option<NodeId> {
-        self.handle.look(World::active_controller)
+        self.handle.inspect(World::active_controller)
     }
 
     /// Returns the cluster's clock, to pause, advance or speed up time.
@@ -133,7 +133,7 @@ impl Cluster {
     ///
     /// Returns [`Error::NoPartition`] if the partition does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Result<PartitionStatus, Error> {
-        self.handle.look(|world| {
+        self.handle.inspect(|world| {
             world.partition(topic, partition).ok_or_else(|| Error::NoPartition {
                 topic: topic.to_owned(),
                 partition,
@@ -153,19 +153,19 @@ impl Cluster {
     /// Returns [`Error::Metric`] if the name or a tag is unknown. The message suggests a similar
     /// name or lists the valid tags.
     pub fn metric(&self, name: &str) -> Result<f64, Error> {
-        Ok(self.handle.look(|world| world.metric(name, None))?.value)
+        Ok(self.handle.inspect(|world| world.metric(name, None))?.value)
     }
 
     /// Calls `f` with the world, which holds the cluster's entire state. The cluster is locked
     /// while `f` runs, so keep it short.
     pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
-        self.handle.look(f)
+        self.handle.inspect(f)
     }
 
     /// Returns a consistent snapshot of all replicas, nodes and groups, and of the quorum. Compare
     /// two snapshots with [`Snapshot::diff`].
     pub fn snapshot(&self) -> Snapshot {
-        self.handle.look(World::snapshot)
+        self.handle.inspect(World::snapshot)
     }
 
     /// Returns an independent simulated world that starts from the cluster's current state. Run it
@@ -177,7 +177,7 @@ impl Cluster {
     // Inlined for the same reason as `World::fork`.
     #[inline]
     pub fn fork(&self) -> Result<World, Error> {
-        Ok(self.handle.look(World::fork)?)
+        Ok(self.handle.inspect(World::fork)?)
     }
 
     /// Applies a command to the world, for example to change a link's latency or a node's wall
@@ -209,7 +209,7 @@ impl Cluster {
         let result = self.handle.wait_for(timeout, |world| condition(world).then_some(())).await;
         result.ok_or_else(|| Error::Timeout {
             after: timeout,
-            state: self.handle.look(|world| world.status().to_string()),
+            state: self.handle.inspect(|world| world.status().to_string()),
         })
     }
 
@@ -254,7 +254,7 @@ impl Cluster {
             has_applied.then_some(leader)
         };
         self.handle.wait_for(timeout, new_leader).await.ok_or_else(|| {
-            let mut status = self.handle.look(World::status);
+            let mut status = self.handle.inspect(World::status);
             status.partitions.retain(|it, _| *it.topic == *topic && it.partition == partition);
             status.groups.clear();
             let state = format!("{topic}-{partition} has no leader other than {old}\n{status}");
@@ -347,7 +347,7 @@ impl<'a> Broker<'a> {
 
     /// Returns `true` if the broker's process is running.
     pub fn is_up(&self) -> bool {
-        self.handle.look(|world| world.is_up(NodeId(self.id)))
+        self.handle.inspect(|world| world.is_up(NodeId(self.id)))
     }
 
     /// Shuts the broker down gracefully. It hands over its leaderships first (controlled shutdown).
@@ -413,17 +413,17 @@ impl Controller<'_> {
         let address = |world: &World| {
             world.settings().controller_addresses.get(&NodeId(self.id)).map(ToString::to_string)
         };
-        self.server.look(address).unwrap_or_default()
+        self.server.inspect(address).unwrap_or_default()
     }
 
     /// Returns `true` if the controller's process is running.
     pub fn is_up(&self) -> bool {
-        self.server.look(|world| world.is_up(NodeId(self.id)))
+        self.server.inspect(|world| world.is_up(NodeId(self.id)))
     }
 
     /// Returns the controller's state in the metadata quorum, or `None` if it is down.
     pub fn quorum(&self) -> Option<QuorumView> {
-        self.server.look(|world| world.quorum().get(&NodeId(self.id)).copied())
+        self.server.inspect(|world| world.quorum().get(&NodeId(self.id)).copied())
     }
 
     /// Shuts the controller down gracefully. If it is the quorum leader, it hands over the

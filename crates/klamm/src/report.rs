@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use klamm_failure::last_panic;
 use klamm_node::{EventKind, TraceEvent};
 use klamm_page::{PageError, StartData};
-use klamm_server::{NotKept, Server};
+use klamm_server::{NoRecording, Server};
 
 /// The maximum number of events in a text-only report.
 const MAX_EVENTS: usize = 200;
@@ -59,9 +59,9 @@ impl Report {
     }
 
     /// Renders a text-only report, for when no recording is available.
-    fn render_text_report(&self, server: &Server, failure_message: Option<&str>, reason: NotKept) -> String {
+    fn render_text_report(&self, server: &Server, failure_message: Option<&str>, reason: NoRecording) -> String {
         let reason = match reason {
-            NotKept::TooLarge => {
+            NoRecording::TooLarge => {
                 format!(
                     "{reason}; use Cluster::builder().record(FILE) to record a run of any length for \
                      klamm replay"
@@ -69,7 +69,7 @@ impl Report {
             }
             _ => reason.to_string(),
         };
-        let state = server.look(|world| world.status().to_string());
+        let state = server.inspect(|world| world.status().to_string());
         let events = server.known_events();
         let notable: Vec<_> = events.iter().filter(|event| is_notable(event)).collect();
         let latest = &notable[notable.len().saturating_sub(MAX_EVENTS)..];

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::panic::Location;
 
-use klamm_server::{Client, Server};
+use klamm_server::{ClientSettings, Server};
 use klamm_world::{Fault, FaultError, FaultId, World};
 use parking_lot::Mutex;
 
@@ -15,7 +15,7 @@ use crate::report::Report;
 pub(crate) struct ServerHandle {
     pub(crate) server: Server,
     /// Each user's client configuration.
-    pub(crate) clients: Vec<Client>,
+    pub(crate) clients: Vec<ClientSettings>,
     report: Option<Report>,
     /// Whether a fault that never fired fails the test when the cluster is dropped.
     faults_must_fire: bool,
@@ -25,7 +25,7 @@ pub(crate) struct ServerHandle {
 impl ServerHandle {
     pub(crate) const fn new(
         server: Server,
-        clients: Vec<Client>,
+        clients: Vec<ClientSettings>,
         report: Option<Report>,
         faults_must_fire: bool,
     ) -> Self {
@@ -49,7 +49,7 @@ impl ServerHandle {
 
     /// Returns a message that lists the faults that never fired, or `None` if all have fired.
     fn unfired_faults_message(&self) -> Option<String> {
-        let unfired = self.server.look(World::inert_faults);
+        let unfired = self.server.inspect(World::inert_faults);
         let injected_at = self.injected_at.lock();
         let location = |id| injected_at.get(&id).map_or_else(String::new, |location| format!(", injected at {location}"));
         let list: String = unfired.iter().map(|status| format!("\n  {status}{}", location(status.id))).collect();

@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 
 use clap::Args;
-use klamm_server::{ListenerSpec, Properties, SecurityProtocol, ServerSettings, Shape, StartError, User};
+use klamm_server::{ListenerSpec, Properties, SecurityProtocol, ServerSettings, TopologyOverrides, StartError, User};
 
 use super::clients::ClientConfigs;
 use super::topic;
@@ -133,10 +133,10 @@ impl Arguments {
             users: self.user,
             topics,
             kafka_version: self.kafka_version,
-            eras: self.era,
+            legacy_behaviors: self.era,
             data_dir: self.data_dir,
             record: self.record,
-            listen: self.trace || self.trace_file.is_some(),
+            trace_from_start: self.trace || self.trace_file.is_some(),
             trace_capacity,
             ..ServerSettings::default()
         };
@@ -144,16 +144,16 @@ impl Arguments {
         {
             settings.keep_recording = self.report;
         }
-        let topology = Shape {
+        let topology = TopologyOverrides {
             host: self.host,
             advertise: self.advertise,
             port: self.port,
             first_broker_id: self.first_broker_id,
             racks: self.racks.iter().map(|rack| rack.trim().to_owned()).collect(),
         };
-        let notes = settings.take_properties(properties, &topology).map_err(usage_error)?;
+        let notes = settings.apply_properties(properties, &topology).map_err(usage_error)?;
         // `--user` implies SASL if no listener is configured for it.
-        let implies_sasl = !settings.users.is_empty() && settings.is_open();
+        let implies_sasl = !settings.users.is_empty() && settings.is_unauthenticated();
         let secure = self.secure.or_else(|| implies_sasl.then_some(SecurityProtocol::SaslPlaintext));
         let keystore_config = self.config.iter().find(|pair| pair.contains("ssl.keystore."));
         if let (Some(protocol), Some(keystore_config)) = (secure.filter(|protocol| protocol.has_tls()), keystore_config) {

@@ -7,7 +7,7 @@ use std::thread::JoinHandle;
 use std::time::Instant;
 
 use anyhow::Context as _;
-use klamm_server::{BrokerEndpoint, Door, Server, StartError, TraceStream};
+use klamm_server::{BrokerEndpoint, RemoteControlServer, Server, StartError, TraceStream};
 
 use crate::errors::UsageError;
 use crate::output;
@@ -67,7 +67,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
         }
         Some(control) => {
             print_banner(&server)?;
-            let scenario_server = Door::open(control, server, settings)?;
+            let scenario_server = RemoteControlServer::open(control, server, settings)?;
             runtime.block_on(shutdown.recv());
             scenario_server.stop();
         }

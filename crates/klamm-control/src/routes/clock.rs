@@ -22,7 +22,7 @@ const MAX_SCALE: f64 = 1e6;
 
 fn clock(server: &Server) -> Clock {
     let (elapsed, paused, scale) = (server.elapsed(), server.is_clock_paused(), server.clock_scale());
-    server.look(|world| Clock::new(world, elapsed, paused, scale))
+    server.inspect(|world| Clock::new(world, elapsed, paused, scale))
 }
 
 /// The duration to advance the clock by.

@@ -9,7 +9,7 @@ use crate::hosted::HostedCluster;
 
 fn cluster(hosted: &HostedCluster) -> Result<Cluster, ApiError> {
     let server = hosted.server();
-    Ok(server.look(|world| Cluster::new(world, &addresses(&server))))
+    Ok(server.inspect(|world| Cluster::new(world, &addresses(&server))))
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -23,7 +23,7 @@ pub(super) fn routes() -> Vec<Route> {
             "Returns a snapshot of the whole cluster, including every partition and group.",
             |hosted, _| {
                 let server = hosted.server();
-                Ok(server.look(|world| Snapshot::new(world, &addresses(&server))))
+                Ok(server.inspect(|world| Snapshot::new(world, &addresses(&server))))
             },
         ),
         get(

@@ -43,7 +43,7 @@ impl ExplainQuery {
             (None, Some(group), None) => {
                 self.reject_partition_params()?;
                 let question = Question::Group(StrBytes::from(group.clone()));
-                let explanation = server.look(|world| world.why(&question));
+                let explanation = server.inspect(|world| world.why(&question));
                 explanation.map(Why::from).ok_or_else(|| {
                     ApiError::not_found("GROUP_ID_NOT_FOUND", format!("group {group:?} does not exist"))
                 })
@@ -99,7 +99,7 @@ impl ExplainQuery {
             },
             _ => about.question(topic_partition),
         };
-        if let Some(explanation) = hosted.server().look(|world| world.why(&question)) {
+        if let Some(explanation) = hosted.server().inspect(|world| world.why(&question)) {
             return Ok(explanation.into());
         }
         // Look the partition up for its error, which reports whether the topic or the index is
@@ -115,7 +115,7 @@ impl ExplainQuery {
 
 /// Explains an event by its chain of causes.
 fn explain_event(server: &Server, id: EventId) -> Result<Why, ApiError> {
-    let chain = server.look(|world| {
+    let chain = server.inspect(|world| {
         let chain = world.trace().why(id).into_iter().rev();
         chain.map(|event| (event.id.0, NarrativeEvent::from(event))).collect::<Vec<_>>()
     });

@@ -45,7 +45,7 @@ impl From<FaultStatus> for Fault {
 }
 
 fn faults(server: &Server) -> Vec<Fault> {
-    server.look(World::faults).into_iter().map(Fault::from).collect()
+    server.inspect(World::faults).into_iter().map(Fault::from).collect()
 }
 
 fn fault(hosted: &HostedCluster, request: &ApiRequest) -> Result<Fault, ApiError> {
@@ -77,7 +77,7 @@ pub(super) fn routes() -> Vec<Route> {
                 }
                 let status =
                     |world: &World| ids.iter().filter_map(|id| world.fault(*id)).map(Fault::from).collect();
-                Ok::<Vec<Fault>, _>(hosted.server().look(status))
+                Ok::<Vec<Fault>, _>(hosted.server().inspect(status))
             },
         ),
         get(

@@ -51,7 +51,7 @@ impl Target {
 }
 
 fn targets(hosted: &HostedCluster, request: &ApiRequest) -> Vec<Target> {
-    let nodes = hosted.server().look(World::nodes);
+    let nodes = hosted.server().inspect(World::nodes);
     let node = |node: NodeId| {
         Target::new(&request.host, format!("/metrics/{node}"), "klamm-kafka", format!("klamm-kafka-{node}"))
     };
@@ -62,7 +62,7 @@ fn targets(hosted: &HostedCluster, request: &ApiRequest) -> Vec<Target> {
 
 fn all_metrics(hosted: &HostedCluster) -> Exposition {
     // Client metrics can be large, so render them after releasing the cluster's lock.
-    let (nodes, exporter) = hosted.server().look(|world| {
+    let (nodes, exporter) = hosted.server().inspect(|world| {
         let node_metrics = |node| (node, world.metrics(node), world.client_metrics(node));
         let nodes: Vec<_> = world.nodes().iter().map(|status| node_metrics(status.node)).collect();
         (nodes, world.exporter_metrics())
@@ -79,7 +79,7 @@ fn all_metrics(hosted: &HostedCluster) -> Exposition {
 fn node_metrics(hosted: &HostedCluster, request: &ApiRequest) -> Result<Exposition, ApiError> {
     let id = NodeId(request.int_path_param(0, "the node id")?);
     let read = |world: &World| (world.metrics(id), world.client_metrics(id), world.nodes());
-    let (series, client_series, nodes) = hosted.server().look(read);
+    let (series, client_series, nodes) = hosted.server().inspect(read);
     let Some(status) = nodes.iter().find(|status| status.node == id) else {
         let ids: Vec<_> = nodes.iter().map(|status| status.node.to_string()).collect();
         let message = format!("node {id} does not exist; the nodes are {}", ids.join(", "));
@@ -147,7 +147,7 @@ pub(super) fn routes() -> Vec<Route> {
             "Returns topic, partition and group metrics in the format of `kafka_exporter`.",
             |hosted, _| {
                 let mut exposition = Exposition::default();
-                exposition.add(&hosted.server().look(World::exporter_metrics), None);
+                exposition.add(&hosted.server().inspect(World::exporter_metrics), None);
                 Ok(exposition)
             },
         ),
@@ -162,7 +162,7 @@ pub(super) fn routes() -> Vec<Route> {
             ("GET", "/v1/metrics"),
             "allMetrics",
             "Lists all metrics that currently have a value, by their Kafka names.",
-            |hosted, _| Ok(hosted.server().look(klamm_shapes::metrics)),
+            |hosted, _| Ok(hosted.server().inspect(klamm_shapes::metrics)),
         ),
         query(
             ("GET", "/v1/metrics/{metric}"),
@@ -172,7 +172,7 @@ pub(super) fn routes() -> Vec<Route> {
             ResponseFormat::Json(|generator| generator.subschema_for::<Measured>()),
             |hosted, request, filter: MetricQuery| {
                 let measured =
-                    hosted.server().look(|world| world.metric(request.path_param(0), filter.node.map(NodeId)));
+                    hosted.server().inspect(|world| world.metric(request.path_param(0), filter.node.map(NodeId)));
                 let measured = measured.map_err(|error| to_api_error(&error))?;
                 crate::route::json(Measured::from(measured))
             },

@@ -19,7 +19,7 @@ pub(super) fn addresses(server: &Server) -> Vec<(i32, String)> {
 
 fn all(hosted: &HostedCluster) -> Vec<Node> {
     let server = hosted.server();
-    server.look(|world| nodes(world, &addresses(&server)))
+    server.inspect(|world| nodes(world, &addresses(&server)))
 }
 
 fn node(hosted: &HostedCluster, request: &ApiRequest) -> Result<Node, ApiError> {

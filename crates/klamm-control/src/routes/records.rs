@@ -33,7 +33,7 @@ pub(super) fn routes() -> Vec<Route> {
         |hosted, request, filter: RecordsQuery| {
             partition(hosted, request)?;
             let (topic, index) = (request.path_param(0), request.int_path_param(1, "the partition index")?);
-            let log = hosted.server().look(|world| {
+            let log = hosted.server().inspect(|world| {
                 let leader = || world.partition(topic, index)?.leader;
                 world.stored_log(filter.broker.map(NodeId).or_else(leader)?, topic, index)
             });

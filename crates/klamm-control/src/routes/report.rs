@@ -1,7 +1,7 @@
 //! Endpoints for the failure report, an HTML file that replays the cluster's history.
 
 use klamm_page::StartData;
-use klamm_server::NotKept;
+use klamm_server::NoRecording;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -22,12 +22,12 @@ struct NewReport {
 /// Returns the in-memory recording of the cluster's run so far.
 fn recording(hosted: &HostedCluster) -> Result<Vec<u8>, ApiError> {
     hosted.server().recording().map_err(|reason| match reason {
-        NotKept::Off => ApiError::conflict(
+        NoRecording::Off => ApiError::conflict(
             "REPORT_OFF",
             format!("{reason}; enable it with klamm serve --http PORT --report"),
         ),
-        NotKept::OldData => ApiError::conflict("REPORT_OFF", reason.to_string()),
-        NotKept::TooLarge => ApiError::conflict(
+        NoRecording::OldData => ApiError::conflict("REPORT_OFF", reason.to_string()),
+        NoRecording::TooLarge => ApiError::conflict(
             "REPORT_TOO_LARGE",
             format!("{reason}; use klamm serve --record FILE to record a run of any length"),
         ),

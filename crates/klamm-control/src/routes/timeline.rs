@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_node::Timestamp;
 use klamm_scenario::Timeline;
 use klamm_scenario::report::{self, json};
-use klamm_server::Network;
+use klamm_server::NetworkCapture;
 use klamm_shapes::messages;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -33,7 +33,7 @@ struct TimelineQuery {
 
 /// Renders a timeline entry as a JSON line. Like entries, messages are timed from the cluster's
 /// start.
-fn line(entry: report::TimelineEntry, network: Option<&mut Network>) -> String {
+fn line(entry: report::TimelineEntry, network: Option<&mut NetworkCapture>) -> String {
     let mut value = json::entries(&[entry]).remove(0);
     if let Some(network) = network {
         value["messages"] = json!(messages(&network.take(), Timestamp::ZERO));
@@ -53,13 +53,13 @@ pub(super) fn routes() -> Vec<Route> {
             let server = hosted.server();
             let mut network = messages.then(|| server.network());
             let events = follow.then(|| server.trace());
-            let (mut timeline, first) = server.look(Timeline::attach);
+            let (mut timeline, first) = server.inspect(Timeline::attach);
             let initial = line(first, network.as_mut());
             let render_line = move |event| {
                 match event {
                     Some(event) => timeline.on_events([event]),
                     None => {
-                        let entry = server.look(|world| timeline.poll_entry(world))?;
+                        let entry = server.inspect(|world| timeline.poll_entry(world))?;
                         return Some(line(entry, network.as_mut()));
                     }
                 }

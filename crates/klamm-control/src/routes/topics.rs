@@ -21,7 +21,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns the partition count of the topic named in the path, or an error if it does not exist.
 pub(super) fn partition_count(hosted: &HostedCluster, request: &ApiRequest) -> Result<i32, ApiError> {
-    let (name, topics) = (request.path_param(0), hosted.server().look(World::topics));
+    let (name, topics) = (request.path_param(0), hosted.server().inspect(World::topics));
     if let Some((_, count)) = topics.iter().find(|(partition_count, _)| ***partition_count == *name) {
         return Ok(*count);
     }
@@ -36,14 +36,14 @@ pub(super) fn partition_count(hosted: &HostedCluster, request: &ApiRequest) -> R
 
 fn topic(hosted: &HostedCluster, request: &ApiRequest) -> Result<Topic, ApiError> {
     let count = partition_count(hosted, request)?;
-    Ok(hosted.server().look(|world| Topic::new(world, request.path_param(0), count)))
+    Ok(hosted.server().inspect(|world| Topic::new(world, request.path_param(0), count)))
 }
 
 /// Returns the partition named in the path.
 pub(super) fn partition(hosted: &HostedCluster, request: &ApiRequest) -> Result<Partition, ApiError> {
     let (count, name) = (partition_count(hosted, request)?, request.path_param(0));
     let index = request.int_path_param(1, "the partition index")?;
-    let status = hosted.server().look(|world| world.partition(name, index));
+    let status = hosted.server().inspect(|world| world.partition(name, index));
     status.map(|status| Partition::new(name, index, &status)).ok_or_else(|| {
         let message = format!("topic {name:?} has no partition {index}; its partitions are 0 to {}", count - 1);
         ApiError::not_found("UNKNOWN_TOPIC_OR_PARTITION", message)
@@ -83,7 +83,7 @@ pub(super) fn routes() -> Vec<Route> {
             ("GET", "/v1/topics"),
             "topics",
             "Lists all topics, including Kafka's internal topics.",
-            |hosted, _| Ok(hosted.server().look(topics)),
+            |hosted, _| Ok(hosted.server().inspect(topics)),
         ),
         post(
             ("POST", "/v1/topics"),

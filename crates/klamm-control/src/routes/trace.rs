@@ -57,7 +57,7 @@ pub(super) fn routes() -> Vec<Route> {
             // Subscribe before reading the retained events, so that none is lost in between.
             // Duplicates are filtered by id.
             let events = filter.follow.then(|| server.trace());
-            let (initial, last) = server.look(|world| {
+            let (initial, last) = server.inspect(|world| {
                 let last = world.trace().events().next_back().map_or(0, |event| event.id.0);
                 let initial = world.trace().events().filter(|event| filter.matches(event)).cloned();
                 (initial.collect::<Vec<_>>(), last)

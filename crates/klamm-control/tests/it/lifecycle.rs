@@ -51,7 +51,7 @@ fn dead_cluster_returns_503_until_reset() {
     let (control, server) = open();
     let address = control.address();
     // Only a panic can kill a world.
-    catch_unwind(AssertUnwindSafe(|| server.look(|_| panic!("intentional panic")))).unwrap_err();
+    catch_unwind(AssertUnwindSafe(|| server.inspect(|_| panic!("intentional panic")))).unwrap_err();
     drop(server);
     request_json(address, "GET /v1/clock", "");
     for line in ["POST /v1/nodes/1/crash", "POST /v1/clock/pause", "POST /v1/steps", "POST /v1/steps/end"] {

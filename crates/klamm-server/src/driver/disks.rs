@@ -30,8 +30,8 @@ impl Driver {
             .name("klamm disk".to_owned())
             .spawn(move || {
                 if catch_unwind(AssertUnwindSafe(|| writer.write_files(&to_write))).is_err() {
-                    let why = "klamm has a bug: it panicked while writing files";
-                    writer.with("write", |state| state.die(why.to_owned()));
+                    let reason = "klamm has a bug: it panicked while writing files";
+                    writer.with("write", |state| state.die(reason.to_owned()));
                 }
                 drop((writer, alive));
             })
@@ -55,24 +55,24 @@ impl Driver {
             let outcome = job.run();
             if outcome.result.is_err() {
                 self.with("write failed", |state| {
-                    state.wakes.extend(self.written.fail());
+                    state.wakes.extend(self.write_barrier.fail());
                     state.input(Input::Flushed { node, outcome });
                 });
             }
-            self.written.finish(bytes);
+            self.write_barrier.on_completed(bytes);
         }
     }
 
     /// Waits until all writes submitted so far have reached the files.
-    pub(crate) async fn settle_disks(&self) {
+    pub(crate) async fn wait_for_writes(&self) {
         let (done, is_done) = oneshot::channel();
         self.with("settle", |state| {
-            let tell = move || {
+            let notify = move || {
                 // An error only means that the caller stopped waiting.
                 let _ = done.send(());
                 Ok(())
             };
-            state.hand_out(NodeId(-1), FlushJob::writing(0, tell));
+            state.submit_disk_job(NodeId(-1), FlushJob::writing(0, notify));
         });
         // An error means that there are no file-backed disks.
         let _ = is_done.await;
@@ -81,12 +81,12 @@ impl Driver {
 
 impl State {
     /// Submits a disk job. If there are no workers, the disk performs the work when it is dropped.
-    pub(super) fn hand_out(&self, node: NodeId, job: FlushJob) {
+    pub(super) fn submit_disk_job(&self, node: NodeId, job: FlushJob) {
         let Some(disks) = &self.disks else { return };
         // Sending fails only while the server is shutting down.
         match job.writes {
             Some(bytes) => {
-                self.written.begin(bytes);
+                self.write_barrier.on_submitted(bytes);
                 let _ = disks.writes.send((node, job));
             }
             None => {

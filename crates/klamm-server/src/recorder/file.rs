@@ -14,7 +14,7 @@ use super::Recorder;
 /// Number of bytes buffered before they are passed to the writer thread.
 const CHUNK: usize = 64 << 10;
 /// Maximum number of queued chunks. Beyond that, the cluster blocks.
-const WAITING: usize = 256;
+const MAX_QUEUED_CHUNKS: usize = 256;
 
 /// A recorder that writes to a file.
 #[derive(Debug)]
@@ -27,18 +27,18 @@ impl FileRecorder {
     /// Creates the file and starts a recording, like [`Recorder::new`].
     pub(crate) fn create(path: &Path, settings: &WorldSettings) -> io::Result<Self> {
         let file = File::create(path)?;
-        let (sender, receiver) = sync_channel(WAITING);
+        let (sender, receiver) = sync_channel(MAX_QUEUED_CHUNKS);
         let thread = std::thread::Builder::new()
             .name("klamm record".to_owned())
-            .spawn(move || spill(&receiver, file))?;
+            .spawn(move || write_chunks(&receiver, file))?;
         let spool = Spool { chunk: Vec::with_capacity(CHUNK), sender };
-        Ok(Self { recorder: Recorder::begin(spool, settings)?, thread })
+        Ok(Self { recorder: Recorder::new(spool, settings)?, thread })
     }
 
     /// Finishes the recording. The returned closure waits until the file is complete, and must not
     /// be called under the lock.
-    pub(crate) fn end(mut self, world: &World) -> impl FnOnce() -> io::Result<()> + use<> {
-        self.recorder.reached(world);
+    pub(crate) fn finish(mut self, world: &World) -> impl FnOnce() -> io::Result<()> + use<> {
+        self.recorder.checkpoint(world);
         let Self { recorder, thread } = self;
         // The thread exits once its sender is dropped.
         drop(recorder);
@@ -85,7 +85,7 @@ impl Write for Spool {
     }
 }
 
-fn spill(chunks: &Receiver<Vec<u8>>, mut file: File) -> io::Result<()> {
+fn write_chunks(chunks: &Receiver<Vec<u8>>, mut file: File) -> io::Result<()> {
     while let Ok(chunk) = chunks.recv() {
         file.write_all(&chunk)?;
     }

@@ -8,20 +8,20 @@ use tokio::time::timeout;
 
 use super::{Core, NodeError, listen};
 use crate::driver::State;
-use crate::newcomer::Place;
+use crate::added_controller::UnassignedListener;
 use crate::runtime;
 
 /// Timeout for a broker's controlled shutdown, in real time. After that it is killed.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 /// Real-time interval at which the clock is advanced during shutdown.
-const HURRY_EVERY: Duration = Duration::from_millis(100);
+const FAST_FORWARD_INTERVAL: Duration = Duration::from_millis(100);
 /// The amount by which the clock is advanced each time.
-const HURRY_BY: Duration = Duration::from_secs(1);
+const FAST_FORWARD_STEP: Duration = Duration::from_secs(1);
 
 impl Core {
     /// Returns the controllers, including those added after startup.
     pub(super) fn controllers(&self) -> Vec<NodeId> {
-        self.driver.look("controllers", |state| state.world.settings().controllers.clone())
+        self.driver.inspect("controllers", |state| state.world.settings().controllers.clone())
     }
 
     pub(super) async fn stop(&self) {
@@ -45,22 +45,22 @@ impl Core {
         };
         tokio::select! {
             () = all => {}
-            () = self.hurry() => {}
+            () = self.fast_forward() => {}
         }
     }
 
     /// Speeds up the cluster clock during shutdown. Otherwise the brokers would wait for the
     /// session of a killed broker to expire before they stop.
-    async fn hurry(&self) {
+    async fn fast_forward(&self) {
         loop {
-            tokio::time::sleep(HURRY_EVERY).await;
-            self.driver.advance(HURRY_BY, || true);
+            tokio::time::sleep(FAST_FORWARD_INTERVAL).await;
+            self.driver.advance(FAST_FORWARD_STEP, || true);
         }
     }
 
     /// Finishes the recording, which covers the run but not the shutdown.
     pub(super) async fn end_recording(&self) {
-        if !self.driver.look("recording", |state| state.recorder.is_some()) {
+        if !self.driver.inspect("recording", |state| state.recorder.is_some()) {
             return;
         }
         let driver = self.driver.clone();
@@ -75,15 +75,15 @@ impl Core {
     }
 
     pub(super) async fn stop_node(&self, id: NodeId) -> Result<(), NodeError> {
-        if timeout(SHUTDOWN_TIMEOUT, self.down(id, Command::Stop(id))).await.is_err() {
+        if timeout(SHUTDOWN_TIMEOUT, self.take_down(id, Command::Stop(id))).await.is_err() {
             tracing::warn!(node = id.0, "graceful shutdown timed out, killing the node");
-            self.down(id, Command::Crash(id)).await?;
+            self.take_down(id, Command::Crash(id)).await?;
         }
-        self.driver.settle_disks().await;
+        self.driver.wait_for_writes().await;
         Ok(())
     }
 
-    pub(super) async fn down(&self, id: NodeId, command: Command) -> Result<(), NodeError> {
+    pub(super) async fn take_down(&self, id: NodeId, command: Command) -> Result<(), NodeError> {
         self.driver.with("command", |state| state.command(command));
         self.until_up(id, false).await?;
         self.until_listening(id, false).await;
@@ -103,8 +103,8 @@ impl Core {
     async fn until_up(&self, id: NodeId, up: bool) -> Result<(), NodeError> {
         self.driver
             .wait_for("node", |state| {
-                if let Some(why) = state.dead() {
-                    return Some(Err(NodeError::Dead(why.to_owned())));
+                if let Some(reason) = state.dead() {
+                    return Some(Err(NodeError::Dead(reason.to_owned())));
                 }
                 if state.world.is_up(id) == up {
                     return Some(Ok(()));
@@ -126,14 +126,14 @@ impl Core {
     /// Opens a listener for a new controller, and injects the `fault` that starts it.
     pub(super) fn add_controller(&self, node: NodeId, fault: Fault) -> Result<FaultId, FaultError> {
         let failed = |error| FaultError::Senseless(format!("controller {node} cannot listen: {error}"));
-        let Place { address, socket, reservation } = self.room.open().map_err(failed)?;
+        let UnassignedListener { address, socket, reservation } = self.controller_listeners.open().map_err(failed)?;
         let id = self.driver.with("fault", |state| {
             state.world.check_fault(&fault)?;
             state.command(Command::SetControllerAddress { node, address });
             state.inject(fault)
         })?;
-        if let Some(alive) = self.room.alive.upgrade() {
-            let listener = listen(&self.driver, vec![(node, socket, self.room.limits)], &alive);
+        if let Some(alive) = self.controller_listeners.alive.upgrade() {
+            let listener = listen(&self.driver, vec![(node, socket, self.controller_listeners.limits)], &alive);
             self.is_listening.lock().extend(listener);
             self.ports.lock().extend(reservation);
         }

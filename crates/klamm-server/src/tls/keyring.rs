@@ -10,20 +10,20 @@ use klamm_wire::{Request, StrBytes};
 use klamm_world::ClientRequest;
 use tokio::net::TcpStream;
 
-use super::keys::{Keys, is_renewable};
-use super::refused::Refused;
+use super::keys::{ListenerKeys, is_reconfigurable};
+use super::reload_error::ReloadError;
 use super::stream::TlsStream;
 use crate::connection::Limits;
 use crate::driver::Driver;
 use crate::settings::StartError;
 
 /// The `ConfigResource.Type` id of a broker.
-pub(super) const BROKER: i8 = 4;
-const DELETE: i8 = 1;
+pub(super) const BROKER_RESOURCE: i8 = 4;
+const DELETE_OPERATION: i8 = 1;
 
 /// The keys of all TLS listeners.
 #[derive(Debug, Default)]
-pub(crate) struct Keyring(Vec<Keys>);
+pub(crate) struct Keyring(Vec<ListenerKeys>);
 
 impl Keyring {
     /// Loads the keys of the given listeners for these brokers.
@@ -37,7 +37,7 @@ impl Keyring {
         brokers: &[NodeId],
     ) -> Result<Self, StartError> {
         let read = |listener: &&str| {
-            Keys::read(config, listener, brokers)
+            ListenerKeys::read(config, listener, brokers)
                 .map_err(|error| StartError::Settings(format!("listener {listener} uses TLS: {error}")))
         };
         listeners.iter().map(read).collect::<Result<_, _>>().map(Self)
@@ -45,9 +45,9 @@ impl Keyring {
 
     /// Makes the certificates issued by `ca` expire according to the cluster's clock.
     #[cfg(feature = "authority")]
-    pub(crate) fn age(&mut self, authority: &Arc<crate::certificates::OwnAuthority>, brokers: &[NodeId]) {
+    pub(crate) fn follow_cluster_clock(&mut self, ca: &Arc<crate::certificates::GeneratedCa>, brokers: &[NodeId]) {
         for keys in &mut self.0 {
-            keys.own = Some(super::own::Own::new(authority.clone(), brokers.iter().copied()));
+            keys.generated = Some(super::generated::GeneratedCertificates::new(ca.clone(), brokers.iter().copied()));
         }
     }
 
@@ -57,7 +57,7 @@ impl Keyring {
     /// # Errors
     ///
     /// Returns a human-readable reason if the handshake fails.
-    pub(crate) async fn welcome(
+    pub(crate) async fn handshake(
         &self,
         driver: &Arc<Driver>,
         (broker, listener): (NodeId, &str),
@@ -65,23 +65,23 @@ impl Keyring {
         limits: Limits,
     ) -> Result<(TlsStream, Option<StrBytes>), String> {
         let keys = self.0.iter().find(|keys| keys.listener == listener).ok_or("the listener has no keys")?;
-        let config = keys.shown(driver, broker).ok_or("the broker is down")?;
+        let config = keys.server_config(driver, broker).ok_or("the broker is down")?;
         let stream = TlsStream::accept(socket, config, limits.max_idle).await?;
-        let shown = stream.session().peer_certificates().and_then(<[_]>::first);
-        let subject = shown.map(Subject::of).transpose()?;
+        let presented = stream.session().peer_certificates().and_then(<[_]>::first);
+        let subject = presented.map(Subject::of).transpose()?;
         Ok((stream, subject.map(|subject| subject.name.into())))
     }
 
     /// Reloads a broker's keys when it restarts.
-    pub(crate) fn start_again(&self, broker: NodeId) {
+    pub(crate) fn reload_on_restart(&self, broker: NodeId) {
         for keys in &self.0 {
-            keys.start_again(broker);
+            keys.reload_on_restart(broker);
         }
     }
 
     /// Returns whether a request may change keystores, so that it must go through
     /// [`Self::validate_configs`].
-    pub(crate) fn may_be_renewed(&self, request: &ClientRequest) -> bool {
+    pub(crate) fn may_reload(&self, request: &ClientRequest) -> bool {
         let alters =
             matches!(request.request, Request::IncrementalAlterConfigs(_) | Request::AlterConfigs(_));
         alters && !self.0.is_empty()
@@ -90,38 +90,38 @@ impl Keyring {
     /// Validates the keystores that a request sets for a broker, as a Kafka broker does before
     /// forwarding it. Invalid changes are removed from the request and returned as errors for the
     /// response. Reads files.
-    pub(crate) fn check(&self, driver: &Driver, broker: NodeId, request: &mut ClientRequest) -> Vec<Refused> {
+    pub(crate) fn validate_configs(&self, driver: &Driver, broker: NodeId, request: &mut ClientRequest) -> Vec<ReloadError> {
         let (correlation_id, name) = (request.correlation_id, StrBytes::from(broker.0.to_string()));
-        let is_its = |kind: i8, resource: &StrBytes| kind == BROKER && *resource == name;
-        let mut refused = Vec::new();
-        let mut refuse = |at: usize, why: String| {
-            refused.push(Refused { correlation_id, broker: name.clone(), at, why });
+        let is_this_broker = |kind: i8, resource: &StrBytes| kind == BROKER_RESOURCE && *resource == name;
+        let mut errors = Vec::new();
+        let mut reject = |index: usize, reason: String| {
+            errors.push(ReloadError { correlation_id, broker: name.clone(), index, reason });
         };
         match &mut request.request {
             Request::IncrementalAlterConfigs(alteration) => {
-                for (at, resource) in alteration.resources.iter_mut().enumerate() {
+                for (index, resource) in alteration.resources.iter_mut().enumerate() {
                     let value = |config: &AlterableConfig| {
-                        config.value.clone().filter(|_| config.config_operation != DELETE)
+                        config.value.clone().filter(|_| config.config_operation != DELETE_OPERATION)
                     };
                     let changes = resource.configs.iter().map(|config| (config.name.clone(), value(config)));
-                    if is_its(resource.resource_type, &resource.resource_name)
-                        && let Err(why) = self.try_out(driver, broker, &changes.collect::<Vec<_>>(), false)
+                    if is_this_broker(resource.resource_type, &resource.resource_name)
+                        && let Err(reason) = self.validate(driver, broker, &changes.collect::<Vec<_>>(), false)
                     {
                         resource.configs.clear();
-                        refuse(at, why);
+                        reject(index, reason);
                     }
                 }
             }
             Request::AlterConfigs(alteration) => {
-                let mut places = 0..;
+                let mut indexes = 0..;
                 alteration.resources.retain(|resource| {
-                    let at = places.next().unwrap_or_default();
+                    let index = indexes.next().unwrap_or_default();
                     let all =
                         resource.configs.iter().map(|config| (config.name.clone(), config.value.clone()));
-                    if is_its(resource.resource_type, &resource.resource_name)
-                        && let Err(why) = self.try_out(driver, broker, &all.collect::<Vec<_>>(), true)
+                    if is_this_broker(resource.resource_type, &resource.resource_name)
+                        && let Err(reason) = self.validate(driver, broker, &all.collect::<Vec<_>>(), true)
                     {
-                        refuse(at, why);
+                        reject(index, reason);
                         return false;
                     }
                     true
@@ -129,46 +129,46 @@ impl Keyring {
             }
             _ => {}
         }
-        refused
+        errors
     }
 
     /// Validates a broker's new configs. `replaces` means that they replace all of its dynamic
     /// configs.
-    fn try_out(
+    fn validate(
         &self,
         driver: &Driver,
         broker: NodeId,
         configs: &[(StrBytes, Option<StrBytes>)],
         replaces: bool,
     ) -> Result<(), String> {
-        self.0.iter().try_for_each(|keys| try_out(keys, driver, broker, configs, replaces))
+        self.0.iter().try_for_each(|keys| validate(keys, driver, broker, configs, replaces))
     }
 }
 
 /// Validates the new configs for one listener.
-fn try_out(
-    keys: &Keys,
+fn validate(
+    keys: &ListenerKeys,
     driver: &Driver,
     broker: NodeId,
     configs: &[(StrBytes, Option<StrBytes>)],
     replaces: bool,
 ) -> Result<(), String> {
     let prefix = format!("listener.name.{}.", keys.listener.to_lowercase());
-    let set = driver.look("keys", |state| state.world.listener_config(broker, &keys.listener));
+    let set = driver.inspect("keys", |state| state.world.listener_config(broker, &keys.listener));
     let Some((_, mut set)) = set else { return Ok(()) };
-    let mut is_renewed = false;
+    let mut is_changed = false;
     if replaces {
-        is_renewed = set.keys().any(|key| is_renewable(key));
+        is_changed = set.keys().any(|key| is_reconfigurable(key));
         set.clear();
     }
     for (name, value) in configs {
-        let Some(key) = name.strip_prefix(&prefix).filter(|key| is_renewable(key)) else { continue };
-        is_renewed = true;
+        let Some(key) = name.strip_prefix(&prefix).filter(|key| is_reconfigurable(key)) else { continue };
+        is_changed = true;
         match value {
             Some(value) => drop(set.insert(key.to_owned(), value.to_string())),
             None => drop(set.remove(key)),
         }
     }
-    let now = if is_renewed { keys.now(driver, broker) } else { None };
-    now.map_or(Ok(()), |now| now.renewed(keys.with(&set)).map(drop))
+    let current = if is_changed { keys.current(driver, broker) } else { None };
+    current.map_or(Ok(()), |current| current.reloaded(keys.with_dynamic(&set)).map(drop))
 }

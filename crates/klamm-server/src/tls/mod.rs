@@ -3,12 +3,12 @@
 mod keyring;
 mod keys;
 #[cfg(feature = "authority")]
-mod own;
-mod refused;
+mod generated;
+mod reload_error;
 mod stream;
 #[cfg(feature = "authority")]
-mod wrong;
+mod fault;
 
 pub(crate) use keyring::Keyring;
-pub(crate) use refused::Refused;
+pub(crate) use reload_error::ReloadError;
 pub(crate) use stream::TlsStream;

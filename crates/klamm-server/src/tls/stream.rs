@@ -19,15 +19,15 @@ pub(crate) struct TlsStream {
 }
 
 /// Non-blocking `Read` and `Write` for a tokio socket.
-struct AtOnce<'a>(&'a TcpStream);
+struct NonBlocking<'a>(&'a TcpStream);
 
-impl Read for AtOnce<'_> {
+impl Read for NonBlocking<'_> {
     fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
         self.0.try_read(bytes)
     }
 }
 
-impl Write for AtOnce<'_> {
+impl Write for NonBlocking<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.0.try_write(bytes)
     }
@@ -54,7 +54,7 @@ impl TlsStream {
     ) -> Result<Self, String> {
         let session = ServerConnection::new(config).map_err(|error| error.to_string())?;
         let mut stream = Self { socket: Some(socket), session };
-        let mut is_new = true;
+        let mut is_first_read = true;
         while stream.session.is_handshaking() || stream.session.wants_write() {
             let wants = if stream.session.wants_write() { Interest::WRITABLE } else { Interest::READABLE };
             let waited = async {
@@ -66,10 +66,10 @@ impl TlsStream {
             let ready = waited.await.ok_or("the client was idle for connections.max.idle.ms")?;
             ready.map_err(|error| error.to_string())?;
             if wants.is_writable() {
-                stream.push().map_err(|error| error.to_string())?;
+                stream.flush_buffered().map_err(|error| error.to_string())?;
                 continue;
             }
-            if std::mem::take(&mut is_new) && stream.is_plain().await {
+            if std::mem::take(&mut is_first_read) && stream.is_plaintext().await {
                 // Read the input and send an alert. Closing with unread input would send a reset
                 // that could overtake the alert.
                 let _ = stream.receive();
@@ -89,7 +89,7 @@ impl TlsStream {
 
     /// Returns whether the client sent a plaintext request. The first byte of its size prefix is
     /// zero, because no first request is that large.
-    async fn is_plain(&self) -> bool {
+    async fn is_plaintext(&self) -> bool {
         let mut first = [1];
         self.socket().peek(&mut first).await.is_ok_and(|count| count > 0) && first == [0]
     }
@@ -115,17 +115,17 @@ impl TlsStream {
     /// Reads and processes TLS records from the socket. Returns 0 at the end of the stream.
     fn receive(&mut self) -> io::Result<usize> {
         let socket = self.socket.as_ref().expect("the socket is only absent inside with_socket");
-        let count = self.session.read_tls(&mut AtOnce(socket))?;
+        let count = self.session.read_tls(&mut NonBlocking(socket))?;
         let processed = self.session.process_new_packets();
         // Flush even after an error, to send the alert.
-        let pushed = self.push();
+        let flushed = self.flush_buffered();
         processed.map_err(|error| match error {
             rustls::Error::PeerIncompatible(_) => io::Error::other(format!(
                 "the client supports none of this listener's TLS versions or cipher suites: {error}"
             )),
             error => io::Error::new(io::ErrorKind::InvalidData, error),
         })?;
-        pushed?;
+        flushed?;
         Ok(count)
     }
 
@@ -136,7 +136,7 @@ impl TlsStream {
     ) -> Poll<io::Result<usize>> {
         let mut count = 0;
         loop {
-            let is_done = self.take(received, &mut count)?;
+            let is_done = self.read_plaintext(received, &mut count)?;
             if is_done {
                 return Poll::Ready(Ok(count));
             }
@@ -155,17 +155,17 @@ impl TlsStream {
 
     /// Moves decrypted data into the spare capacity of `received`. Returns `true` if that is full
     /// or the stream has ended.
-    fn take(&mut self, received: &mut BytesMut, count: &mut usize) -> io::Result<bool> {
+    fn read_plaintext(&mut self, received: &mut BytesMut, count: &mut usize) -> io::Result<bool> {
         let mut reader = self.session.reader();
         loop {
-            let room = received.capacity() - received.len();
-            if room == 0 {
+            let spare = received.capacity() - received.len();
+            if spare == 0 {
                 return Ok(true);
             }
             match reader.fill_buf() {
                 Ok([]) => return Ok(true),
                 Ok(bytes) => {
-                    let taken = bytes.len().min(room);
+                    let taken = bytes.len().min(spare);
                     received.extend_from_slice(&bytes[..taken]);
                     reader.consume(taken);
                     *count += taken;
@@ -180,27 +180,27 @@ impl TlsStream {
 
     pub(crate) fn try_write_vectored(&mut self, slices: &[IoSlice<'_>]) -> io::Result<usize> {
         let written = self.session.writer().write_vectored(slices)?;
-        self.push()?;
+        self.flush_buffered()?;
         // The session buffers a few records for a client that is not reading, then accepts no more.
         if written == 0 { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(written) }
     }
 
-    pub(crate) fn holds_back(&self) -> bool {
+    pub(crate) fn has_buffered_output(&self) -> bool {
         self.session.wants_write()
     }
 
-    pub(crate) fn push(&mut self) -> io::Result<bool> {
+    pub(crate) fn flush_buffered(&mut self) -> io::Result<bool> {
         let Some(socket) = &self.socket else { return Ok(false) };
-        let mut pushed = false;
+        let mut flushed = false;
         while self.session.wants_write() {
-            match self.session.write_tls(&mut AtOnce(socket)) {
+            match self.session.write_tls(&mut NonBlocking(socket)) {
                 Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
-                Ok(_) => pushed = true,
+                Ok(_) => flushed = true,
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => break,
                 Err(error) => return Err(error),
             }
         }
-        Ok(pushed)
+        Ok(flushed)
     }
 }
 
@@ -208,6 +208,6 @@ impl TlsStream {
 impl Drop for TlsStream {
     fn drop(&mut self) {
         self.session.send_close_notify();
-        let _ = self.push();
+        let _ = self.flush_buffered();
     }
 }

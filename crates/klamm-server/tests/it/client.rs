@@ -14,10 +14,10 @@ use klamm_wire::api::{RequestHeader, decode_response, encode_request};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ApiKey, Request};
 
-use crate::authority::{Authority, Signed, settings};
+use crate::jwks::{JwksSource, Signed, settings};
 
 /// Timeout for anything that is expected to happen.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Starts a broker whose first listener uses TLS.
 pub(crate) fn start(keys: SortedMap<String, String>, more: &[(&str, &str)]) -> Server {
@@ -35,10 +35,10 @@ pub(crate) fn start(keys: SortedMap<String, String>, more: &[(&str, &str)]) -> S
 }
 
 /// Returns a client TLS configuration that trusts `ca`, optionally with a client certificate.
-pub(crate) fn trusting(authority: &Authority, who: Option<&Signed>) -> Arc<ClientConfig> {
-    let anybody =
-        settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &authority.pem)]);
-    let properties = who.map_or(anybody, |who| who.settings(&authority.pem));
+pub(crate) fn trusting(ca: &JwksSource, identity: Option<&Signed>) -> Arc<ClientConfig> {
+    let anonymous =
+        settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &ca.pem)]);
+    let properties = identity.map_or(anonymous, |identity| identity.settings(&ca.pem));
     Arc::new(client_config(&properties, &Stores::read(&properties).unwrap()).unwrap())
 }
 
@@ -60,12 +60,12 @@ impl Client<StreamOwned<ClientConnection, TcpStream>> {
 
 pub(crate) fn socket(port: u16) -> TcpStream {
     let socket = TcpStream::connect(("127.0.0.1", port)).unwrap();
-    socket.set_read_timeout(Some(PATIENCE)).unwrap();
+    socket.set_read_timeout(Some(TIMEOUT)).unwrap();
     socket
 }
 
 impl<S: Read + Write> Client<S> {
-    pub(crate) fn ask(
+    pub(crate) fn send(
         &mut self,
         api_key: ApiKey,
         api_version: i16,
@@ -83,10 +83,10 @@ impl<S: Read + Write> Client<S> {
 }
 
 /// Waits until `condition` is true.
-pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let began = Instant::now();
-    while !holds() {
-        assert!(began.elapsed() < PATIENCE, "{what}");
+pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
+    let start = Instant::now();
+    while !condition() {
+        assert!(start.elapsed() < TIMEOUT, "{what}");
         std::thread::yield_now();
     }
 }

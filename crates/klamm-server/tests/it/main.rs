@@ -2,11 +2,11 @@
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
 #[path = "../../../klamm-tls/tests/it/authority.rs"]
-mod authority;
+mod jwks;
 mod client;
-mod early;
+mod early_clients;
 #[cfg(feature = "authority")]
-mod own_authority;
-mod renewal;
+mod generated_ca;
+mod keystore_reload;
 mod tls;
-mod troubles;
+mod tls_errors;

@@ -173,12 +173,12 @@ impl<'a> Faults<'a> {
 
     /// Returns all injected faults, including those that have ended.
     pub fn list(self) -> Vec<FaultStatus> {
-        self.handle.look(klamm_world::World::faults)
+        self.handle.inspect(klamm_world::World::faults)
     }
 
     /// Returns the faults that have not fired.
     pub fn inert(self) -> Vec<FaultStatus> {
-        self.handle.look(klamm_world::World::inert_faults)
+        self.handle.inspect(klamm_world::World::inert_faults)
     }
 
     /// Asserts that every injected fault has fired, so that a test cannot pass because its fault
@@ -253,17 +253,17 @@ impl FaultHandle<'_> {
 
     /// Returns the number of times the fault has fired.
     pub fn fired(self) -> u64 {
-        self.handle.look(|world| world.fault(self.id).map_or(0, |status| status.fired))
+        self.handle.inspect(|world| world.fault(self.id).map_or(0, |status| status.fired))
     }
 
     /// Returns the number of messages that the fault is currently holding.
     pub fn held(self) -> usize {
-        self.handle.look(|world| world.fault(self.id).map_or(0, |status| status.held))
+        self.handle.inspect(|world| world.fault(self.id).map_or(0, |status| status.held))
     }
 
     /// Returns `true` if the fault can still fire.
     pub fn is_armed(self) -> bool {
-        self.handle.look(|world| world.fault(self.id).is_some_and(|status| status.armed))
+        self.handle.inspect(|world| world.fault(self.id).is_some_and(|status| status.armed))
     }
 
     /// Heals the fault and releases everything that it holds. Does nothing if the fault has already

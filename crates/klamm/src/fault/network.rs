@@ -111,7 +111,7 @@ impl<'a> Network<'a> {
 
     /// Heals all network faults.
     pub fn heal(self) {
-        let armed = self.handle.look(klamm_world::World::faults);
+        let armed = self.handle.inspect(klamm_world::World::faults);
         for status in armed {
             if status.armed && matches!(status.fault, Fault::Network(_)) {
                 self.handle.command(Command::Heal(status.id));

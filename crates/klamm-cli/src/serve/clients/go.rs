@@ -1,11 +1,11 @@
 //! Generates Go source with the connection settings for franz-go and sarama.
 
-use klamm_server::Client;
+use klamm_server::ClientSettings;
 use serde_json::json;
 
 /// Generates the code for `kgo.NewClient(klammOptions()...)`.
-pub(super) fn franz(client: &Client, bootstrap: &str) -> String {
-    let Client { user, protocol, .. } = client;
+pub(super) fn franz(client: &ClientSettings, bootstrap: &str) -> String {
+    let ClientSettings { user, protocol, .. } = client;
     let mut imports = vec!["github.com/twmb/franz-go/pkg/kgo"];
     let mut options = format!("\t\tkgo.SeedBrokers({}),\n", servers(bootstrap));
     if protocol.has_login() {
@@ -31,8 +31,8 @@ pub(super) fn franz(client: &Client, bootstrap: &str) -> String {
 }
 
 /// Generates the code for `sarama.NewClient(klammBrokers, klammConfig())`.
-pub(super) fn sarama(client: &Client, bootstrap: &str) -> String {
-    let Client { user, protocol, .. } = client;
+pub(super) fn sarama(client: &ClientSettings, bootstrap: &str) -> String {
+    let ClientSettings { user, protocol, .. } = client;
     let mut imports = vec!["github.com/IBM/sarama"];
     let (mut settings, mut conversation) = (String::new(), String::new());
     if protocol.has_login() {
@@ -69,7 +69,7 @@ pub(super) fn sarama(client: &Client, bootstrap: &str) -> String {
 }
 
 /// Returns the hash size of the client's SCRAM mechanism in bits, or `None` for PLAIN.
-fn scram_bits(client: &Client) -> Option<&'static str> {
+fn scram_bits(client: &ClientSettings) -> Option<&'static str> {
     client.mechanism.strip_prefix("SCRAM-SHA-")
 }
 
@@ -77,7 +77,7 @@ fn servers(bootstrap: &str) -> String {
     bootstrap.split(',').map(|server| json!(server).to_string()).collect::<Vec<_>>().join(", ")
 }
 
-fn file(client: &Client, imports: Vec<&str>, body: &str) -> String {
+fn file(client: &ClientSettings, imports: Vec<&str>, body: &str) -> String {
     let mut std_imports: Vec<&str> = Vec::new();
     let mut tls = String::new();
     if let Some(certificates) = &client.certificates {
@@ -90,7 +90,7 @@ fn file(client: &Client, imports: Vec<&str>, body: &str) -> String {
              \tauthorities := x509.NewCertPool()\n\
              \tauthorities.AppendCertsFromPEM([]byte(`{}`))\n\
              \treturn &tls.Config{{Certificates: []tls.Certificate{{certificate}}, RootCAs: authorities}}\n}}\n",
-            certificates.certificate, certificates.key, certificates.authority
+            certificates.certificate, certificates.key, certificates.ca_certificate
         );
     }
     let group = |imports: &[&str]| imports.iter().map(|path| format!("\t\"{path}\"\n")).collect::<String>();

@@ -1,13 +1,13 @@
 //! Generates `client.properties` for Java clients.
 
 use klamm_node::config::client_jaas_config;
-use klamm_server::Client;
+use klamm_server::ClientSettings;
 
 use super::{ClientFiles, STORE_PASSWORD};
 
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 
-pub(super) fn properties(files: &ClientFiles<'_>, client: &Client, bootstrap: &str) -> String {
+pub(super) fn properties(files: &ClientFiles<'_>, client: &ClientSettings, bootstrap: &str) -> String {
     let mut properties = vec![
         ("bootstrap.servers", bootstrap.to_owned()),
         ("security.protocol", client.protocol.name().to_owned()),

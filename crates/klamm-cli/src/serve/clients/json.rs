@@ -1,18 +1,18 @@
 //! Generates JSON configuration for librdkafka-based clients, kafka-python and KafkaJS.
 
-use klamm_server::Client;
+use klamm_server::ClientSettings;
 use serde_json::{Value, json};
 
 use super::ClientFiles;
 
 /// Generates the configuration for `confluent_kafka.Producer(json.load(…))` and other clients that
 /// use librdkafka's keys.
-pub(super) fn librdkafka(client: &Client, bootstrap: &str) -> String {
+pub(super) fn librdkafka(client: &ClientSettings, bootstrap: &str) -> String {
     text(&json!(client.librdkafka(bootstrap)))
 }
 
 /// Generates the configuration for `kafka.KafkaProducer(**json.load(…))`.
-pub(super) fn kafka_python(files: &ClientFiles<'_>, client: &Client, bootstrap: &str) -> String {
+pub(super) fn kafka_python(files: &ClientFiles<'_>, client: &ClientSettings, bootstrap: &str) -> String {
     let mut settings =
         json!({ "bootstrap_servers": servers(bootstrap), "security_protocol": client.protocol.name() });
     if client.protocol.has_login() {
@@ -29,7 +29,7 @@ pub(super) fn kafka_python(files: &ClientFiles<'_>, client: &Client, bootstrap: 
 }
 
 /// Generates the configuration for `new Kafka(JSON.parse(…))`.
-pub(super) fn kafkajs(client: &Client, bootstrap: &str) -> String {
+pub(super) fn kafkajs(client: &ClientSettings, bootstrap: &str) -> String {
     let mut settings = json!({ "brokers": servers(bootstrap) });
     if client.protocol.has_login() {
         let (username, password) = (&client.user.name, &client.user.password);
@@ -37,7 +37,7 @@ pub(super) fn kafkajs(client: &Client, bootstrap: &str) -> String {
         settings["sasl"] = json!({ "mechanism": mechanism, "username": username, "password": password });
     }
     if let Some(tls) = &client.certificates {
-        settings["ssl"] = json!({ "ca": [tls.authority], "cert": tls.certificate, "key": tls.key });
+        settings["ssl"] = json!({ "ca": [tls.ca_certificate], "cert": tls.certificate, "key": tls.key });
     }
     text(&settings)
 }

@@ -1,10 +1,10 @@
 //! Generates the configuration file for `kcat -F`.
 
-use klamm_server::Client;
+use klamm_server::ClientSettings;
 
 use super::ClientFiles;
 
-pub(super) fn settings(files: &ClientFiles<'_>, client: &Client, bootstrap: &str) -> String {
+pub(super) fn settings(files: &ClientFiles<'_>, client: &ClientSettings, bootstrap: &str) -> String {
     let mut settings = client.librdkafka(bootstrap);
     if client.certificates.is_some() {
         let paths = [

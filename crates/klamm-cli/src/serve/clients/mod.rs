@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use klamm_server::{Client, SecurityProtocol, ServerSettings};
+use klamm_server::{ClientSettings, SecurityProtocol, ServerSettings};
 use klamm_tls::authority::{AuthorityError, CERTIFICATE_FILE, Readers, key_store, trust_store, write};
 use tempfile::TempDir;
 
@@ -26,7 +26,7 @@ const TRUST_STORE: &str = "truststore.p12";
 /// deleted on drop.
 pub(super) struct ClientConfigs {
     pub(super) protocol: SecurityProtocol,
-    clients: Vec<Client>,
+    clients: Vec<ClientSettings>,
     directory: PathBuf,
     _temporary: Option<TempDir>,
 }
@@ -111,13 +111,13 @@ impl ClientFiles<'_> {
         self.directory.join(TRUST_STORE)
     }
 
-    fn write(&self, client: &Client, bootstrap: &str) -> Result<(), AuthorityError> {
+    fn write(&self, client: &ClientSettings, bootstrap: &str) -> Result<(), AuthorityError> {
         if let Some(tls) = &client.certificates {
             write(&self.path(".pem"), tls.certificate.as_bytes(), Readers::Everybody)?;
             write(&self.path(".key"), tls.key.as_bytes(), Readers::Owner)?;
-            let store = key_store(&tls.certificate, &tls.key, &tls.authority, STORE_PASSWORD)?;
+            let store = key_store(&tls.certificate, &tls.key, &tls.ca_certificate, STORE_PASSWORD)?;
             write(&self.path(".p12"), &store, Readers::Owner)?;
-            write(&self.trust_store(), &trust_store(&tls.authority, STORE_PASSWORD)?, Readers::Everybody)?;
+            write(&self.trust_store(), &trust_store(&tls.ca_certificate, STORE_PASSWORD)?, Readers::Everybody)?;
         }
         for (suffix, text) in [
             (".properties", java::properties(self, client, bootstrap)),

@@ -29,7 +29,7 @@ pub(crate) fn properties(settings: &ServerSettings) -> Result<SortedMap<String, 
 
 /// Hides the listeners' private keys and passwords. The world does not handle TLS, and a recording
 /// contains its settings.
-pub(crate) fn hide_keys(properties: &mut SortedMap<String, String>) {
+pub(crate) fn hide_tls_secrets(properties: &mut SortedMap<String, String>) {
     for (_, value) in properties.iter_mut().filter(|(name, _)| config::is_tls_property(name) && is_secret(name))
     {
         "[hidden]".clone_into(value);
@@ -38,14 +38,14 @@ pub(crate) fn hide_keys(properties: &mut SortedMap<String, String>) {
 
 /// Returns the Kafka release and its legacy behaviors, with the user's overrides applied.
 pub(crate) fn profile(settings: &ServerSettings) -> Result<(KafkaVersion, Eras), StartError> {
-    let wrong = |error: &dyn std::error::Error| StartError::Settings(error.to_string());
+    let invalid = |error: &dyn std::error::Error| StartError::Settings(error.to_string());
     let version = match settings.kafka_version.as_deref() {
         None => KafkaVersion::NEWEST,
-        Some(text) => text.parse().map_err(|error: UnknownRelease| wrong(&error))?,
+        Some(text) => text.parse().map_err(|error: UnknownRelease| invalid(&error))?,
     };
     let mut eras = Eras::of(version);
-    for text in &settings.eras {
-        eras.set(text).map_err(|error| wrong(&error))?;
+    for text in &settings.legacy_behaviors {
+        eras.set(text).map_err(|error| invalid(&error))?;
     }
     Ok((version, eras))
 }
@@ -67,11 +67,11 @@ pub(crate) fn controllers(settings: &ServerSettings) -> Result<Vec<NodeId>, Star
         )));
     }
     let count = i32::from(controllers);
-    let usual = WorldSettings::FIRST_CONTROLLER;
+    let default_id = WorldSettings::FIRST_CONTROLLER;
     let ids = first.checked_add(i32::from(brokers)).and_then(|after| {
         // If the default controller ids overlap the broker ids, put the controllers after the
         // brokers.
-        let at = if first < usual + count && after > usual { after } else { usual };
+        let at = if first < default_id + count && after > default_id { after } else { default_id };
         Some(at..at.checked_add(count)?)
     });
     match ids {
@@ -103,7 +103,7 @@ pub(crate) fn limits(properties: &SortedMap<String, String>, release: KafkaVersi
         max_request: number(properties, "socket.request.max.bytes")
             .and_then(|bytes| usize::try_from(bytes).ok())
             .unwrap_or(100 << 20),
-        max_login: number(properties, "sasl.server.max.receive.size")
+        max_sasl_receive: number(properties, "sasl.server.max.receive.size")
             .and_then(|bytes| usize::try_from(bytes).ok())
             .unwrap_or(512 << 10),
         max_idle: number(properties, "connections.max.idle.ms").map(Duration::from_millis),

@@ -18,9 +18,9 @@ use crate::data_dir::{DataDir, LogDir};
 use crate::settings::{ServerSettings, StartError, TopicSpec};
 
 /// Maximum number of names listed in a log line before "and N more".
-const NAMED: usize = 5;
+const MAX_LISTED: usize = 5;
 /// The properties that set the initial partition count of each internal topic.
-const OWN_TOPICS: [(&str, &str); 3] = [
+const INTERNAL_TOPIC_KEYS: [(&str, &str); 3] = [
     ("offsets.topic.num.partitions", "__consumer_offsets"),
     ("transaction.state.log.num.partitions", "__transaction_state"),
     ("share.coordinator.state.topic.num.partitions", "__share_group_state"),
@@ -30,7 +30,7 @@ const OWN_TOPICS: [(&str, &str); 3] = [
 /// copies the metadata to the controllers. May adjust `config` to fit the directory.
 ///
 /// Returns the end offset of the metadata log, or 0 if there is none.
-pub(crate) fn take_up(
+pub(crate) fn open_existing(
     dir: &mut DataDir,
     settings: &ServerSettings,
     (release, eras): (KafkaVersion, Eras),
@@ -41,22 +41,22 @@ pub(crate) fn take_up(
         (settings.first_broker_id..).take(settings.brokers.into()).map(NodeId).collect();
     let unreadable = |dir: &DataDir, error: LogError| dir.unusable(&format!("invalid metadata: {error}"));
     let handover = Handover::plan(&dir.disks, controllers).map_err(|error| unreadable(dir, error))?;
-    let mut lines = Vec::new();
+    let mut warnings = Vec::new();
     match &handover {
-        None => refuse_without_metadata(dir)?,
+        None => ensure_no_orphaned_logs(dir)?,
         Some(handover) => {
             let metadata = handover.metadata();
             check_release(dir, &metadata.image, release)?;
-            lines.extend(Kept { settings, image: &metadata.image, brokers: &brokers, release, eras }.lines());
-            lines.extend(strays(dir, &metadata.image, &brokers));
+            warnings.extend(SettingsComparison { settings, image: &metadata.image, brokers: &brokers, release, eras }.warnings());
+            warnings.extend(strays(dir, &metadata.image, &brokers));
         }
     }
-    lines.extend(keep_log_dirs(dir, &brokers, handover.as_ref().map(Handover::metadata), config)?);
+    warnings.extend(keep_log_dirs(dir, &brokers, handover.as_ref().map(Handover::metadata), config)?);
     dir.add_nodes(brokers.iter().chain(controllers).copied())?;
     if let Some(handover) = &handover {
         handover.execute(&mut dir.disks).map_err(|error| unreadable(dir, error))?;
     }
-    for line in lines {
+    for line in warnings {
         tracing::warn!("{line}");
     }
     // Close the disks of nodes that are not started.
@@ -65,7 +65,7 @@ pub(crate) fn take_up(
 }
 
 /// Rejects a directory that has topic logs but no metadata.
-fn refuse_without_metadata(dir: &DataDir) -> Result<(), StartError> {
+fn ensure_no_orphaned_logs(dir: &DataDir) -> Result<(), StartError> {
     let logs =
         dir.log_dirs.iter().flat_map(|log_dir| &log_dir.logs).filter(|log| log.topic != METADATA_TOPIC);
     let topics: SortedSet<&str> = logs.map(|log| log.topic.as_str()).collect();
@@ -82,15 +82,15 @@ fn refuse_without_metadata(dir: &DataDir) -> Result<(), StartError> {
 /// Rejects a release that cannot read the cluster's metadata.
 fn check_release(dir: &DataDir, image: &MetadataImage, release: KafkaVersion) -> Result<(), StartError> {
     let Some(level) = unsupported(image, release) else { return Ok(()) };
-    let able: Vec<_> =
+    let compatible: Vec<_> =
         KafkaVersion::ALL.iter().filter(|release| unsupported(image, **release).is_none()).collect();
-    let with = match able[..] {
+    let hint = match compatible[..] {
         [] => "use another directory".to_owned(),
         [only] => format!("start it as Kafka {only}, or use another directory"),
         [first, .., last] => format!("start it as Kafka {first} to {last}, or use another directory"),
     };
     Err(dir.unusable(&format!(
-        "it was written with {METADATA_VERSION} {level}, which Kafka {release} does not support; {with}"
+        "it was written with {METADATA_VERSION} {level}, which Kafka {release} does not support; {hint}"
     )))
 }
 
@@ -105,7 +105,7 @@ fn unsupported(image: &MetadataImage, release: KafkaVersion) -> Option<i16> {
 }
 
 /// Compares the requested settings with the stored metadata, which takes precedence.
-struct Kept<'a> {
+struct SettingsComparison<'a> {
     settings: &'a ServerSettings,
     image: &'a MetadataImage,
     brokers: &'a [NodeId],
@@ -113,25 +113,25 @@ struct Kept<'a> {
     eras: Eras,
 }
 
-impl Kept<'_> {
+impl SettingsComparison<'_> {
     /// Returns one warning per difference.
-    fn lines(&self) -> Vec<String> {
-        let mut lines = Vec::new();
-        lines.extend(self.lowered());
-        lines.extend(self.features());
-        lines.extend(self.missing_brokers());
-        lines.extend(self.new_brokers());
-        lines.extend(self.settings.topics.iter().filter_map(|topic| self.topic(topic)));
-        lines.extend(self.settings.config.iter().filter_map(|(key, value)| self.key(key, value)));
-        lines
+    fn warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        warnings.extend(self.downgraded());
+        warnings.extend(self.features());
+        warnings.extend(self.missing_brokers());
+        warnings.extend(self.new_brokers());
+        warnings.extend(self.settings.topics.iter().filter_map(|topic| self.topic(topic)));
+        warnings.extend(self.settings.config.iter().filter_map(|(key, value)| self.key(key, value)));
+        warnings
     }
 
     /// Reports features that are downgraded to the highest level that this release supports.
-    fn lowered(&self) -> impl Iterator<Item = String> {
+    fn downgraded(&self) -> impl Iterator<Item = String> {
         features::unsupported_levels(&self.image.features, self.release).into_iter().map(|(name, level)| {
-            let now = self.image.features.level(&name);
+            let stored = self.image.features.level(&name);
             format!(
-                "downgrading {name} from {now} to {level}, the highest level that Kafka {} supports",
+                "downgrading {name} from {stored} to {level}, the highest level that Kafka {} supports",
                 self.release
             )
         })
@@ -146,13 +146,13 @@ impl Kept<'_> {
             ControllerSettings::new(NodeId(0), "").with_release(self.release, self.eras).bootstrap_features;
         let names: SortedSet<String> =
             new.keys().cloned().chain(self.image.features.iter().map(|(name, _)| name.to_string())).collect();
-        let lowered = features::unsupported_levels(&self.image.features, self.release);
+        let downgraded = features::unsupported_levels(&self.image.features, self.release);
         let differing = names.into_iter().filter_map(|name| {
-            let (now, fresh) = (self.image.features.level(&name), new.get(&name).copied().unwrap_or(0));
-            if lowered.iter().any(|(lowered, _)| **lowered == *name) {
+            let (stored, fresh) = (self.image.features.level(&name), new.get(&name).copied().unwrap_or(0));
+            if downgraded.iter().any(|(downgraded, _)| **downgraded == *name) {
                 return None;
             }
-            (now != fresh).then(|| format!("{name} {now} (a new cluster has {fresh})"))
+            (stored != fresh).then(|| format!("{name} {stored} (a new cluster has {fresh})"))
         });
         let differing: Vec<String> = differing.collect();
         (!differing.is_empty())
@@ -165,23 +165,23 @@ impl Kept<'_> {
 
     /// Reports brokers that have replicas but are not started.
     fn missing_brokers(&self) -> Option<String> {
-        let (mut placed, mut fewer, mut gone) = (SortedSet::new(), 0, Vec::new());
+        let (mut with_replicas, mut under_replicated, mut leaderless) = (SortedSet::new(), 0, Vec::new());
         for topic in self.image.topics.iter() {
             for (index, partition) in topic.iter() {
-                placed.extend(partition.replicas.iter().copied());
+                with_replicas.extend(partition.replicas.iter().copied());
                 let mut can_lead =
                     partition.isr.iter().chain(&partition.elr).chain(&partition.last_known_elr);
                 if partition.replicas.iter().all(|replica| self.starts(*replica)) {
                     continue;
                 } else if can_lead.any(|replica| self.starts(*replica)) {
-                    fewer += 1;
+                    under_replicated += 1;
                 } else {
-                    gone.push(format!("{}-{index}", topic.name));
+                    leaderless.push(format!("{}-{index}", topic.name));
                 }
             }
         }
-        let missing: Vec<_> = placed.iter().filter(|broker| !self.starts(**broker)).collect();
-        let (first, last) = (placed.first()?.0, placed.last()?.0);
+        let missing: Vec<_> = with_replicas.iter().filter(|broker| !self.starts(**broker)).collect();
+        let (first, last) = (with_replicas.first()?.0, with_replicas.last()?.0);
         if missing.is_empty() {
             return None;
         }
@@ -189,18 +189,18 @@ impl Kept<'_> {
             "these brokers have replicas in the data directory but are not started: {}",
             list(missing)
         );
-        if fewer > 0 {
-            line += &format!("; under-replicated partitions: {fewer}");
+        if under_replicated > 0 {
+            line += &format!("; under-replicated partitions: {under_replicated}");
         }
-        if !gone.is_empty() {
-            line += &format!("; partitions without a leader: {}", list(gone));
+        if !leaderless.is_empty() {
+            line += &format!("; partitions without a leader: {}", list(leaderless));
         }
-        let asked = match self.brokers {
+        let requested = match self.brokers {
             [first, .., last] => format!("brokers {first} to {last} are"),
             only => format!("broker {} is", list(only)),
         };
         line += &format!(
-            "; {asked} started: to bring all replicas online, start {} beginning with id {first}",
+            "; {requested} started: to bring all replicas online, start {} beginning with id {first}",
             last - first + 1
         );
         Some(line)
@@ -214,34 +214,34 @@ impl Kept<'_> {
         (!new.is_empty() && !self.image.topics.is_empty()).then(line)
     }
 
-    fn topic(&self, asked: &TopicSpec) -> Option<String> {
-        let topic = self.image.topics.by_name(&asked.name)?;
+    fn topic(&self, requested: &TopicSpec) -> Option<String> {
+        let topic = self.image.topics.by_name(&requested.name)?;
         let mut differing = Vec::new();
         let partitions = topic.partitions.len();
-        if asked.partitions > 0 && usize::try_from(asked.partitions) != Ok(partitions) {
-            differing.push(format!("{partitions} partitions, not {}", asked.partitions));
+        if requested.partitions > 0 && usize::try_from(requested.partitions) != Ok(partitions) {
+            differing.push(format!("{partitions} partitions, not {}", requested.partitions));
         }
         let replicas = topic.partitions.first().map_or(0, |partition| partition.replicas.len());
-        if asked.replication > 0 && usize::try_from(asked.replication) != Ok(replicas) {
-            differing.push(format!("replication factor {replicas}, not {}", asked.replication));
+        if requested.replication > 0 && usize::try_from(requested.replication) != Ok(replicas) {
+            differing.push(format!("replication factor {replicas}, not {}", requested.replication));
         }
         let resource = ConfigResource::topic(topic.name.clone());
-        for (key, value) in &asked.config {
+        for (key, value) in &requested.config {
             match self.image.configs.value(&resource, key) {
-                Some(now) if **now == **value => {}
-                Some(now) => differing.push(format!("{key}={now}, not {value}")),
+                Some(stored) if **stored == **value => {}
+                Some(stored) => differing.push(format!("{key}={stored}, not {value}")),
                 None => differing.push(format!("{key} is not set to {value}")),
             }
         }
         (!differing.is_empty()).then(|| {
-            format!("topic {} already exists and is left unchanged: {}", asked.name, differing.join("; "))
+            format!("topic {} already exists and is left unchanged: {}", requested.name, differing.join("; "))
         })
     }
 
     /// Reports a property that has no effect, because a dynamic config overrides it or an internal
     /// topic already exists.
     fn key(&self, key: &str, value: &str) -> Option<String> {
-        if let Some((_, name)) = OWN_TOPICS.iter().find(|(own, _)| *own == key) {
+        if let Some((_, name)) = INTERNAL_TOPIC_KEYS.iter().find(|(internal_key, _)| *internal_key == key) {
             let partitions = self.image.topics.by_name(name)?.partitions.len();
             return (partitions.to_string() != value).then(|| {
                 format!(
@@ -250,8 +250,8 @@ impl Kept<'_> {
                 )
             });
         }
-        let now = self.image.configs.value(&ConfigResource::broker_default(), key)?;
-        (**now != *value).then(|| format!("{key}={value} is overridden by the dynamic config {key}={now}"))
+        let stored = self.image.configs.value(&ConfigResource::broker_default(), key)?;
+        (**stored != *value).then(|| format!("{key}={value} is overridden by the dynamic config {key}={stored}"))
     }
 }
 
@@ -287,38 +287,38 @@ fn keep_log_dirs(
     const KEY: &str = "log.dirs";
     let value = config.get(KEY).map_or(DEFAULT_LOG_DIR, String::as_str);
     let given: Vec<String> = value.split(',').map(str::to_owned).collect();
-    let asked = log_dir_paths(&given).map_err(|error| StartError::Settings(error.to_string()))?;
-    let (mut paths, mut lines) = (asked.clone(), Vec::new());
-    for left_out in dir.log_dirs.iter().filter(|log_dir| !asked.contains(&log_dir.path)) {
-        let (node, path) = (left_out.node, &left_out.path);
+    let requested = log_dir_paths(&given).map_err(|error| StartError::Settings(error.to_string()))?;
+    let (mut paths, mut warnings) = (requested.clone(), Vec::new());
+    for omitted in dir.log_dirs.iter().filter(|log_dir| !requested.contains(&log_dir.path)) {
+        let (node, path) = (omitted.node, &omitted.path);
         let mut others = dir
             .log_dirs
             .iter()
-            .filter(|other| other.node == node && asked.contains(&other.path))
+            .filter(|other| other.node == node && requested.contains(&other.path))
             .flat_map(replicas);
-        if !brokers.contains(&node) || replicas(left_out).next().is_none() {
+        if !brokers.contains(&node) || replicas(omitted).next().is_none() {
             continue;
         } else if let Some(log) = others.find(|other| {
-            replicas(left_out).any(|log| (&log.topic, log.partition) == (&other.topic, other.partition))
+            replicas(omitted).any(|log| (&log.topic, log.partition) == (&other.topic, other.partition))
         }) {
             let name = format!("{}-{}", log.topic, log.partition);
-            lines.push(format!(
+            warnings.push(format!(
                 "log.dirs omits /{path}, where broker {node} has a second log of {name}: ignoring \
                  /{path}"
             ));
         } else if !paths.contains(path) {
-            lines.push(format!("log.dirs omits /{path}, which contains replicas: still using /{path}"));
+            warnings.push(format!("log.dirs omits /{path}, which contains replicas: still using /{path}"));
             paths.push(path.clone());
         }
     }
-    if paths != asked {
+    if paths != requested {
         config.insert(
             KEY.to_owned(),
             paths.iter().map(|path| format!("/{path}")).collect::<Vec<_>>().join(","),
         );
     }
-    drop_bad_copies(dir, brokers, &paths, metadata)?;
-    Ok(lines)
+    remove_invalid_metadata_copies(dir, brokers, &paths, metadata)?;
+    Ok(warnings)
 }
 
 /// Returns the replicas in a log directory, excluding the broker's copy of the metadata log.
@@ -332,7 +332,7 @@ fn replicas(log_dir: &LogDir) -> impl Iterator<Item = &ClosedLog> {
 /// A broker should have one copy, but may have several after its log directories have changed. A
 /// copy that is ahead of the controllers' log belongs to newer metadata, and would make the broker
 /// treat its replicas as deleted.
-fn drop_bad_copies(
+fn remove_invalid_metadata_copies(
     dir: &mut DataDir,
     brokers: &[NodeId],
     log_dirs: &[String],
@@ -341,8 +341,8 @@ fn drop_bad_copies(
     for node in brokers {
         let Some(disk) = dir.disks.get_mut(node) else { continue };
         let has_copy = |path: &&String| {
-            let mut places = dir.log_dirs.iter().filter(|place| place.node == *node && place.path == **path);
-            places.any(|place| place.logs.iter().any(|log| log.topic == METADATA_TOPIC))
+            let mut candidates = dir.log_dirs.iter().filter(|candidate| candidate.node == *node && candidate.path == **path);
+            candidates.any(|candidate| candidate.logs.iter().any(|log| log.topic == METADATA_TOPIC))
         };
         let mut has_one = false;
         for path in log_dirs.iter().filter(has_copy) {
@@ -354,7 +354,7 @@ fn drop_bad_copies(
                 Ok(())
             });
             if let Err(error) = done {
-                return Err(dir.failed(*node, error));
+                return Err(dir.disk_error(*node, error));
             }
         }
     }
@@ -364,7 +364,7 @@ fn drop_bad_copies(
 /// Formats the first few names, followed by the number of remaining ones.
 fn list<T: Display>(names: impl IntoIterator<Item = T>) -> String {
     let names: Vec<String> = names.into_iter().map(|name| name.to_string()).collect();
-    let more = names.len().saturating_sub(NAMED);
+    let more = names.len().saturating_sub(MAX_LISTED);
     let first = names[..names.len() - more].join(", ");
     if more == 0 { first } else { format!("{first} and {more} more") }
 }

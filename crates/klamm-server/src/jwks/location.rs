@@ -9,7 +9,7 @@ use super::http;
 
 /// The location of a JWKS.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Address {
+pub(super) enum JwksLocation {
     File(PathBuf),
     /// A loopback HTTP endpoint. klamm never contacts another host, regardless of the
     /// configuration.
@@ -19,16 +19,16 @@ pub(super) enum Address {
     },
 }
 
-impl Address {
+impl JwksLocation {
     /// Parses `file:///keys.json` or `http://127.0.0.1:8080/keys`.
     ///
     /// # Errors
     ///
     /// Returns an error for any other scheme, or for a host that is not loopback.
     pub(super) fn parse(url: &str) -> Result<Self, String> {
-        let wrong = |why: &str| {
+        let invalid = |reason: &str| {
             format!(
-                "sasl.oauthbearer.jwks.endpoint.url={url}: {why}; expected a file (file:///keys.json) \
+                "sasl.oauthbearer.jwks.endpoint.url={url}: {reason}; expected a file (file:///keys.json) \
                  or a loopback HTTP URL (http://127.0.0.1:8080/keys)"
             )
         };
@@ -38,13 +38,13 @@ impl Address {
             // The host of a file URL is ignored.
             let path =
                 rest.strip_prefix("//").map_or(Some(rest), |rest| rest.find('/').map(|at| &rest[at..]));
-            let path = path.filter(|path| path.starts_with('/')).ok_or_else(|| wrong("no absolute path"))?;
+            let path = path.filter(|path| path.starts_with('/')).ok_or_else(|| invalid("no absolute path"))?;
             return Ok(Self::File(path.into()));
         }
         if scheme != "http" {
-            return Err(wrong("unsupported URL scheme"));
+            return Err(invalid("unsupported URL scheme"));
         }
-        let uri: Uri = url.parse().map_err(|_| wrong("invalid URL"))?;
+        let uri: Uri = url.parse().map_err(|_| invalid("invalid URL"))?;
         let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
         if uri.authority().is_some_and(|authority| authority.as_str().contains('@')) {
             return Err("sasl.oauthbearer.jwks.endpoint.url contains a user name or password, which klamm \
@@ -56,7 +56,7 @@ impl Address {
             Err(_) if host.eq_ignore_ascii_case("localhost") => {
                 vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()]
             }
-            _ => return Err(wrong(&format!("{host} is not a loopback address"))),
+            _ => return Err(invalid(&format!("{host} is not a loopback address"))),
         };
         let port = uri.port_u16().unwrap_or(80);
         let sockets = addresses.into_iter().map(|address| SocketAddr::new(address, port)).collect();
@@ -64,10 +64,10 @@ impl Address {
     }
 
     /// Fetches the JWKS from an HTTP location.
-    pub(super) async fn ask(&self, largest: usize) -> Result<String, String> {
+    pub(super) async fn fetch(&self, max_bytes: usize) -> Result<String, String> {
         match self {
             Self::File(_) => Err("not an HTTP URL".to_owned()),
-            Self::Http { uri, sockets } => http::get(uri, sockets, largest).await,
+            Self::Http { uri, sockets } => http::get(uri, sockets, max_bytes).await,
         }
     }
 }
@@ -77,19 +77,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_in_files_or_on_this_machine() {
+    fn only_file_and_loopback_http_urls_are_accepted() {
         for url in ["file:///a/keys.json", "file:/a/keys.json", "FILE://localhost/a/keys.json"] {
-            assert_eq!(Address::parse(url), Ok(Address::File("/a/keys.json".into())), "{url}");
+            assert_eq!(JwksLocation::parse(url), Ok(JwksLocation::File("/a/keys.json".into())), "{url}");
         }
         for (url, socket) in [
             ("http://127.0.0.1:81/keys?a=b", "127.0.0.1:81"),
             ("http://localhost/", "127.0.0.1:80"),
             ("http://[::1]:82", "[::1]:82"),
         ] {
-            let Ok(Address::Http { sockets, .. }) = Address::parse(url) else { panic!("{url}") };
+            let Ok(JwksLocation::Http { sockets, .. }) = JwksLocation::parse(url) else { panic!("{url}") };
             assert_eq!(sockets[0], socket.parse().unwrap());
         }
-        for (url, why) in [
+        for (url, reason) in [
             ("", "unsupported URL scheme"),
             ("keys.json", "unsupported URL scheme"),
             ("https://localhost/keys", "unsupported URL scheme"),
@@ -101,9 +101,9 @@ mod tests {
             ("http://0.0.0.0/keys", "not a loopback address"),
             ("http://127.0.0.1@192.0.2.1/", "a user name or password"),
         ] {
-            let said = Address::parse(url).unwrap_err();
-            assert!(said.contains(why), "{url}: {said}");
+            let message = JwksLocation::parse(url).unwrap_err();
+            assert!(message.contains(reason), "{url}: {message}");
         }
-        assert!(!Address::parse("http://a:secret@localhost/").unwrap_err().contains("secret"));
+        assert!(!JwksLocation::parse("http://a:secret@localhost/").unwrap_err().contains("secret"));
     }
 }

@@ -12,7 +12,7 @@ use klamm_wire::messages::MetadataRequest;
 use klamm_world::fault::{NodeFault, WrongCertificate};
 use klamm_world::{Fault, FaultId};
 
-use crate::authority::settings;
+use crate::jwks::settings;
 use crate::client::{Client, socket};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
@@ -26,10 +26,10 @@ fn secured(users: &[&str]) -> (Server, ClientCertificates) {
 }
 
 /// Returns a client TLS configuration with these certificates.
-fn having(ClientCertificates { authority, certificate, key }: &ClientCertificates) -> Arc<ClientConfig> {
+fn config_with(ClientCertificates { ca_certificate, certificate, key }: &ClientCertificates) -> Arc<ClientConfig> {
     let properties = settings(&[
         ("ssl.truststore.type", "PEM"),
-        ("ssl.truststore.certificates", authority),
+        ("ssl.truststore.certificates", ca_certificate),
         ("ssl.keystore.type", "PEM"),
         ("ssl.keystore.certificate.chain", certificate),
         ("ssl.keystore.key", key),
@@ -38,26 +38,26 @@ fn having(ClientCertificates { authority, certificate, key }: &ClientCertificate
 }
 
 /// Connects and sends a Metadata request.
-fn ask(server: &Server, config: &Arc<ClientConfig>) -> Result<(), String> {
-    let asked = Client::connect(server.brokers()[0].port, config)
-        .and_then(|mut client| client.ask(ApiKey::Metadata, 12, MetadataRequest::default()));
-    asked.map(drop).map_err(|error| error.to_string())
+fn fetch_metadata(server: &Server, config: &Arc<ClientConfig>) -> Result<(), String> {
+    let result = Client::connect(server.brokers()[0].port, config)
+        .and_then(|mut client| client.send(ApiKey::Metadata, 12, MetadataRequest::default()));
+    result.map(drop).map_err(|error| error.to_string())
 }
 
 #[test]
-fn a_certificate_ends_on_the_clusters_clock() {
+fn broker_certificate_expires_on_the_cluster_clock() {
     let (server, client) = secured(&[]);
-    let client = having(&client);
-    ask(&server, &client).unwrap();
+    let client = config_with(&client);
+    fetch_metadata(&server, &client).unwrap();
     server.advance_clock(DAY * 364);
-    ask(&server, &client).unwrap();
+    fetch_metadata(&server, &client).unwrap();
     server.advance_clock(DAY * 2);
-    let error = ask(&server, &client).unwrap_err();
+    let error = fetch_metadata(&server, &client).unwrap_err();
     assert!(error.to_lowercase().contains("expired"), "{error}");
 
     // A restarted broker gets a new certificate.
     restart(&server);
-    ask(&server, &client).unwrap();
+    fetch_metadata(&server, &client).unwrap();
 }
 
 fn restart(server: &Server) {
@@ -66,57 +66,57 @@ fn restart(server: &Server) {
 }
 
 #[test]
-fn a_users_certificate_ends_on_the_clusters_clock() {
+fn client_certificate_expires_on_the_cluster_clock() {
     let (server, alice) = secured(&["alice:secret"]);
-    let alice = having(&alice);
+    let alice = config_with(&alice);
     server.advance_clock(DAY * 364);
     restart(&server);
-    ask(&server, &alice).unwrap();
+    fetch_metadata(&server, &alice).unwrap();
     server.advance_clock(DAY * 2);
-    let error = ask(&server, &alice).unwrap_err();
+    let error = fetch_metadata(&server, &alice).unwrap_err();
     assert!(error.contains("received fatal alert: CertificateExpired"), "{error}");
 }
 
 #[test]
-fn a_wrong_certificate_is_shown_until_healed() {
+fn invalid_certificate_is_presented_until_healed() {
     let (server, client) = secured(&[]);
-    let client = having(&client);
+    let client = config_with(&client);
     // Connect once first: resuming this session must not bypass the certificate.
-    ask(&server, &client).unwrap();
-    let fired = |id: FaultId| server.look(|world| world.fault(id).unwrap().fired);
-    for (wrong, why) in [
+    fetch_metadata(&server, &client).unwrap();
+    let fired = |id: FaultId| server.inspect(|world| world.fault(id).unwrap().fired);
+    for (invalid, expected) in [
         (WrongCertificate::UnknownAuthority, "UnknownIssuer"),
         (WrongCertificate::OtherHost, "not valid for name \"localhost\""),
     ] {
-        let fault = Fault::Node { node: NodeId(1), fault: NodeFault::Certificate { wrong } };
+        let fault = Fault::Node { node: NodeId(1), fault: NodeFault::Certificate { wrong: invalid } };
         let fault = server.inject(fault).unwrap();
         for times in 1..=2 {
-            let error = ask(&server, &client).unwrap_err();
-            assert!(error.contains(why), "{error}");
+            let error = fetch_metadata(&server, &client).unwrap_err();
+            assert!(error.contains(expected), "{error}");
             assert_eq!(fired(fault), times);
         }
         // A bare TCP connection does not count as firing the fault.
         drop(socket(server.brokers()[0].port));
         server.heal(fault).unwrap();
-        ask(&server, &client).unwrap();
+        fetch_metadata(&server, &client).unwrap();
         assert_eq!(fired(fault), 2);
     }
 }
 
 #[test]
-fn every_client_is_shown_the_same_wrong_certificate() {
-    let (server, ClientCertificates { authority, .. }) = secured(&[]);
+fn every_client_gets_the_same_invalid_certificate() {
+    let (server, ClientCertificates { ca_certificate, .. }) = secured(&[]);
     let fault = NodeFault::Certificate { wrong: WrongCertificate::OtherHost };
     server.inject(Fault::Node { node: NodeId(1), fault }).unwrap();
-    let shown = || {
+    let presented = || {
         let properties = settings(&[
             ("ssl.truststore.type", "PEM"),
-            ("ssl.truststore.certificates", &authority),
+            ("ssl.truststore.certificates", &ca_certificate),
             ("ssl.endpoint.identification.algorithm", ""),
         ]);
         let config = client_config(&properties, &Stores::read(&properties).unwrap()).unwrap();
         let client = Client::connect(server.brokers()[0].port, &Arc::new(config)).unwrap();
         client.0.conn.peer_certificates().unwrap()[0].to_vec()
     };
-    assert_eq!(shown(), shown());
+    assert_eq!(presented(), presented());
 }

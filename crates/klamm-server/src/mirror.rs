@@ -13,15 +13,15 @@ use crate::endpoint::Listener;
 
 /// A message to a mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Followed {
+pub enum MirrorMessage {
     /// The next bytes of the recording, always complete entries. The first message contains the
     /// header.
     Inputs(Vec<u8>),
     /// The addresses of the SASL listener, sorted by broker id, if it is an additional listener.
-    Logins(Vec<String>),
+    SaslAddresses(Vec<String>),
     /// A checkpoint: all inputs caused by a [`Server::play`](crate::Server::play) call have been
     /// sent.
-    Reached {
+    Checkpoint {
         /// The number of trace events so far.
         events: u64,
         /// The rolling hash of the trace.
@@ -31,14 +31,14 @@ pub enum Followed {
 
 /// Sends inputs to a mirror.
 #[derive(Debug)]
-pub(crate) struct Teller {
+pub(crate) struct InputPublisher {
     /// `None` once the mirror has disconnected.
     writer: Option<RecordingWriter<Pipe>>,
-    sender: Sender<Followed>,
+    sender: Sender<MirrorMessage>,
 }
 
-impl Teller {
-    pub(crate) fn begin(sender: Sender<Followed>, settings: &WorldSettings) -> io::Result<Self> {
+impl InputPublisher {
+    pub(crate) fn new(sender: Sender<MirrorMessage>, settings: &WorldSettings) -> io::Result<Self> {
         let pipe = Pipe { bytes: Vec::new(), sender: sender.clone() };
         let mut writer = RecordingWriter::begin(pipe, settings)?;
         writer.flush()?;
@@ -53,15 +53,15 @@ impl Teller {
         }
     }
 
-    pub(crate) fn logins(&self, listener: &Listener) {
+    pub(crate) fn send_sasl_addresses(&self, listener: &Listener) {
         let addresses = listener.brokers.iter().map(|broker| host_port(&broker.host, broker.port));
-        let _ = self.sender.send(Followed::Logins(addresses.collect()));
+        let _ = self.sender.send(MirrorMessage::SaslAddresses(addresses.collect()));
     }
 
-    pub(crate) fn reached(&self, world: &World) {
+    pub(crate) fn send_checkpoint(&self, world: &World) {
         let (events, hash) = (world.trace().recorded(), world.trace().hash());
         // An error means that the mirror has disconnected.
-        let _ = self.sender.send(Followed::Reached { events, hash });
+        let _ = self.sender.send(MirrorMessage::Checkpoint { events, hash });
     }
 }
 
@@ -69,7 +69,7 @@ impl Teller {
 #[derive(Debug)]
 struct Pipe {
     bytes: Vec<u8>,
-    sender: Sender<Followed>,
+    sender: Sender<MirrorMessage>,
 }
 
 impl Write for Pipe {
@@ -80,7 +80,7 @@ impl Write for Pipe {
 
     fn flush(&mut self) -> io::Result<()> {
         let bytes = std::mem::take(&mut self.bytes);
-        self.sender.send(Followed::Inputs(bytes)).map_err(|_| io::ErrorKind::BrokenPipe.into())
+        self.sender.send(MirrorMessage::Inputs(bytes)).map_err(|_| io::ErrorKind::BrokenPipe.into())
     }
 }
 
@@ -108,7 +108,7 @@ impl Mirror {
     /// # Errors
     ///
     /// Returns an error if they are not a valid recording header.
-    pub fn begin(first: Vec<u8>) -> Result<Self, RecordingError> {
+    pub fn new(first: Vec<u8>) -> Result<Self, RecordingError> {
         let reader = RecordingReader::begin(Backlog(first.into()))?;
         let world = World::new(reader.settings().clone(), klamm_sorted::SortedMap::new());
         Ok(Self { reader, world, outputs: Vec::new() })
@@ -122,12 +122,12 @@ impl Mirror {
     pub fn feed(
         &mut self,
         bytes: Vec<u8>,
-        mut see: impl FnMut(&Input, &[Output]),
+        mut observe: impl FnMut(&Input, &[Output]),
     ) -> Result<(), RecordingError> {
         self.reader.source_mut().0.extend(bytes);
         while let Some((now, input)) = self.reader.next_input()? {
             self.world.handle(now, input.clone(), &mut self.outputs);
-            see(&input, &self.outputs);
+            observe(&input, &self.outputs);
             self.outputs.clear();
         }
         Ok(())
@@ -139,7 +139,7 @@ impl Mirror {
     }
 
     /// Returns whether the world matches a checkpoint of the original.
-    pub fn is(&self, events: u64, hash: u64) -> bool {
+    pub fn matches_checkpoint(&self, events: u64, hash: u64) -> bool {
         self.world.trace().recorded() == events && self.world.trace().hash() == hash
     }
 }
@@ -156,32 +156,32 @@ mod tests {
 
     /// Mirrors a cluster whose broker 1 crashes, skipping the messages at the indexes in `skip`.
     /// Also returns whether the last checkpoint matched.
-    fn mirrored(leave_out: &[usize]) -> (Mirror, bool) {
-        let (follow, told) = channel();
+    fn mirrored(skip: &[usize]) -> (Mirror, bool) {
+        let (sender, messages) = channel();
         let settings =
-            ServerSettings { paused: true, follow: Some(follow), trace_capacity: 100, ..Default::default() };
+            ServerSettings { paused: true, mirror: Some(sender), trace_capacity: 100, ..Default::default() };
         let server = Server::start(settings).unwrap();
         let at = Timestamp(u64::try_from(server.elapsed().as_nanos()).unwrap());
         server.play(at, Input::Command(Command::Crash(NodeId(1))));
         server.play(at + std::time::Duration::from_secs(60), Input::Tick);
         drop(server);
-        let mut told = told.into_iter();
-        let Some(Followed::Inputs(first)) = told.next() else { panic!("expected the recording header") };
-        let mut mirror = Mirror::begin(first).unwrap();
+        let mut messages = messages.into_iter();
+        let Some(MirrorMessage::Inputs(first)) = messages.next() else { panic!("expected the recording header") };
+        let mut mirror = Mirror::new(first).unwrap();
         let mut same = true;
-        let inputs = told.enumerate().filter(|(at, _)| !leave_out.contains(at));
-        for (_, followed) in inputs {
-            match followed {
-                Followed::Inputs(bytes) => mirror.feed(bytes, |_, _| {}).unwrap(),
-                Followed::Reached { events, hash } => same = mirror.is(events, hash),
-                Followed::Logins(_) => {}
+        let inputs = messages.enumerate().filter(|(at, _)| !skip.contains(at));
+        for (_, message) in inputs {
+            match message {
+                MirrorMessage::Inputs(bytes) => mirror.feed(bytes, |_, _| {}).unwrap(),
+                MirrorMessage::Checkpoint { events, hash } => same = mirror.matches_checkpoint(events, hash),
+                MirrorMessage::SaslAddresses(_) => {}
             }
         }
         (mirror, same)
     }
 
     #[test]
-    fn a_mirror_goes_through_the_same() {
+    fn mirror_reaches_the_same_state() {
         let (mirror, same) = mirrored(&[]);
         assert!(same && !mirror.world().is_up(NodeId(1)) && mirror.world().is_up(NodeId(2)));
         assert!(mirror.world().trace().recorded() > 10);

@@ -7,25 +7,25 @@ use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::ClientRequest;
 
 use crate::driver::Driver;
-use crate::outbox::{Answer, Outbox};
+use crate::outbox::{Reply, Outbox};
 
 /// The `client.id` of klamm's own requests.
 const CLIENT_ID: &str = "klamm";
 
 /// A guard that closes the request's connection when the caller gets the response or cancels.
-struct Open<'a> {
+struct ConnectionGuard<'a> {
     driver: &'a Driver,
     connection: ConnectionId,
 }
 
-impl Drop for Open<'_> {
+impl Drop for ConnectionGuard<'_> {
     fn drop(&mut self) {
         self.driver.with("call", |state| state.disconnect(self.connection));
     }
 }
 
 /// Sends a request to a broker. Returns `None` if the broker goes down before responding.
-pub(crate) async fn call(
+pub(crate) async fn send_request(
     driver: &Arc<Driver>,
     broker: NodeId,
     api_key: ApiKey,
@@ -46,13 +46,13 @@ pub(crate) async fn call(
         };
         state.request(connection, request);
     });
-    let _open = Open { driver, connection };
-    let mut answers = Vec::new();
+    let _guard = ConnectionGuard { driver, connection };
+    let mut responses = Vec::new();
     loop {
-        let closed = outbox.take(&mut answers);
-        match answers.pop() {
-            Some(Answer::Response { response, .. }) => return Some(response),
-            Some(Answer::Nothing | Answer::Damaged { .. }) => return None,
+        let closed = outbox.take(&mut responses);
+        match responses.pop() {
+            Some(Reply::Response { response, .. }) => return Some(response),
+            Some(Reply::NoResponse | Reply::Damaged { .. }) => return None,
             None if closed.is_some() => return None,
             None => outbox.woken().await,
         }

@@ -10,33 +10,33 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, Request, StrBytes};
 
-use crate::authority::{Authority, Signed, settings};
-use crate::client::{Client, start, trusting, until};
+use crate::jwks::{JwksSource, Signed, settings};
+use crate::client::{Client, start, trusting, wait_until};
 
 const KEY: &str = "listener.name.ssl.ssl.keystore.location";
 
 /// Returns the certificate presented to a new client.
-fn shown(server: &Server, authority: &Authority) -> CertificateDer<'static> {
-    let client = Client::connect(server.brokers()[0].port, &trusting(authority, None)).unwrap();
+fn presented(server: &Server, ca: &JwksSource) -> CertificateDer<'static> {
+    let client = Client::connect(server.brokers()[0].port, &trusting(ca, None)).unwrap();
     client.0.conn.peer_certificates().unwrap()[0].clone().into_owned()
 }
 
 /// Sets the keystore location with IncrementalAlterConfigs. The error is the broker's message.
-fn alter(server: &Server, authority: &Authority, location: &str) -> Result<(), String> {
+fn alter(server: &Server, ca: &JwksSource, location: &str) -> Result<(), String> {
     let config = AlterableConfig::default()
         .with_name(StrBytes::from_static_str(KEY))
         .with_value(Some(StrBytes::from(location.to_owned())));
     let broker = AlterConfigsResource::default().with_resource_type(4).with_resource_name("1".into());
     let request =
         IncrementalAlterConfigsRequest::default().with_resources(vec![broker.with_configs(vec![config])]);
-    let answer = ask(server, authority, ApiKey::IncrementalAlterConfigs, 1, request);
-    let ResponseKind::IncrementalAlterConfigs(answer) = answer else { panic!("{answer:?}") };
-    let [answer] = &*answer.responses else { panic!("{answer:?}") };
-    outcome(answer.error_code, answer.error_message.as_ref())
+    let response = send(server, ca, ApiKey::IncrementalAlterConfigs, 1, request);
+    let ResponseKind::IncrementalAlterConfigs(response) = response else { panic!("{response:?}") };
+    let [response] = &*response.responses else { panic!("{response:?}") };
+    outcome(response.error_code, response.error_message.as_ref())
 }
 
 /// Like `alter`, with the legacy AlterConfigs API, which replaces all dynamic configs.
-fn replace(server: &Server, authority: &Authority, location: &str) -> Result<(), String> {
+fn replace(server: &Server, ca: &JwksSource, location: &str) -> Result<(), String> {
     let config = alter_configs_request::AlterableConfig::default()
         .with_name(StrBytes::from_static_str(KEY))
         .with_value(Some(StrBytes::from(location.to_owned())));
@@ -47,22 +47,22 @@ fn replace(server: &Server, authority: &Authority, location: &str) -> Result<(),
     };
     let resources = vec![resource(4, "1").with_configs(vec![config]), resource(2, "t")];
     let request = AlterConfigsRequest::default().with_resources(resources);
-    let answer = ask(server, authority, ApiKey::AlterConfigs, 2, request);
-    let ResponseKind::AlterConfigs(answer) = answer else { panic!("{answer:?}") };
-    let [broker, topic] = &*answer.responses else { panic!("{answer:?}") };
+    let response = send(server, ca, ApiKey::AlterConfigs, 2, request);
+    let ResponseKind::AlterConfigs(response) = response else { panic!("{response:?}") };
+    let [broker, topic] = &*response.responses else { panic!("{response:?}") };
     assert_eq!((&*broker.resource_name, &*topic.resource_name, topic.error_code), ("1", "t", 0));
     outcome(broker.error_code, broker.error_message.as_ref())
 }
 
-fn ask(
+fn send(
     server: &Server,
-    authority: &Authority,
+    ca: &JwksSource,
     key: ApiKey,
     version: i16,
     request: impl Into<Request>,
 ) -> ResponseKind {
-    let mut client = Client::connect(server.brokers()[0].port, &trusting(authority, None)).unwrap();
-    client.ask(key, version, request).unwrap()
+    let mut client = Client::connect(server.brokers()[0].port, &trusting(ca, None)).unwrap();
+    client.send(key, version, request).unwrap()
 }
 
 fn outcome(error: i16, message: Option<&StrBytes>) -> Result<(), String> {
@@ -74,46 +74,46 @@ fn outcome(error: i16, message: Option<&StrBytes>) -> Result<(), String> {
 }
 
 #[test]
-fn new_clients_are_shown_the_new_certificate() {
-    let authority = Authority::new();
-    let folder = tempfile::tempdir().unwrap();
+fn new_connections_get_the_reloaded_certificate() {
+    let ca = JwksSource::new();
+    let dir = tempfile::tempdir().unwrap();
     let file = |name: &str, signed: &Signed| {
-        let path = folder.path().join(name);
+        let path = dir.path().join(name);
         fs::write(&path, format!("{}{}", signed.key, signed.pem)).unwrap();
         path.to_str().unwrap().to_owned()
     };
-    let sign = |name, hosts| authority.sign(name, hosts);
+    let sign = |name, hosts| ca.sign(name, hosts);
     let first = file("first.pem", &sign("broker", &["localhost"]));
     let server = start(settings(&[("ssl.keystore.type", "PEM"), (KEY, &first)]), &[]);
-    let before = shown(&server, &authority);
+    let before = presented(&server, &ca);
 
     let second = file("second.pem", &sign("broker", &["localhost", "example.org"]));
-    alter(&server, &authority, &second).unwrap();
-    until("the second certificate is presented", || shown(&server, &authority) != before);
-    let before = shown(&server, &authority);
+    alter(&server, &ca, &second).unwrap();
+    wait_until("the second certificate is presented", || presented(&server, &ca) != before);
+    let before = presented(&server, &ca);
 
     // Replace the file's contents but keep its path.
     file("second.pem", &sign("broker", &["localhost", "example.org"]));
-    assert_eq!(shown(&server, &authority), before, "no reload has been requested yet");
-    alter(&server, &authority, &second).unwrap();
-    until("the third certificate is presented", || shown(&server, &authority) != before);
-    let before = shown(&server, &authority);
+    assert_eq!(presented(&server, &ca), before, "no reload has been requested yet");
+    alter(&server, &ca, &second).unwrap();
+    wait_until("the third certificate is presented", || presented(&server, &ca) != before);
+    let before = presented(&server, &ca);
 
     let other = file("other.pem", &sign("another", &["localhost", "example.org"]));
     let fewer = file("fewer.pem", &sign("broker", &["localhost"]));
-    for (location, why) in [
+    for (location, expected) in [
         (&*other, "Keystore DistinguishedName does not match:  existing={DN=CN=broker}, new={DN=CN=another}"),
         (&fewer, "Keystore SubjectAltNames do not match:  existing={SAN=DNS:example.org, DNS:localhost}"),
         ("/missing.pem", "ssl.keystore.location: /missing.pem: No such file"),
     ] {
         for alter in [alter, replace] {
-            let said = alter(&server, &authority, location).unwrap_err();
-            assert!(said.contains(why), "{said}");
+            let message = alter(&server, &ca, location).unwrap_err();
+            assert!(message.contains(expected), "{message}");
         }
     }
-    assert_eq!(shown(&server, &authority), before);
+    assert_eq!(presented(&server, &ca), before);
 
     file("second.pem", &sign("broker", &["localhost", "example.org"]));
-    replace(&server, &authority, &second).unwrap();
-    until("the fourth certificate is presented", || shown(&server, &authority) != before);
+    replace(&server, &ca, &second).unwrap();
+    wait_until("the fourth certificate is presented", || presented(&server, &ca) != before);
 }

@@ -14,8 +14,8 @@ use klamm_wire::{ApiKey, Request, Response};
 use klamm_world::World;
 
 #[cfg(feature = "oauth")]
-use crate::authority::Authorities;
-use crate::call::call;
+use crate::jwks::JwksSources;
+use crate::local_request::send_request;
 use crate::driver::Driver;
 use crate::settings::{ServerSettings, StartError};
 
@@ -28,8 +28,8 @@ const SSL: &str = "SSL";
 /// The security protocol without TLS or SASL, which is also the default listener name.
 pub(crate) const PLAINTEXT: &str = "PLAINTEXT";
 /// The password-based SASL mechanisms.
-const MECHANISMS: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
-const ENABLED: &str = "sasl.enabled.mechanisms";
+const PASSWORD_MECHANISMS: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
+const ENABLED_MECHANISMS: &str = "sasl.enabled.mechanisms";
 
 /// A SASL user.
 #[derive(Clone, PartialEq, Eq)]
@@ -77,13 +77,13 @@ pub(crate) fn client_protocol(properties: &SortedMap<String, String>, listener: 
 
 /// Adds any missing listeners to `listener.security.protocol.map`, because Kafka requires an entry
 /// for each.
-pub(crate) fn map_all<'a>(
+pub(crate) fn complete_protocol_map<'a>(
     properties: &mut SortedMap<String, String>,
     listeners: impl IntoIterator<Item = &'a str>,
 ) {
     const MAP: &str = "listener.security.protocol.map";
-    let usual = config::broker_key(MAP).and_then(|key| key.default).unwrap_or_default();
-    let map = properties.get(MAP).map_or(usual, String::as_str).to_owned();
+    let default_map = config::broker_key(MAP).and_then(|key| key.default).unwrap_or_default();
+    let map = properties.get(MAP).map_or(default_map, String::as_str).to_owned();
     let is_mapped = |name: &str| {
         let mut names = map.split(',').filter_map(|pair| pair.split_once(':'));
         names.any(|(mapped, _)| mapped.trim().eq_ignore_ascii_case(name))
@@ -97,7 +97,7 @@ pub(crate) fn map_all<'a>(
 }
 
 /// Returns whether a listener requires SASL.
-pub(crate) fn are_needed(properties: &SortedMap<String, String>, listener: &str) -> bool {
+pub(crate) fn listener_requires_sasl(properties: &SortedMap<String, String>, listener: &str) -> bool {
     [SASL_PLAINTEXT, SASL_SSL].contains(&&*protocol(properties, listener))
 }
 
@@ -107,17 +107,17 @@ pub(crate) fn has_tls(properties: &SortedMap<String, String>, listener: &str) ->
 }
 
 /// Returns whether a listener requires SASL and the properties configure a way to authenticate.
-pub(crate) fn can_log_in(properties: &SortedMap<String, String>, listener: &str) -> bool {
+pub(crate) fn is_sasl_configured(properties: &SortedMap<String, String>, listener: &str) -> bool {
     let users = format!("listener.name.{}.plain.sasl.jaas.config", listener.to_lowercase());
-    are_needed(properties, listener)
+    listener_requires_sasl(properties, listener)
         && (properties.contains_key(&users)
             || enabled(properties, listener).contains("SCRAM-SHA-")
-            || cfg!(feature = "oauth") && takes_tokens(properties, listener))
+            || cfg!(feature = "oauth") && accepts_oauthbearer(properties, listener))
 }
 
 /// Returns whether a listener accepts OAUTHBEARER.
-fn takes_tokens(properties: &SortedMap<String, String>, listener: &str) -> bool {
-    are_needed(properties, listener)
+fn accepts_oauthbearer(properties: &SortedMap<String, String>, listener: &str) -> bool {
+    listener_requires_sasl(properties, listener)
         && enabled(properties, listener).split(',').any(|name| name.trim() == OAUTHBEARER)
 }
 
@@ -125,14 +125,14 @@ fn takes_tokens(properties: &SortedMap<String, String>, listener: &str) -> bool 
 pub(crate) fn mechanism(properties: &SortedMap<String, String>, listener: &str) -> &'static str {
     let enabled = enabled(properties, listener);
     let is_enabled = |known: &&str| enabled.split(',').any(|name| name.trim() == *known);
-    MECHANISMS.into_iter().chain([OAUTHBEARER]).find(is_enabled).unwrap_or(MECHANISMS[0])
+    PASSWORD_MECHANISMS.into_iter().chain([OAUTHBEARER]).find(is_enabled).unwrap_or(PASSWORD_MECHANISMS[0])
 }
 
 /// Returns the first password-based mechanism that a listener has enabled, or PLAIN if there is
 /// none.
 pub(crate) fn password_mechanism(properties: &SortedMap<String, String>, listener: &str) -> &'static str {
     let found = mechanism(properties, listener);
-    if found == OAUTHBEARER { MECHANISMS[0] } else { found }
+    if found == OAUTHBEARER { PASSWORD_MECHANISMS[0] } else { found }
 }
 
 /// Returns the JWKS sources of all listeners that accept signed JWTs.
@@ -141,25 +141,25 @@ pub(crate) fn password_mechanism(properties: &SortedMap<String, String>, listene
 ///
 /// Returns an error if the OAUTHBEARER configuration is invalid.
 #[cfg(feature = "oauth")]
-pub(crate) fn authorities(
+pub(crate) fn jwks_sources(
     settings: &ServerSettings,
     properties: &SortedMap<String, String>,
-) -> Result<Authorities, StartError> {
-    let further = settings.listeners.iter().map(|listener| &listener.name);
-    let wrong = |error: String| StartError::Settings(error);
-    let mut authorities = Authorities::default();
-    for name in [&settings.listener_name].into_iter().chain(further) {
-        if !takes_tokens(properties, name) {
+) -> Result<JwksSources, StartError> {
+    let extra = settings.listeners.iter().map(|listener| &listener.name);
+    let invalid = |error: String| StartError::Settings(error);
+    let mut jwks_sources = JwksSources::default();
+    for name in [&settings.listener_name].into_iter().chain(extra) {
+        if !accepts_oauthbearer(properties, name) {
             continue;
         }
         let config =
-            config::BrokerConfig::new(properties.clone()).map_err(|error| wrong(error.to_string()))?;
-        match JwtValidatorConfig::read(&config, name).map_err(|error| wrong(error.to_string()))? {
-            JwtValidatorConfig::Signed(rules) => authorities.add(&rules).map_err(wrong)?,
+            config::BrokerConfig::new(properties.clone()).map_err(|error| invalid(error.to_string()))?;
+        match JwtValidatorConfig::read(&config, name).map_err(|error| invalid(error.to_string()))? {
+            JwtValidatorConfig::Signed(rules) => jwks_sources.add(&rules).map_err(invalid)?,
             JwtValidatorConfig::Unsecured(_) => {}
         }
     }
-    Ok(authorities)
+    Ok(jwks_sources)
 }
 
 /// Adds the users of `settings` to every SASL listener.
@@ -176,39 +176,39 @@ pub(crate) fn prepare(
 ) -> Result<(), StartError> {
     let mut names: Vec<String> = settings.listeners.iter().map(|listener| listener.name.clone()).collect();
     names.push(settings.listener_name.clone());
-    names.retain(|name| are_needed(properties, name));
+    names.retain(|name| listener_requires_sasl(properties, name));
     if !settings.users.is_empty() && names.is_empty() && !has_tls(properties, &settings.listener_name) {
         SASL_PLAINTEXT.clone_into(&mut settings.listener_name);
         names.push(SASL_PLAINTEXT.to_owned());
     }
     for name in names {
-        let of_listener = |key: &str| format!("listener.name.{}.{key}", name.to_lowercase());
-        if !settings.users.is_empty() && !properties.contains_key(&of_listener(ENABLED)) {
-            properties.entry(ENABLED.to_owned()).or_insert_with(|| MECHANISMS.join(","));
+        let listener_key = |key: &str| format!("listener.name.{}.{key}", name.to_lowercase());
+        if !settings.users.is_empty() && !properties.contains_key(&listener_key(ENABLED_MECHANISMS)) {
+            properties.entry(ENABLED_MECHANISMS.to_owned()).or_insert_with(|| PASSWORD_MECHANISMS.join(","));
         }
         let enabled = enabled(properties, &name);
-        let takes_tokens = takes_tokens(properties, &name);
-        if takes_tokens && cfg!(not(feature = "oauth")) {
+        let accepts_oauthbearer = accepts_oauthbearer(properties, &name);
+        if accepts_oauthbearer && cfg!(not(feature = "oauth")) {
             return Err(StartError::Settings(format!(
-                "listener {name} enables OAUTHBEARER ({ENABLED}={enabled}), which requires the \
+                "listener {name} enables OAUTHBEARER ({ENABLED_MECHANISMS}={enabled}), which requires the \
                  `oauth` feature of the klamm crate"
             )));
         }
-        if !takes_tokens
-            && !MECHANISMS.iter().any(|known| enabled.split(',').any(|name| name.trim() == *known))
+        if !accepts_oauthbearer
+            && !PASSWORD_MECHANISMS.iter().any(|known| enabled.split(',').any(|name| name.trim() == *known))
         {
             return Err(StartError::Settings(format!(
-                "listener {name} requires SASL, but {ENABLED}={enabled} contains no supported \
+                "listener {name} requires SASL, but {ENABLED_MECHANISMS}={enabled} contains no supported \
                  mechanism: set it to one of {}, {OAUTHBEARER}",
-                MECHANISMS.join(", ")
+                PASSWORD_MECHANISMS.join(", ")
             )));
         }
-        let key = of_listener("plain.sasl.jaas.config");
+        let key = listener_key("plain.sasl.jaas.config");
         let mut users = properties.get(&key).map_or_else(|| Ok(SortedMap::new()), |value| plain_users(value));
         let users =
             users.as_mut().map_err(|error| StartError::Settings(format!("listener {name}: {error}")))?;
         users.extend(settings.users.iter().map(|user| (user.name.clone(), user.password.clone())));
-        if users.is_empty() && enabled.trim() == MECHANISMS[0] {
+        if users.is_empty() && enabled.trim() == PASSWORD_MECHANISMS[0] {
             return Err(StartError::Settings(format!(
                 "listener {name} requires SASL but has no users: add a user, such as alice:secret, or \
                  set {key}"
@@ -226,35 +226,35 @@ pub(crate) fn prepare(
 /// # Errors
 ///
 /// Returns an error if the cluster rejects a credential.
-pub(crate) async fn keep(driver: &Arc<Driver>, users: &[User]) -> Result<(), StartError> {
+pub(crate) async fn create_scram_credentials(driver: &Arc<Driver>, users: &[User]) -> Result<(), StartError> {
     if users.is_empty() {
         return Ok(());
     }
-    let (broker, cluster) = driver
-        .look("users", |state| (state.world.settings().brokers[0].node, state.world.cluster_id().clone()));
-    let mut answers = Vec::new();
+    let (broker, cluster_id) = driver
+        .inspect("users", |state| (state.world.settings().brokers[0].node, state.world.cluster_id().clone()));
+    let mut results = Vec::new();
     // Send one request per mechanism, because a request may list each user only once.
     for mechanism in ScramMechanism::ALL {
         let upsertions = users
             .iter()
-            .map(|user| mechanism.upsertion(&user.name, &user.password, cluster.as_bytes()))
+            .map(|user| mechanism.upsertion(&user.name, &user.password, cluster_id.as_bytes()))
             .collect();
         let request = AlterUserScramCredentialsRequest::default().with_upsertions(upsertions);
         let request = Request::AlterUserScramCredentials(request);
-        let response = call(driver, broker, ApiKey::AlterUserScramCredentials, 0, request).await;
+        let response = send_request(driver, broker, ApiKey::AlterUserScramCredentials, 0, request).await;
         let Some(Response::Other(response)) = response else {
             return Err(StartError::Settings(
                 "cannot create the SCRAM credentials: the broker went down".to_owned(),
             ));
         };
         if let ResponseKind::AlterUserScramCredentials(response) = *response {
-            answers.extend(response.results);
+            results.extend(response.results);
         }
     }
-    if let Some(refused) = answers.iter().find(|answer| answer.error_code != 0) {
-        let (user, why) =
-            (&refused.user, refused.error_message.as_deref().unwrap_or("the request was rejected"));
-        return Err(StartError::Settings(format!("cannot create SCRAM credentials for user {user}: {why}")));
+    if let Some(rejected) = results.iter().find(|result| result.error_code != 0) {
+        let (user, reason) =
+            (&rejected.user, rejected.error_message.as_deref().unwrap_or("the request was rejected"));
+        return Err(StartError::Settings(format!("cannot create SCRAM credentials for user {user}: {reason}")));
     }
     let is_known = |world: &World| users.iter().all(|user| world.is_user_known(&user.name));
     driver.wait_for("users", |state| is_known(&state.world).then_some(())).await;
@@ -262,9 +262,9 @@ pub(crate) async fn keep(driver: &Arc<Driver>, users: &[User]) -> Result<(), Sta
 }
 
 fn enabled(properties: &SortedMap<String, String>, listener: &str) -> String {
-    let of_listener = format!("listener.name.{}.{ENABLED}", listener.to_lowercase());
-    let set = properties.get(&of_listener).or_else(|| properties.get(ENABLED)).map(String::as_str);
-    set.or_else(|| config::broker_key(ENABLED)?.default).unwrap_or_default().to_owned()
+    let listener_key = format!("listener.name.{}.{ENABLED_MECHANISMS}", listener.to_lowercase());
+    let set = properties.get(&listener_key).or_else(|| properties.get(ENABLED_MECHANISMS)).map(String::as_str);
+    set.or_else(|| config::broker_key(ENABLED_MECHANISMS)?.default).unwrap_or_default().to_owned()
 }
 
 #[cfg(test)]
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn a_user_logs_in_where_it_is_asked_for() {
+    fn users_are_added_to_the_sasl_listeners() {
         let (name, properties) = prepared(with(&[], &["alice:se:cret"])).unwrap();
         assert_eq!(name, "SASL_PLAINTEXT");
         let users = plain_users(&properties["listener.name.sasl_plaintext.plain.sasl.jaas.config"]).unwrap();
@@ -303,21 +303,21 @@ mod tests {
     }
 
     #[test]
-    fn a_listener_where_nobody_can_log_in_is_refused() {
+    fn sasl_listener_without_usable_mechanism_or_users_is_rejected() {
         let secure =
             |config| ServerSettings { listener_name: SASL_PLAINTEXT.to_owned(), ..with(config, &[]) };
         assert!(prepared(secure(&[])).unwrap_err().contains("=GSSAPI contains no supported mechanism"));
-        assert!(prepared(secure(&[(ENABLED, "PLAIN")])).unwrap_err().contains("add a user"));
-        prepared(secure(&[(ENABLED, "SCRAM-SHA-256")])).unwrap();
+        assert!(prepared(secure(&[(ENABLED_MECHANISMS, "PLAIN")])).unwrap_err().contains("add a user"));
+        prepared(secure(&[(ENABLED_MECHANISMS, "SCRAM-SHA-256")])).unwrap();
         let key = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
-        let error = prepared(secure(&[(ENABLED, "PLAIN"), (key, "alice=secret")])).unwrap_err();
+        let error = prepared(secure(&[(ENABLED_MECHANISMS, "PLAIN"), (key, "alice=secret")])).unwrap_err();
         assert!(error.contains("another form") && !error.contains("secret"), "{error}");
     }
 
     #[test]
-    fn a_user_has_a_name_and_a_password() {
-        for wrong in ["", "alice", "alice:", ":secret"] {
-            wrong.parse::<User>().unwrap_err();
+    fn user_requires_a_name_and_a_password() {
+        for invalid in ["", "alice", "alice:", ":secret"] {
+            invalid.parse::<User>().unwrap_err();
         }
         assert_eq!(format!("{:?}", "alice:secret".parse::<User>().unwrap()), "User { name: \"alice\", .. }");
     }

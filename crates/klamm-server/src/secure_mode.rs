@@ -7,8 +7,8 @@ use std::path::Path;
 use std::str::FromStr;
 
 #[cfg(feature = "authority")]
-use crate::certificates::make_certificates;
-use crate::logins::{User, are_needed, has_tls, password_mechanism, protocol};
+use crate::certificates::issue_certificates;
+use crate::sasl_config::{User, listener_requires_sasl, has_tls, password_mechanism, protocol};
 use crate::settings::{ServerSettings, StartError};
 
 /// A security protocol other than `PLAINTEXT` for connections between clients and brokers.
@@ -67,7 +67,7 @@ impl FromStr for SecurityProtocol {
 #[derive(Clone, PartialEq, Eq)]
 pub struct ClientCertificates {
     /// The CA certificate to trust.
-    pub authority: String,
+    pub ca_certificate: String,
     /// The client's certificate.
     pub certificate: String,
     /// The client's private key, in PKCS#8.
@@ -83,7 +83,7 @@ impl fmt::Debug for ClientCertificates {
 
 /// The connection settings of one user.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Client {
+pub struct ClientSettings {
     pub user: User,
     pub protocol: SecurityProtocol,
     /// The `sasl.mechanism`, if the protocol uses SASL.
@@ -92,7 +92,7 @@ pub struct Client {
     pub certificates: Option<ClientCertificates>,
 }
 
-impl Client {
+impl ClientSettings {
     /// Returns the settings as librdkafka properties.
     pub fn librdkafka(&self, bootstrap_servers: &str) -> BTreeMap<String, String> {
         let mut config =
@@ -104,9 +104,9 @@ impl Client {
                 ("sasl.password", &self.user.password),
             ]);
         }
-        if let Some(ClientCertificates { authority, certificate, key }) = &self.certificates {
+        if let Some(ClientCertificates { ca_certificate, certificate, key }) = &self.certificates {
             config.extend([
-                ("ssl.ca.pem", authority.as_str()),
+                ("ssl.ca.pem", ca_certificate.as_str()),
                 ("ssl.certificate.pem", certificate),
                 ("ssl.key.pem", key),
             ]);
@@ -118,19 +118,19 @@ impl Client {
 impl ServerSettings {
     /// Returns whether clients are unauthenticated: no broker listener requires SASL, and the first
     /// one does not use TLS.
-    pub fn is_open(&self) -> bool {
-        let further = self.listeners.iter().map(|listener| &listener.name);
-        let asks = further.chain([&self.listener_name]).any(|name| are_needed(&self.config, name));
-        !asks && !has_tls(&self.config, &self.listener_name)
+    pub fn is_unauthenticated(&self) -> bool {
+        let extra = self.listeners.iter().map(|listener| &listener.name);
+        let requires_sasl = extra.chain([&self.listener_name]).any(|name| listener_requires_sasl(&self.config, name));
+        !requires_sasl && !has_tls(&self.config, &self.listener_name)
     }
 
     /// Returns the connection settings of each of [`ServerSettings::users`] for the brokers' first
     /// listener. Empty if that listener does not require SASL.
-    pub fn clients(&self) -> Vec<Client> {
+    pub fn clients(&self) -> Vec<ClientSettings> {
         match protocol(&self.config, &self.listener_name).parse::<SecurityProtocol>() {
             Ok(protocol) if protocol.has_login() => {
                 let mechanism = password_mechanism(&self.config, &self.listener_name);
-                let client = |user| Client { user, protocol, mechanism, certificates: None };
+                let client = |user| ClientSettings { user, protocol, mechanism, certificates: None };
                 self.users.iter().cloned().map(client).collect()
             }
             _ => Vec::new(),
@@ -151,22 +151,22 @@ impl ServerSettings {
     pub fn secure(
         &mut self,
         protocol: SecurityProtocol,
-        folder: Option<&Path>,
-    ) -> Result<Vec<Client>, StartError> {
+        dir: Option<&Path>,
+    ) -> Result<Vec<ClientSettings>, StartError> {
         protocol.name().clone_into(&mut self.listener_name);
         let mut users = self.users.clone();
         if users.is_empty() && !protocol.has_login() {
             users.push(User { name: "client".to_owned(), password: String::new() });
         }
-        let mut certificates = make_certificates(self, protocol, folder, &users)?;
+        let mut certificates = issue_certificates(self, protocol, dir, &users)?;
         let mechanism = password_mechanism(&self.config, &self.listener_name);
-        let client = |user| Client { user, protocol, mechanism, certificates: certificates.next() };
+        let client = |user| ClientSettings { user, protocol, mechanism, certificates: certificates.next() };
         Ok(users.into_iter().map(client).collect())
     }
 }
 
 #[cfg(not(feature = "authority"))]
-fn make_certificates(
+fn issue_certificates(
     _: &ServerSettings,
     protocol: SecurityProtocol,
     _: Option<&Path>,

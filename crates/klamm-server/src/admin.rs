@@ -13,23 +13,23 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use klamm_world::World;
 use tokio::time::timeout;
 
-use crate::call::call;
+use crate::local_request::send_request;
 use crate::driver::Driver;
-use crate::logins::User;
+use crate::sasl_config::User;
 use crate::settings::StartError;
-use crate::topics::broker_that_is_up;
+use crate::topics::live_broker;
 
 /// Timeout, in real time, for a change to reach every broker.
-const DEADLINE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Creates or updates a user's SCRAM credentials.
 pub(crate) async fn alter_user(driver: &Arc<Driver>, user: &User) -> Result<(), StartError> {
-    let seed = driver.look("users", |state| state.world.cluster_id().clone());
+    let seed = driver.inspect("users", |state| state.world.cluster_id().clone());
     for mechanism in ScramMechanism::ALL {
         let upsertion = mechanism.upsertion(&user.name, &user.password, seed.as_bytes());
         let request = AlterUserScramCredentialsRequest::default().with_upsertions(vec![upsertion]);
-        let what = format!("cannot set the SCRAM credentials of user {}", user.name);
-        change(driver, what, Request::AlterUserScramCredentials(request)).await?;
+        let context = format!("cannot set the SCRAM credentials of user {}", user.name);
+        change_metadata(driver, context, Request::AlterUserScramCredentials(request)).await?;
     }
     Ok(())
 }
@@ -41,55 +41,55 @@ pub(crate) async fn delete_user(driver: &Arc<Driver>, user: &str) -> Result<(), 
             .with_name(StrBytes::from(user.to_owned()))
             .with_mechanism(mechanism.id());
         let request = AlterUserScramCredentialsRequest::default().with_deletions(vec![deletion]);
-        let what = format!("cannot delete user {user}");
-        change(driver, what, Request::AlterUserScramCredentials(request)).await?;
+        let context = format!("cannot delete user {user}");
+        change_metadata(driver, context, Request::AlterUserScramCredentials(request)).await?;
     }
     Ok(())
 }
 
 pub(crate) async fn create_acl(driver: &Arc<Driver>, acl: &Acl) -> Result<(), StartError> {
     let request = CreateAclsRequest::default().with_creations(vec![acl.creation()]);
-    change(driver, "cannot create the ACL".to_owned(), Request::CreateAcls(request)).await
+    change_metadata(driver, "cannot create the ACL".to_owned(), Request::CreateAcls(request)).await
 }
 
 pub(crate) async fn delete_acl(driver: &Arc<Driver>, acl: &Acl) -> Result<(), StartError> {
     let request = DeleteAclsRequest::default().with_filters(vec![acl.deletion()]);
-    change(driver, "cannot delete the ACL".to_owned(), Request::DeleteAcls(request)).await
+    change_metadata(driver, "cannot delete the ACL".to_owned(), Request::DeleteAcls(request)).await
 }
 
 /// Sends a request that changes metadata, and waits until every broker has applied the change.
-async fn change(driver: &Arc<Driver>, what: String, request: Request) -> Result<(), StartError> {
-    let failed = |why: &str| StartError::Settings(format!("{what}: {why}"));
+async fn change_metadata(driver: &Arc<Driver>, context: String, request: Request) -> Result<(), StartError> {
+    let failed = |reason: &str| StartError::Settings(format!("{context}: {reason}"));
     let (key, version) = match &request {
         Request::AlterUserScramCredentials(_) => (ApiKey::AlterUserScramCredentials, 0),
         Request::CreateAcls(_) => (ApiKey::CreateAcls, 3),
         _ => (ApiKey::DeleteAcls, 3),
     };
     let changed = async {
-        let broker = driver.wait_for("rights", |state| broker_that_is_up(&state.world)).await;
-        let response = call(driver, broker, key, version, request).await;
-        refused(response).map_err(|why| failed(&why))?;
+        let broker = driver.wait_for("rights", |state| live_broker(&state.world)).await;
+        let response = send_request(driver, broker, key, version, request).await;
+        check_response(response).map_err(|reason| failed(&reason))?;
         let known = |world: &World| world.metadata().map(|image| image.provenance.last_contained_offset);
-        let changed = driver.look("rights", |state| known(&state.world)).unwrap_or_default();
+        let changed = driver.inspect("rights", |state| known(&state.world)).unwrap_or_default();
         let is_known = |world: &World| (world.metadata_known() >= changed).then_some(());
         driver.wait_for("rights", |state| is_known(&state.world)).await;
         Ok(())
     };
-    timeout(DEADLINE, changed).await.unwrap_or_else(|_| Err(failed("timed out waiting for the cluster")))
+    timeout(TIMEOUT, changed).await.unwrap_or_else(|_| Err(failed("timed out waiting for the cluster")))
 }
 
 /// Returns Kafka's error message if the change was rejected.
-fn refused(response: Option<Response>) -> Result<(), String> {
+fn check_response(response: Option<Response>) -> Result<(), String> {
     let Some(Response::Other(response)) = response else { return Err("the broker went down".to_owned()) };
     let first = match *response {
-        ResponseKind::AlterUserScramCredentials(answer) => {
-            answer.results.into_iter().next().map(|user| (user.error_code, user.error_message))
+        ResponseKind::AlterUserScramCredentials(body) => {
+            body.results.into_iter().next().map(|user| (user.error_code, user.error_message))
         }
-        ResponseKind::CreateAcls(answer) => {
-            answer.results.into_iter().next().map(|acl| (acl.error_code, acl.error_message))
+        ResponseKind::CreateAcls(body) => {
+            body.results.into_iter().next().map(|acl| (acl.error_code, acl.error_message))
         }
-        ResponseKind::DeleteAcls(answer) => {
-            let filter = answer.filter_results.into_iter().next();
+        ResponseKind::DeleteAcls(body) => {
+            let filter = body.filter_results.into_iter().next();
             if filter.as_ref().is_some_and(|filter| filter.error_code == 0 && filter.matching_acls.is_empty())
             {
                 return Err("no matching ACL exists".to_owned());

@@ -4,7 +4,7 @@
 //! A file is checked whenever a client starts to authenticate, as in Kafka. An HTTP endpoint is
 //! refreshed periodically, and when a JWT has an unknown key id (`RefreshingHttpsJwks`).
 
-mod address;
+mod location;
 mod http;
 
 use std::fs::{self, Metadata};
@@ -21,41 +21,41 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::timeout;
 
-use self::address::Address;
+use self::location::JwksLocation;
 use crate::driver::Driver;
 
 /// Maximum size of a JWKS, in bytes.
-const LARGEST: usize = 1 << 20;
+const MAX_JWKS_BYTES: usize = 1 << 20;
 /// Timeout for fetching a JWKS.
-const PATIENCE: Duration = Duration::from_secs(10);
+const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time that startup waits for the first fetch. After that, the cluster starts without the keys.
-const PATIENCE_AT_START: Duration = Duration::from_secs(2);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(2);
 /// Time during which an unknown key id does not trigger another refresh.
-const MISSING: Duration = Duration::from_secs(60);
+const MISSING_KEY_TTL: Duration = Duration::from_secs(60);
 /// The maximum number of unknown key ids that are remembered, and their maximum length.
-const MOST_MISSING: (usize, usize) = (16, 1000);
+const MISSING_KEY_LIMITS: (usize, usize) = (16, 1000);
 
 /// The JWKS sources of all listeners.
 #[derive(Debug, Default)]
-pub(crate) struct Authorities(Vec<Authority>);
+pub(crate) struct JwksSources(Vec<JwksSource>);
 
 #[derive(Debug)]
-struct Authority {
+struct JwksSource {
     /// The URL as configured.
     url: StrBytes,
-    at: Address,
+    address: JwksLocation,
     refresh: Duration,
     /// The initial and maximum retry backoff.
     backoff: (Duration, Duration),
     /// The file's metadata when it was last read.
-    seen: Mutex<Option<Metadata>>,
+    last_read: Mutex<Option<Metadata>>,
     /// Requests an immediate refresh.
-    wanted: Notify,
+    refresh_now: Notify,
     /// Unknown key ids, and when each may trigger a refresh again.
     missing: Mutex<SortedMap<StrBytes, Timestamp>>,
 }
 
-impl Authorities {
+impl JwksSources {
     /// Adds the JWKS source of these validation rules.
     ///
     /// # Errors
@@ -66,31 +66,31 @@ impl Authorities {
             return Ok(());
         }
         let millis = |millis: i64| Duration::from_millis(u64::try_from(millis).unwrap_or(0));
-        let (first, most) = rules.retry_backoff_ms;
-        self.0.push(Authority {
+        let (first, max) = rules.retry_backoff_ms;
+        self.0.push(JwksSource {
             url: StrBytes::from(rules.jwks_url.clone()),
-            at: Address::parse(&rules.jwks_url)?,
+            address: JwksLocation::parse(&rules.jwks_url)?,
             refresh: millis(rules.refresh_ms),
             // Use at least 10 ms, to avoid a busy loop.
-            backoff: (millis(first.max(10)), millis(most.max(10))),
-            seen: Mutex::default(),
-            wanted: Notify::new(),
+            backoff: (millis(first.max(10)), millis(max.max(10))),
+            last_read: Mutex::default(),
+            refresh_now: Notify::new(),
             missing: Mutex::default(),
         });
         Ok(())
     }
 
     /// Requests a refresh because a JWT has an unknown key id.
-    pub(crate) fn miss(&self, (url, key): (StrBytes, StrBytes), now: Timestamp) {
-        let Some(authority) = self.0.iter().find(|authority| authority.url == url) else { return };
-        let (most, longest) = MOST_MISSING;
-        if key.len() > longest {
+    pub(crate) fn on_unknown_key(&self, (url, key): (StrBytes, StrBytes), now: Timestamp) {
+        let Some(source) = self.0.iter().find(|source| source.url == url) else { return };
+        let (max, max_len) = MISSING_KEY_LIMITS;
+        if key.len() > max_len {
             return;
         }
-        let mut missing = authority.missing.lock();
+        let mut missing = source.missing.lock();
         missing.retain(|_, until| *until > now);
-        if missing.len() < most && missing.insert(key, now + MISSING).is_none() {
-            authority.wanted.notify_one();
+        if missing.len() < max && missing.insert(key, now + MISSING_KEY_TTL).is_none() {
+            source.refresh_now.notify_one();
         }
     }
 }
@@ -101,14 +101,14 @@ impl Authorities {
 ///
 /// Returns an error if a file is unreadable or contains no keys. The previous keys remain in use.
 pub(crate) fn read_files(driver: &Driver) -> Result<(), String> {
-    let authorities = driver.look("authorities", |state| state.authorities.clone());
+    let jwks_sources = driver.inspect("authorities", |state| state.jwks_sources.clone());
     let mut result = Ok(());
-    for authority in &authorities.0 {
-        let Address::File(path) = &authority.at else { continue };
-        match authority.read_file(path) {
-            Ok(Some(keys)) => authority.tell(driver, keys),
+    for source in &jwks_sources.0 {
+        let JwksLocation::File(path) = &source.address else { continue };
+        match source.read_file(path) {
+            Ok(Some(keys)) => source.publish(driver, keys),
             Ok(None) => {}
-            Err(why) => result = Err(why),
+            Err(reason) => result = Err(reason),
         }
     }
     result
@@ -116,101 +116,101 @@ pub(crate) fn read_files(driver: &Driver) -> Result<(), String> {
 
 /// Starts a refresher for each HTTP source, which runs until the driver is dropped. Returns once
 /// each first fetch has completed or timed out.
-pub(crate) async fn ask(driver: &Arc<Driver>, spawn: impl Fn(KeepAsking)) {
-    let authorities = driver.look("authorities", |state| state.authorities.clone());
-    for (at, authority) in authorities.0.iter().enumerate() {
-        if matches!(authority.at, Address::File(_)) {
+pub(crate) async fn start_refreshers(driver: &Arc<Driver>, spawn: impl Fn(JwksRefresher)) {
+    let jwks_sources = driver.inspect("authorities", |state| state.jwks_sources.clone());
+    for (index, source) in jwks_sources.0.iter().enumerate() {
+        if matches!(source.address, JwksLocation::File(_)) {
             continue;
         }
-        let asked = Arc::new(Notify::new());
-        spawn(KeepAsking {
+        let attempted = Arc::new(Notify::new());
+        spawn(JwksRefresher {
             driver: driver.clone(),
-            authorities: authorities.clone(),
-            at,
-            asked: asked.clone(),
+            jwks_sources: jwks_sources.clone(),
+            index,
+            attempted: attempted.clone(),
         });
         // A slow fetch continues in the background.
-        let _ = timeout(PATIENCE_AT_START, asked.notified()).await;
+        let _ = timeout(STARTUP_TIMEOUT, attempted.notified()).await;
     }
 }
 
 /// The task that keeps one JWKS up to date.
-pub(crate) struct KeepAsking {
+pub(crate) struct JwksRefresher {
     driver: Arc<Driver>,
-    authorities: Arc<Authorities>,
+    jwks_sources: Arc<JwksSources>,
     /// The index of the source.
-    at: usize,
+    index: usize,
     /// Notified after each attempt, successful or not.
-    asked: Arc<Notify>,
+    attempted: Arc<Notify>,
 }
 
-impl KeepAsking {
+impl JwksRefresher {
     pub(crate) async fn run(self) {
-        let Self { driver, authorities, at, asked } = self;
-        let authority = &authorities.0[at];
-        let (first, most) = authority.backoff;
-        let mut rest = first;
-        let mut is_known_to_fail = false;
+        let Self { driver, jwks_sources, index, attempted } = self;
+        let source = &jwks_sources.0[index];
+        let (first, max) = source.backoff;
+        let mut delay = first;
+        let mut is_failing = false;
         loop {
-            let answer = match timeout(PATIENCE, authority.at.ask(LARGEST)).await {
-                Ok(answer) => answer.and_then(key_set),
-                Err(_) => Err(format!("timed out after {} seconds", PATIENCE.as_secs())),
+            let response = match timeout(FETCH_TIMEOUT, source.address.fetch(MAX_JWKS_BYTES)).await {
+                Ok(response) => response.and_then(validate_jwks),
+                Err(_) => Err(format!("timed out after {} seconds", FETCH_TIMEOUT.as_secs())),
             };
-            match answer {
+            match response {
                 Ok(keys) => {
-                    authority.tell(&driver, keys);
-                    (rest, is_known_to_fail) = (first, false);
-                    asked.notify_one();
-                    let due = driver.look("clock", |state| state.clock.now()) + authority.refresh;
+                    source.publish(&driver, keys);
+                    (delay, is_failing) = (first, false);
+                    attempted.notify_one();
+                    let due = driver.inspect("clock", |state| state.clock.now()) + source.refresh;
                     tokio::select! {
-                        () = driver.reach(due) => {}
-                        () = authority.wanted.notified() => {}
+                        () = driver.sleep_until(due) => {}
+                        () = source.refresh_now.notified() => {}
                     }
                 }
-                Err(why) => {
-                    if !std::mem::replace(&mut is_known_to_fail, true) {
+                Err(reason) => {
+                    if !std::mem::replace(&mut is_failing, true) {
                         tracing::warn!(
-                            url = &*authority.url,
-                            why,
+                            url = &*source.url,
+                            reason,
                             "cannot fetch the JWKS, retrying; tokens signed with keys that have not \
                              been fetched yet are rejected"
                         );
                     }
-                    asked.notify_one();
+                    attempted.notify_one();
                     // Sleep in real time, because the issuer does not follow the cluster's clock.
-                    tokio::time::sleep(rest).await;
-                    rest = (rest * 2).min(most.max(first));
+                    tokio::time::sleep(delay).await;
+                    delay = (delay * 2).min(max.max(first));
                 }
             }
         }
     }
 }
 
-impl Authority {
+impl JwksSource {
     /// Returns the JWKS if the file has changed since it was last read.
     fn read_file(&self, path: &PathBuf) -> Result<Option<String>, String> {
-        let mut seen = self.seen.lock();
-        let fail = |why: String| format!("{}: {why}", self.url);
+        let mut last_read = self.last_read.lock();
+        let fail = |reason: String| format!("{}: {reason}", self.url);
         let now = fs::metadata(path).map_err(|error| fail(error.to_string()))?;
         let is_same =
-            |seen: &Metadata| seen.modified().ok() == now.modified().ok() && seen.len() == now.len();
-        if seen.as_ref().is_some_and(is_same) {
+            |last_read: &Metadata| last_read.modified().ok() == now.modified().ok() && last_read.len() == now.len();
+        if last_read.as_ref().is_some_and(is_same) {
             return Ok(None);
         }
         if !now.is_file() {
             return Err(fail("not a regular file".to_owned()));
         }
-        if now.len() > LARGEST as u64 {
-            return Err(fail(format!("larger than {LARGEST} bytes")));
+        if now.len() > MAX_JWKS_BYTES as u64 {
+            return Err(fail(format!("larger than {MAX_JWKS_BYTES} bytes")));
         }
         // Record the metadata first, so that an invalid file is reported only once.
-        *seen = Some(now);
+        *last_read = Some(now);
         let text = fs::read_to_string(path).map_err(|error| fail(error.to_string()))?;
-        key_set(text).map(Some).map_err(fail)
+        validate_jwks(text).map(Some).map_err(fail)
     }
 
     /// Passes the keys to the world.
-    fn tell(&self, driver: &Driver, keys: String) {
+    fn publish(&self, driver: &Driver, keys: String) {
         let (url, keys) = (self.url.clone(), StrBytes::from(keys));
         driver.with("keys", |state| {
             // Do both under the lock. Otherwise a client that authenticates in between would
@@ -222,7 +222,7 @@ impl Authority {
 }
 
 /// Checks that `text` is a JWKS with at least one signing key.
-fn key_set(text: String) -> Result<String, String> {
+fn validate_jwks(text: String) -> Result<String, String> {
     match signing_keys(&text) {
         Some(1..) => Ok(text),
         Some(0) => Err("the JWKS contains no signing key".to_owned()),

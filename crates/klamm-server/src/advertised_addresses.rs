@@ -11,10 +11,10 @@ use crate::endpoint::BrokerEndpoint;
 
 /// The advertised addresses of one listener, by broker id.
 #[derive(Debug)]
-pub(crate) struct Addresses(SortedMap<i32, (StrBytes, i32)>);
+pub(crate) struct AdvertisedAddresses(SortedMap<i32, (StrBytes, i32)>);
 
-impl Addresses {
-    pub(crate) fn of(endpoints: &[BrokerEndpoint]) -> Self {
+impl AdvertisedAddresses {
+    pub(crate) fn new(endpoints: &[BrokerEndpoint]) -> Self {
         let address = |endpoint: &BrokerEndpoint| {
             (endpoint.id, (StrBytes::from(endpoint.host.clone()), i32::from(endpoint.port)))
         };
@@ -22,7 +22,7 @@ impl Addresses {
     }
 
     /// Replaces every broker address in a response.
-    pub(crate) fn put_into(&self, response: &mut Response) {
+    pub(crate) fn apply_to(&self, response: &mut Response) {
         macro_rules! put {
             ($entries:expr, $id:ident) => {
                 for entry in $entries {
@@ -49,9 +49,9 @@ impl Addresses {
 
     /// Leaves the address unchanged if `id` is not a broker, such as -1 for none.
     fn put(&self, id: i32, host: &mut StrBytes, port: &mut i32) {
-        if let Some((its_host, its_port)) = self.0.get(&id) {
-            host.clone_from(its_host);
-            *port = *its_port;
+        if let Some((advertised_host, advertised_port)) = self.0.get(&id) {
+            host.clone_from(advertised_host);
+            *port = *advertised_port;
         }
     }
 }
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_brokers_address_is_put_in() {
+    fn only_known_broker_addresses_are_rewritten() {
         let endpoint = BrokerEndpoint { id: 2, host: "outside".to_owned(), port: 19093 };
         let coordinator = |id: i32| {
             Coordinator::default().with_node_id(BrokerId(id)).with_host("inside".into()).with_port(9092)
@@ -74,10 +74,10 @@ mod tests {
             .with_port(-1)
             .with_coordinators(vec![coordinator(2), coordinator(3)]);
         let mut response = Response::from(ResponseKind::from(found));
-        Addresses::of(&[endpoint]).put_into(&mut response);
+        AdvertisedAddresses::new(&[endpoint]).apply_to(&mut response);
         let Response::Other(kind) = response else { panic!("unexpected Fetch response") };
         let ResponseKind::FindCoordinator(found) = *kind else { panic!("{kind:?}") };
-        let told: Vec<_> = found.coordinators.iter().map(|one| (&*one.host, one.port)).collect();
-        assert_eq!((found.port, told), (-1, vec![("outside", 19093), ("inside", 9092)]));
+        let advertised: Vec<_> = found.coordinators.iter().map(|one| (&*one.host, one.port)).collect();
+        assert_eq!((found.port, advertised), (-1, vec![("outside", 19093), ("inside", 9092)]));
     }
 }

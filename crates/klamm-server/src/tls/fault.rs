@@ -11,9 +11,9 @@ use klamm_world::fault::WrongCertificate;
 use klamm_world::{FaultId, Input};
 use parking_lot::Mutex;
 
-use super::keys::Key;
-use super::own::with;
-use crate::certificates::OwnAuthority;
+use super::keys::KeyMaterial;
+use super::generated::config_with_certificate;
+use crate::certificates::GeneratedCa;
 use crate::driver::Driver;
 
 /// A host name that is guaranteed not to exist (RFC 6761, section 6.4).
@@ -21,50 +21,50 @@ const OTHER_HOST: &str = "other-host.invalid";
 
 /// A cache of invalid certificates, one per kind.
 #[derive(Default)]
-pub(super) struct Made(Mutex<Vec<(WrongCertificate, Issued)>>);
+pub(super) struct InvalidCertificates(Mutex<Vec<(WrongCertificate, Issued)>>);
 
-impl Made {
+impl InvalidCertificates {
     /// Returns the TLS configuration for one client, in place of that of `key`. It is not shared,
     /// because a client that resumed a session would not be sent a certificate.
-    pub(super) fn instead_of(
+    pub(super) fn server_config(
         &self,
-        key: &Key,
-        own: &OwnAuthority,
-        (fault, wrong): (FaultId, WrongCertificate),
+        key: &KeyMaterial,
+        generated_ca: &GeneratedCa,
+        (fault, invalid): (FaultId, WrongCertificate),
         driver: &Arc<Driver>,
     ) -> Result<Arc<ServerConfig>, String> {
-        let issued = self.issued(own, wrong).map_err(|error| error.to_string())?;
-        let mut config = with(key, issued)?;
+        let issued = self.issued(generated_ca, invalid).map_err(|error| error.to_string())?;
+        let mut config = config_with_certificate(key, issued)?;
         let certificate = config.cert_resolver.clone();
         config.cert_resolver =
-            Arc::new(Told { certificate, fault, driver: driver.clone(), once: Once::new() });
+            Arc::new(ReportingResolver { certificate, fault, driver: driver.clone(), once: Once::new() });
         Ok(Arc::new(config))
     }
 
-    fn issued(&self, own: &OwnAuthority, wrong: WrongCertificate) -> Result<Issued, AuthorityError> {
-        let mut made = self.0.lock();
-        if let Some((_, issued)) = made.iter().find(|(kind, _)| *kind == wrong) {
+    fn issued(&self, generated_ca: &GeneratedCa, invalid: WrongCertificate) -> Result<Issued, AuthorityError> {
+        let mut cache = self.0.lock();
+        if let Some((_, issued)) = cache.iter().find(|(kind, _)| *kind == invalid) {
             return Ok(issued.clone());
         }
-        let issued = issue(own, wrong)?;
-        made.push((wrong, issued.clone()));
+        let issued = issue(generated_ca, invalid)?;
+        cache.push((invalid, issued.clone()));
         Ok(issued)
     }
 }
 
-fn issue(own: &OwnAuthority, wrong: WrongCertificate) -> Result<Issued, AuthorityError> {
+fn issue(generated_ca: &GeneratedCa, invalid: WrongCertificate) -> Result<Issued, AuthorityError> {
     let now = SystemTime::now();
-    let validity = Validity::days(now, own.days);
-    match wrong {
-        WrongCertificate::UnknownAuthority => Authority::new(now)?.server(&own.hosts, validity),
-        WrongCertificate::OtherHost => own.authority.server(&[OTHER_HOST.to_owned()], validity),
+    let validity = Validity::days(now, generated_ca.days);
+    match invalid {
+        WrongCertificate::UnknownAuthority => Authority::new(now)?.server(&generated_ca.hosts, validity),
+        WrongCertificate::OtherHost => generated_ca.ca.server(&[OTHER_HOST.to_owned()], validity),
     }
 }
 
 /// Reports to the world when a client is sent the certificate. A client that only opens a TCP
 /// connection does not count.
 #[derive(Debug)]
-struct Told {
+struct ReportingResolver {
     certificate: Arc<dyn ResolvesServerCert>,
     fault: FaultId,
     driver: Arc<Driver>,
@@ -72,7 +72,7 @@ struct Told {
     once: Once,
 }
 
-impl ResolvesServerCert for Told {
+impl ResolvesServerCert for ReportingResolver {
     fn resolve(&self, client: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let fault = self.fault;
         self.once.call_once(|| {

@@ -3,26 +3,26 @@
 
 use klamm_sorted::SortedMap;
 
-use crate::logins::PLAINTEXT;
-use crate::secured::SecurityProtocol;
+use crate::sasl_config::PLAINTEXT;
+use crate::secure_mode::SecurityProtocol;
 use crate::settings::{ListenerSpec, StartError};
 
 const LISTENERS: &str = "listeners";
 const ADVERTISED: &str = "advertised.listeners";
 /// The property that names the inter-broker listener.
-const OWN: &str = "inter.broker.listener.name";
+const INTER_BROKER_LISTENER: &str = "inter.broker.listener.name";
 
 /// One entry of `listeners` or `advertised.listeners`.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Listener<'a> {
+pub(crate) struct ListenerEntry<'a> {
     pub(crate) name: &'a str,
     pub(crate) host: &'a str,
     pub(crate) port: u16,
 }
 
-impl Listener<'_> {
+impl ListenerEntry<'_> {
     /// Returns whether the listener has this name, ignoring case.
-    pub(crate) fn is(&self, name: &str) -> bool {
+    pub(crate) fn has_name(&self, name: &str) -> bool {
         self.name.eq_ignore_ascii_case(name.trim())
     }
 }
@@ -31,14 +31,14 @@ impl Listener<'_> {
 pub(crate) fn listeners<'a>(
     properties: &'a SortedMap<String, String>,
     key: &str,
-) -> Result<Vec<Listener<'a>>, StartError> {
+) -> Result<Vec<ListenerEntry<'a>>, StartError> {
     let value = properties.get(key).map_or("", String::as_str);
     let entries = value.split(',').map(str::trim).filter(|entry| !entry.is_empty());
     let read = |entry: &'a str| {
         let (name, address) = entry.split_once("://")?;
         let (host, port) = address.rsplit_once(':')?;
         let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
-        Some(Listener { name, host, port: port.parse().ok()? })
+        Some(ListenerEntry { name, host, port: port.parse().ok()? })
     };
     entries
         .map(|entry| {
@@ -50,59 +50,59 @@ pub(crate) fn listeners<'a>(
 }
 
 /// Returns the listeners that are not controller listeners.
-pub(crate) fn of_brokers<'a>(
-    all: &[Listener<'a>],
+pub(crate) fn broker_listeners<'a>(
+    all: &[ListenerEntry<'a>],
     properties: &SortedMap<String, String>,
-) -> Vec<Listener<'a>> {
+) -> Vec<ListenerEntry<'a>> {
     let names = properties.get("controller.listener.names").map_or("", String::as_str);
-    all.iter().filter(|one| !names.split(',').any(|name| one.is(name))).copied().collect()
+    all.iter().filter(|entry| !names.split(',').any(|name| entry.has_name(name))).copied().collect()
 }
 
 /// Returns whether the properties describe a controller-only node.
-pub(crate) fn are_controllers(properties: &SortedMap<String, String>) -> bool {
+pub(crate) fn is_controller_only(properties: &SortedMap<String, String>) -> bool {
     properties.get("process.roles").is_some_and(|roles| roles.trim() == "controller")
 }
 
 /// Rejects properties that refer to an undefined listener. `extra` are the listeners defined
 /// outside the properties.
-pub(crate) fn check(
+pub(crate) fn validate_configs(
     properties: &SortedMap<String, String>,
-    further: &[ListenerSpec],
+    extra: &[ListenerSpec],
 ) -> Result<(), StartError> {
-    let wrong = |key: &str, why: String| {
+    let invalid = |key: &str, reason: String| {
         let value = properties.get(key).map_or("", String::as_str);
-        Err(StartError::Settings(format!("{key}={value}: {why}")))
+        Err(StartError::Settings(format!("{key}={value}: {reason}")))
     };
-    let (all, told) = (listeners(properties, LISTENERS)?, listeners(properties, ADVERTISED)?);
-    if told.iter().any(|listener| listener.host == "0.0.0.0") {
-        return wrong(
+    let (all, advertised) = (listeners(properties, LISTENERS)?, listeners(properties, ADVERTISED)?);
+    if advertised.iter().any(|listener| listener.host == "0.0.0.0") {
+        return invalid(
             ADVERTISED,
             "clients cannot connect to 0.0.0.0; advertise a host name, such as localhost".to_owned(),
         );
     }
-    let is_opened = |told: &&Listener<'_>| all.is_empty() || all.iter().any(|one| one.is(told.name));
-    if let Some(stray) = told.iter().find(|told| !is_opened(told)) {
+    let is_defined = |advertised: &&ListenerEntry<'_>| all.is_empty() || all.iter().any(|entry| entry.has_name(advertised.name));
+    if let Some(stray) = advertised.iter().find(|advertised| !is_defined(advertised)) {
         let names: Vec<_> = all.iter().map(|listener| listener.name).collect();
-        return wrong(
+        return invalid(
             ADVERTISED,
             format!("{} is not defined in {LISTENERS}; expected one of: {}", stray.name, names.join(", ")),
         );
     }
-    let Some(own) = properties.get(OWN).filter(|_| !are_controllers(properties)) else { return Ok(()) };
-    let own = own.trim();
+    let Some(inter_broker) = properties.get(INTER_BROKER_LISTENER).filter(|_| !is_controller_only(properties)) else { return Ok(()) };
+    let inter_broker = inter_broker.trim();
     if properties.contains_key("security.inter.broker.protocol") {
-        return wrong(OWN, "security.inter.broker.protocol is also set; set only one of them".to_owned());
+        return invalid(INTER_BROKER_LISTENER, "security.inter.broker.protocol is also set; set only one of them".to_owned());
     }
-    let listed = of_brokers(if told.is_empty() { &all } else { &told }, properties);
+    let listed = broker_listeners(if advertised.is_empty() { &all } else { &advertised }, properties);
     // If no property names the listener, it is named after its security protocol.
-    let is_unnamed = listed.is_empty() && own.parse::<SecurityProtocol>().is_ok();
+    let is_unnamed = listed.is_empty() && inter_broker.parse::<SecurityProtocol>().is_ok();
     let mut names: Vec<_> = listed.iter().map(|listener| listener.name).collect();
     if names.is_empty() {
         names.push(PLAINTEXT);
     }
-    names.extend(further.iter().map(|listener| &*listener.name));
-    if is_unnamed || names.iter().any(|name| name.eq_ignore_ascii_case(own)) {
+    names.extend(extra.iter().map(|listener| &*listener.name));
+    if is_unnamed || names.iter().any(|name| name.eq_ignore_ascii_case(inter_broker)) {
         return Ok(());
     }
-    wrong(OWN, format!("no broker listener has this name; expected one of: {}", names.join(", ")))
+    invalid(INTER_BROKER_LISTENER, format!("no broker listener has this name; expected one of: {}", names.join(", ")))
 }

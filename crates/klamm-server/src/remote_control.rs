@@ -20,8 +20,8 @@ use klamm_world::recording::{RecordingReader, RecordingWriter};
 use klamm_world::{Input, WorldSettings};
 use parking_lot::Mutex;
 
-use crate::follow::Followed;
-use crate::logins::SASL_PLAINTEXT;
+use crate::mirror::MirrorMessage;
+use crate::sasl_config::SASL_PLAINTEXT;
 use crate::server::Server;
 use crate::settings::{ListenerSpec, ServerSettings};
 
@@ -30,13 +30,13 @@ const GREETING: u8 = 0;
 const INPUTS: u8 = 1;
 const REACHED: u8 = 2;
 /// Frame type of a fatal error. The payload is a human-readable message.
-const REFUSED: u8 = 3;
+const ERROR: u8 = 3;
 /// Frame type whose payload is the `bootstrap.servers` of the SASL listener.
-const LOGINS: u8 = 4;
+const SASL_ADDRESSES: u8 = 4;
 /// Maximum frame size: one request plus some overhead.
 const MAX_FRAME: u32 = 1 << 30;
 /// The prefix of the SASL settings of the listener named [`SASL_PLAINTEXT`].
-const LOGIN_KEYS: &str = "listener.name.sasl_plaintext.";
+const SASL_KEY_PREFIX: &str = "listener.name.sasl_plaintext.";
 /// Timeout for restoring the original cluster after a session.
 const RESTORE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Timeout for the handshake.
@@ -44,48 +44,48 @@ const GREETING_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A running cluster that can be controlled over TCP.
 #[derive(Debug)]
-pub struct Door {
+pub struct RemoteControlServer {
     address: SocketAddr,
-    house: Arc<Mutex<House>>,
+    state: Arc<Mutex<State>>,
 }
 
 /// The cluster under remote control.
 #[derive(Debug)]
-struct House {
+struct State {
     /// The original settings, which are restored when a client disconnects.
     settings: ServerSettings,
     bootstrap: String,
     server: Option<Server>,
     /// Whether the current cluster was started by a client.
-    visited: bool,
+    is_remote: bool,
     /// Whether the server has stopped, so that no new cluster may start.
     closed: bool,
 }
 
-impl Door {
+impl RemoteControlServer {
     /// Accepts control connections for a cluster that was started with `settings`.
     ///
     /// # Errors
     ///
     /// Returns an error if the thread cannot be spawned.
     pub fn open(listener: TcpListener, server: Server, settings: ServerSettings) -> io::Result<Self> {
-        let settings = settings.at_ports_of(&server);
+        let settings = settings.with_ports_of(&server);
         let bootstrap = server.bootstrap_servers();
-        let house = House { settings, bootstrap, server: Some(server), visited: false, closed: false };
-        let (address, house) = (listener.local_addr()?, Arc::new(Mutex::new(house)));
-        let visited = house.clone();
+        let state = State { settings, bootstrap, server: Some(server), is_remote: false, closed: false };
+        let (address, state) = (listener.local_addr()?, Arc::new(Mutex::new(state)));
+        let is_remote = state.clone();
         std::thread::Builder::new().name("klamm remote control".to_owned()).spawn(move || {
-            for visitor in listener.incoming().filter_map(Result::ok) {
+            for client in listener.incoming().filter_map(Result::ok) {
                 // Serve one client at a time, because there is only one cluster.
-                if let Err(error) = visit(&visitor, &visited) {
+                if let Err(error) = serve_client(&client, &is_remote) {
                     tracing::warn!(%error, "scenario client disconnected");
                 }
-                if visited.lock().closed {
+                if is_remote.lock().closed {
                     return;
                 }
             }
         })?;
-        Ok(Self { address, house })
+        Ok(Self { address, state })
     }
 
     /// Returns the address of the control port.
@@ -95,60 +95,60 @@ impl Door {
 
     /// Stops the cluster.
     pub fn stop(self) {
-        let mut house = self.house.lock();
-        house.closed = true;
-        match house.server.take() {
+        let mut state = self.state.lock();
+        state.closed = true;
+        match state.server.take() {
             // A client's cluster has a paused clock, so a graceful shutdown would never finish.
-            Some(server) if !house.visited => server.stop(),
+            Some(server) if !state.is_remote => server.stop(),
             _ => {}
         }
     }
 }
 
-impl House {
+impl State {
     /// Replaces the cluster.
-    fn start(&mut self, settings: ServerSettings, visited: bool) -> Result<(), String> {
+    fn start(&mut self, settings: ServerSettings, is_remote: bool) -> Result<(), String> {
         // Dropping the server releases its ports.
         self.server = None;
         if self.closed {
             return Err("klamm serve is shutting down".to_owned());
         }
-        self.visited = visited;
+        self.is_remote = is_remote;
         self.server = Some(Server::start(settings).map_err(|error| error.to_string())?);
         Ok(())
     }
 
     /// Converts a client's requested settings to server settings at this cluster's addresses.
-    fn asked(&self, asked: &WorldSettings) -> Result<ServerSettings, String> {
+    fn requested_settings(&self, requested: &WorldSettings) -> Result<ServerSettings, String> {
         let count = |number: usize| u16::try_from(number).map_err(|error| error.to_string());
         let rack = |rack: Option<&str>| rack.unwrap_or_default().to_owned();
-        let racks = asked.brokers.iter().map(|broker| rack(broker.rack.as_deref())).collect::<Vec<_>>();
+        let racks = requested.brokers.iter().map(|broker| rack(broker.rack.as_deref())).collect::<Vec<_>>();
         Ok(ServerSettings {
-            brokers: count(asked.brokers.len())?,
-            controllers: count(asked.controllers.len())?,
+            brokers: count(requested.brokers.len())?,
+            controllers: count(requested.controllers.len())?,
             host: self.settings.host.clone(),
             advertise: self.settings.advertise.clone(),
             ports: self.settings.ports.clone(),
-            config: asked.config.clone(),
-            kafka_version: Some(asked.kafka_version.to_string()),
-            eras: asked
+            config: requested.config.clone(),
+            kafka_version: Some(requested.kafka_version.to_string()),
+            legacy_behaviors: requested
                 .eras
                 .old()
                 .map(|(era, on)| format!("{era}={}", if on { "on" } else { "off" }))
                 .collect(),
             racks: if racks.iter().all(String::is_empty) { Vec::new() } else { racks },
-            seed: Some(asked.seed),
-            link: asked.link,
-            wall_epoch: Some(asked.wall_epoch),
-            trace_capacity: asked.trace_capacity,
+            seed: Some(requested.seed),
+            link: requested.link,
+            wall_epoch: Some(requested.wall_epoch),
+            trace_capacity: requested.trace_capacity,
             paused: true,
-            listeners: self.logins(asked),
+            listeners: self.sasl_listeners(requested),
             ..ServerSettings::default()
         })
     }
 
     /// Returns a SASL listener if the requested settings configure one.
-    fn logins(&self, asked: &WorldSettings) -> Vec<ListenerSpec> {
+    fn sasl_listeners(&self, requested: &WorldSettings) -> Vec<ListenerSpec> {
         let listener = || ListenerSpec {
             name: SASL_PLAINTEXT.to_owned(),
             host: self.settings.host.clone(),
@@ -157,70 +157,70 @@ impl House {
             advertise: self.settings.advertise.clone(),
             advertised_port: None,
         };
-        let is_asked = asked.config.keys().any(|key| key.starts_with(LOGIN_KEYS));
-        is_asked.then(listener).into_iter().collect()
+        let has_sasl = requested.config.keys().any(|key| key.starts_with(SASL_KEY_PREFIX));
+        has_sasl.then(listener).into_iter().collect()
     }
 }
 
 /// Serves a client until it disconnects.
-fn visit(visitor: &TcpStream, house: &Arc<Mutex<House>>) -> io::Result<()> {
-    visitor.set_nodelay(true)?;
-    let mut out = visitor;
-    frame(&mut out, GREETING, house.lock().bootstrap.as_bytes())?;
-    let refuse = |mut out: &TcpStream, why: &str| frame(&mut out, REFUSED, why.as_bytes());
+fn serve_client(client: &TcpStream, state: &Arc<Mutex<State>>) -> io::Result<()> {
+    client.set_nodelay(true)?;
+    let mut out = client;
+    write_frame(&mut out, GREETING, state.lock().bootstrap.as_bytes())?;
+    let send_error = |mut out: &TcpStream, reason: &str| write_frame(&mut out, ERROR, reason.as_bytes());
     // A silent client must not block others.
-    visitor.set_read_timeout(Some(GREETING_TIMEOUT))?;
-    let begun = RecordingReader::begin(BufReader::new(visitor));
-    visitor.set_read_timeout(None)?;
-    let mut reader = match begun {
+    client.set_read_timeout(Some(GREETING_TIMEOUT))?;
+    let opened = RecordingReader::begin(BufReader::new(client));
+    client.set_read_timeout(None)?;
+    let mut reader = match opened {
         Ok(reader) => reader,
         // A client that only probed has already disconnected.
         Err(error) => {
-            let _ = refuse(visitor, &error.to_string());
+            let _ = send_error(client, &error.to_string());
             return Ok(());
         }
     };
-    let (sender, told) = channel();
+    let (sender, received) = channel();
     let started = {
-        let mut house = house.lock();
-        house
-            .asked(reader.settings())
-            .and_then(|settings| house.start(ServerSettings { follow: Some(sender), ..settings }, true))
+        let mut state = state.lock();
+        state
+            .requested_settings(reader.settings())
+            .and_then(|settings| state.start(ServerSettings { mirror: Some(sender), ..settings }, true))
     };
     let outcome = match started {
         Ok(()) => std::thread::scope(|scope| {
-            let teller = scope.spawn(move || tell(visitor, &told));
-            let outcome = obey(&mut reader, house);
+            let forwarder = scope.spawn(move || forward_messages(client, &received));
+            let outcome = apply_inputs(&mut reader, state);
             // The forwarder thread ends when the cluster is replaced.
-            let restored = restore(house);
-            if let Err(why) = outcome.and(restored) {
-                let _ = refuse(visitor, &why);
+            let restored = restore(state);
+            if let Err(reason) = outcome.and(restored) {
+                let _ = send_error(client, &reason);
             }
-            teller.join().unwrap_or_else(|_| Err(io::Error::other("the forwarder thread panicked")))
+            forwarder.join().unwrap_or_else(|_| Err(io::Error::other("the forwarder thread panicked")))
         }),
-        Err(why) => {
-            let restored = restore(house);
-            let refused = refuse(visitor, &why);
-            restored.map_err(io::Error::other).and(refused)
+        Err(reason) => {
+            let restored = restore(state);
+            let sent = send_error(client, &reason);
+            restored.map_err(io::Error::other).and(sent)
         }
     };
     // Discard anything else that the client sends.
-    let _ = visitor.shutdown(std::net::Shutdown::Both);
+    let _ = client.shutdown(std::net::Shutdown::Both);
     outcome
 }
 
 /// Restarts the cluster with its original settings.
-fn restore(house: &Mutex<House>) -> Result<(), String> {
-    let mut house = house.lock();
-    if house.closed {
+fn restore(state: &Mutex<State>) -> Result<(), String> {
+    let mut state = state.lock();
+    if state.closed {
         return Ok(());
     }
-    let settings = house.settings.clone();
-    house.start(settings, false).inspect_err(|error| tracing::error!(error, "cannot restart the cluster"))
+    let settings = state.settings.clone();
+    state.start(settings, false).inspect_err(|error| tracing::error!(error, "cannot restart the cluster"))
 }
 
 /// Applies the client's inputs until its recording ends.
-fn obey(reader: &mut RecordingReader<impl Read>, house: &Mutex<House>) -> Result<(), String> {
+fn apply_inputs(reader: &mut RecordingReader<impl Read>, state: &Mutex<State>) -> Result<(), String> {
     while let Ok(Some((at, input))) = reader.next_input() {
         if !matches!(input, Input::Tick | Input::Pass { .. } | Input::Command(_)) {
             return Err(
@@ -229,7 +229,7 @@ fn obey(reader: &mut RecordingReader<impl Read>, house: &Mutex<House>) -> Result
                     .to_owned(),
             );
         }
-        match &house.lock().server {
+        match &state.lock().server {
             Some(server) => server.play(at, input),
             None => return Err("klamm serve is shutting down".to_owned()),
         }
@@ -237,16 +237,16 @@ fn obey(reader: &mut RecordingReader<impl Read>, house: &Mutex<House>) -> Result
     Ok(())
 }
 
-fn tell(mut visitor: &TcpStream, told: &Receiver<Followed>) -> io::Result<()> {
-    while let Ok(followed) = told.recv() {
-        let told = match followed {
-            Followed::Inputs(bytes) => frame(&mut visitor, INPUTS, &bytes),
-            Followed::Logins(addresses) => frame(&mut visitor, LOGINS, addresses.join(",").as_bytes()),
-            Followed::Reached { events, hash } => {
-                frame(&mut visitor, REACHED, &[events.to_le_bytes(), hash.to_le_bytes()].concat())
+fn forward_messages(mut client: &TcpStream, received: &Receiver<MirrorMessage>) -> io::Result<()> {
+    while let Ok(message) = received.recv() {
+        let received = match message {
+            MirrorMessage::Inputs(bytes) => write_frame(&mut client, INPUTS, &bytes),
+            MirrorMessage::SaslAddresses(addresses) => write_frame(&mut client, SASL_ADDRESSES, addresses.join(",").as_bytes()),
+            MirrorMessage::Checkpoint { events, hash } => {
+                write_frame(&mut client, REACHED, &[events.to_le_bytes(), hash.to_le_bytes()].concat())
             }
         };
-        if told.is_err() {
+        if received.is_err() {
             // The client has disconnected. The reading thread notices that too.
             break;
         }
@@ -254,13 +254,13 @@ fn tell(mut visitor: &TcpStream, told: &Receiver<Followed>) -> io::Result<()> {
     Ok(())
 }
 
-fn frame(out: &mut impl Write, kind: u8, bytes: &[u8]) -> io::Result<()> {
+fn write_frame(out: &mut impl Write, kind: u8, bytes: &[u8]) -> io::Result<()> {
     let len = u32::try_from(bytes.len()).map_err(io::Error::other)?;
-    let mut frame = Vec::with_capacity(5 + bytes.len());
-    frame.push(kind);
-    frame.extend_from_slice(&len.to_le_bytes());
-    frame.extend_from_slice(bytes);
-    out.write_all(&frame)
+    let mut write_frame = Vec::with_capacity(5 + bytes.len());
+    write_frame.push(kind);
+    write_frame.extend_from_slice(&len.to_le_bytes());
+    write_frame.extend_from_slice(bytes);
+    out.write_all(&write_frame)
 }
 
 /// Reads the next frame. Returns `None` at the end of the stream.
@@ -285,32 +285,32 @@ fn next_frame(source: &mut impl Read) -> io::Result<Option<(u8, Vec<u8>)>> {
 
 /// The client side of a remote control session.
 #[derive(Debug)]
-pub struct Visit {
+pub struct RemoteControlClient {
     writer: RecordingWriter<TcpStream>,
-    told: Receiver<Result<Followed, String>>,
+    received: Receiver<Result<MirrorMessage, String>>,
 }
 
-impl Visit {
+impl RemoteControlClient {
     /// Returns the `bootstrap.servers` of the cluster that the server at `address` controls.
     ///
     /// # Errors
     ///
     /// Returns a human-readable message if no remote control server is listening there.
-    pub fn knock(address: &str) -> Result<String, String> {
-        Self::greeted(address).map(|(_, bootstrap)| bootstrap)
+    pub fn probe(address: &str) -> Result<String, String> {
+        Self::handshake(address).map(|(_, bootstrap)| bootstrap)
     }
 
-    fn greeted(address: &str) -> Result<(TcpStream, String), String> {
-        let nobody =
+    fn handshake(address: &str) -> Result<(TcpStream, String), String> {
+        let connect_error =
             |error: io::Error| format!("cannot connect to a klamm scenario server at {address}: {error}");
-        let stream = TcpStream::connect(address).map_err(nobody)?;
-        stream.set_nodelay(true).map_err(nobody)?;
-        stream.set_read_timeout(Some(GREETING_TIMEOUT)).map_err(nobody)?;
-        let greeting = next_frame(&mut &stream).map_err(nobody)?;
-        stream.set_read_timeout(None).map_err(nobody)?;
+        let stream = TcpStream::connect(address).map_err(connect_error)?;
+        stream.set_nodelay(true).map_err(connect_error)?;
+        stream.set_read_timeout(Some(GREETING_TIMEOUT)).map_err(connect_error)?;
+        let greeting = next_frame(&mut &stream).map_err(connect_error)?;
+        stream.set_read_timeout(None).map_err(connect_error)?;
         match greeting {
             Some((GREETING, bootstrap)) => Ok((stream, String::from_utf8_lossy(&bootstrap).into_owned())),
-            _ => Err(nobody(io::Error::other("the peer is not a klamm scenario server"))),
+            _ => Err(connect_error(io::Error::other("the peer is not a klamm scenario server"))),
         }
     }
 
@@ -321,20 +321,20 @@ impl Visit {
     ///
     /// Returns a human-readable message if no remote control server is listening there. Invalid
     /// settings are reported by [`RemoteControlClient::next`].
-    pub fn begin(address: &str, settings: &WorldSettings) -> Result<Self, String> {
-        let (stream, _) = Self::greeted(address)?;
-        let lost =
+    pub fn start(address: &str, settings: &WorldSettings) -> Result<Self, String> {
+        let (stream, _) = Self::handshake(address)?;
+        let connection_error =
             |error: io::Error| format!("connection to the scenario server at {address} failed: {error}");
-        let mut source = BufReader::new(stream.try_clone().map_err(lost)?);
-        let (sender, told) = channel();
+        let mut source = BufReader::new(stream.try_clone().map_err(connection_error)?);
+        let (sender, received) = channel();
         let listen = move || {
-            let mut next = || -> io::Result<Option<Result<Followed, String>>> {
+            let mut next = || -> io::Result<Option<Result<MirrorMessage, String>>> {
                 Ok(match next_frame(&mut source)? {
                     None => None,
-                    Some((INPUTS, bytes)) => Some(Ok(Followed::Inputs(bytes))),
-                    Some((LOGINS, bytes)) => {
+                    Some((INPUTS, bytes)) => Some(Ok(MirrorMessage::Inputs(bytes))),
+                    Some((SASL_ADDRESSES, bytes)) => {
                         let addresses = String::from_utf8_lossy(&bytes);
-                        Some(Ok(Followed::Logins(addresses.split(',').map(str::to_owned).collect())))
+                        Some(Ok(MirrorMessage::SaslAddresses(addresses.split(',').map(str::to_owned).collect())))
                     }
                     Some((REACHED, bytes)) => {
                         let number = |at: usize| {
@@ -344,19 +344,19 @@ impl Visit {
                         let (Some(events), Some(hash)) = (number(0), number(8)) else {
                             return Err(io::ErrorKind::InvalidData.into());
                         };
-                        Some(Ok(Followed::Reached { events, hash }))
+                        Some(Ok(MirrorMessage::Checkpoint { events, hash }))
                     }
-                    Some((_, why)) => Some(Err(String::from_utf8_lossy(&why).into_owned())),
+                    Some((_, reason)) => Some(Err(String::from_utf8_lossy(&reason).into_owned())),
                 })
             };
-            while let Ok(Some(told)) = next() {
-                if sender.send(told).is_err() {
+            while let Ok(Some(received)) = next() {
+                if sender.send(received).is_err() {
                     return;
                 }
             }
         };
-        std::thread::Builder::new().name("klamm remote client".to_owned()).spawn(listen).map_err(lost)?;
-        Ok(Self { writer: RecordingWriter::begin(stream, settings).map_err(lost)?, told })
+        std::thread::Builder::new().name("klamm remote client".to_owned()).spawn(listen).map_err(connection_error)?;
+        Ok(Self { writer: RecordingWriter::begin(stream, settings).map_err(connection_error)?, received })
     }
 
     /// Advances the clock to `at`, then applies `input`, which is a command or a tick.
@@ -374,9 +374,9 @@ impl Visit {
     /// # Errors
     ///
     /// Returns a human-readable message if the server reports an error or disconnects.
-    pub fn next(&self, wait: Duration) -> Result<Option<Followed>, String> {
-        match self.told.recv_timeout(wait) {
-            Ok(told) => told.map(Some),
+    pub fn next(&self, wait: Duration) -> Result<Option<MirrorMessage>, String> {
+        match self.received.recv_timeout(wait) {
+            Ok(received) => received.map(Some),
             Err(RecvTimeoutError::Timeout) => Ok(None),
             Err(RecvTimeoutError::Disconnected) => {
                 Err("klamm serve closed the scenario connection".to_owned())
@@ -385,7 +385,7 @@ impl Visit {
     }
 }
 
-impl Drop for Visit {
+impl Drop for RemoteControlClient {
     /// Waits, with a timeout, until the server closes the connection, which means that the original
     /// cluster has been restored.
     fn drop(&mut self) {
@@ -393,7 +393,7 @@ impl Drop for Visit {
         // explicit shutdown.
         let _ = self.writer.get_ref().shutdown(std::net::Shutdown::Write);
         let until = Instant::now() + RESTORE_TIMEOUT;
-        while self.told.recv_timeout(until.saturating_duration_since(Instant::now())).is_ok() {}
+        while self.received.recv_timeout(until.saturating_duration_since(Instant::now())).is_ok() {}
         let _ = self.writer.get_ref().shutdown(std::net::Shutdown::Both);
     }
 }

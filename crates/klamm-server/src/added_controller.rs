@@ -10,11 +10,11 @@ use socket2::Socket;
 use tokio::sync::mpsc;
 
 use crate::connection::Limits;
-use crate::listener::{Listening, Manner, Port};
+use crate::listener::{Listening, ListenerConfig, Port};
 
 /// The settings that a server keeps for opening the listeners of added controllers.
 #[derive(Debug)]
-pub(crate) struct Room {
+pub(crate) struct ControllerListenerFactory {
     /// The address on which controllers listen.
     pub(crate) ip: IpAddr,
     /// The advertised host.
@@ -25,18 +25,18 @@ pub(crate) struct Room {
 }
 
 /// An open listener that is not assigned to a controller yet.
-pub(crate) struct Place {
+pub(crate) struct UnassignedListener {
     pub(crate) address: Address,
     pub(crate) socket: Listening,
     pub(crate) reservation: Option<Arc<Socket>>,
 }
 
-impl Room {
+impl ControllerListenerFactory {
     /// Listens on a free port. From now on the kernel completes incoming connections.
-    pub(crate) fn open(&self) -> io::Result<Place> {
+    pub(crate) fn open(&self) -> io::Result<UnassignedListener> {
         let port = Port::bind(SocketAddr::new(self.ip, 0))?;
         let address = Address { host: self.host.clone(), port: port.address.port() };
         let reservation = port.reservation();
-        Ok(Place { address, socket: port.open(Manner::default())?, reservation })
+        Ok(UnassignedListener { address, socket: port.open(ListenerConfig::default())?, reservation })
     }
 }

@@ -8,10 +8,10 @@ use klamm_wire::ApiKey;
 use klamm_wire::messages::ApiVersionsRequest;
 use klamm_world::LinkSettings;
 
-use crate::client::{Client, PATIENCE, until};
+use crate::client::{Client, TIMEOUT, wait_until};
 
 #[test]
-fn whoever_comes_early_waits_and_is_served() {
+fn client_that_connects_during_startup_is_served() {
     let link = LinkSettings { latency: Duration::from_millis(20), ..LinkSettings::default() };
     let slow = ServerSettings { brokers: 1, link, ..ServerSettings::default() };
     // A closed server keeps its port reserved for the next one.
@@ -21,15 +21,15 @@ fn whoever_comes_early_waits_and_is_served() {
     std::thread::scope(|scope| {
         let early = scope.spawn(|| {
             let mut socket = None;
-            until("the port is listening", || {
+            wait_until("the port is listening", || {
                 socket = TcpStream::connect(("127.0.0.1", port)).ok();
                 socket.is_some()
             });
             let socket = socket.unwrap();
-            socket.set_read_timeout(Some(PATIENCE)).unwrap();
-            Client(socket).ask(ApiKey::ApiVersions, 0, ApiVersionsRequest::default())
+            socket.set_read_timeout(Some(TIMEOUT)).unwrap();
+            Client(socket).send(ApiKey::ApiVersions, 0, ApiVersionsRequest::default())
         });
-        let _server = Server::start(slow.at_ports_of(&before)).unwrap();
+        let _server = Server::start(slow.with_ports_of(&before)).unwrap();
         early.join().unwrap().unwrap();
     });
 }

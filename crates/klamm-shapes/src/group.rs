@@ -31,13 +31,13 @@ struct Member {
     id: String,
     client_id: String,
     /// The partitions assigned to the member.
-    assigned: Vec<Place>,
+    assigned: Vec<AssignedPartition>,
 }
 
 /// A partition assigned to a group member.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "AssignedPartition")]
-struct Place {
+struct AssignedPartition {
     topic: String,
     partition: i32,
 }
@@ -64,7 +64,7 @@ pub fn groups(world: &World) -> Vec<Group> {
                 id: id.to_string(),
                 client_id: client.to_string(),
                 assigned: (status.group.assigned.get(id).into_iter().flatten())
-                    .map(|at| Place { topic: at.topic.to_string(), partition: at.partition })
+                    .map(|at| AssignedPartition { topic: at.topic.to_string(), partition: at.partition })
                     .collect(),
             })
             .collect(),

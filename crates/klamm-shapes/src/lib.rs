@@ -10,7 +10,7 @@ mod metric;
 mod node;
 mod record;
 mod topic;
-mod why;
+mod explain;
 
 pub use clock::Clock;
 pub use cluster::{Cluster, Snapshot};
@@ -21,4 +21,4 @@ pub use metric::{Measured, Metric, metrics};
 pub use node::{Node, nodes};
 pub use record::Record;
 pub use topic::{Partition, Topic, topics};
-pub use why::{About, Sentence, Why, partition};
+pub use explain::{About, Sentence, Why, partition};

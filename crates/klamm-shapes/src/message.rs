@@ -19,18 +19,18 @@ pub struct Message {
     client: Option<String>,
     /// The Kafka API name, such as `Fetch`.
     api: &'static str,
-    says: What,
+    says: MessageKind,
     sent_ms: f64,
     /// The arrival time in milliseconds, or null if the message does not arrive.
     arrives_ms: Option<f64>,
-    fate: Way,
+    fate: Delivery,
 }
 
 /// The kind of a message.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "MessageSays")]
-enum What {
+enum MessageKind {
     Request,
     Answer,
     /// The receiver sees a connection failure.
@@ -41,7 +41,7 @@ enum What {
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "MessageFate")]
-enum Way {
+enum Delivery {
     Arrives,
     /// The message is held until its fault is healed.
     Held,
@@ -49,33 +49,33 @@ enum Way {
 }
 
 /// Converts captured messages, with times relative to `start`.
-pub fn messages(flights: &[Flight], began: Timestamp) -> Vec<Message> {
-    flights.iter().map(|flight| message(flight, began)).collect()
+pub fn messages(flights: &[Flight], start: Timestamp) -> Vec<Message> {
+    flights.iter().map(|flight| message(flight, start)).collect()
 }
 
-fn message(flight: &Flight, began: Timestamp) -> Message {
+fn message(flight: &Flight, start: Timestamp) -> Message {
     let ms = |time: Duration| time.as_secs_f64() * 1e3;
     Message {
-        from: place(flight.from),
-        to: place(flight.to),
+        from: node_id(flight.from),
+        to: node_id(flight.to),
         client: flight.client.as_deref().map(str::to_owned),
         api: flight.api,
         says: match flight.says {
-            Says::Request => What::Request,
-            Says::Answer => What::Answer,
-            Says::Failure => What::Failure,
+            Says::Request => MessageKind::Request,
+            Says::Answer => MessageKind::Answer,
+            Says::Failure => MessageKind::Failure,
         },
-        sent_ms: ms(flight.sent.since(began)),
-        arrives_ms: flight.arrives.ok().map(|at| ms(at.since(began))),
+        sent_ms: ms(flight.sent.since(start)),
+        arrives_ms: flight.arrives.ok().map(|at| ms(at.since(start))),
         fate: match flight.arrives {
-            Ok(_) => Way::Arrives,
-            Err(Fate::Held) => Way::Held,
-            Err(Fate::Lost) => Way::Lost,
+            Ok(_) => Delivery::Arrives,
+            Err(Fate::Held) => Delivery::Held,
+            Err(Fate::Lost) => Delivery::Lost,
         },
     }
 }
 
 /// Returns a node's id, or `None` for a client.
-fn place(NodeId(id): NodeId) -> Option<i32> {
+fn node_id(NodeId(id): NodeId) -> Option<i32> {
     (id >= 0).then_some(id)
 }

@@ -228,9 +228,9 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
         }
     };
     if let [(name, text)] = &files[..]
-        && klamm_sim::File::is_one(text)
+        && klamm_sim::PlanFile::is_plan_file(text)
     {
-        return match klamm_sim::File::parse(text) {
+        return match klamm_sim::PlanFile::parse(text) {
             Ok(file) => Ok(crate::sim::replay(name, &file, run.json)),
             Err(error) => {
                 report_failure(run.json, Some(name), &error.to_string())?;

@@ -123,7 +123,7 @@ fn content(path: &Path) -> Result<Result<Content, ScenarioErrors>, UsageError> {
     if text.contains(HTML_MARKER) {
         return Ok(Ok(Content::Html(text)));
     }
-    if klamm_sim::File::is_one(&text) {
+    if klamm_sim::PlanFile::is_plan_file(&text) {
         return Err(UsageError(format!("{name} is a simulator file; run it with: klamm scenario run {name}")));
     }
     match klamm_scenario::check(&name.to_string(), &text) {

@@ -27,7 +27,7 @@ pub(crate) struct Admin {
 
 impl Admin {
     /// Sends a request to a broker.
-    pub(crate) fn ask(
+    pub(crate) fn send(
         &mut self,
         world: &mut World,
         broker: NodeId,
@@ -55,7 +55,7 @@ impl Admin {
 /// Sends a CreateTopics request to a broker, without waiting for the response.
 pub fn create_topic(world: &mut World, broker: NodeId, topic: &Topic) {
     let (api, request) = create(topic);
-    Admin::default().ask(world, broker, api, request, &mut Vec::new());
+    Admin::default().send(world, broker, api, request, &mut Vec::new());
 }
 
 /// Builds a CreateTopics request.
@@ -138,7 +138,7 @@ pub(crate) fn delete_records(topic: &str, partition: i32) -> ((ApiKey, i16), Req
 }
 
 /// Builds an UpdateFeatures request that upgrades `kraft.version`, so that the voters can change.
-pub(crate) fn free_voters() -> ((ApiKey, i16), Request) {
+pub(crate) fn enable_dynamic_quorum() -> ((ApiKey, i16), Request) {
     /// `FeatureUpdate.UpgradeType.UPGRADE`
     const UPGRADE: i8 = 1;
     let update = FeatureUpdateKey::default()

@@ -7,28 +7,28 @@
 //! [`shrink()`] minimize a failing plan.
 
 mod admin;
-mod eras;
-mod file;
-mod kind;
-mod life;
+mod sensitivity;
+mod plan_file;
+mod fault_kind;
+mod cleanup_policy;
 mod members;
 mod options;
 mod plan;
 mod request;
 mod run;
 mod shrink;
-mod text;
+mod display;
 mod transactions;
 
 pub use admin::create_topic;
-pub use eras::{Sensitivity, breaks, breaks_without, sensitivity, sensitivity_in};
-pub use file::{File, FileError};
-pub use kind::{FaultKind, UnknownFaultKind};
-pub use life::Life;
+pub use sensitivity::{Sensitivity, first_violation, first_violation_without, sensitivity, sensitivity_in};
+pub use plan_file::{PlanFile, PlanFileError};
+pub use fault_kind::{FaultKind, UnknownFaultKind};
+pub use cleanup_policy::CleanupPolicy;
 pub use members::Member;
-pub use options::{Options, Profile, Range, RangeError, Topic, UnknownProfile, Wanted};
-pub use plan::{Decision, Plan, What};
-pub use request::{Hit, HitRequests};
-pub use run::{Outcome, run, run_briefly, run_for};
-pub use shrink::{Shrunk, shrink};
-pub use transactions::{breaks_of_version, version_breaks, version_sensitivity, version_sensitivity_in};
+pub use options::{Options, Profile, SeedRange, SeedRangeError, Topic, UnknownProfile, PlanParams};
+pub use plan::{PlannedFault, Plan, Action};
+pub use request::{RequestEffect, RequestFaultSpec};
+pub use run::{Outcome, run, run_until_recovered, run_with_invariants};
+pub use shrink::{ShrinkResult, shrink};
+pub use transactions::{invariants_violated_by_version, first_violation_at_version, version_sensitivity, version_sensitivity_in};

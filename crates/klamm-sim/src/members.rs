@@ -54,7 +54,7 @@ impl Member {
 }
 
 impl Options {
-    pub(crate) fn draw_members(rng: &mut Rng, topics: &[Topic], duration: Duration) -> Vec<Member> {
+    pub(crate) fn random_members(rng: &mut Rng, topics: &[Topic], duration: Duration) -> Vec<Member> {
         let count = 1 + rng.below(4);
         let (topic, cooperative) = (&topics[rng.below(topics.len() as u64) as usize], rng.chance(0.4));
         let session = Duration::from_secs([6, 10][rng.below(2) as usize]);
@@ -62,9 +62,9 @@ impl Options {
         // members join and leave.
         let modern = [0.0, 1.0, 0.5][rng.below(3) as usize];
         let millis = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX).max(1);
-        let some_time = |rng: &mut Rng| Duration::from_millis(rng.below(millis));
+        let random_time = |rng: &mut Rng| Duration::from_millis(rng.below(millis));
         let member = |_| {
-            let joins = if rng.chance(0.5) { Duration::ZERO } else { some_time(rng) };
+            let joins = if rng.chance(0.5) { Duration::ZERO } else { random_time(rng) };
             Member {
                 topic: topic.name.clone(),
                 is_static: rng.chance(0.3),
@@ -72,7 +72,7 @@ impl Options {
                 cooperative,
                 session,
                 joins,
-                leaves: rng.chance(0.3).then(|| joins + some_time(rng)).filter(|at| *at < duration),
+                leaves: rng.chance(0.3).then(|| joins + random_time(rng)).filter(|at| *at < duration),
                 vanishes: rng.chance(0.5),
             }
         };
@@ -80,7 +80,7 @@ impl Options {
     }
 
     /// Sets random coordinator configs for members that use the consumer group protocol.
-    pub(crate) fn draw_group_config(rng: &mut Rng, config: &mut SortedMap<String, String>) {
+    pub(crate) fn set_random_group_config(rng: &mut Rng, config: &mut SortedMap<String, String>) {
         let mut set = |key: &str, value: u64| config.insert(key.to_owned(), value.to_string());
         set("group.consumer.min.session.timeout.ms", 6_000);
         // Sessions must expire, and the resulting records replicate, before the cluster has to be

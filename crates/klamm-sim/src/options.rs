@@ -9,8 +9,8 @@ use klamm_node::era::Eras;
 use klamm_sorted::SortedMap;
 use klamm_world::{LinkSettings, ProducerSpec, TransactionalSpec, WatcherSpec};
 
-use crate::kind::FaultKind;
-use crate::life::Life;
+use crate::fault_kind::FaultKind;
+use crate::cleanup_policy::CleanupPolicy;
 use crate::members::Member;
 use crate::transactions;
 
@@ -90,17 +90,17 @@ impl FromStr for Profile {
 
 /// An inclusive range of seeds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Range {
+pub struct SeedRange {
     pub first: u64,
     pub last: u64,
 }
 
 /// An error from parsing a seed range.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum RangeError {
+pub enum SeedRangeError {
     /// The first seed is greater than the last.
     #[error("seed range {first}..{last} is reversed; did you mean {last}..{first}?")]
-    UpsideDown { first: u64, last: u64 },
+    Reversed { first: u64, last: u64 },
     /// The last seed is `u64::MAX`, which leaves no room for an exclusive end.
     #[error("the last seed must be at most {}", u64::MAX - 1)]
     TooLarge,
@@ -109,21 +109,21 @@ pub enum RangeError {
     Malformed(String),
 }
 
-impl FromStr for Range {
-    type Err = RangeError;
+impl FromStr for SeedRange {
+    type Err = SeedRangeError;
 
-    fn from_str(text: &str) -> Result<Self, RangeError> {
+    fn from_str(text: &str) -> Result<Self, SeedRangeError> {
         let number =
-            |part: &str| part.trim().parse::<u64>().map_err(|_| RangeError::Malformed(text.to_owned()));
+            |part: &str| part.trim().parse::<u64>().map_err(|_| SeedRangeError::Malformed(text.to_owned()));
         let (first, last) = match text.split_once("..") {
             Some((first, last)) => (number(first)?, number(last.strip_prefix('=').unwrap_or(last))?),
             None => (number(text)?, number(text)?),
         };
         if first > last {
-            return Err(RangeError::UpsideDown { first, last });
+            return Err(SeedRangeError::Reversed { first, last });
         }
         if last == u64::MAX {
-            return Err(RangeError::TooLarge);
+            return Err(SeedRangeError::TooLarge);
         }
         Ok(Self { first, last })
     }
@@ -131,7 +131,7 @@ impl FromStr for Range {
 
 /// The parameters from which a plan is generated, in addition to the seed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Wanted {
+pub struct PlanParams {
     pub profile: Profile,
     /// The kinds of faults to inject, or `None` for those of the profile.
     pub faults: Option<Vec<FaultKind>>,
@@ -145,7 +145,7 @@ pub struct Wanted {
     pub transaction_version: u8,
 }
 
-impl Default for Wanted {
+impl Default for PlanParams {
     fn default() -> Self {
         Self {
             profile: Profile::Default,
@@ -159,20 +159,20 @@ impl Default for Wanted {
 
 /// The clients of a run in addition to plain producers and consumers, and whether every kind of
 /// fault is enabled.
-struct Company {
+struct WorkloadMix {
     members: bool,
     transactions: bool,
     every_fault: bool,
 }
 
-impl Company {
-    fn draw(rng: &mut Rng, profile: Profile) -> Self {
+impl WorkloadMix {
+    fn random(rng: &mut Rng, profile: Profile) -> Self {
         match profile {
             Profile::Default => {
-                let who = rng.below(8);
+                let roll = rng.below(8);
                 Self {
-                    members: matches!(who, 3 | 4 | 7),
-                    transactions: matches!(who, 5..=7),
+                    members: matches!(roll, 3 | 4 | 7),
+                    transactions: matches!(roll, 5..=7),
                     every_fault: rng.chance(0.6),
                 }
             }
@@ -219,7 +219,7 @@ pub struct Options {
     pub config: SortedMap<String, String>,
     pub topics: Vec<Topic>,
     /// The cleanup policies of the topics that have retention or compaction.
-    pub lives: SortedMap<String, Life>,
+    pub cleanup_policies: SortedMap<String, CleanupPolicy>,
     pub producers: Vec<ProducerSpec>,
     pub transactional: Vec<TransactionalSpec>,
     /// The topics to consume, with one consumer per entry.
@@ -233,21 +233,21 @@ pub struct Options {
     /// The relative frequency of each kind of fault. Kinds that are not listed never occur.
     pub weights: SortedMap<FaultKind, u64>,
     /// The mean time between faults.
-    pub pace: Duration,
+    pub mean_fault_interval: Duration,
 }
 
 impl Options {
     /// Generates the options for a seed.
-    pub fn draw(seed: u64, wanted: &Wanted) -> Self {
+    pub fn from_seed(seed: u64, params: &PlanParams) -> Self {
         let stream = |name: &str| Rng::stream(seed, &format!("sim {name}"));
-        let duration = Duration::from_secs(wanted.minutes * 60);
+        let duration = Duration::from_secs(params.minutes * 60);
         let mut topology = stream("topology");
-        let brokers = match wanted.profile {
+        let brokers = match params.profile {
             Profile::Small => 3,
             Profile::Pair => 2,
             _ => 1 + topology.below(5) as i32,
         };
-        let several = topology.chance(0.4) || wanted.profile == Profile::Voters;
+        let several = topology.chance(0.4) || params.profile == Profile::Voters;
         let controllers = if several { 3 } else { 1 };
         let link = LinkSettings {
             latency: Duration::from_micros([0, 100, 1_000, 5_000][topology.below(4) as usize]),
@@ -266,53 +266,53 @@ impl Options {
         let segment_bytes = [Some(16 << 10), None][tuning.below(2) as usize];
         set("log.flush.interval.messages", [1, 50, i64::MAX as u64][tuning.below(3) as usize]);
         config.insert("log.cleaner.enable".to_owned(), "false".to_owned());
-        let topics = Self::draw_topics(&mut stream("topics"), wanted.profile, brokers, segment_bytes);
-        let lives = Self::draw_lives(&stream, wanted.profile, &topics, &mut config);
-        let producers = Self::draw_producers(&mut stream("producers"), wanted, &topics);
-        let company = Company::draw(&mut stream("company"), wanted.profile);
+        let topics = Self::random_topics(&mut stream("topics"), params.profile, brokers, segment_bytes);
+        let cleanup_policies = Self::random_cleanup_policies(&stream, params.profile, &topics, &mut config);
+        let producers = Self::random_producers(&mut stream("producers"), params, &topics);
+        let mix = WorkloadMix::random(&mut stream("company"), params.profile);
         let mut transactional = Vec::new();
-        if company.transactions {
+        if mix.transactions {
             let mut transactions = stream("transactions");
-            transactions::configure(&mut transactions, wanted, brokers, &mut config);
-            transactional = transactions::draw(&mut transactions, wanted, &topics);
+            transactions::configure(&mut transactions, params, brokers, &mut config);
+            transactional = transactions::random_producers(&mut transactions, params, &topics);
         }
         let consumers: Vec<_> = topics.iter().map(|topic| topic.name.clone()).collect();
         let readers = if transactional.is_empty() { Vec::new() } else { consumers.clone() };
-        let watchers = Self::draw_watchers(&mut stream("watchers"), &topics);
+        let watchers = Self::random_watchers(&mut stream("watchers"), &topics);
         let mut members = Vec::new();
-        if company.members {
-            members = Self::draw_members(&mut stream("members"), &topics, duration);
-            Self::draw_group_config(&mut stream("group config"), &mut config);
+        if mix.members {
+            members = Self::random_members(&mut stream("members"), &topics, duration);
+            Self::set_random_group_config(&mut stream("group config"), &mut config);
         }
         let mut swarm = stream("swarm");
-        let kinds: Vec<_> = match &wanted.faults {
+        let kinds: Vec<_> = match &params.faults {
             Some(kinds) => kinds.clone(),
-            None if wanted.profile == Profile::Calm => Vec::new(),
-            None if company.every_fault => FaultKind::ALL[..FaultKind::COMMON].to_vec(),
-            None => FaultKind::ALL[..FaultKind::USUAL].to_vec(),
+            None if params.profile == Profile::Calm => Vec::new(),
+            None if mix.every_fault => FaultKind::ALL[..FaultKind::EXTENDED_COUNT].to_vec(),
+            None => FaultKind::ALL[..FaultKind::BASIC_COUNT].to_vec(),
         };
-        let asked_for = wanted.faults.is_some();
+        let explicit_faults = params.faults.is_some();
         let weigh = |kind| {
-            (kind, if asked_for { 1 + swarm.below(4) } else { [0, 1, 1, 2, 8][swarm.below(5) as usize] })
+            (kind, if explicit_faults { 1 + swarm.below(4) } else { [0, 1, 1, 2, 8][swarm.below(5) as usize] })
         };
         let mut weights: SortedMap<_, _> =
             kinds.into_iter().map(weigh).filter(|(_, weight)| *weight > 0).collect();
-        if wanted.profile == Profile::Voters && !asked_for {
+        if params.profile == Profile::Voters && !explicit_faults {
             // About one in three faults, regardless of the other weights.
             weights.insert(FaultKind::Voters, 2 + weights.values().sum::<u64>() / 2);
         }
-        let pace = Duration::from_millis([500, 2_000, 5_000, 15_000][swarm.below(4) as usize]);
+        let mean_fault_interval = Duration::from_millis([500, 2_000, 5_000, 15_000][swarm.below(4) as usize]);
         Self {
             seed,
-            profile: wanted.profile,
-            eras: wanted.eras,
+            profile: params.profile,
+            eras: params.eras,
             duration,
             brokers,
             controllers,
             link,
             config,
             topics,
-            lives,
+            cleanup_policies,
             producers,
             transactional,
             consumers,
@@ -320,7 +320,7 @@ impl Options {
             watchers,
             members,
             weights,
-            pace,
+            mean_fault_interval,
         }
     }
 
@@ -330,13 +330,13 @@ impl Options {
         self.producers.len() + self.transactional.len() + readers + self.members.len()
     }
 
-    fn draw_topics(rng: &mut Rng, profile: Profile, brokers: i32, segment_bytes: Option<i32>) -> Vec<Topic> {
+    fn random_topics(rng: &mut Rng, profile: Profile, brokers: i32, segment_bytes: Option<i32>) -> Vec<Topic> {
         let small = profile.is_small();
         let count = if small { 1 } else { 1 + rng.below(2) };
         let topic = |i| {
-            let most = brokers.min(3) as i16;
-            let replicas = if small { most } else { 1 + rng.below(most as u64) as i16 };
-            let replicas = if rng.chance(0.6) { most } else { replicas };
+            let max_replicas = brokers.min(3) as i16;
+            let replicas = if small { max_replicas } else { 1 + rng.below(max_replicas as u64) as i16 };
+            let replicas = if rng.chance(0.6) { max_replicas } else { replicas };
             Topic {
                 name: format!("t{i}"),
                 partitions: if small { 1 } else { 1 + rng.below(4) as i32 },
@@ -355,38 +355,38 @@ impl Options {
         (0..count).map(topic).collect()
     }
 
-    fn draw_lives(
+    fn random_cleanup_policies(
         stream: &dyn Fn(&str) -> Rng,
         profile: Profile,
         topics: &[Topic],
         config: &mut SortedMap<String, String>,
-    ) -> SortedMap<String, Life> {
+    ) -> SortedMap<String, CleanupPolicy> {
         if profile.is_small() {
             return SortedMap::new();
         }
-        let life = |topic: &Topic| {
-            Some((topic.name.clone(), Life::draw(&mut stream(&format!("life {}", topic.name)))?))
+        let cleanup = |topic: &Topic| {
+            Some((topic.name.clone(), CleanupPolicy::random(&mut stream(&format!("life {}", topic.name)))?))
         };
-        let lives: SortedMap<_, _> = topics.iter().filter_map(life).collect();
-        if !lives.is_empty() {
+        let cleanup_policies: SortedMap<_, _> = topics.iter().filter_map(cleanup).collect();
+        if !cleanup_policies.is_empty() {
             config.insert("log.retention.check.interval.ms".to_owned(), "3000".to_owned());
         }
-        if lives.values().any(|life| life.compact) {
+        if cleanup_policies.values().any(|cleanup| cleanup.compact) {
             config.insert("log.cleaner.enable".to_owned(), "true".to_owned());
             config.insert("log.cleaner.backoff.ms".to_owned(), "2000".to_owned());
         }
-        lives
+        cleanup_policies
     }
 
-    fn draw_producers(rng: &mut Rng, wanted: &Wanted, topics: &[Topic]) -> Vec<ProducerSpec> {
+    fn random_producers(rng: &mut Rng, params: &PlanParams, topics: &[Topic]) -> Vec<ProducerSpec> {
         let count = 1 + rng.below(3);
         let producer = |i: u64| {
             let topic = &topics[(i as usize) % topics.len()];
-            let idempotent = rng.chance(if wanted.profile == Profile::Pair { 0.3 } else { 0.6 });
-            let strict = !matches!(wanted.profile, Profile::Lossy | Profile::Pair) && rng.chance(0.7);
+            let idempotent = rng.chance(if params.profile == Profile::Pair { 0.3 } else { 0.6 });
+            let strict = !matches!(params.profile, Profile::Lossy | Profile::Pair) && rng.chance(0.7);
             let acks = if idempotent || strict { -1 } else { [0, 1, -1][rng.below(3) as usize] };
             let interval = Duration::from_millis([5, 20, 100, 400][rng.below(4) as usize]);
-            let span = Duration::from_secs(wanted.minutes * 60).as_millis() / interval.as_millis().max(1);
+            let span = Duration::from_secs(params.minutes * 60).as_millis() / interval.as_millis().max(1);
             let batch = 1 + rng.below(5) as u32;
             let batches = u64::try_from(span).unwrap_or(u64::MAX).min(3_000);
             ProducerSpec {
@@ -402,7 +402,7 @@ impl Options {
         (0..count).map(producer).collect()
     }
 
-    fn draw_watchers(rng: &mut Rng, topics: &[Topic]) -> Vec<WatcherSpec> {
+    fn random_watchers(rng: &mut Rng, topics: &[Topic]) -> Vec<WatcherSpec> {
         let watcher = |topic: &Topic| {
             let interval = Duration::from_millis([20, 200, 1_000][rng.below(3) as usize]);
             WatcherSpec { topic: topic.name.clone().into(), interval }
@@ -437,8 +437,8 @@ impl fmt::Display for Options {
                 t.segment_bytes.map(|bytes| format!(", segments of {bytes} bytes")).unwrap_or_default()
             )?;
         }
-        for (topic, life) in &self.lives {
-            writeln!(f, "cleanup policy for {topic}: {life}")?;
+        for (topic, cleanup) in &self.cleanup_policies {
+            writeln!(f, "cleanup policy for {topic}: {cleanup}")?;
         }
         for p in &self.producers {
             writeln!(
@@ -472,7 +472,7 @@ impl fmt::Display for Options {
         writeln!(
             f,
             "faults about every {:?}: {}",
-            self.pace,
+            self.mean_fault_interval,
             if weights.is_empty() { "none".to_owned() } else { weights.join(" ") }
         )
     }
@@ -483,28 +483,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ranges_of_seeds_are_read_or_refused_with_a_reason() {
-        assert_eq!("1..20".parse(), Ok(Range { first: 1, last: 20 }));
-        assert_eq!("3..=4".parse(), Ok(Range { first: 3, last: 4 }));
-        assert_eq!("7".parse(), Ok(Range { first: 7, last: 7 }));
-        let error = "20..1".parse::<Range>().unwrap_err();
+    fn seed_ranges_parse_or_return_helpful_errors() {
+        assert_eq!("1..20".parse(), Ok(SeedRange { first: 1, last: 20 }));
+        assert_eq!("3..=4".parse(), Ok(SeedRange { first: 3, last: 4 }));
+        assert_eq!("7".parse(), Ok(SeedRange { first: 7, last: 7 }));
+        let error = "20..1".parse::<SeedRange>().unwrap_err();
         assert_eq!(error.to_string(), "seed range 20..1 is reversed; did you mean 1..20?");
-        assert!("a..b".parse::<Range>().unwrap_err().to_string().contains("1..1000"));
+        assert!("a..b".parse::<SeedRange>().unwrap_err().to_string().contains("1..1000"));
         assert!("defualt".parse::<Profile>().unwrap_err().to_string().contains("default, replication"));
     }
 
     #[test]
-    fn brokers_start_with_what_is_drawn() {
+    fn generated_broker_configs_are_valid() {
         for seed in 0..100 {
-            let config = Options::draw(seed, &Wanted::default()).config;
+            let config = Options::from_seed(seed, &PlanParams::default()).config;
             assert!(klamm_node::config::BrokerConfig::new(config.clone()).is_ok(), "{config:?}");
         }
     }
 
     #[test]
-    fn a_seed_always_draws_the_same() {
-        let wanted = Wanted::default();
-        assert_eq!(Options::draw(7, &wanted), Options::draw(7, &wanted));
-        assert_ne!(Options::draw(7, &wanted).to_string(), Options::draw(8, &wanted).to_string());
+    fn same_seed_generates_same_options() {
+        let params = PlanParams::default();
+        assert_eq!(Options::from_seed(7, &params), Options::from_seed(7, &params));
+        assert_ne!(Options::from_seed(7, &params).to_string(), Options::from_seed(8, &params).to_string());
     }
 }

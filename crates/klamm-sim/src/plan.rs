@@ -7,17 +7,17 @@ use klamm_node::breakpoint::PausePoint;
 use klamm_node::{NodeId, Rng, Timestamp};
 use klamm_world::WorldSettings;
 
-use crate::kind::FaultKind;
-use crate::options::{Options, Wanted};
-use crate::request::HitRequests;
+use crate::fault_kind::FaultKind;
+use crate::options::{Options, PlanParams};
+use crate::request::RequestFaultSpec;
 
 /// A fault or admin operation in a plan. It is reverted when its duration ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum What {
+pub enum Action {
     /// A node's process is killed, and restarts.
     Crash(NodeId),
     /// A node loses power, and restarts.
-    Power(NodeId),
+    PowerLoss(NodeId),
     /// A broker shuts down gracefully, and restarts.
     Stop(NodeId),
     /// A node is paused.
@@ -69,9 +69,9 @@ pub enum What {
         partition: i32,
     },
     /// A fault is applied to requests.
-    Request(HitRequests),
+    Request(RequestFaultSpec),
     /// A node is held when it reaches a breakpoint.
-    Break(NodeId, PausePoint),
+    Breakpoint(NodeId, PausePoint),
     /// The current leader of a partition of a coordinator's topic is killed and restarts, or is
     /// paused.
     Coordinator {
@@ -87,17 +87,17 @@ pub enum What {
 }
 
 /// The number of additional controllers that may join the quorum.
-pub(crate) const NEWCOMERS: i32 = 2;
+pub(crate) const SPARE_CONTROLLERS: i32 = 2;
 
 /// One fault in a plan. Its id is stable: removing other faults does not change it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Decision {
+pub struct PlannedFault {
     pub id: u32,
     /// The start time, relative to the start of the run.
     pub at: Timestamp,
-    pub what: What,
+    pub action: Action,
     /// The duration. All faults also end when the cluster is healed.
-    pub lasts: Duration,
+    pub duration: Duration,
 }
 
 /// The complete description of a run.
@@ -105,7 +105,7 @@ pub struct Decision {
 pub struct Plan {
     pub options: Options,
     /// The faults, in order of start time.
-    pub decisions: Vec<Decision>,
+    pub faults: Vec<PlannedFault>,
 }
 
 /// The time allowed for the cluster to start and its topics to be created.
@@ -113,23 +113,23 @@ pub(crate) const WARM_UP: Duration = Duration::from_secs(5);
 
 impl Plan {
     /// Generates the plan for a seed.
-    pub fn draw(seed: u64, wanted: &Wanted) -> Self {
-        let options = Options::draw(seed, wanted);
+    pub fn from_seed(seed: u64, params: &PlanParams) -> Self {
+        let options = Options::from_seed(seed, params);
         let mut pace = Rng::stream(seed, "sim pace");
-        let mut decisions = Vec::new();
+        let mut faults = Vec::new();
         let mut at = WARM_UP;
         let end = WARM_UP + options.duration;
-        let mean = u64::try_from(options.pace.as_millis()).unwrap_or(u64::MAX);
+        let mean = u64::try_from(options.mean_fault_interval.as_millis()).unwrap_or(u64::MAX);
         let total: u64 = options.weights.values().sum();
         if total == 0 {
-            return Self { options, decisions };
+            return Self { options, faults };
         }
         loop {
             at += Duration::from_millis(1 + pace.below(2 * mean));
             if at >= end {
                 break;
             }
-            let id = decisions.len() as u32;
+            let id = faults.len() as u32;
             let mut rng = Rng::stream(seed, &format!("sim decision {id}"));
             let mut pick = rng.below(total);
             let kind = options.weights.iter().find(|(_, weight)| {
@@ -138,17 +138,17 @@ impl Plan {
                 hit
             });
             let Some((kind, _)) = kind else { break };
-            let what = draw(*kind, &options, id, &mut rng);
-            let lasts =
+            let action = random_action(*kind, &options, id, &mut rng);
+            let duration =
                 Duration::from_millis([200, 2_000, 8_000, 25_000][rng.below(4) as usize] + rng.below(1_000));
-            decisions.push(Decision { id, at: Timestamp::ZERO + at, what, lasts });
+            faults.push(PlannedFault { id, at: Timestamp::ZERO + at, action, duration });
         }
-        Self { options, decisions }
+        Self { options, faults }
     }
 
     /// Whether the plan changes the voters of the metadata quorum.
     pub(crate) fn changes_voters(&self) -> bool {
-        self.decisions.iter().any(|decision| matches!(decision.what, What::Voter(_)))
+        self.faults.iter().any(|planned| matches!(planned.action, Action::Voter(_)))
     }
 
     /// Summarizes the plan's size for comparison: faults, producers, partitions and brokers.
@@ -156,7 +156,7 @@ impl Plan {
         let partitions: i32 = self.options.topics.iter().map(|topic| topic.partitions).sum();
         format!(
             "{}, {}, {}, {}",
-            count(self.decisions.len(), "fault"),
+            count(self.faults.len(), "fault"),
             count(self.options.producers.len() + self.options.transactional.len(), "producer"),
             count(partitions as usize, "partition"),
             count(self.options.brokers as usize, "broker"),
@@ -173,16 +173,16 @@ fn count(count: usize, of: &str) -> String {
     }
 }
 
-fn draw(kind: FaultKind, options: &Options, id: u32, rng: &mut Rng) -> What {
+fn random_action(kind: FaultKind, options: &Options, id: u32, rng: &mut Rng) -> Action {
     let broker = |rng: &mut Rng| NodeId(1 + rng.below(options.brokers as u64) as i32);
     let controller = |rng: &mut Rng| NodeId(100 + rng.below(options.controllers as u64) as i32);
     let node = |rng: &mut Rng| if rng.chance(0.15) { controller(rng) } else { broker(rng) };
     match kind {
-        FaultKind::Crash => What::Crash(node(rng)),
-        FaultKind::Power => What::Power(NodeId(1 + rng.below(options.brokers as u64) as i32)),
-        FaultKind::Stop => What::Stop(NodeId(1 + rng.below(options.brokers as u64) as i32)),
-        FaultKind::Pause => What::Pause(node(rng)),
-        FaultKind::Cut if rng.chance(0.3) => What::Isolate(node(rng)),
+        FaultKind::Crash => Action::Crash(node(rng)),
+        FaultKind::Power => Action::PowerLoss(NodeId(1 + rng.below(options.brokers as u64) as i32)),
+        FaultKind::Stop => Action::Stop(NodeId(1 + rng.below(options.brokers as u64) as i32)),
+        FaultKind::Pause => Action::Pause(node(rng)),
+        FaultKind::Cut if rng.chance(0.3) => Action::Isolate(node(rng)),
         FaultKind::Cut | FaultKind::Slow => {
             let from = node(rng);
             let to = loop {
@@ -192,70 +192,70 @@ fn draw(kind: FaultKind, options: &Options, id: u32, rng: &mut Rng) -> What {
                 }
             };
             if kind == FaultKind::Slow {
-                return What::Slow {
+                return Action::Slow {
                     from,
                     to,
                     by: Duration::from_millis([20, 200, 2_000][rng.below(3) as usize]),
                 };
             }
-            What::Cut { from, to, both: rng.chance(0.5), lost: rng.chance(0.5) }
+            Action::Cut { from, to, both: rng.chance(0.5), lost: rng.chance(0.5) }
         }
-        FaultKind::Skew => What::Skew(node(rng), rng.below(20_000) as i64 - 10_000),
-        FaultKind::Disk => What::Disk(NodeId(1 + rng.below(options.brokers as u64) as i32), rng.chance(0.5)),
-        FaultKind::Controller if rng.chance(0.4) => What::Isolate(controller(rng)),
-        FaultKind::Controller => What::Crash(controller(rng)),
+        FaultKind::Skew => Action::Skew(node(rng), rng.below(20_000) as i64 - 10_000),
+        FaultKind::Disk => Action::Disk(NodeId(1 + rng.below(options.brokers as u64) as i32), rng.chance(0.5)),
+        FaultKind::Controller if rng.chance(0.4) => Action::Isolate(controller(rng)),
+        FaultKind::Controller => Action::Crash(controller(rng)),
         FaultKind::Admin => {
             let topic = rng.below(options.topics.len() as u64) as usize;
             let t = &options.topics[topic];
             let partition = rng.below(t.partitions as u64) as i32;
             match rng.below(5) {
-                0 => What::Topic(id),
-                1 => What::MinIsr { topic, value: (1 + rng.below(2) as i32).min(i32::from(t.replicas)) },
-                2 => What::Elect,
+                0 => Action::Topic(id),
+                1 => Action::MinIsr { topic, value: (1 + rng.below(2) as i32).min(i32::from(t.replicas)) },
+                2 => Action::Elect,
                 3 => {
                     let mut ids: Vec<i32> = (1..=options.brokers).collect();
                     let first = rng.below(ids.len() as u64) as usize;
                     ids.rotate_left(first);
                     ids.truncate(t.replicas.unsigned_abs().into());
-                    What::Reassign { topic, partition, replicas: ids }
+                    Action::Reassign { topic, partition, replicas: ids }
                 }
-                _ => What::DeleteRecords { topic, partition },
+                _ => Action::DeleteRecords { topic, partition },
             }
         }
         FaultKind::Request => {
             let to = broker(rng);
-            What::Request(HitRequests::draw(rng, to, !options.transactional.is_empty()))
+            Action::Request(RequestFaultSpec::random(rng, to, !options.transactional.is_empty()))
         }
-        FaultKind::Coordinator => What::Coordinator {
+        FaultKind::Coordinator => Action::Coordinator {
             transactions: rng.chance(0.75),
             partition: rng.below(2) as i32,
             pause: rng.chance(0.4),
         },
         FaultKind::Voters => {
-            let all = options.controllers + NEWCOMERS;
-            What::Voter(NodeId(WorldSettings::FIRST_CONTROLLER + rng.below(all as u64) as i32))
+            let all = options.controllers + SPARE_CONTROLLERS;
+            Action::Voter(NodeId(WorldSettings::FIRST_CONTROLLER + rng.below(all as u64) as i32))
         }
         FaultKind::Breakpoint => {
             let at = PausePoint::ALL[rng.below(PausePoint::ALL.len() as u64) as usize];
-            let is_controllers = matches!(
+            let is_controller_breakpoint = matches!(
                 at,
                 PausePoint::AlterPartitionAnswerInFlight | PausePoint::AfterMetadataAppendBeforeReplication
             );
-            What::Break(if is_controllers { controller(rng) } else { broker(rng) }, at)
+            Action::Breakpoint(if is_controller_breakpoint { controller(rng) } else { broker(rng) }, at)
         }
     }
 }
 
 /// Returns the internal topic of the transaction or group coordinator.
-pub(crate) const fn coordinators_topic(transactions: bool) -> &'static str {
+pub(crate) const fn coordinator_topic(transactions: bool) -> &'static str {
     if transactions { "__transaction_state" } else { "__consumer_offsets" }
 }
 
-impl fmt::Display for What {
+impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Crash(node) => write!(f, "crash {node}"),
-            Self::Power(node) => write!(f, "power-loss {node}"),
+            Self::PowerLoss(node) => write!(f, "power-loss {node}"),
             Self::Stop(node) => write!(f, "stop {node}"),
             Self::Pause(node) => write!(f, "pause {node}"),
             Self::Cut { from, to, both, lost } => {
@@ -279,20 +279,20 @@ impl fmt::Display for What {
             }
             Self::DeleteRecords { topic, partition } => write!(f, "delete records of t{topic}-{partition}"),
             Self::Request(hit) => write!(f, "{hit}"),
-            Self::Break(node, at) => write!(f, "hold node {node} at breakpoint {at}"),
+            Self::Breakpoint(node, at) => write!(f, "hold node {node} at breakpoint {at}"),
             Self::Voter(node) => write!(f, "add or remove voter {node}"),
             Self::Coordinator { transactions, partition, pause } => write!(
                 f,
                 "{} the leader of {}-{partition}",
                 if *pause { "pause" } else { "crash" },
-                coordinators_topic(*transactions)
+                coordinator_topic(*transactions)
             ),
         }
     }
 }
 
-impl fmt::Display for Decision {
+impl fmt::Display for PlannedFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "at {} #{} {} for {:?}", self.at, self.id, self.what, self.lasts)
+        write!(f, "at {} #{} {} for {:?}", self.at, self.id, self.action, self.duration)
     }
 }

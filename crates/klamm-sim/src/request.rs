@@ -9,30 +9,30 @@ use klamm_world::fault::{Chance, RequestAction, RequestFault, RequestMatch};
 
 /// A fault that affects a percentage of one API's requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct HitRequests {
+pub struct RequestFaultSpec {
     pub api: ApiKey,
     /// The destination broker, or `None` for requests to the controller.
     pub to: Option<NodeId>,
     /// The percentage of requests that are affected.
     pub percent: u32,
-    pub action: Hit,
+    pub action: RequestEffect,
 }
 
 /// The effect of a fault on a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Hit {
+pub enum RequestEffect {
     /// The request is delayed.
     Delay(Duration),
     /// The response is delayed.
-    DelayAnswer(Duration),
+    DelayResponse(Duration),
     /// The request is dropped, and the connection goes silent.
     Drop,
     /// The response is dropped, and the connection goes silent.
-    DropAnswer,
+    DropResponse,
     /// The request is held until the fault ends.
     Hold,
     /// The response is held until the fault ends.
-    HoldAnswer,
+    HoldResponse,
     /// The connection is closed before the request is handled.
     CloseBefore,
     /// The connection is closed after the request is handled.
@@ -64,63 +64,63 @@ pub(crate) const APIS: [(ApiKey, ErrorCode); 17] = [
 ];
 
 /// The number of APIs, from the start of `APIS`, that are affected in runs without transactions.
-const USUAL: usize = 12;
+const NON_TRANSACTIONAL_APIS: usize = 12;
 
-const HITS: [(&str, Hit); 9] = [
-    ("delay", Hit::Delay(Duration::ZERO)),
-    ("delay-answer", Hit::DelayAnswer(Duration::ZERO)),
-    ("drop", Hit::Drop),
-    ("drop-answer", Hit::DropAnswer),
-    ("hold", Hit::Hold),
-    ("hold-answer", Hit::HoldAnswer),
-    ("close-before", Hit::CloseBefore),
-    ("close-after", Hit::CloseAfter),
-    ("error", Hit::Error),
+const EFFECTS: [(&str, RequestEffect); 9] = [
+    ("delay", RequestEffect::Delay(Duration::ZERO)),
+    ("delay-answer", RequestEffect::DelayResponse(Duration::ZERO)),
+    ("drop", RequestEffect::Drop),
+    ("drop-answer", RequestEffect::DropResponse),
+    ("hold", RequestEffect::Hold),
+    ("hold-answer", RequestEffect::HoldResponse),
+    ("close-before", RequestEffect::CloseBefore),
+    ("close-after", RequestEffect::CloseAfter),
+    ("error", RequestEffect::Error),
 ];
 
-impl Hit {
+impl RequestEffect {
     /// Returns the name used in plan files, and the delay if there is one.
     pub(crate) fn name(self) -> (&'static str, Option<Duration>) {
-        let same = |hit: &&(&str, Self)| std::mem::discriminant(&hit.1) == std::mem::discriminant(&self);
-        let name = HITS.iter().find(same).map_or("", |(name, _)| *name);
+        let same = |entry: &&(&str, Self)| std::mem::discriminant(&entry.1) == std::mem::discriminant(&self);
+        let name = EFFECTS.iter().find(same).map_or("", |(name, _)| *name);
         match self {
-            Self::Delay(by) | Self::DelayAnswer(by) => (name, Some(by)),
+            Self::Delay(by) | Self::DelayResponse(by) => (name, Some(by)),
             _ => (name, None),
         }
     }
 
     /// Parses a name from a plan file. `by` supplies the delay if one is needed.
-    pub(crate) fn named(name: &str, by: impl FnOnce() -> Option<Duration>) -> Option<Self> {
-        match HITS.iter().find(|(known, _)| *known == name)?.1 {
+    pub(crate) fn from_name(name: &str, by: impl FnOnce() -> Option<Duration>) -> Option<Self> {
+        match EFFECTS.iter().find(|(known, _)| *known == name)?.1 {
             Self::Delay(_) => by().map(Self::Delay),
-            Self::DelayAnswer(_) => by().map(Self::DelayAnswer),
+            Self::DelayResponse(_) => by().map(Self::DelayResponse),
             other => Some(other),
         }
     }
 
     /// Returns all names, separated by commas.
     pub(crate) fn names() -> String {
-        HITS.map(|(name, _)| name).join(", ")
+        EFFECTS.map(|(name, _)| name).join(", ")
     }
 }
 
-impl HitRequests {
+impl RequestFaultSpec {
     /// Generates a random request fault.
-    pub(crate) fn draw(rng: &mut Rng, broker: NodeId, transactions: bool) -> Self {
-        let known = if transactions { APIS.len() } else { USUAL };
+    pub(crate) fn random(rng: &mut Rng, broker: NodeId, transactions: bool) -> Self {
+        let known = if transactions { APIS.len() } else { NON_TRANSACTIONAL_APIS };
         // Transaction APIs are affected more often than the rest.
         let among_transactions = transactions && rng.chance(0.5);
         let at = match among_transactions {
-            true => (USUAL + rng.below(6) as usize) % APIS.len(),
+            true => (NON_TRANSACTIONAL_APIS + rng.below(6) as usize) % APIS.len(),
             false => rng.below(known as u64) as usize,
         };
         let (api, _) = APIS[at];
         let to_controller = matches!(api, ApiKey::AlterPartition | ApiKey::BrokerHeartbeat);
         let percent = [5, 30, 100][rng.below(3) as usize];
         let by = Duration::from_millis([20, 300, 4_000][rng.below(3) as usize]);
-        let action = match HITS[rng.below(HITS.len() as u64) as usize].1 {
-            Hit::Delay(_) => Hit::Delay(by),
-            Hit::DelayAnswer(_) => Hit::DelayAnswer(by),
+        let action = match EFFECTS[rng.below(EFFECTS.len() as u64) as usize].1 {
+            RequestEffect::Delay(_) => RequestEffect::Delay(by),
+            RequestEffect::DelayResponse(_) => RequestEffect::DelayResponse(by),
             other => other,
         };
         Self { api, to: (!to_controller).then_some(broker), percent, action }
@@ -132,20 +132,20 @@ impl HitRequests {
         on.to = self.to;
         let error = APIS.iter().find(|(api, _)| *api == self.api).map(|(_, error)| *error);
         on.then(match self.action {
-            Hit::Delay(by) => RequestAction::Delay(by),
-            Hit::DelayAnswer(by) => RequestAction::DelayAnswer(by),
-            Hit::Drop => RequestAction::Drop,
-            Hit::DropAnswer => RequestAction::DropAnswer,
-            Hit::Hold => RequestAction::Hold,
-            Hit::HoldAnswer => RequestAction::HoldAnswer,
-            Hit::CloseBefore => RequestAction::CloseBefore,
-            Hit::CloseAfter => RequestAction::CloseAfter,
-            Hit::Error => RequestAction::Error(error.unwrap_or(ErrorCode::UnknownServerError)),
+            RequestEffect::Delay(by) => RequestAction::Delay(by),
+            RequestEffect::DelayResponse(by) => RequestAction::DelayAnswer(by),
+            RequestEffect::Drop => RequestAction::Drop,
+            RequestEffect::DropResponse => RequestAction::DropAnswer,
+            RequestEffect::Hold => RequestAction::Hold,
+            RequestEffect::HoldResponse => RequestAction::HoldAnswer,
+            RequestEffect::CloseBefore => RequestAction::CloseBefore,
+            RequestEffect::CloseAfter => RequestAction::CloseAfter,
+            RequestEffect::Error => RequestAction::Error(error.unwrap_or(ErrorCode::UnknownServerError)),
         })
     }
 }
 
-impl fmt::Display for HitRequests {
+impl fmt::Display for RequestFaultSpec {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.fault().fmt(f)
     }

@@ -21,23 +21,23 @@ use klamm_world::{
 use self::recovery::Recovery;
 use crate::admin::{self, Admin};
 use crate::options::Topic;
-use crate::plan::{Decision, Plan, WARM_UP, What, coordinators_topic};
+use crate::plan::{PlannedFault, Plan, WARM_UP, Action, coordinator_topic};
 
 /// The interval between the checker's checkpoints.
-const CHECKPOINT: Duration = Duration::from_secs(5);
+const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
 /// The number of trace events to retain. Reports show the last 60. It is small because a larger
 /// buffer would not fit in the CPU cache.
-const TRACE: usize = 256;
+const TRACE_CAPACITY: usize = 256;
 /// The number of client history entries to retain, which exceeds what one step of one member
 /// produces.
-const HISTORY: usize = 2_048;
+const CLIENT_HISTORY_CAPACITY: usize = 2_048;
 /// The maximum number of events in a run. A longer run is truncated, and reported as such.
 const MAX_EVENTS: u64 = 5_000_000;
 
 /// The number of consume-and-commit rounds that are queued for a member at a time.
-const READS: usize = 5;
+const CONSUME_ROUNDS: usize = 5;
 /// The time that a member consumes before it commits.
-const READ: Duration = Duration::from_secs(1);
+const CONSUME_DURATION: Duration = Duration::from_secs(1);
 
 /// The result of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -59,45 +59,45 @@ pub struct Outcome {
     /// The number of client records that were committed.
     pub committed: i64,
     /// Whether the run was truncated at the event limit.
-    pub cut_short: bool,
+    pub truncated: bool,
 }
 
 impl Outcome {
     /// Returns the id of the first violated invariant.
-    pub fn broken(&self) -> Option<&'static str> {
+    pub fn violated_invariant(&self) -> Option<&'static str> {
         self.violations.first().map(|violation| violation.invariant.id)
     }
 
     /// Whether the run passed only because nothing happened: no client record was committed.
-    pub fn is_inert(&self) -> bool {
+    pub fn is_vacuous(&self) -> bool {
         self.violations.is_empty() && self.committed == 0
     }
 }
 
 /// Runs a plan with the checker attached, and stops at the first violation.
 pub fn run(plan: &Plan) -> Outcome {
-    run_for(plan, &[])
+    run_with_invariants(plan, &[])
 }
 
 /// Runs a plan until one of `invariants` is violated, ignoring all others. An empty list selects
 /// all invariants.
-pub fn run_for(plan: &Plan, invariants: &'static [&'static str]) -> Outcome {
+pub fn run_with_invariants(plan: &Plan, invariants: &'static [&'static str]) -> Outcome {
     Runner::new(plan, invariants, Recovery::Whole).run()
 }
 
 /// Like [`run`], but ends as soon as the cluster has recovered from its faults. Up to that point
 /// the runs are identical. On a violation, returns the outcome of [`run`], so that the plan can be
 /// shrunk and rerun like any other.
-pub fn run_briefly(plan: &Plan) -> Outcome {
+pub fn run_until_recovered(plan: &Plan) -> Outcome {
     let outcome = Runner::new(plan, &[], Recovery::Brief).run();
     if outcome.violations.is_empty() { outcome } else { run(plan) }
 }
 
 /// A step that the runner has scheduled.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Act {
-    Begin(usize),
-    End(usize),
+enum ScheduledStep {
+    StartFault(usize),
+    EndFault(usize),
     Join(usize),
     Leave(usize),
     Checkpoint,
@@ -117,7 +117,7 @@ struct Runner<'a> {
     /// The number of active faults that keep each node down.
     down: SortedMap<NodeId, u32>,
     /// The members that are in the group or are joining it.
-    present: SortedSet<usize>,
+    active_members: SortedSet<usize>,
     /// The coordinator that each coordinator fault affected, by fault id.
     coordinators: SortedMap<u32, NodeId>,
 }
@@ -140,8 +140,8 @@ impl<'a> Runner<'a> {
             config: options.config.clone(),
             link: options.link,
             wall_epoch: WallTime(1_700_000_000_000),
-            trace_capacity: TRACE,
-            client_history: HISTORY,
+            trace_capacity: TRACE_CAPACITY,
+            client_history: CLIENT_HISTORY_CAPACITY,
             eras: options.eras,
             ..WorldSettings::default()
         };
@@ -158,31 +158,31 @@ impl<'a> Runner<'a> {
             admin: Admin::default(),
             recovery,
             down: SortedMap::new(),
-            present: SortedSet::new(),
+            active_members: SortedSet::new(),
             coordinators: SortedMap::new(),
         }
     }
 
     fn run(mut self) -> Outcome {
         self.warm_up();
-        self.safety();
-        if self.goes_on() {
+        self.run_fault_phase();
+        if self.should_continue() {
             self.heal();
         }
         self.outcome()
     }
 
-    fn ends(&self, violation: &Violation) -> bool {
+    fn is_fatal(&self, violation: &Violation) -> bool {
         self.invariants.is_empty() || self.invariants.contains(&violation.invariant.id)
     }
 
-    fn goes_on(&self) -> bool {
-        let ends = self.checker.violations().iter().any(|violation| self.ends(violation));
-        !ends && self.world.stall().is_none() && self.events < MAX_EVENTS
+    fn should_continue(&self) -> bool {
+        let is_fatal = self.checker.violations().iter().any(|violation| self.is_fatal(violation));
+        !is_fatal && self.world.stall().is_none() && self.events < MAX_EVENTS
     }
 
     /// Updates the hash and runs the checker after a step.
-    fn look(&mut self) {
+    fn after_step(&mut self) {
         self.events += 1;
         let node = self.world.stepped().map_or(0, |node| node.0 as u64 + 1);
         for value in [self.world.now().0, node, self.world.messages(), self.world.trace().hash()] {
@@ -194,17 +194,17 @@ impl<'a> Runner<'a> {
 
     fn command(&mut self, command: Command) {
         self.world.input(Input::Command(command), &mut self.out);
-        self.look();
+        self.after_step();
     }
 
-    fn ask(&mut self, broker: NodeId, (api, request): ((klamm_wire::ApiKey, i16), klamm_wire::Request)) {
-        self.admin.ask(&mut self.world, broker, api, request, &mut self.out);
-        self.look();
+    fn send_admin_request(&mut self, broker: NodeId, (api, request): ((klamm_wire::ApiKey, i16), klamm_wire::Request)) {
+        self.admin.send(&mut self.world, broker, api, request, &mut self.out);
+        self.after_step();
     }
 
     fn run_until(&mut self, end: Timestamp) {
-        while self.goes_on() && self.world.step_next(end, &mut self.out) {
-            self.look();
+        while self.should_continue() && self.world.step_next(end, &mut self.out) {
+            self.after_step();
         }
     }
 
@@ -222,14 +222,14 @@ impl<'a> Runner<'a> {
         }
         self.run_until(Timestamp::ZERO + WARM_UP / 2);
         if self.plan.changes_voters() {
-            self.ask(NodeId(1), admin::free_voters());
+            self.send_admin_request(NodeId(1), admin::enable_dynamic_quorum());
         }
         for topic in &self.plan.options.topics {
-            self.ask(NodeId(1), admin::create(topic));
+            self.send_admin_request(NodeId(1), admin::create(topic));
         }
         self.run_until(Timestamp::ZERO + WARM_UP);
-        for (topic, life) in &self.plan.options.lives {
-            self.ask(NodeId(1), admin::configure(topic, &life.config()));
+        for (topic, cleanup) in &self.plan.options.cleanup_policies {
+            self.send_admin_request(NodeId(1), admin::configure(topic, &cleanup.config()));
         }
         for producer in &self.plan.options.producers {
             self.command(Command::AddClient(ClientSpec::Producer(producer.clone())));
@@ -255,73 +255,73 @@ impl<'a> Runner<'a> {
     }
 
     /// Queues an operation for a group member.
-    fn tell(&mut self, i: usize, op: ConsumerOp) {
+    fn queue_member_op(&mut self, i: usize, op: ConsumerOp) {
         let client = self.member(i);
         self.command(Command::Client { client, op: Box::new(op.into()) });
     }
 
     /// Queues more consume-and-commit rounds for every member that has finished its operations.
     fn keep_reading(&mut self) {
-        for i in self.present.clone() {
+        for i in self.active_members.clone() {
             let client = self.member(i);
             let last = self.world.next_client_op(client).and_then(|next| next.0.checked_sub(1));
             let last = last.and_then(|last| self.world.client_op(client, OpId(last)));
             if last.is_none_or(|op| op.ended.is_some()) {
-                for _ in 0..READS {
-                    self.tell(i, ConsumerOp::Consume { within: READ });
-                    self.tell(i, ConsumerOp::Commit(None));
+                for _ in 0..CONSUME_ROUNDS {
+                    self.queue_member_op(i, ConsumerOp::Consume { within: CONSUME_DURATION });
+                    self.queue_member_op(i, ConsumerOp::Commit(None));
                 }
             }
         }
     }
 
     fn join(&mut self, i: usize) {
-        self.present.insert(i);
-        self.tell(i, ConsumerOp::Subscribe(vec![self.plan.options.members[i].topic.clone().into()]));
+        self.active_members.insert(i);
+        self.queue_member_op(i, ConsumerOp::Subscribe(vec![self.plan.options.members[i].topic.clone().into()]));
         self.keep_reading();
     }
 
     fn leave(&mut self, i: usize) {
-        self.present.remove(&i);
+        self.active_members.remove(&i);
         if self.plan.options.members[i].vanishes {
             self.command(Command::StopClient(self.member(i)));
         } else {
-            self.tell(i, ConsumerOp::Unsubscribe);
+            self.queue_member_op(i, ConsumerOp::Unsubscribe);
         }
     }
 
     /// Runs the fault phase: executes every scheduled step of the plan at its time.
-    fn safety(&mut self) {
+    fn run_fault_phase(&mut self) {
         let end = Timestamp::ZERO + WARM_UP + self.plan.options.duration;
-        let mut acts: Vec<(Timestamp, u8, Act)> = Vec::new();
-        for (i, decision) in self.plan.decisions.iter().enumerate() {
-            acts.push((decision.at, 1, Act::Begin(i)));
-            acts.push((decision.at + decision.lasts, 0, Act::End(i)));
+        let mut steps: Vec<(Timestamp, u8, ScheduledStep)> = Vec::new();
+        for (i, planned) in self.plan.faults.iter().enumerate() {
+            steps.push((planned.at, 1, ScheduledStep::StartFault(i)));
+            steps.push((planned.at + planned.duration, 0, ScheduledStep::EndFault(i)));
         }
         for (i, member) in self.plan.options.members.iter().enumerate() {
             let from = Timestamp::ZERO + WARM_UP;
-            acts.push((from + member.joins, 2, Act::Join(i)));
-            acts.extend(member.leaves.map(|at| (from + at, 3, Act::Leave(i))));
+            steps.push((from + member.joins, 2, ScheduledStep::Join(i)));
+            steps.extend(member.leaves.map(|at| (from + at, 3, ScheduledStep::Leave(i))));
         }
         let mut at = Timestamp::ZERO + WARM_UP;
         while at < end {
-            acts.push((at, 4, Act::Checkpoint));
-            at += CHECKPOINT;
+            steps.push((at, 4, ScheduledStep::Checkpoint));
+            at += CHECKPOINT_INTERVAL;
         }
-        acts.sort_by_key(|(at, order, _)| (*at, *order));
-        let mut acts: VecDeque<_> = acts.into_iter().filter(|(at, _, _)| *at < end).collect();
-        while let Some((at, _, act)) = acts.pop_front() {
+        steps.sort_by_key(|(at, order, _)| (*at, *order));
+        let mut steps: VecDeque<_> = steps.into_iter().filter(|(at, _, _)| *at < end).collect();
+        while let Some((at, _, step)) = steps.pop_front() {
             self.run_until(at);
-            if !self.goes_on() {
+            if !self.should_continue() {
                 return;
             }
             let plan = self.plan;
-            match act {
-                Act::Begin(i) => self.begin(&plan.decisions[i]),
-                Act::End(i) => self.end(&plan.decisions[i]),
-                Act::Join(i) => self.join(i),
-                Act::Leave(i) => self.leave(i),
-                Act::Checkpoint => {
+            match step {
+                ScheduledStep::StartFault(i) => self.start_fault(&plan.faults[i]),
+                ScheduledStep::EndFault(i) => self.end_fault(&plan.faults[i]),
+                ScheduledStep::Join(i) => self.join(i),
+                ScheduledStep::Leave(i) => self.leave(i),
+                ScheduledStep::Checkpoint => {
                     self.checker.checkpoint(&self.world);
                     self.keep_reading();
                 }
@@ -331,121 +331,121 @@ impl<'a> Runner<'a> {
     }
 
     /// Notifies the checker of faults that may disrupt communication between controllers.
-    fn disturb(&mut self, what: &What, begins: bool) {
+    fn report_disruption(&mut self, action: &Action, is_start: bool) {
         let now = self.world.now();
-        let (nodes, alone) = match what {
-            What::Isolate(node) => (vec![*node], true),
-            What::Crash(node)
-            | What::Power(node)
-            | What::Stop(node)
-            | What::Pause(node)
-            | What::Disk(node, _)
-            | What::Break(node, _) => (vec![*node], false),
-            What::Cut { from, to, .. } | What::Slow { from, to, .. } => (vec![*from, *to], false),
+        let (nodes, alone) = match action {
+            Action::Isolate(node) => (vec![*node], true),
+            Action::Crash(node)
+            | Action::PowerLoss(node)
+            | Action::Stop(node)
+            | Action::Pause(node)
+            | Action::Disk(node, _)
+            | Action::Breakpoint(node, _) => (vec![*node], false),
+            Action::Cut { from, to, .. } | Action::Slow { from, to, .. } => (vec![*from, *to], false),
             _ => return,
         };
         let controllers = self.world.settings().controllers.clone();
         for node in nodes.into_iter().filter(|node| controllers.contains(node)) {
-            self.checker.disturbed(node, begins, alone, now);
+            self.checker.disturbed(node, is_start, alone, now);
         }
     }
 
-    fn begin(&mut self, decision: &Decision) {
-        self.disturb(&decision.what, true);
+    fn start_fault(&mut self, planned: &PlannedFault) {
+        self.report_disruption(&planned.action, true);
         let topics = &self.plan.options.topics;
-        let asked = self.any_broker();
+        let broker = self.any_broker();
         let name = |topic: usize| topics.get(topic).map_or("", |topic| topic.name.as_str());
-        match &decision.what {
-            What::Crash(node) => self.take_down(*node, Command::Crash(*node)),
-            What::Power(node) => self.take_down(*node, Command::PowerLoss(*node)),
-            What::Stop(node) => self.take_down(*node, Command::Stop(*node)),
-            What::Pause(node) => self.inject(decision, Fault::Node { node: *node, fault: NodeFault::Pause }),
-            What::Cut { from, to, both, lost } => {
+        match &planned.action {
+            Action::Crash(node) => self.take_down(*node, Command::Crash(*node)),
+            Action::PowerLoss(node) => self.take_down(*node, Command::PowerLoss(*node)),
+            Action::Stop(node) => self.take_down(*node, Command::Stop(*node)),
+            Action::Pause(node) => self.inject(planned, Fault::Node { node: *node, fault: NodeFault::Pause }),
+            Action::Cut { from, to, both, lost } => {
                 let link = Link { from: (*from).into(), to: (*to).into(), both_ways: *both };
                 let fate = if *lost { Fate::Lost } else { Fate::Held };
-                self.inject(decision, NetworkFault::Cut { link, messages: Messages::All, fate }.into());
+                self.inject(planned, NetworkFault::Cut { link, messages: Messages::All, fate }.into());
             }
-            What::Isolate(node) => {
+            Action::Isolate(node) => {
                 let all = self.world.nodes();
                 let others = all.iter().map(|other| other.node).filter(|other| other != node);
                 let groups = vec![vec![(*node).into()], others.map(Into::into).collect()];
-                self.inject(decision, NetworkFault::Partition { groups, fate: Fate::Lost }.into());
+                self.inject(planned, NetworkFault::Partition { groups, fate: Fate::Lost }.into());
             }
-            What::Slow { from, to, by } => {
+            Action::Slow { from, to, by } => {
                 let latency = self.plan.options.link.latency + *by;
                 let link = LinkSettings { latency, ..self.plan.options.link };
                 self.command(Command::SetLink { from: *from, to: *to, link });
             }
-            What::Skew(node, millis) => self.command(Command::SetWallSkew { node: *node, millis: *millis }),
-            What::Disk(node, full) => {
+            Action::Skew(node, millis) => self.command(Command::SetWallSkew { node: *node, millis: *millis }),
+            Action::Disk(node, full) => {
                 let scope = DiskScope::Everything;
                 let fault = match full {
                     true => DiskFault::Full { scope, after_bytes: 0 },
                     false => DiskFault::Error { scope, on: DiskOperation::Write, times: Some(1) },
                 };
-                self.inject(decision, Fault::Disk { node: *node, fault });
+                self.inject(planned, Fault::Disk { node: *node, fault });
             }
-            What::Topic(id) => {
+            Action::Topic(id) => {
                 let replicas = self.plan.options.brokers.min(3) as i16;
                 let name = format!("x{id}");
                 let topic =
                     Topic { name, partitions: 2, replicas, min_isr: 1, unclean: false, segment_bytes: None };
-                self.ask(asked, admin::create(&topic));
+                self.send_admin_request(broker, admin::create(&topic));
             }
-            What::MinIsr { topic, value } => self.ask(asked, admin::min_isr(name(*topic), *value)),
-            What::Elect => self.ask(asked, admin::elect()),
-            What::Reassign { topic, partition, replicas } => {
-                self.ask(asked, admin::reassign(name(*topic), *partition, replicas));
+            Action::MinIsr { topic, value } => self.send_admin_request(broker, admin::min_isr(name(*topic), *value)),
+            Action::Elect => self.send_admin_request(broker, admin::elect()),
+            Action::Reassign { topic, partition, replicas } => {
+                self.send_admin_request(broker, admin::reassign(name(*topic), *partition, replicas));
             }
-            What::Request(hit) => self.inject(decision, hit.fault().into()),
-            What::Break(node, at) => {
+            Action::Request(request_fault) => self.inject(planned, request_fault.fault().into()),
+            Action::Breakpoint(node, at) => {
                 self.checker.held(*node, true);
-                self.inject(decision, Breakpoint::at(*at).node(*node).into());
+                self.inject(planned, Breakpoint::at(*at).node(*node).into());
             }
-            What::Coordinator { transactions, partition, pause } => {
-                let status = self.world.partition(coordinators_topic(*transactions), *partition);
+            Action::Coordinator { transactions, partition, pause } => {
+                let status = self.world.partition(coordinator_topic(*transactions), *partition);
                 let Some(node) = status.and_then(|status| status.leader) else { return };
-                self.coordinators.insert(decision.id, node);
+                self.coordinators.insert(planned.id, node);
                 match pause {
-                    true => self.inject(decision, Fault::Node { node, fault: NodeFault::Pause }),
+                    true => self.inject(planned, Fault::Node { node, fault: NodeFault::Pause }),
                     false => self.take_down(node, Command::Crash(node)),
                 }
             }
-            What::Voter(node) => self.change_voter(decision, *node),
-            What::DeleteRecords { topic, partition } => {
+            Action::Voter(node) => self.change_voter(planned, *node),
+            Action::DeleteRecords { topic, partition } => {
                 let leader = self.world.partition(name(*topic), *partition).and_then(|status| status.leader);
-                self.ask(leader.unwrap_or(asked), admin::delete_records(name(*topic), *partition));
+                self.send_admin_request(leader.unwrap_or(broker), admin::delete_records(name(*topic), *partition));
             }
         }
     }
 
-    fn end(&mut self, decision: &Decision) {
-        self.disturb(&decision.what, false);
-        match &decision.what {
-            What::Crash(node) | What::Power(node) | What::Stop(node) => self.bring_up(*node),
-            What::Pause(_) | What::Cut { .. } | What::Isolate(_) | What::Disk(..) | What::Request(_) => {
-                self.command(Command::Heal(FaultId(decision.id)))
+    fn end_fault(&mut self, planned: &PlannedFault) {
+        self.report_disruption(&planned.action, false);
+        match &planned.action {
+            Action::Crash(node) | Action::PowerLoss(node) | Action::Stop(node) => self.bring_up(*node),
+            Action::Pause(_) | Action::Cut { .. } | Action::Isolate(_) | Action::Disk(..) | Action::Request(_) => {
+                self.command(Command::Heal(FaultId(planned.id)))
             }
-            What::Coordinator { pause: true, .. } => self.command(Command::Heal(FaultId(decision.id))),
-            What::Coordinator { .. } => {
-                if let Some(node) = self.coordinators.remove(&decision.id) {
+            Action::Coordinator { pause: true, .. } => self.command(Command::Heal(FaultId(planned.id))),
+            Action::Coordinator { .. } => {
+                if let Some(node) = self.coordinators.remove(&planned.id) {
                     self.bring_up(node);
                 }
             }
-            What::Break(node, _) => {
-                self.command(Command::Heal(FaultId(decision.id)));
+            Action::Breakpoint(node, _) => {
+                self.command(Command::Heal(FaultId(planned.id)));
                 self.checker.held(*node, false);
             }
-            What::Slow { from, to, .. } => {
+            Action::Slow { from, to, .. } => {
                 self.command(Command::SetLink { from: *from, to: *to, link: self.plan.options.link });
             }
-            What::Skew(node, _) => self.command(Command::SetWallSkew { node: *node, millis: 0 }),
-            What::Voter(node) => self.change_voter(decision, *node),
-            What::Topic(id) => self.ask(self.any_broker(), admin::delete(&format!("x{id}"))),
-            What::MinIsr { .. } | What::Elect | What::Reassign { .. } | What::DeleteRecords { .. } => {}
+            Action::Skew(node, _) => self.command(Command::SetWallSkew { node: *node, millis: 0 }),
+            Action::Voter(node) => self.change_voter(planned, *node),
+            Action::Topic(id) => self.send_admin_request(self.any_broker(), admin::delete(&format!("x{id}"))),
+            Action::MinIsr { .. } | Action::Elect | Action::Reassign { .. } | Action::DeleteRecords { .. } => {}
         }
         // A failed disk stays offline until its broker restarts.
-        if let What::Disk(node, _) = decision.what {
+        if let Action::Disk(node, _) = planned.action {
             self.take_down(node, Command::Crash(node));
             self.bring_up(node);
         }
@@ -453,9 +453,9 @@ impl<'a> Runner<'a> {
 
     /// Removes the controller from the quorum if it is a voter, and adds it otherwise. A controller
     /// that does not exist yet is started.
-    fn change_voter(&mut self, decision: &Decision, node: NodeId) {
+    fn change_voter(&mut self, planned: &PlannedFault, node: NodeId) {
         if !self.world.settings().controllers.contains(&node) {
-            return self.inject(decision, ClusterFault::AddController { node }.into());
+            return self.inject(planned, ClusterFault::AddController { node }.into());
         }
         let voters = self.world.metadata().map_or(&[][..], |metadata| &metadata.quorum.voters);
         let voter = voters.iter().find(|voter| voter.id == node);
@@ -465,7 +465,7 @@ impl<'a> Runner<'a> {
             // The controller must be running, so that it can catch up first.
             (None, None) => return,
         };
-        self.ask(self.any_broker(), request);
+        self.send_admin_request(self.any_broker(), request);
     }
 
     fn take_down(&mut self, node: NodeId, command: Command) {
@@ -483,16 +483,16 @@ impl<'a> Runner<'a> {
         }
     }
 
-    fn inject(&mut self, decision: &Decision, fault: Fault) {
+    fn inject(&mut self, planned: &PlannedFault, fault: Fault) {
         if let Fault::Node { node, .. } = &fault {
             self.checker.excuse_waiting(*node);
         }
-        self.command(Command::Inject { id: FaultId(decision.id), fault: Box::new(fault) });
+        self.command(Command::Inject { id: FaultId(planned.id), fault: Box::new(fault) });
     }
 
     fn outcome(self) -> Outcome {
         Outcome {
-            violations: self.checker.violations().iter().filter(|v| self.ends(v)).cloned().collect(),
+            violations: self.checker.violations().iter().filter(|v| self.is_fatal(v)).cloned().collect(),
             losses: self.checker.losses().to_vec(),
             lost_with_leader_acks: self.checker.lost_with_leader_acks(),
             trace: self.world.trace().events().cloned().collect(),
@@ -500,7 +500,7 @@ impl<'a> Runner<'a> {
             events: self.events,
             simulated: Duration::from_nanos(self.world.now().0),
             committed: self.checker.committed(),
-            cut_short: self.events >= MAX_EVENTS,
+            truncated: self.events >= MAX_EVENTS,
         }
     }
 }

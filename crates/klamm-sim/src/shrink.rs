@@ -5,63 +5,63 @@ use std::time::Duration;
 
 use klamm_node::NodeId;
 
-use crate::plan::{Plan, What};
-use crate::run::{Outcome, run_for};
+use crate::plan::{Plan, Action};
+use crate::run::{Outcome, run_with_invariants};
 
 /// The smallest plan found within the run limit that fails like the original.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Shrunk {
+pub struct ShrinkResult {
     pub plan: Plan,
     /// The outcome of the shrunk plan.
     pub outcome: Outcome,
     /// The number of runs that shrinking took.
-    pub tries: u32,
+    pub runs: u32,
 }
 
 /// Shrinks a failing plan in at most `runs` runs. A smaller plan is kept if the same invariant is
 /// the first to be violated.
-pub fn shrink(plan: &Plan, outcome: Outcome, tries: u32) -> Shrunk {
-    shrink_for(plan, outcome, tries, &[])
+pub fn shrink(plan: &Plan, outcome: Outcome, runs: u32) -> ShrinkResult {
+    shrink_with_invariants(plan, outcome, runs, &[])
 }
 
 /// Like [`shrink`], but only a violation of one of `invariants` ends a run.
-pub(crate) fn shrink_for(
+pub(crate) fn shrink_with_invariants(
     plan: &Plan,
     outcome: Outcome,
-    tries: u32,
+    runs: u32,
     invariants: &'static [&'static str],
-) -> Shrunk {
-    let best = Shrunk { plan: plan.clone(), outcome, tries: 0 };
-    let mut shrinker = Shrinker { best, most: tries, invariants };
+) -> ShrinkResult {
+    let best = ShrinkResult { plan: plan.clone(), outcome, runs: 0 };
+    let mut shrinker = Shrinker { best, limit: runs, invariants };
     // Faults that start after the violation cannot matter.
-    shrinker.cut_end();
+    shrinker.drop_faults_after_violation();
     loop {
         let before = shrinker.best.plan.clone();
-        shrinker.decisions();
-        shrinker.load();
-        shrinker.topology();
-        shrinker.durations();
-        if shrinker.best.plan == before || shrinker.best.tries >= shrinker.most {
+        shrinker.shrink_faults();
+        shrinker.shrink_workload();
+        shrinker.shrink_topology();
+        shrinker.round_durations();
+        if shrinker.best.plan == before || shrinker.best.runs >= shrinker.limit {
             return shrinker.best;
         }
     }
 }
 
 struct Shrinker {
-    best: Shrunk,
-    most: u32,
+    best: ShrinkResult,
+    limit: u32,
     invariants: &'static [&'static str],
 }
 
 impl Shrinker {
     /// Runs a smaller plan, and keeps it if it violates the same invariant.
-    fn keep(&mut self, plan: Plan) -> bool {
-        if self.best.tries >= self.most || plan == self.best.plan {
+    fn try_plan(&mut self, plan: Plan) -> bool {
+        if self.best.runs >= self.limit || plan == self.best.plan {
             return false;
         }
-        self.best.tries += 1;
-        let outcome = run_for(&plan, self.invariants);
-        let same = outcome.broken().is_some() && outcome.broken() == self.best.outcome.broken();
+        self.best.runs += 1;
+        let outcome = run_with_invariants(&plan, self.invariants);
+        let same = outcome.violated_invariant().is_some() && outcome.violated_invariant() == self.best.outcome.violated_invariant();
         if same {
             (self.best.plan, self.best.outcome) = (plan, outcome);
         }
@@ -74,22 +74,22 @@ impl Shrinker {
         plan
     }
 
-    fn cut_end(&mut self) {
+    fn drop_faults_after_violation(&mut self) {
         let Some(violation) = self.best.outcome.violations.first() else { return };
         let at = violation.at;
-        let plan = self.with(|plan| plan.decisions.retain(|decision| decision.at <= at));
-        self.keep(plan);
+        let plan = self.with(|plan| plan.faults.retain(|planned| planned.at <= at));
+        self.try_plan(plan);
     }
 
     /// Removes halves of the faults, then quarters, and so on down to single faults (ddmin).
-    fn decisions(&mut self) {
-        let mut chunk = self.best.plan.decisions.len().div_ceil(2);
-        while chunk > 0 && self.best.tries < self.most {
+    fn shrink_faults(&mut self) {
+        let mut chunk = self.best.plan.faults.len().div_ceil(2);
+        while chunk > 0 && self.best.runs < self.limit {
             let mut at = 0;
-            while at < self.best.plan.decisions.len() && self.best.tries < self.most {
-                let end = (at + chunk).min(self.best.plan.decisions.len());
-                let plan = self.with(|plan| drop(plan.decisions.drain(at..end)));
-                if !self.keep(plan) {
+            while at < self.best.plan.faults.len() && self.best.runs < self.limit {
+                let end = (at + chunk).min(self.best.plan.faults.len());
+                let plan = self.with(|plan| drop(plan.faults.drain(at..end)));
+                if !self.try_plan(plan) {
                     at = end;
                 }
             }
@@ -97,30 +97,30 @@ impl Shrinker {
         }
     }
 
-    fn load(&mut self) {
+    fn shrink_workload(&mut self) {
         for i in (0..self.best.plan.options.producers.len()).rev() {
             let plan = self.with(|plan| drop(plan.options.producers.remove(i)));
-            self.keep(plan);
+            self.try_plan(plan);
         }
         for i in (0..self.best.plan.options.transactional.len()).rev() {
             let plan = self.with(|plan| drop(plan.options.transactional.remove(i)));
-            self.keep(plan);
+            self.try_plan(plan);
         }
         for i in (0..self.best.plan.options.readers.len()).rev() {
             let plan = self.with(|plan| drop(plan.options.readers.remove(i)));
-            self.keep(plan);
+            self.try_plan(plan);
         }
         for i in (0..self.best.plan.options.consumers.len()).rev() {
             let plan = self.with(|plan| drop(plan.options.consumers.remove(i)));
-            self.keep(plan);
+            self.try_plan(plan);
         }
         for i in (0..self.best.plan.options.watchers.len()).rev() {
             let plan = self.with(|plan| drop(plan.options.watchers.remove(i)));
-            self.keep(plan);
+            self.try_plan(plan);
         }
         for i in (0..self.best.plan.options.members.len()).rev() {
             let plan = self.with(|plan| drop(plan.options.members.remove(i)));
-            self.keep(plan);
+            self.try_plan(plan);
         }
         for i in 0..self.best.plan.options.producers.len() {
             loop {
@@ -128,42 +128,42 @@ impl Shrinker {
                     let producer = &mut plan.options.producers[i];
                     producer.records = producer.records.div_ceil(4).max(1);
                 });
-                if !self.keep(plan) {
+                if !self.try_plan(plan) {
                     break;
                 }
             }
             let plan = self.with(|plan| plan.options.producers[i].batch = 1);
-            self.keep(plan);
+            self.try_plan(plan);
         }
         for i in 0..self.best.plan.options.transactional.len() {
-            self.transactions(i);
+            self.shrink_transactions(i);
         }
     }
 
     /// Reduces the number and size of a producer's transactions.
-    fn transactions(&mut self, i: usize) {
+    fn shrink_transactions(&mut self, i: usize) {
         loop {
             let plan = self.with(|plan| {
                 let spec = &mut plan.options.transactional[i];
                 spec.transactions = spec.transactions.div_ceil(4).max(1);
             });
-            if !self.keep(plan) {
+            if !self.try_plan(plan) {
                 break;
             }
         }
         let plan = self.with(|plan| plan.options.transactional[i].reads = None);
-        self.keep(plan);
+        self.try_plan(plan);
         let plan = self.with(|plan| {
             let spec = &mut plan.options.transactional[i];
             (spec.batches, spec.batch) = (1, 1);
         });
-        self.keep(plan);
+        self.try_plan(plan);
     }
 
-    fn topology(&mut self) {
+    fn shrink_topology(&mut self) {
         for i in 0..self.best.plan.options.topics.len() {
             let plan = self.with(|plan| plan.options.topics[i].partitions = 1);
-            self.keep(plan);
+            self.try_plan(plan);
         }
         for i in (1..self.best.plan.options.topics.len()).rev() {
             let name = self.best.plan.options.topics[i].name.clone();
@@ -179,17 +179,17 @@ impl Shrinker {
                 plan.options.watchers.retain(|watcher| *watcher.topic != *name);
                 plan.options.members.retain(|member| member.topic != name);
             });
-            self.keep(plan);
+            self.try_plan(plan);
         }
-        let most =
+        let limit =
             self.best.plan.options.topics.iter().map(|topic| i32::from(topic.replicas)).max().unwrap_or(1);
-        while self.best.plan.options.brokers > most.max(1) {
-            let gone = self.best.plan.options.brokers;
+        while self.best.plan.options.brokers > limit.max(1) {
+            let removed_broker = self.best.plan.options.brokers;
             let plan = self.with(|plan| {
                 plan.options.brokers -= 1;
-                plan.decisions.retain(|decision| !names(&decision.what, gone));
+                plan.faults.retain(|planned| !involves_broker(&planned.action, removed_broker));
             });
-            if !self.keep(plan) {
+            if !self.try_plan(plan) {
                 break;
             }
         }
@@ -197,31 +197,31 @@ impl Shrinker {
             plan.options.link.latency = Duration::from_millis(1);
             plan.options.link.jitter = Duration::ZERO;
         });
-        self.keep(plan);
+        self.try_plan(plan);
     }
 
     /// Rounds fault durations to whole seconds, for readability.
-    fn durations(&mut self) {
-        for i in 0..self.best.plan.decisions.len() {
+    fn round_durations(&mut self) {
+        for i in 0..self.best.plan.faults.len() {
             let plan = self.with(|plan| {
-                let lasts = &mut plan.decisions[i].lasts;
-                *lasts = Duration::from_secs(lasts.as_secs().max(1));
+                let duration = &mut plan.faults[i].duration;
+                *duration = Duration::from_secs(duration.as_secs().max(1));
             });
-            self.keep(plan);
+            self.try_plan(plan);
         }
     }
 }
 
 /// Whether an action involves the given broker.
-fn names(what: &What, broker: i32) -> bool {
-    match what {
-        What::Crash(node) | What::Power(node) | What::Stop(node) | What::Pause(node) => node.0 == broker,
-        What::Skew(node, _) | What::Disk(node, _) | What::Isolate(node) | What::Break(node, _) => {
+fn involves_broker(action: &Action, broker: i32) -> bool {
+    match action {
+        Action::Crash(node) | Action::PowerLoss(node) | Action::Stop(node) | Action::Pause(node) => node.0 == broker,
+        Action::Skew(node, _) | Action::Disk(node, _) | Action::Isolate(node) | Action::Breakpoint(node, _) => {
             node.0 == broker
         }
-        What::Request(hit) => hit.to == Some(NodeId(broker)),
-        What::Cut { from, to, .. } | What::Slow { from, to, .. } => from.0 == broker || to.0 == broker,
-        What::Reassign { replicas, .. } => replicas.contains(&broker),
+        Action::Request(request_fault) => request_fault.to == Some(NodeId(broker)),
+        Action::Cut { from, to, .. } | Action::Slow { from, to, .. } => from.0 == broker || to.0 == broker,
+        Action::Reassign { replicas, .. } => replicas.contains(&broker),
         _ => false,
     }
 }

@@ -9,21 +9,21 @@ use klamm_sorted::SortedMap;
 use klamm_wire::ApiKey;
 use klamm_world::TransactionalSpec;
 
-use crate::options::{Range, Topic, Wanted};
-use crate::plan::{Plan, What};
-use crate::request::{Hit, HitRequests};
-use crate::run::run_for;
-use crate::shrink::{Shrunk, shrink_for};
+use crate::options::{SeedRange, Topic, PlanParams};
+use crate::plan::{Plan, Action};
+use crate::request::{RequestEffect, RequestFaultSpec};
+use crate::run::run_with_invariants;
+use crate::shrink::{ShrinkResult, shrink_with_invariants};
 use crate::{FaultKind, Profile};
 
 /// The Produce delay that exposes the weaknesses of an older `transaction.version`. The records
 /// arrive after the next transaction has started.
-const LATE: Duration = Duration::from_millis(300);
+const PRODUCE_DELAY: Duration = Duration::from_millis(300);
 
 /// Generates the transactional producers of a run, with one or two transactional ids. An id often
 /// has two producers that fence each other, and the second id often consumes what the first
 /// produces.
-pub(crate) fn draw(rng: &mut Rng, wanted: &Wanted, topics: &[Topic]) -> Vec<TransactionalSpec> {
+pub(crate) fn random_producers(rng: &mut Rng, params: &PlanParams, topics: &[Topic]) -> Vec<TransactionalSpec> {
     let ids = 1 + rng.below(2);
     let mut producers = Vec::new();
     for i in 0..ids {
@@ -32,7 +32,7 @@ pub(crate) fn draw(rng: &mut Rng, wanted: &Wanted, topics: &[Topic]) -> Vec<Tran
         let reads = other.filter(|_| rng.chance(0.7)).map(|other| other.name.clone().into());
         let instances = if rng.chance(0.4) { 2 } else { 1 };
         let interval = Duration::from_millis([10, 50, 200, 1_000][rng.below(4) as usize]);
-        let span = Duration::from_secs(wanted.minutes * 60).as_millis() / interval.as_millis().max(1);
+        let span = Duration::from_secs(params.minutes * 60).as_millis() / interval.as_millis().max(1);
         let spec = TransactionalSpec {
             id: format!("id-{i}").into(),
             topic: topic.name.clone().into(),
@@ -44,13 +44,13 @@ pub(crate) fn draw(rng: &mut Rng, wanted: &Wanted, topics: &[Topic]) -> Vec<Tran
             interval,
             aborts: [0, 20, 50][rng.below(3) as usize],
             rest: Duration::from_millis([500, 4_000, 12_000][rng.below(3) as usize]),
-            v2: rng.chance(0.6) && wanted.transaction_version >= 2,
+            v2: rng.chance(0.6) && params.transaction_version >= 2,
             hasty: false,
         };
         for _ in 0..instances {
             // Continuing while batches are in flight is safe only if each transaction has its own
             // epoch.
-            let hasty = rng.chance(0.3) && spec.v2 || wanted.transaction_version < 2;
+            let hasty = rng.chance(0.3) && spec.v2 || params.transaction_version < 2;
             producers.push(TransactionalSpec { hasty, ..spec.clone() });
         }
     }
@@ -60,7 +60,7 @@ pub(crate) fn draw(rng: &mut Rng, wanted: &Wanted, topics: &[Topic]) -> Vec<Tran
 /// Sets the broker configs for a run with transactions.
 pub(crate) fn configure(
     rng: &mut Rng,
-    wanted: &Wanted,
+    params: &PlanParams,
     brokers: i32,
     config: &mut SortedMap<String, String>,
 ) {
@@ -71,7 +71,7 @@ pub(crate) fn configure(
     set("transaction.state.log.min.isr", (1 + rng.below(2) as i32).min(replicas));
     let sweep = [1_000, 10_000][rng.below(2) as usize];
     set("transaction.abort.timed.out.transaction.cleanup.interval.ms", sweep);
-    if wanted.transaction_version == 0 {
+    if params.transaction_version == 0 {
         config.insert("transaction.partition.verification.enable".to_owned(), false.to_string());
     }
 }
@@ -119,7 +119,7 @@ pub(crate) fn describe(spec: &TransactionalSpec) -> String {
 }
 
 /// Returns the invariants that an older `transaction.version` is known to violate.
-pub const fn breaks_of_version(version: u8) -> &'static [&'static str] {
+pub const fn invariants_violated_by_version(version: u8) -> &'static [&'static str] {
     match version {
         0 => &["T5"],
         1 => &["T10"],
@@ -129,20 +129,20 @@ pub const fn breaks_of_version(version: u8) -> &'static [&'static str] {
 
 /// Returns a plan that exposes the weaknesses of a `transaction.version`: delayed Produce requests,
 /// and few other faults.
-fn plan_of_version(version: u8, seed: u64) -> Plan {
+fn plan_for_version(version: u8, seed: u64) -> Plan {
     let faults = Some(vec![FaultKind::Request, FaultKind::Slow, FaultKind::Pause]);
-    let wanted = Wanted {
+    let params = PlanParams {
         profile: Profile::Transactions,
         faults,
         minutes: 1,
         transaction_version: version,
-        ..Wanted::default()
+        ..PlanParams::default()
     };
-    let mut plan = Plan::draw(seed, &wanted);
-    for decision in &mut plan.decisions {
-        if let What::Request(hit) = &mut decision.what {
-            let to = hit.to.unwrap_or(NodeId(1));
-            *hit = HitRequests { api: ApiKey::Produce, to: Some(to), action: Hit::Delay(LATE), ..*hit };
+    let mut plan = Plan::from_seed(seed, &params);
+    for planned in &mut plan.faults {
+        if let Action::Request(request_fault) = &mut planned.action {
+            let to = request_fault.to.unwrap_or(NodeId(1));
+            *request_fault = RequestFaultSpec { api: ApiKey::Produce, to: Some(to), action: RequestEffect::Delay(PRODUCE_DELAY), ..*request_fault };
         }
     }
     plan
@@ -150,23 +150,23 @@ fn plan_of_version(version: u8, seed: u64) -> Plan {
 
 /// Runs one seed at a `transaction.version`. Returns the id of the first violated invariant among
 /// those that the version is known to violate.
-pub fn version_breaks(version: u8, seed: u64) -> Option<&'static str> {
-    run_for(&plan_of_version(version, seed), breaks_of_version(version)).broken()
+pub fn first_violation_at_version(version: u8, seed: u64) -> Option<&'static str> {
+    run_with_invariants(&plan_for_version(version, seed), invariants_violated_by_version(version)).violated_invariant()
 }
 
 /// Like [`version_sensitivity_in`], for the seeds from 1 to `seeds`.
-pub fn version_sensitivity(version: u8, seeds: u64, tries: u32) -> Option<(u64, Shrunk)> {
-    version_sensitivity_in(version, Range { first: 1, last: seeds }, tries)
+pub fn version_sensitivity(version: u8, seeds: u64, max_runs: u32) -> Option<(u64, ShrinkResult)> {
+    version_sensitivity_in(version, SeedRange { first: 1, last: seeds }, max_runs)
 }
 
 /// Runs the seeds in order at a `transaction.version`, until a run violates an invariant that the
 /// version is known to violate. Returns that seed and its plan, shrunk in at most `max_runs` runs.
-pub fn version_sensitivity_in(version: u8, seeds: Range, tries: u32) -> Option<(u64, Shrunk)> {
-    let breaks = breaks_of_version(version);
+pub fn version_sensitivity_in(version: u8, seeds: SeedRange, max_runs: u32) -> Option<(u64, ShrinkResult)> {
+    let invariants = invariants_violated_by_version(version);
     (seeds.first..=seeds.last).find_map(|seed| {
-        let plan = plan_of_version(version, seed);
-        let outcome = run_for(&plan, breaks);
-        outcome.broken()?;
-        Some((seed, shrink_for(&plan, outcome, tries, breaks)))
+        let plan = plan_for_version(version, seed);
+        let outcome = run_with_invariants(&plan, invariants);
+        outcome.violated_invariant()?;
+        Some((seed, shrink_with_invariants(&plan, outcome, max_runs, invariants)))
     })
 }

@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use klamm_node::{NodeId, Timestamp, WallTime};
-use klamm_sim::{Outcome, Plan, Profile, Topic, Wanted, run, run_briefly};
+use klamm_sim::{Outcome, Plan, Profile, Topic, PlanParams, run, run_until_recovered};
 use klamm_sorted::SortedMap;
 use klamm_world::{
     BrokerSpec, ClientSpec, Command, ConsumerSpec, Input, LinkSettings, ProducerSpec, World, WorldSettings,
@@ -35,14 +35,14 @@ pub(crate) fn measure(quick: bool) -> String {
     let whole: fn(&Plan) -> Outcome = run;
     for (name, profile, run) in [
         ("default profile", Profile::Default, whole),
-        ("default profile, brief", Profile::Default, run_briefly),
+        ("default profile, brief", Profile::Default, run_until_recovered),
         ("one small topic", Profile::Small, whole),
-        ("one small topic, brief", Profile::Small, run_briefly),
+        ("one small topic, brief", Profile::Small, run_until_recovered),
     ] {
         let begun = Instant::now();
         let (mut events, mut simulated) = (0, Duration::ZERO);
         for seed in 1..=seeds {
-            let plan = Plan::draw(seed, &Wanted { profile, minutes: 1, ..Wanted::default() });
+            let plan = Plan::from_seed(seed, &PlanParams { profile, minutes: 1, ..PlanParams::default() });
             let outcome = run(&plan);
             events += outcome.events;
             simulated += outcome.simulated;

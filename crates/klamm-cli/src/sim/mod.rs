@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use klamm_node::era::Eras;
-use klamm_sim::{FaultKind, Plan, Profile, Range, Wanted, shrink};
+use klamm_sim::{FaultKind, Plan, Profile, SeedRange, PlanParams, shrink};
 
 /// Like `std::println!`, but does not panic if the reader (such as `| head`) has closed the pipe.
 macro_rules! println {
@@ -29,7 +29,7 @@ use seeds::Totals;
 pub(crate) struct Arguments {
     /// Seed, or range of seeds such as `1..1000`
     #[arg(long, default_value = "1..100")]
-    seeds: Range,
+    seeds: SeedRange,
     /// Profile for generating runs: default, replication, calm, small, pair, lossy, transactions,
     /// voters
     #[arg(long, default_value = "default")]
@@ -87,7 +87,7 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         eprintln!("error: --transaction-version requires --profile transactions");
         return Ok(ExitCode::from(2));
     }
-    let options = Wanted {
+    let options = PlanParams {
         profile: arguments.profile,
         transaction_version: arguments.transaction_version,
         faults: arguments.faults.clone(),
@@ -96,7 +96,7 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     };
     if arguments.plan {
         for seed in arguments.seeds.first..=arguments.seeds.last {
-            println!("{}", Plan::draw(seed, &options));
+            println!("{}", Plan::from_seed(seed, &options));
         }
         return Ok(ExitCode::SUCCESS);
     }

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use klamm_sim::{File, Outcome, Plan, Shrunk, run};
+use klamm_sim::{PlanFile, Outcome, Plan, ShrinkResult, run};
 use serde_json::json;
 
 use super::Arguments;
@@ -12,12 +12,12 @@ pub(super) fn write(
     arguments: &Arguments,
     plan: &Plan,
     outcome: &Outcome,
-    shrunk: &Shrunk,
+    shrunk: &ShrinkResult,
 ) -> anyhow::Result<()> {
     let file = arguments.output.clone();
     let file = file.unwrap_or_else(|| format!("klamm-sim-{}.kdl", plan.options.seed).into());
-    let breaks = shrunk.outcome.broken().map(str::to_owned);
-    std::fs::write(&file, File { plan: shrunk.plan.clone(), breaks }.render())?;
+    let breaks = shrunk.outcome.violated_invariant().map(str::to_owned);
+    std::fs::write(&file, PlanFile { plan: shrunk.plan.clone(), breaks }.render())?;
     let tail = |outcome: &Outcome| -> Vec<String> {
         let from = outcome.trace.len().saturating_sub(60);
         outcome.trace[from..].iter().map(ToString::to_string).collect()
@@ -27,9 +27,9 @@ pub(super) fn write(
         println!(
             "{}",
             json!({
-                "type": "violation", "seed": plan.options.seed, "invariant": outcome.broken(), "violations": violations,
+                "type": "violation", "seed": plan.options.seed, "invariant": outcome.violated_invariant(), "violations": violations,
                 "options": plan.options.to_string(), "trace": tail(&shrunk.outcome), "minimised": shrunk.plan.to_string(),
-                "tries": shrunk.tries, "file": file.display().to_string(),
+                "tries": shrunk.runs, "file": file.display().to_string(),
             })
         );
         return Ok(());
@@ -41,9 +41,9 @@ pub(super) fn write(
     println!("\ngenerated options:\n{}", plan.options);
     println!(
         "smallest run that violates {} ({}; {} shrink runs):\n{}",
-        outcome.broken().unwrap_or(""),
+        outcome.violated_invariant().unwrap_or(""),
         shrunk.plan.size(),
-        shrunk.tries,
+        shrunk.runs,
         shrunk.plan
     );
     for violation in &shrunk.outcome.violations {
@@ -56,9 +56,9 @@ pub(super) fn write(
 
 /// Runs a file written by `klamm sim`. Returns exit code 0 if no invariant is violated, and 1
 /// otherwise.
-pub(crate) fn replay(name: &str, file: &File, json: bool) -> ExitCode {
+pub(crate) fn replay(name: &str, file: &PlanFile, json: bool) -> ExitCode {
     let outcome = run(&file.plan);
-    let violated = outcome.broken();
+    let violated = outcome.violated_invariant();
     let from = outcome.trace.len().saturating_sub(60);
     if json {
         let texts = |all: &mut dyn Iterator<Item = String>| all.collect::<Vec<_>>();

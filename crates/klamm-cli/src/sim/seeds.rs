@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError, mpsc};
 
-use klamm_sim::{Outcome, Plan, Wanted, run, run_briefly};
+use klamm_sim::{Outcome, Plan, PlanParams, run, run_until_recovered};
 use serde_json::{Value, json};
 
 use super::Arguments;
@@ -33,8 +33,8 @@ impl Totals {
         self.committed += outcome.committed;
         self.losses += outcome.losses.len() as u64;
         self.leader_ack_losses += outcome.lost_with_leader_acks;
-        self.hit_event_limit += u64::from(outcome.cut_short);
-        self.inert += u64::from(outcome.is_inert());
+        self.hit_event_limit += u64::from(outcome.truncated);
+        self.inert += u64::from(outcome.is_vacuous());
     }
 }
 
@@ -78,7 +78,7 @@ impl Summary for Totals {
 /// lowest seed.
 pub(super) fn run_all(
     arguments: &Arguments,
-    options: &Wanted,
+    options: &PlanParams,
     summary: &SummaryPrinter<Totals>,
 ) -> Option<(Plan, Outcome)> {
     let threads = arguments
@@ -100,8 +100,8 @@ pub(super) fn run_all(
                     if seed > arguments.seeds.last || seed > stop.load(Ordering::Relaxed) {
                         return;
                     }
-                    let plan = Plan::draw(seed, options);
-                    let mut outcome = if arguments.brief { run_briefly(&plan) } else { run(&plan) };
+                    let plan = Plan::from_seed(seed, options);
+                    let mut outcome = if arguments.brief { run_until_recovered(&plan) } else { run(&plan) };
                     if outcome.violations.is_empty() {
                         outcome.trace.clear();
                     } else {
@@ -139,15 +139,15 @@ fn progress(arguments: &Arguments, seeds: u64, seed: u64, total: u64, outcome: &
             json!({
                 "type": "seed", "seed": seed, "hash": format!("{:016x}", outcome.hash), "events": outcome.events,
                 "simulated_seconds": outcome.simulated.as_secs_f64(), "committed": outcome.committed,
-                "violation": outcome.broken(), "expected_losses": losses,
+                "violation": outcome.violated_invariant(), "expected_losses": losses,
             })
         );
-    } else if seeds.is_multiple_of(50) || outcome.broken().is_some() {
+    } else if seeds.is_multiple_of(50) || outcome.violated_invariant().is_some() {
         let verdict =
-            outcome.broken().map_or_else(|| "ok".to_owned(), |id| format!("FAILED ({id} violated)"));
+            outcome.violated_invariant().map_or_else(|| "ok".to_owned(), |id| format!("FAILED ({id} violated)"));
         eprintln!("{seeds}/{total} seed {seed}: {verdict}");
     }
-    if outcome.is_inert() {
+    if outcome.is_vacuous() {
         eprintln!("warning: seed {seed} committed no records, so the record invariants were not exercised");
     }
 }

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use klamm_node::era::Era;
-use klamm_sim::{Shrunk, breaks_of_version, sensitivity_in, version_sensitivity_in};
+use klamm_sim::{ShrinkResult, invariants_violated_by_version, sensitivity_in, version_sensitivity_in};
 use serde_json::{Value, json};
 
 use super::Arguments;
@@ -40,14 +40,14 @@ impl Summary for Progress {
 pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
     let (seeds, tries) = (arguments.seeds, arguments.tries);
     let eras: Vec<_> = Era::ALL.iter().filter(|era| !era.breaks.is_empty()).collect();
-    let versions: Vec<_> = (0..=2).filter(|version| !breaks_of_version(*version).is_empty()).collect();
+    let versions: Vec<_> = (0..=2).filter(|version| !invariants_violated_by_version(*version).is_empty()).collect();
     let progress = Progress { total: eras.len() + versions.len(), tried: 0, found: 0, current: String::new() };
     let summary = SummaryPrinter::start(progress, arguments.json)?;
     if !arguments.json {
         println!("| legacy behavior | invariant | failing seed | smallest run |\n|---|---|---|---|");
     }
     let mut missed_any = false;
-    let mut test_behavior = |name: String, find: &dyn Fn() -> Option<(u64, Shrunk)>| {
+    let mut test_behavior = |name: String, find: &dyn Fn() -> Option<(u64, ShrinkResult)>| {
         summary.update(|progress| progress.current.clone_from(&name));
         let found = find();
         missed_any |= found.is_none();
@@ -61,7 +61,7 @@ pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
         let name = if era.newest { format!("{}=false", era.name) } else { era.name.to_owned() };
         test_behavior(name, &|| {
             let found = sensitivity_in(era.era, seeds, tries);
-            found.seeds.zip(found.shrunk)
+            found.failing_seed.zip(found.shrunk)
         });
     }
     for version in versions {
@@ -72,11 +72,11 @@ pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
     Ok(if missed_any { ExitCode::from(1) } else { ExitCode::SUCCESS })
 }
 
-fn row(arguments: &Arguments, name: &str, found: Option<(u64, Shrunk)>) -> String {
+fn row(arguments: &Arguments, name: &str, found: Option<(u64, ShrinkResult)>) -> String {
     if let Some((seed, shrunk)) = found {
         return format!(
             "| `{name}` | {} | {seed} | {} |",
-            shrunk.outcome.broken().unwrap_or(""),
+            shrunk.outcome.violated_invariant().unwrap_or(""),
             shrunk.plan.size()
         );
     }
@@ -84,12 +84,12 @@ fn row(arguments: &Arguments, name: &str, found: Option<(u64, Shrunk)>) -> Strin
     format!("| `{name}` | no violation in {count} seed{} | | |", if count == 1 { "" } else { "s" })
 }
 
-fn object(name: &str, found: Option<(u64, Shrunk)>) -> String {
+fn object(name: &str, found: Option<(u64, ShrinkResult)>) -> String {
     let (seed, shrunk) = found.unzip();
     let shrunk = shrunk.as_ref();
     let object = json!({
-        "type": "rule", "rule": name, "seed": seed, "invariant": shrunk.and_then(|shrunk| shrunk.outcome.broken()),
-        "minimised": shrunk.map(|shrunk| shrunk.plan.to_string()), "tries": shrunk.map(|shrunk| shrunk.tries),
+        "type": "rule", "rule": name, "seed": seed, "invariant": shrunk.and_then(|shrunk| shrunk.outcome.violated_invariant()),
+        "minimised": shrunk.map(|shrunk| shrunk.plan.to_string()), "tries": shrunk.map(|shrunk| shrunk.runs),
     });
     object.to_string()
 }

@@ -4,23 +4,23 @@ use std::time::Duration;
 
 use klamm_world::{ClientId, Command};
 
-use super::{CHECKPOINT, Runner};
+use super::{CHECKPOINT_INTERVAL, Runner};
 
 /// The time allowed for recovery after healing: several times the longest session, lag and retry
 /// timeout.
-const RECOVERY: Duration = Duration::from_secs(240);
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(240);
 /// The time allowed for replicas to converge after the clients stop: in-flight messages arrive, and
 /// followers fetch twice.
-const QUIET: Duration = Duration::from_secs(45);
+const QUIESCENCE_TIMEOUT: Duration = Duration::from_secs(45);
 /// The delay before a second check, because a periodic preferred leader election may be in
 /// progress.
-const SECOND_LOOK: Duration = Duration::from_secs(3);
+const RECHECK_DELAY: Duration = Duration::from_secs(3);
 /// The time allowed for the group to consume and commit everything after the producers stop.
-const SETTLE: Duration = Duration::from_secs(60);
+const GROUP_SETTLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The number of checks during that time.
-const SETTLES: u32 = 4;
+const GROUP_SETTLE_CHECKS: u32 = 4;
 /// The interval at which a brief run checks whether the cluster has recovered.
-const GLANCE: Duration = Duration::from_millis(250);
+const RECOVERY_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The length of the recovery phase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,12 +54,12 @@ impl Runner<'_> {
                 }
             }
             let is_brief = self.recovery == Recovery::Brief;
-            let is_over = |run: &Self| is_brief && run.checker.has_recovered(&run.world, healed);
-            if self.pass(RECOVERY * part / 4, is_over) {
+            let is_done = |run: &Self| is_brief && run.checker.has_recovered(&run.world, healed);
+            if self.advance(RECOVERY_TIMEOUT * part / 4, is_done) {
                 return self.checker.checkpoint(&self.world);
             }
         }
-        if !self.goes_on() {
+        if !self.should_continue() {
             return;
         }
         self.checker.checkpoint(&self.world);
@@ -68,10 +68,10 @@ impl Runner<'_> {
         for client in 0..clients - members {
             self.command(Command::StopClient(ClientId(client as u32)));
         }
-        if !self.present.is_empty() {
-            for _ in 0..SETTLES {
-                self.pass(SETTLE / SETTLES, |_| false);
-                if !self.goes_on() {
+        if !self.active_members.is_empty() {
+            for _ in 0..GROUP_SETTLE_CHECKS {
+                self.advance(GROUP_SETTLE_TIMEOUT / GROUP_SETTLE_CHECKS, |_| false);
+                if !self.should_continue() {
                     return;
                 }
                 if self.checker.has_settled(&self.world) {
@@ -83,26 +83,26 @@ impl Runner<'_> {
         for client in clients - members..clients {
             self.command(Command::StopClient(ClientId(client as u32)));
         }
-        self.run_until(self.world.now() + QUIET);
-        if self.goes_on() && !self.checker.is_well(&self.world) {
-            self.run_until(self.world.now() + SECOND_LOOK);
+        self.run_until(self.world.now() + QUIESCENCE_TIMEOUT);
+        if self.should_continue() && !self.checker.is_well(&self.world) {
+            self.run_until(self.world.now() + RECHECK_DELAY);
         }
-        if self.goes_on() {
+        if self.should_continue() {
             self.checker.healed(&self.world);
         }
     }
 
     /// Advances time while the members keep consuming. Returns `true` if `is_done` ended it early.
-    fn pass(&mut self, time: Duration, is_over: impl Fn(&Self) -> bool) -> bool {
+    fn advance(&mut self, time: Duration, is_done: impl Fn(&Self) -> bool) -> bool {
         let end = self.world.now() + time;
         let mut reads_at = self.world.now();
-        while self.goes_on() && self.world.now() < end {
+        while self.should_continue() && self.world.now() < end {
             if self.world.now() >= reads_at {
                 self.keep_reading();
-                reads_at += CHECKPOINT;
+                reads_at += CHECKPOINT_INTERVAL;
             }
-            self.run_until(end.min(reads_at).min(self.world.now() + GLANCE));
-            if self.goes_on() && is_over(self) {
+            self.run_until(end.min(reads_at).min(self.world.now() + RECOVERY_POLL_INTERVAL));
+            if self.should_continue() && is_done(self) {
                 return true;
             }
         }

@@ -6,12 +6,12 @@ mod sensitivity;
 use std::time::Duration;
 
 use klamm_node::{NodeId, Timestamp};
-use klamm_sim::{Decision, FaultKind, Plan, Profile, Wanted, What, run, run_briefly};
+use klamm_sim::{PlannedFault, FaultKind, Plan, Profile, PlanParams, Action, run, run_until_recovered};
 
 #[test]
-fn the_same_seed_gives_the_same_run() {
+fn same_seed_gives_identical_runs() {
     for seed in [1, 2] {
-        let plan = Plan::draw(seed, &Wanted { minutes: 1, ..Wanted::default() });
+        let plan = Plan::from_seed(seed, &PlanParams { minutes: 1, ..PlanParams::default() });
         let (first, second) = (run(&plan), run(&plan));
         assert_eq!((first.hash, first.events), (second.hash, second.events), "seed {seed}");
         assert_eq!(first, second, "seed {seed}");
@@ -19,12 +19,12 @@ fn the_same_seed_gives_the_same_run() {
 }
 
 #[test]
-fn nothing_is_wrong_with_the_default_profile() {
+fn default_profile_has_no_violations() {
     for seed in 1..=4 {
-        let outcome = run(&Plan::draw(seed, &Wanted { minutes: 1, ..Wanted::default() }));
+        let outcome = run(&Plan::from_seed(seed, &PlanParams { minutes: 1, ..PlanParams::default() }));
         assert!(outcome.violations.is_empty(), "seed {seed}: {}", outcome.violations[0]);
         assert!(
-            outcome.committed > 100 && !outcome.is_inert() && !outcome.cut_short,
+            outcome.committed > 100 && !outcome.is_vacuous() && !outcome.truncated,
             "seed {seed}: {} events",
             outcome.events
         );
@@ -32,12 +32,12 @@ fn nothing_is_wrong_with_the_default_profile() {
 }
 
 #[test]
-fn nothing_is_wrong_with_changing_voters() {
+fn voters_profile_has_no_violations() {
     let mut changes = 0;
     // With the first seed, a voter change times out before it commits, in the second minute.
     for (seed, minutes) in [(1, 2), (2, 1), (3, 1), (4, 1)] {
-        let plan = Plan::draw(seed, &Wanted { profile: Profile::Voters, minutes, ..Wanted::default() });
-        changes += plan.decisions.iter().filter(|decision| matches!(decision.what, What::Voter(_))).count();
+        let plan = Plan::from_seed(seed, &PlanParams { profile: Profile::Voters, minutes, ..PlanParams::default() });
+        changes += plan.faults.iter().filter(|planned| matches!(planned.action, Action::Voter(_))).count();
         let outcome = run(&plan);
         assert!(outcome.violations.is_empty(), "seed {seed}: {}", outcome.violations[0]);
     }
@@ -45,21 +45,21 @@ fn nothing_is_wrong_with_changing_voters() {
 }
 
 #[test]
-fn a_run_that_commits_nothing_says_so() {
-    let mut plan = Plan::draw(1, &Wanted { profile: Profile::Calm, minutes: 1, ..Wanted::default() });
+fn run_without_committed_records_is_vacuous() {
+    let mut plan = Plan::from_seed(1, &PlanParams { profile: Profile::Calm, minutes: 1, ..PlanParams::default() });
     plan.options.producers.clear();
     let outcome = run(&plan);
-    assert!(outcome.is_inert(), "{} committed, {:?}", outcome.committed, outcome.violations);
+    assert!(outcome.is_vacuous(), "{} committed, {:?}", outcome.committed, outcome.violations);
 }
 
 #[test]
-fn leaving_a_decision_out_leaves_the_others_as_they_are() {
-    let wanted =
-        Wanted { faults: Some(vec![FaultKind::Crash]), profile: Profile::Small, ..Wanted::default() };
-    let plan = Plan::draw(5, &wanted);
+fn removing_a_fault_leaves_the_others_unchanged() {
+    let params =
+        PlanParams { faults: Some(vec![FaultKind::Crash]), profile: Profile::Small, ..PlanParams::default() };
+    let plan = Plan::from_seed(5, &params);
     let mut less = plan.clone();
-    less.decisions.remove(0);
-    assert!(less.decisions.len() > 2 && plan.decisions[1..] == less.decisions);
+    less.faults.remove(0);
+    assert!(less.faults.len() > 2 && plan.faults[1..] == less.faults);
     assert!(run(&less).violations.is_empty());
 }
 
@@ -67,50 +67,50 @@ fn leaving_a_decision_out_leaves_the_others_as_they_are() {
 /// has registered again, its metadata still shows it as the leader. If it served fetches then, its
 /// follower would truncate committed records.
 #[test]
-fn a_leader_that_is_back_at_once_without_its_log_truncates_nobody() {
-    let wanted = Wanted { profile: Profile::Replication, minutes: 1, ..Wanted::default() };
-    let mut plan = Plan::draw(21, &wanted);
-    plan.decisions.retain(|decision| matches!(decision.what, What::Power(_)));
-    plan.decisions.truncate(1);
+fn leader_restarting_with_lost_data_does_not_truncate_followers() {
+    let params = PlanParams { profile: Profile::Replication, minutes: 1, ..PlanParams::default() };
+    let mut plan = Plan::from_seed(21, &params);
+    plan.faults.retain(|planned| matches!(planned.action, Action::PowerLoss(_)));
+    plan.faults.truncate(1);
     let outcome = run(&plan);
     assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);
     assert!(outcome.trace.len() > 100);
 }
 
 #[test]
-fn a_brief_run_ends_once_the_cluster_has_recovered() {
-    let plan = Plan::draw(1, &Wanted { profile: Profile::Small, minutes: 1, ..Wanted::default() });
-    let (brief, whole) = (run_briefly(&plan), run(&plan));
+fn brief_run_ends_once_cluster_has_recovered() {
+    let plan = Plan::from_seed(1, &PlanParams { profile: Profile::Small, minutes: 1, ..PlanParams::default() });
+    let (brief, full) = (run_until_recovered(&plan), run(&plan));
     assert!(brief.violations.is_empty(), "{}", brief.violations[0]);
-    assert!((plan.options.duration..whole.simulated / 3).contains(&brief.simulated), "{:?}", brief.simulated);
-    assert!(brief.committed > 100 && brief.events < whole.events, "{} events", brief.events);
+    assert!((plan.options.duration..full.simulated / 3).contains(&brief.simulated), "{:?}", brief.simulated);
+    assert!(brief.committed > 100 && brief.events < full.events, "{} events", brief.events);
 }
 
 #[test]
-fn a_brief_run_waits_for_a_broker_that_was_down_until_the_end() {
-    let wanted =
-        Wanted { profile: Profile::Small, faults: Some(Vec::new()), minutes: 1, ..Wanted::default() };
-    let mut plan = Plan::draw(1, &wanted);
-    let calm = run_briefly(&plan);
+fn brief_run_waits_for_broker_that_is_still_down() {
+    let params =
+        PlanParams { profile: Profile::Small, faults: Some(Vec::new()), minutes: 1, ..PlanParams::default() };
+    let mut plan = Plan::from_seed(1, &params);
+    let calm = run_until_recovered(&plan);
     // The broker's registration is rejected until the session of its previous incarnation expires.
     plan.options.config.insert("broker.session.timeout.ms".to_owned(), "9000".to_owned());
     let at = Timestamp::ZERO + calm.simulated.saturating_sub(Duration::from_secs(2));
-    plan.decisions.push(Decision {
+    plan.faults.push(PlannedFault {
         id: 0,
         at,
-        what: What::Crash(NodeId(2)),
-        lasts: Duration::from_secs(600),
+        action: Action::Crash(NodeId(2)),
+        duration: Duration::from_secs(600),
     });
-    let crashed = run_briefly(&plan);
+    let crashed = run_until_recovered(&plan);
     assert!(crashed.simulated > calm.simulated + Duration::from_secs(5), "{:?}", crashed.simulated);
 }
 
 #[test]
-fn what_a_brief_run_finds_is_what_the_whole_run_finds() {
-    let mut wanted = Wanted { profile: Profile::Small, minutes: 1, ..Wanted::default() };
-    wanted.eras.set("no_maximal_isr").unwrap();
-    let plan = Plan::draw(2, &wanted);
-    let brief = run_briefly(&plan);
-    assert!(brief.broken().is_some());
+fn brief_run_reports_same_violation_as_full_run() {
+    let mut params = PlanParams { profile: Profile::Small, minutes: 1, ..PlanParams::default() };
+    params.eras.set("no_maximal_isr").unwrap();
+    let plan = Plan::from_seed(2, &params);
+    let brief = run_until_recovered(&plan);
+    assert!(brief.violated_invariant().is_some());
     assert_eq!(brief, run(&plan));
 }

@@ -4,25 +4,25 @@
 use std::time::Duration;
 
 use klamm_node::{NodeId, Timestamp};
-use klamm_sim::{Decision, Plan, Profile, Wanted, What, run};
+use klamm_sim::{PlannedFault, Plan, Profile, PlanParams, Action, run};
 use proptest::prelude::*;
 
-fn what() -> impl Strategy<Value = What> {
+fn action() -> impl Strategy<Value = Action> {
     let broker = || (1..=3).prop_map(NodeId);
     prop_oneof![
-        broker().prop_map(What::Crash),
-        broker().prop_map(What::Stop),
-        broker().prop_map(What::Pause),
-        broker().prop_map(What::Isolate),
-        Just(What::Crash(NodeId(100))),
-        (broker(), 1..=2).prop_map(|(from, step)| What::Cut {
+        broker().prop_map(Action::Crash),
+        broker().prop_map(Action::Stop),
+        broker().prop_map(Action::Pause),
+        broker().prop_map(Action::Isolate),
+        Just(Action::Crash(NodeId(100))),
+        (broker(), 1..=2).prop_map(|(from, step)| Action::Cut {
             from,
             to: NodeId((from.0 - 1 + step) % 3 + 1),
             both: step == 1,
             lost: step == 2,
         }),
-        (broker(), -9_000_i64..9_000).prop_map(|(node, millis)| What::Skew(node, millis)),
-        Just(What::Elect),
+        (broker(), -9_000_i64..9_000).prop_map(|(node, millis)| Action::Skew(node, millis)),
+        Just(Action::Elect),
     ]
 }
 
@@ -30,25 +30,25 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 6, max_shrink_iters: 200, ..ProptestConfig::default() })]
 
     #[test]
-    fn no_faults_without_power_loss_break_an_invariant(
+    fn faults_other_than_power_loss_violate_no_invariant(
         seed in 0_u64..1_000,
-        drawn in prop::collection::vec((what(), 5_000_u64..40_000, 100_u64..20_000), 1..12),
+        generated in prop::collection::vec((action(), 5_000_u64..40_000, 100_u64..20_000), 1..12),
     ) {
-        let mut plan = Plan::draw(seed, &Wanted { profile: Profile::Small, faults: Some(Vec::new()), minutes: 1, ..Wanted::default() });
+        let mut plan = Plan::from_seed(seed, &PlanParams { profile: Profile::Small, faults: Some(Vec::new()), minutes: 1, ..PlanParams::default() });
         plan.options.controllers = 1;
         plan.options.topics[0].unclean = false;
-        let mut decisions: Vec<_> = drawn
+        let mut faults: Vec<_> = generated
             .into_iter()
             .enumerate()
-            .map(|(id, (what, at, lasts))| Decision {
+            .map(|(id, (action, at, lasts))| PlannedFault {
                 id: id as u32,
                 at: Timestamp::from_millis(at),
-                what,
-                lasts: Duration::from_millis(lasts),
+                action,
+                duration: Duration::from_millis(lasts),
             })
             .collect();
-        decisions.sort_by_key(|decision| decision.at);
-        plan.decisions = decisions;
+        faults.sort_by_key(|planned| planned.at);
+        plan.faults = faults;
         let outcome = run(&plan);
         prop_assert!(outcome.violations.is_empty(), "{}\n{plan}", outcome.violations[0]);
         prop_assert!(outcome.losses.is_empty(), "unexpected data loss: {}\n{plan}", outcome.losses[0]);

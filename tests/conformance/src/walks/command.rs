@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail, ensure};
-use klamm_sim::Range;
+use klamm_sim::SeedRange;
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use klamm_tests::serve::Serve;
 use klamm_tests::workspace;
@@ -21,7 +21,7 @@ use crate::{Difference, PROPERTIES, Transcript};
 pub struct Asked {
     /// Run the random walks of these seeds against both clusters: `7` or `1..100`
     #[arg(long, value_name = "SEEDS", group = "walking")]
-    walks: Option<Range>,
+    walks: Option<SeedRange>,
     /// Run the walk in this file against both clusters; may be repeated
     #[arg(long, value_name = "FILE", group = "walking")]
     walk: Vec<PathBuf>,

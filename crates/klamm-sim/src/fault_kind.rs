@@ -57,10 +57,10 @@ impl FaultKind {
     ];
 
     /// The number of kinds, from the start of `ALL`, that every profile with faults may use.
-    pub(crate) const USUAL: usize = 10;
+    pub(crate) const BASIC_COUNT: usize = 10;
     /// The number of kinds, from the start of `ALL`, that may be used without being requested
     /// explicitly.
-    pub(crate) const COMMON: usize = 13;
+    pub(crate) const EXTENDED_COUNT: usize = 13;
 
     /// Returns the name used on the command line.
     pub const fn name(self) -> &'static str {

@@ -7,8 +7,8 @@ use crate::plan::Plan;
 impl fmt::Display for Plan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.options.fmt(f)?;
-        for decision in &self.decisions {
-            writeln!(f, "{decision}")?;
+        for planned in &self.faults {
+            writeln!(f, "{planned}")?;
         }
         Ok(())
     }

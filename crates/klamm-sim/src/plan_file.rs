@@ -9,16 +9,16 @@ use klamm_node::breakpoint::{PausePoint, UnknownPausePoint};
 use klamm_node::{NodeId, Timestamp};
 use klamm_world::{LinkSettings, ProducerSpec, TransactionalSpec, WatcherSpec};
 
-use crate::life::Life;
+use crate::cleanup_policy::CleanupPolicy;
 use crate::members::Member;
 use crate::options::{Options, Profile, Topic};
-use crate::plan::{Decision, NEWCOMERS, Plan, What};
-use crate::request::{APIS, Hit, HitRequests};
+use crate::plan::{PlannedFault, SPARE_CONTROLLERS, Plan, Action};
+use crate::request::{APIS, RequestEffect, RequestFaultSpec};
 use crate::transactions;
 
 /// A plan file: the plan, and the invariant that it violated when it was written.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct File {
+pub struct PlanFile {
     pub plan: Plan,
     /// The id of the violated invariant, or `None` if the file names none.
     pub breaks: Option<String>,
@@ -26,17 +26,17 @@ pub struct File {
 
 /// An error from parsing a plan file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("line {line}: {what}")]
-pub struct FileError {
+#[error("line {line}: {description}")]
+pub struct PlanFileError {
     /// The line number, starting at 1.
     pub line: usize,
     /// A description of the problem and of what was expected.
-    pub what: String,
+    pub description: String,
 }
 
-impl File {
+impl PlanFile {
     /// Whether the text looks like a plan file, meaning that its first node is `simulation`.
-    pub fn is_one(text: &str) -> bool {
+    pub fn is_plan_file(text: &str) -> bool {
         let mut lines =
             text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("//"));
         lines.next().is_some_and(|line| line.split_whitespace().next() == Some("simulation"))
@@ -74,12 +74,12 @@ impl File {
             }
             text.push('\n');
         }
-        for (topic, life) in &o.lives {
-            let _ = write!(text, "    life {topic:?} compact=#{}", life.compact);
-            if let Some(time) = life.retention {
+        for (topic, cleanup) in &o.cleanup_policies {
+            let _ = write!(text, "    life {topic:?} compact=#{}", cleanup.compact);
+            if let Some(time) = cleanup.retention {
                 let _ = write!(text, " retention-ms={}", time.as_millis());
             }
-            if let Some(bytes) = life.retention_bytes {
+            if let Some(bytes) = cleanup.retention_bytes {
                 let _ = write!(text, " retention-bytes={bytes}");
             }
             text.push('\n');
@@ -119,9 +119,9 @@ impl File {
                 m.topic, m.modern, m.is_static, m.cooperative, m.vanishes
             );
         }
-        for d in &self.plan.decisions {
-            let (at, lasts) = (d.at.0 / 1_000_000, d.lasts.as_millis());
-            let _ = writeln!(text, "    {} id={} at-ms={at} lasts-ms={lasts}", what(&d.what), d.id);
+        for d in &self.plan.faults {
+            let (at, lasts) = (d.at.0 / 1_000_000, d.duration.as_millis());
+            let _ = writeln!(text, "    {} id={} at-ms={at} lasts-ms={lasts}", description(&d.action), d.id);
         }
         text.push_str("}\n");
         text
@@ -132,25 +132,25 @@ impl File {
     /// # Errors
     ///
     /// Returns the first error if the text is not a valid plan.
-    pub fn parse(text: &str) -> Result<Self, FileError> {
+    pub fn parse(text: &str) -> Result<Self, PlanFileError> {
         let document: KdlDocument = text.parse().map_err(|error: kdl::KdlError| {
             let at = error.diagnostics.first().map_or(0, |diagnostic| diagnostic.span.offset());
-            let what = error.diagnostics.first().and_then(|diagnostic| diagnostic.message.clone());
-            FileError { line: line_at(text, at), what: what.unwrap_or_else(|| error.to_string()) }
+            let description = error.diagnostics.first().and_then(|diagnostic| diagnostic.message.clone());
+            PlanFileError { line: line_at(text, at), description: description.unwrap_or_else(|| error.to_string()) }
         })?;
         let [root] = document.nodes() else {
-            return Err(FileError {
+            return Err(PlanFileError {
                 line: 1,
-                what: "expected exactly one top-level `simulation` node".to_owned(),
+                description: "expected exactly one top-level `simulation` node".to_owned(),
             });
         };
         let root = Node { text, node: root };
         if root.name() != "simulation" {
-            return Err(root.wrong("expected simulation seed=… { … }"));
+            return Err(root.invalid("expected simulation seed=… { … }"));
         }
         let mut options = Options {
             seed: root.number("seed")?,
-            profile: root.text_of("profile")?.parse().unwrap_or(Profile::Default),
+            profile: root.string_property("profile")?.parse().unwrap_or(Profile::Default),
             eras: Eras::NEWEST,
             duration: Duration::ZERO,
             brokers: 0,
@@ -158,7 +158,7 @@ impl File {
             link: LinkSettings::default(),
             config: klamm_sorted::SortedMap::new(),
             topics: Vec::new(),
-            lives: klamm_sorted::SortedMap::new(),
+            cleanup_policies: klamm_sorted::SortedMap::new(),
             producers: Vec::new(),
             transactional: Vec::new(),
             consumers: Vec::new(),
@@ -166,9 +166,9 @@ impl File {
             watchers: Vec::new(),
             members: Vec::new(),
             weights: klamm_sorted::SortedMap::new(),
-            pace: Duration::ZERO,
+            mean_fault_interval: Duration::ZERO,
         };
-        let mut decisions = Vec::new();
+        let mut faults = Vec::new();
         for node in root.node.children().map(KdlDocument::nodes).unwrap_or_default() {
             let node = Node { text, node };
             match node.name() {
@@ -179,12 +179,12 @@ impl File {
                     options.link.jitter = Duration::from_micros(node.number("jitter-us")?);
                     options.duration = Duration::from_millis(node.number("duration-ms")?);
                 }
-                "era" => options.eras.set(node.word(0)?).map_err(|error| node.wrong(&error.to_string()))?,
+                "era" => options.eras.set(node.string_argument(0)?).map_err(|error| node.invalid(&error.to_string()))?,
                 "config" => {
-                    options.config.insert(node.word(0)?.to_owned(), node.word(1)?.to_owned());
+                    options.config.insert(node.string_argument(0)?.to_owned(), node.string_argument(1)?.to_owned());
                 }
                 "topic" => options.topics.push(Topic {
-                    name: node.word(0)?.to_owned(),
+                    name: node.string_argument(0)?.to_owned(),
                     partitions: node.number("partitions")?,
                     replicas: node.number("replicas")?,
                     min_isr: node.number("min-isr")?,
@@ -196,15 +196,15 @@ impl File {
                         .transpose()?,
                 }),
                 "life" => {
-                    let life = Life {
+                    let cleanup = CleanupPolicy {
                         compact: node.flag("compact")?,
                         retention: node.optional("retention-ms")?.map(Duration::from_millis),
                         retention_bytes: node.optional("retention-bytes")?,
                     };
-                    options.lives.insert(node.word(0)?.to_owned(), life);
+                    options.cleanup_policies.insert(node.string_argument(0)?.to_owned(), cleanup);
                 }
                 "producer" => options.producers.push(ProducerSpec {
-                    topic: node.word(0)?.to_owned().into(),
+                    topic: node.string_argument(0)?.to_owned().into(),
                     acks: node.number("acks")?,
                     idempotent: node.flag("idempotent")?,
                     records: node.number("records")?,
@@ -213,14 +213,14 @@ impl File {
                     in_flight: node.number("in-flight")?,
                 }),
                 "transactional" => options.transactional.push(node.transactional()?),
-                "reader" => options.readers.push(node.word(0)?.to_owned()),
-                "consumer" => options.consumers.push(node.word(0)?.to_owned()),
+                "reader" => options.readers.push(node.string_argument(0)?.to_owned()),
+                "consumer" => options.consumers.push(node.string_argument(0)?.to_owned()),
                 "watcher" => options.watchers.push(WatcherSpec {
-                    topic: node.word(0)?.to_owned().into(),
+                    topic: node.string_argument(0)?.to_owned().into(),
                     interval: Duration::from_millis(node.number::<u64>("interval-ms")?.max(1)),
                 }),
                 "member" => options.members.push(Member {
-                    topic: node.word(0)?.to_owned(),
+                    topic: node.string_argument(0)?.to_owned(),
                     is_static: node.flag("static")?,
                     modern: node.flag("modern")?,
                     cooperative: node.flag("cooperative")?,
@@ -229,42 +229,42 @@ impl File {
                     leaves: node.optional("leaves-ms")?.map(Duration::from_millis),
                     vanishes: node.flag("vanishes")?,
                 }),
-                _ => decisions.push(Decision {
+                _ => faults.push(PlannedFault {
                     id: node.number("id")?,
                     at: Timestamp::from_millis(node.number("at-ms")?),
-                    what: node.what(&options)?,
-                    lasts: Duration::from_millis(node.number("lasts-ms")?),
+                    action: node.parse_action(&options)?,
+                    duration: Duration::from_millis(node.number("lasts-ms")?),
                 }),
             }
         }
         if options.brokers < 1 || options.controllers < 1 {
-            return Err(root.wrong("expected a cluster with at least one broker and one controller"));
+            return Err(root.invalid("expected a cluster with at least one broker and one controller"));
         }
         let breaks = root.node.get("breaks").and_then(KdlValue::as_string).map(str::to_owned);
-        Ok(Self { plan: Plan { options, decisions }, breaks })
+        Ok(Self { plan: Plan { options, faults }, breaks })
     }
 }
 
-fn what(what: &What) -> String {
-    match what {
-        What::Crash(node) => format!("crash {node}"),
-        What::Power(node) => format!("power-loss {node}"),
-        What::Stop(node) => format!("stop {node}"),
-        What::Pause(node) => format!("pause {node}"),
-        What::Cut { from, to, both, lost } => format!("cut {from} {to} both=#{both} lost=#{lost}"),
-        What::Isolate(node) => format!("isolate {node}"),
-        What::Slow { from, to, by } => format!("slow {from} {to} by-ms={}", by.as_millis()),
-        What::Skew(node, millis) => format!("skew {node} by-ms={millis}"),
-        What::Disk(node, full) => format!("disk {node} full=#{full}"),
-        What::Topic(id) => format!("extra-topic {id}"),
-        What::MinIsr { topic, value } => format!("min-isr {topic} {value}"),
-        What::Elect => "elect".to_owned(),
-        What::Reassign { topic, partition, replicas } => {
+fn description(description: &Action) -> String {
+    match description {
+        Action::Crash(node) => format!("crash {node}"),
+        Action::PowerLoss(node) => format!("power-loss {node}"),
+        Action::Stop(node) => format!("stop {node}"),
+        Action::Pause(node) => format!("pause {node}"),
+        Action::Cut { from, to, both, lost } => format!("cut {from} {to} both=#{both} lost=#{lost}"),
+        Action::Isolate(node) => format!("isolate {node}"),
+        Action::Slow { from, to, by } => format!("slow {from} {to} by-ms={}", by.as_millis()),
+        Action::Skew(node, millis) => format!("skew {node} by-ms={millis}"),
+        Action::Disk(node, full) => format!("disk {node} full=#{full}"),
+        Action::Topic(id) => format!("extra-topic {id}"),
+        Action::MinIsr { topic, value } => format!("min-isr {topic} {value}"),
+        Action::Elect => "elect".to_owned(),
+        Action::Reassign { topic, partition, replicas } => {
             let replicas: Vec<_> = replicas.iter().map(ToString::to_string).collect();
             format!("reassign {topic} {partition} {}", replicas.join(" "))
         }
-        What::DeleteRecords { topic, partition } => format!("delete-records {topic} {partition}"),
-        What::Request(HitRequests { api, to, percent, action }) => {
+        Action::DeleteRecords { topic, partition } => format!("delete-records {topic} {partition}"),
+        Action::Request(RequestFaultSpec { api, to, percent, action }) => {
             let (action, by) = action.name();
             let mut text = format!("request \"{api:?}\" {action:?} percent={percent}");
             if let Some(by) = by {
@@ -275,9 +275,9 @@ fn what(what: &What) -> String {
             }
             text
         }
-        What::Break(node, at) => format!("breakpoint {node} {:?}", at.name()),
-        What::Voter(node) => format!("voter {node}"),
-        What::Coordinator { transactions, partition, pause } => {
+        Action::Breakpoint(node, at) => format!("breakpoint {node} {:?}", at.name()),
+        Action::Voter(node) => format!("voter {node}"),
+        Action::Coordinator { transactions, partition, pause } => {
             format!("coordinator {partition} transactions=#{transactions} pause=#{pause}")
         }
     }
@@ -293,68 +293,68 @@ impl<'a> Node<'a> {
         self.node.name().value()
     }
 
-    fn wrong(&self, what: &str) -> FileError {
-        FileError {
+    fn invalid(&self, description: &str) -> PlanFileError {
+        PlanFileError {
             line: line_at(self.text, self.node.span().offset()),
-            what: format!("{}: {what}", self.name()),
+            description: format!("{}: {description}", self.name()),
         }
     }
 
-    fn number<T: TryFrom<i128>>(&self, key: &str) -> Result<T, FileError> {
+    fn number<T: TryFrom<i128>>(&self, key: &str) -> Result<T, PlanFileError> {
         let value = self.node.get(key).and_then(KdlValue::as_integer);
         let number = value.and_then(|value| T::try_from(value).ok());
-        number.ok_or_else(|| self.wrong(&format!("expected {key}=NUMBER")))
+        number.ok_or_else(|| self.invalid(&format!("expected {key}=NUMBER")))
     }
 
-    fn optional<T: TryFrom<i128>>(&self, key: &str) -> Result<Option<T>, FileError> {
+    fn optional<T: TryFrom<i128>>(&self, key: &str) -> Result<Option<T>, PlanFileError> {
         self.node.get(key).map(|_| self.number(key)).transpose()
     }
 
-    fn flag(&self, key: &str) -> Result<bool, FileError> {
+    fn flag(&self, key: &str) -> Result<bool, PlanFileError> {
         let value = self.node.get(key).and_then(KdlValue::as_bool);
-        value.ok_or_else(|| self.wrong(&format!("expected {key}=#true or {key}=#false")))
+        value.ok_or_else(|| self.invalid(&format!("expected {key}=#true or {key}=#false")))
     }
 
-    fn text_of(&self, key: &str) -> Result<&'a str, FileError> {
+    fn string_property(&self, key: &str) -> Result<&'a str, PlanFileError> {
         let value = self.node.get(key).and_then(KdlValue::as_string);
-        value.ok_or_else(|| self.wrong(&format!("expected {key}=\"…\"")))
+        value.ok_or_else(|| self.invalid(&format!("expected {key}=\"…\"")))
     }
 
-    fn word(&self, at: usize) -> Result<&'a str, FileError> {
+    fn string_argument(&self, at: usize) -> Result<&'a str, PlanFileError> {
         let value = self.node.get(at).and_then(KdlValue::as_string);
-        value.ok_or_else(|| self.wrong("expected a quoted string argument"))
+        value.ok_or_else(|| self.invalid("expected a quoted string argument"))
     }
 
-    fn argument<T: TryFrom<i128>>(&self, at: usize) -> Result<T, FileError> {
+    fn argument<T: TryFrom<i128>>(&self, at: usize) -> Result<T, PlanFileError> {
         let value =
             self.node.get(at).and_then(KdlValue::as_integer).and_then(|value| T::try_from(value).ok());
-        value.ok_or_else(|| self.wrong(&format!("expected a number as argument {}", at + 1)))
+        value.ok_or_else(|| self.invalid(&format!("expected a number as argument {}", at + 1)))
     }
 
     /// Parses an argument as the id of a node in the cluster.
-    fn member(&self, at: usize, options: &Options) -> Result<NodeId, FileError> {
-        self.known(self.argument(at)?, options)
+    fn node_argument(&self, at: usize, options: &Options) -> Result<NodeId, PlanFileError> {
+        self.check_node_id(self.argument(at)?, options)
     }
 
-    fn known(&self, id: i32, options: &Options) -> Result<NodeId, FileError> {
+    fn check_node_id(&self, id: i32, options: &Options) -> Result<NodeId, PlanFileError> {
         let known = (1..=options.brokers).contains(&id) || (100..100 + options.controllers).contains(&id);
-        if known { Ok(NodeId(id)) } else { Err(self.wrong(&format!("unknown node id {id}"))) }
+        if known { Ok(NodeId(id)) } else { Err(self.invalid(&format!("unknown node id {id}"))) }
     }
 
-    fn topic(&self, at: usize, options: &Options) -> Result<usize, FileError> {
+    fn topic(&self, at: usize, options: &Options) -> Result<usize, PlanFileError> {
         let topic: usize = self.argument(at)?;
         if topic < options.topics.len() {
             Ok(topic)
         } else {
-            Err(self.wrong(&format!("unknown topic index {topic}")))
+            Err(self.invalid(&format!("unknown topic index {topic}")))
         }
     }
 
-    fn transactional(&self) -> Result<TransactionalSpec, FileError> {
+    fn transactional(&self) -> Result<TransactionalSpec, PlanFileError> {
         let reads = self.node.get("reads").and_then(KdlValue::as_string);
         Ok(TransactionalSpec {
-            id: self.word(0)?.to_owned().into(),
-            topic: self.word(1)?.to_owned().into(),
+            id: self.string_argument(0)?.to_owned().into(),
+            topic: self.string_argument(1)?.to_owned().into(),
             reads: reads.map(|topic| topic.to_owned().into()),
             timeout: Duration::from_millis(self.number("timeout-ms")?),
             transactions: self.number("transactions")?,
@@ -368,83 +368,83 @@ impl<'a> Node<'a> {
         })
     }
 
-    fn what(&self, options: &Options) -> Result<What, FileError> {
-        let node = || self.member(0, options);
-        let pair = || -> Result<(NodeId, NodeId), FileError> {
-            let (from, to) = (self.member(0, options)?, self.member(1, options)?);
+    fn parse_action(&self, options: &Options) -> Result<Action, PlanFileError> {
+        let node = || self.node_argument(0, options);
+        let pair = || -> Result<(NodeId, NodeId), PlanFileError> {
+            let (from, to) = (self.node_argument(0, options)?, self.node_argument(1, options)?);
             if from == to {
-                Err(self.wrong("the two ends of a link must be different nodes"))
+                Err(self.invalid("the two ends of a link must be different nodes"))
             } else {
                 Ok((from, to))
             }
         };
         Ok(match self.name() {
-            "crash" => What::Crash(node()?),
-            "power-loss" => What::Power(node()?),
-            "stop" => What::Stop(node()?),
-            "pause" => What::Pause(node()?),
-            "isolate" => What::Isolate(node()?),
+            "crash" => Action::Crash(node()?),
+            "power-loss" => Action::PowerLoss(node()?),
+            "stop" => Action::Stop(node()?),
+            "pause" => Action::Pause(node()?),
+            "isolate" => Action::Isolate(node()?),
             "cut" => {
                 let (from, to) = pair()?;
-                What::Cut { from, to, both: self.flag("both")?, lost: self.flag("lost")? }
+                Action::Cut { from, to, both: self.flag("both")?, lost: self.flag("lost")? }
             }
             "slow" => {
                 let (from, to) = pair()?;
-                What::Slow { from, to, by: Duration::from_millis(self.number("by-ms")?) }
+                Action::Slow { from, to, by: Duration::from_millis(self.number("by-ms")?) }
             }
-            "skew" => What::Skew(node()?, self.number("by-ms")?),
-            "disk" => What::Disk(node()?, self.flag("full")?),
+            "skew" => Action::Skew(node()?, self.number("by-ms")?),
+            "disk" => Action::Disk(node()?, self.flag("full")?),
             "voter" => {
-                let newcomers = 100 + options.controllers..100 + options.controllers + NEWCOMERS;
+                let spare_controllers = 100 + options.controllers..100 + options.controllers + SPARE_CONTROLLERS;
                 let id: i32 = self.argument(0)?;
-                What::Voter(if newcomers.contains(&id) { NodeId(id) } else { node()? })
+                Action::Voter(if spare_controllers.contains(&id) { NodeId(id) } else { node()? })
             }
-            "extra-topic" => What::Topic(self.argument(0)?),
-            "min-isr" => What::MinIsr { topic: self.topic(0, options)?, value: self.argument(1)? },
-            "elect" => What::Elect,
+            "extra-topic" => Action::Topic(self.argument(0)?),
+            "min-isr" => Action::MinIsr { topic: self.topic(0, options)?, value: self.argument(1)? },
+            "elect" => Action::Elect,
             "reassign" => {
                 let count = self.node.entries().iter().filter(|entry| entry.name().is_none()).count();
                 let replicas = (2..count).map(|at| self.argument(at)).collect::<Result<_, _>>()?;
-                What::Reassign { topic: self.topic(0, options)?, partition: self.argument(1)?, replicas }
+                Action::Reassign { topic: self.topic(0, options)?, partition: self.argument(1)?, replicas }
             }
             "delete-records" => {
-                What::DeleteRecords { topic: self.topic(0, options)?, partition: self.argument(1)? }
+                Action::DeleteRecords { topic: self.topic(0, options)?, partition: self.argument(1)? }
             }
             "request" => {
-                let (api, action) = (self.word(0)?, self.word(1)?);
+                let (api, action) = (self.string_argument(0)?, self.string_argument(1)?);
                 let known = APIS.iter().map(|(api, _)| *api).find(|known| format!("{known:?}") == api);
                 let api = known.ok_or_else(|| {
                     let known = APIS.map(|(api, _)| format!("{api:?}")).join(", ");
-                    self.wrong(&format!("unknown API {api:?}; expected one of {known}"))
+                    self.invalid(&format!("unknown API {api:?}; expected one of {known}"))
                 })?;
                 let to = match self.node.get("to") {
-                    Some(_) => Some(self.known(self.number("to")?, options)?),
+                    Some(_) => Some(self.check_node_id(self.number("to")?, options)?),
                     None => None,
                 };
                 let by = || self.number("by-ms").ok().map(Duration::from_millis);
-                let action = Hit::named(action, by).ok_or_else(|| {
-                    let names = Hit::names();
-                    self.wrong(&format!(
+                let action = RequestEffect::from_name(action, by).ok_or_else(|| {
+                    let names = RequestEffect::names();
+                    self.invalid(&format!(
                         "invalid action {action:?}; expected one of {names} (delays also need \
                          by-ms=NUMBER)"
                     ))
                 })?;
-                What::Request(HitRequests { api, to, percent: self.number("percent")?, action })
+                Action::Request(RequestFaultSpec { api, to, percent: self.number("percent")?, action })
             }
             "breakpoint" => {
                 let at: PausePoint = self
-                    .word(1)?
+                    .string_argument(1)?
                     .parse()
-                    .map_err(|error: UnknownPausePoint| self.wrong(&error.to_string()))?;
-                What::Break(node()?, at)
+                    .map_err(|error: UnknownPausePoint| self.invalid(&error.to_string()))?;
+                Action::Breakpoint(node()?, at)
             }
-            "coordinator" => What::Coordinator {
+            "coordinator" => Action::Coordinator {
                 transactions: self.flag("transactions")?,
                 partition: self.argument(0)?,
                 pause: self.flag("pause")?,
             },
             _ => {
-                return Err(self.wrong(
+                return Err(self.invalid(
                     "unknown keyword; expected one of cluster, era, config, topic, life, producer, \
                      transactional, consumer, reader, watcher, member, crash, power-loss, stop, pause, \
                      isolate, cut, slow, skew, disk, voter, extra-topic, min-isr, elect, reassign, \
@@ -462,38 +462,38 @@ fn line_at(text: &str, offset: usize) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::options::Wanted;
+    use crate::options::PlanParams;
 
     #[test]
-    fn every_plan_comes_back_from_its_file() {
+    fn plans_round_trip_through_files() {
         for seed in 1..60 {
             let profile = [Profile::Default, Profile::Replication, Profile::Transactions][seed as usize % 3];
-            let mut plan = Plan::draw(seed, &Wanted { profile, ..Wanted::default() });
-            let file = File { plan: plan.clone(), breaks: Some("S2".to_owned()) };
+            let mut plan = Plan::from_seed(seed, &PlanParams { profile, ..PlanParams::default() });
+            let file = PlanFile { plan: plan.clone(), breaks: Some("S2".to_owned()) };
             let text = file.render();
-            assert!(File::is_one(&text));
+            assert!(PlanFile::is_plan_file(&text));
             // The file omits the generation parameters, because nothing is generated from a parsed
             // plan.
             plan.options.weights.clear();
-            plan.options.pace = Duration::ZERO;
-            assert_eq!(File::parse(&text), Ok(File { plan, breaks: Some("S2".to_owned()) }), "{text}");
+            plan.options.mean_fault_interval = Duration::ZERO;
+            assert_eq!(PlanFile::parse(&text), Ok(PlanFile { plan, breaks: Some("S2".to_owned()) }), "{text}");
         }
     }
 
     #[test]
-    fn a_wrong_file_names_the_line() {
-        let good = File { plan: Plan::draw(1, &Wanted::default()), breaks: None }.render();
-        for (wrong, expected) in [
+    fn parse_errors_report_the_line() {
+        let good = PlanFile { plan: Plan::from_seed(1, &PlanParams::default()), breaks: None }.render();
+        for (invalid, expected) in [
             ("simulation seed=1 profile=\"default\" {\n    frob 1\n}", "line 2: frob"),
             ("simulation seed=1 profile=\"default\" {", "line 1"),
             ("simulation profile=\"default\" {}", "line 1: simulation: expected seed=NUMBER"),
             (&*good.replacen("brokers=", "borkers=", 1), "line 3: cluster: expected brokers=NUMBER"),
         ] {
-            let error = File::parse(wrong).unwrap_err().to_string();
+            let error = PlanFile::parse(invalid).unwrap_err().to_string();
             assert!(error.starts_with(expected), "{error}");
         }
         let cut = "simulation seed=1 profile=\"small\" {\n cluster brokers=1 controllers=1 latency-us=0 jitter-us=0 duration-ms=1\n \
                    crash 7 id=0 at-ms=1 lasts-ms=1\n}";
-        assert_eq!(File::parse(cut).unwrap_err().to_string(), "line 3: crash: unknown node id 7");
+        assert_eq!(PlanFile::parse(cut).unwrap_err().to_string(), "line 3: crash: unknown node id 7");
     }
 }

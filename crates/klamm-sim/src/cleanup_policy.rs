@@ -7,7 +7,7 @@ use klamm_node::Rng;
 
 /// A topic's retention and compaction settings.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Life {
+pub struct CleanupPolicy {
     /// Whether the topic is compacted.
     pub compact: bool,
     /// `retention.ms`, or `None` for no time limit.
@@ -19,15 +19,15 @@ pub struct Life {
 /// The `segment.ms` value. It is short so that there are closed segments to delete or compact.
 const SEGMENT_MS: u64 = 5_000;
 
-impl Life {
+impl CleanupPolicy {
     /// Returns a random policy, or `None` for a topic that keeps everything, as most do.
-    pub(crate) fn draw(rng: &mut Rng) -> Option<Self> {
-        let life = Self {
+    pub(crate) fn random(rng: &mut Rng) -> Option<Self> {
+        let cleanup = Self {
             compact: rng.chance(0.25),
             retention: rng.chance(0.2).then(|| Duration::from_secs([10, 30][rng.below(2) as usize])),
             retention_bytes: rng.chance(0.2).then(|| [8 << 10, 64 << 10][rng.below(2) as usize]),
         };
-        (life != Self::default()).then_some(life)
+        (cleanup != Self::default()).then_some(cleanup)
     }
 
     /// Returns the topic configs for this policy.
@@ -53,7 +53,7 @@ impl Life {
     }
 }
 
-impl fmt::Display for Life {
+impl fmt::Display for CleanupPolicy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let config: Vec<_> = self.config().into_iter().map(|(key, value)| format!("{key}={value}")).collect();
         f.write_str(&config.join(" "))

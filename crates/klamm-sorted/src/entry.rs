@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::map::{Place, SortedMap};
+use crate::map::{Position, SortedMap};
 
 /// An occupied or vacant entry, returned by [`SortedMap::entry`].
 #[derive(Debug)]
@@ -16,13 +16,13 @@ pub enum Entry<'a, K, V> {
 /// An entry whose key is present.
 pub struct OccupiedEntry<'a, K, V> {
     pub(crate) map: &'a mut SortedMap<K, V>,
-    pub(crate) place: Place,
+    pub(crate) position: Position,
 }
 
 /// An entry whose key is absent.
 pub struct VacantEntry<'a, K, V> {
     pub(crate) map: &'a mut SortedMap<K, V>,
-    pub(crate) place: Place,
+    pub(crate) position: Position,
     pub(crate) key: K,
 }
 
@@ -68,24 +68,24 @@ impl<'a, K, V> OccupiedEntry<'a, K, V> {
     /// Returns the key.
     #[must_use]
     pub fn key(&self) -> &K {
-        &self.map.chunks[self.place.0][self.place.1].0
+        &self.map.chunks[self.position.0][self.position.1].0
     }
 
     /// Returns the value.
     #[must_use]
     pub fn get(&self) -> &V {
-        &self.map.chunks[self.place.0][self.place.1].1
+        &self.map.chunks[self.position.0][self.position.1].1
     }
 
     /// Returns a mutable reference to the value.
     pub fn get_mut(&mut self) -> &mut V {
-        &mut self.map.chunks[self.place.0][self.place.1].1
+        &mut self.map.chunks[self.position.0][self.position.1].1
     }
 
     /// Returns a mutable reference to the value with the lifetime of the map's borrow.
     #[must_use]
     pub fn into_mut(self) -> &'a mut V {
-        &mut self.map.chunks[self.place.0][self.place.1].1
+        &mut self.map.chunks[self.position.0][self.position.1].1
     }
 
     /// Replaces the value and returns the old one.
@@ -100,7 +100,7 @@ impl<'a, K, V> OccupiedEntry<'a, K, V> {
 
     /// Removes the entry and returns its key and value.
     pub fn remove_entry(self) -> (K, V) {
-        self.map.remove_at(self.place)
+        self.map.remove_at(self.position)
     }
 }
 
@@ -113,7 +113,7 @@ impl<'a, K, V> VacantEntry<'a, K, V> {
 
     /// Inserts the value and returns a mutable reference to it.
     pub fn insert(self, value: V) -> &'a mut V {
-        let (chunk, entry) = self.map.insert_at(self.place, self.key, value);
+        let (chunk, entry) = self.map.insert_at(self.position, self.key, value);
         &mut self.map.chunks[chunk][entry].1
     }
 }

@@ -2,28 +2,28 @@
 
 use std::{fmt, slice, vec};
 
-use crate::map::Place;
+use crate::map::Position;
 
 type Chunk<K, V> = Vec<(K, V)>;
 
 /// An iterator over a map's entries, in key order.
 pub struct Iter<'a, K, V> {
     pub(crate) chunks: &'a [Chunk<K, V>],
-    pub(crate) from: Place,
-    pub(crate) to: Place,
+    pub(crate) from: Position,
+    pub(crate) to: Position,
 }
 
 impl<K, V> Iter<'_, K, V> {
     /// Returns the number of remaining entries.
-    fn left(&self) -> usize {
-        let mut left = 0;
+    fn remaining(&self) -> usize {
+        let mut remaining = 0;
         let (mut chunk, mut entry) = self.from;
         while chunk < self.to.0 {
-            left += self.chunks[chunk].len() - entry;
+            remaining += self.chunks[chunk].len() - entry;
             chunk += 1;
             entry = 0;
         }
-        if chunk == self.to.0 && self.to.1 > entry { left + self.to.1 - entry } else { left }
+        if chunk == self.to.0 && self.to.1 > entry { remaining + self.to.1 - entry } else { remaining }
     }
 }
 
@@ -43,8 +43,8 @@ impl<'a, K, V> Iterator for Iter<'a, K, V> {
     }
 
     fn size_hint(&self) -> (usize, Option<usize>) {
-        let left = self.left();
-        (left, Some(left))
+        let remaining = self.remaining();
+        (remaining, Some(remaining))
     }
 }
 
@@ -88,7 +88,7 @@ impl<'a, K, V> IterMut<'a, K, V> {
         Self { front: [].iter_mut(), chunks: chunks.iter_mut(), back: [].iter_mut() }
     }
 
-    pub(crate) fn between(chunks: &'a mut [Chunk<K, V>], from: Place, to: Place) -> Self {
+    pub(crate) fn between(chunks: &'a mut [Chunk<K, V>], from: Position, to: Position) -> Self {
         if from >= to {
             return Self::new(&mut []);
         }
@@ -174,11 +174,11 @@ impl<K, V> Iterator for IntoIter<K, V> {
     }
 
     fn size_hint(&self) -> (usize, Option<usize>) {
-        let mut left = self.front.len() + self.back.len();
+        let mut remaining = self.front.len() + self.back.len();
         for chunk in self.chunks.as_slice() {
-            left += chunk.len();
+            remaining += chunk.len();
         }
-        (left, Some(left))
+        (remaining, Some(remaining))
     }
 }
 

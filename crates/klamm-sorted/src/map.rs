@@ -10,7 +10,7 @@ use crate::entry::{Entry, OccupiedEntry, VacantEntry};
 use crate::iter::{IntoIter, IntoKeys, IntoValues, Iter, IterMut, Keys, Values, ValuesMut};
 
 /// The index of a chunk and the index of an entry in that chunk.
-pub(crate) type Place = (usize, usize);
+pub(crate) type Position = (usize, usize);
 
 /// A map that is sorted by key.
 ///
@@ -28,7 +28,7 @@ pub struct SortedMap<K, V> {
 impl<K, V> SortedMap<K, V> {
     /// The maximum number of entries in a chunk. A chunk is about two kilobytes, because an
     /// insertion or removal shifts half of it on average.
-    const FULL: usize = {
+    const CHUNK_CAPACITY: usize = {
         let entries = 2048 / (size_of::<(K, V)>() + 1);
         if entries < 32 {
             32
@@ -41,7 +41,7 @@ impl<K, V> SortedMap<K, V> {
 
     /// A map that becomes empty keeps its allocation if the capacity is at most this many entries,
     /// because many maps hold an entry only occasionally.
-    const KEPT: usize = 8;
+    const MAX_RETAINED_CAPACITY: usize = 8;
 
     /// Creates an empty map without allocating.
     #[must_use]
@@ -84,7 +84,7 @@ impl<K, V> SortedMap<K, V> {
     }
 
     /// Returns whether `key` is present, and its position or the position at which to insert it.
-    fn find<Q: Ord + ?Sized>(&self, key: &Q) -> (bool, Place)
+    fn find<Q: Ord + ?Sized>(&self, key: &Q) -> (bool, Position)
     where
         K: Borrow<Q>,
     {
@@ -119,7 +119,7 @@ impl<K, V> SortedMap<K, V> {
         K: Borrow<Q>,
     {
         match self.find(key) {
-            (true, place) => Some(self.at(place)),
+            (true, position) => Some(self.at(position)),
             _ => None,
         }
     }
@@ -155,13 +155,13 @@ impl<K, V> SortedMap<K, V> {
         if self.is_empty() { None } else { Some(self.at(self.last())) }
     }
 
-    fn at(&self, (chunk, entry): Place) -> (&K, &V) {
+    fn at(&self, (chunk, entry): Position) -> (&K, &V) {
         let entry = &self.chunks[chunk][entry];
         (&entry.0, &entry.1)
     }
 
     /// Returns the position of the last entry. The map must not be empty.
-    fn last(&self) -> Place {
+    fn last(&self) -> Position {
         let chunk = self.chunks.len() - 1;
         (chunk, self.chunks[chunk].len() - 1)
     }
@@ -173,23 +173,23 @@ impl<K, V> SortedMap<K, V> {
     {
         match self.find(&key) {
             (true, (chunk, entry)) => Some(std::mem::replace(&mut self.chunks[chunk][entry].1, value)),
-            (false, place) => {
-                self.insert_at(place, key, value);
+            (false, position) => {
+                self.insert_at(position, key, value);
                 None
             }
         }
     }
 
     /// Inserts an entry at a position returned by `find`, and returns its final position.
-    pub(crate) fn insert_at(&mut self, (mut chunk, mut entry): Place, key: K, value: V) -> Place {
+    pub(crate) fn insert_at(&mut self, (mut chunk, mut entry): Position, key: K, value: V) -> Position {
         self.len += 1;
         if self.chunks.is_empty() {
             self.chunks.reserve_exact(1);
             self.chunks.push(Vec::new());
-        } else if self.chunks[chunk].len() >= Self::FULL {
+        } else if self.chunks[chunk].len() >= Self::CHUNK_CAPACITY {
             // Keys are mostly inserted in order, so appending to a full chunk leaves it full
             // instead of splitting it in half.
-            let half = if entry == Self::FULL { entry } else { Self::FULL / 2 };
+            let half = if entry == Self::CHUNK_CAPACITY { entry } else { Self::CHUNK_CAPACITY / 2 };
             let rest = self.chunks[chunk].split_off(half);
             self.chunks.insert(chunk + 1, rest);
             if entry >= half {
@@ -207,7 +207,7 @@ impl<K, V> SortedMap<K, V> {
         K: Borrow<Q>,
     {
         match self.find(key) {
-            (true, place) => Some(self.remove_at(place).1),
+            (true, position) => Some(self.remove_at(position).1),
             _ => None,
         }
     }
@@ -218,7 +218,7 @@ impl<K, V> SortedMap<K, V> {
         K: Borrow<Q>,
     {
         match self.find(key) {
-            (true, place) => Some(self.remove_at(place)),
+            (true, position) => Some(self.remove_at(position)),
             _ => None,
         }
     }
@@ -233,17 +233,17 @@ impl<K, V> SortedMap<K, V> {
         if self.is_empty() { None } else { Some(self.remove_at(self.last())) }
     }
 
-    pub(crate) fn remove_at(&mut self, (chunk, entry): Place) -> (K, V) {
+    pub(crate) fn remove_at(&mut self, (chunk, entry): Position) -> (K, V) {
         self.len -= 1;
         let removed = self.chunks[chunk].remove(entry);
         let left = self.chunks[chunk].len();
         if left == 0 {
-            if self.len > 0 || self.chunks[chunk].capacity() > Self::KEPT {
+            if self.len > 0 || self.chunks[chunk].capacity() > Self::MAX_RETAINED_CAPACITY {
                 self.chunks.remove(chunk);
             }
-        } else if left < Self::FULL / 4 && chunk + 1 < self.chunks.len() {
+        } else if left < Self::CHUNK_CAPACITY / 4 && chunk + 1 < self.chunks.len() {
             // Merge two nearly empty chunks, so that a map that has shrunk uses little memory.
-            if left + self.chunks[chunk + 1].len() <= Self::FULL / 2 {
+            if left + self.chunks[chunk + 1].len() <= Self::CHUNK_CAPACITY / 2 {
                 let mut next = self.chunks.remove(chunk + 1);
                 self.chunks[chunk].append(&mut next);
             }
@@ -257,14 +257,14 @@ impl<K, V> SortedMap<K, V> {
         K: Ord,
     {
         match self.find(&key) {
-            (true, place) => Entry::Occupied(OccupiedEntry { map: self, place }),
-            (false, place) => Entry::Vacant(VacantEntry { map: self, place, key }),
+            (true, position) => Entry::Occupied(OccupiedEntry { map: self, position }),
+            (false, position) => Entry::Vacant(VacantEntry { map: self, position, key }),
         }
     }
 
     /// Returns the entry with the smallest key, to modify or remove it.
     pub fn first_entry(&mut self) -> Option<OccupiedEntry<'_, K, V>> {
-        if self.is_empty() { None } else { Some(OccupiedEntry { map: self, place: (0, 0) }) }
+        if self.is_empty() { None } else { Some(OccupiedEntry { map: self, position: (0, 0) }) }
     }
 
     /// Returns the entry with the greatest key, to modify or remove it.
@@ -272,8 +272,8 @@ impl<K, V> SortedMap<K, V> {
         if self.is_empty() {
             return None;
         }
-        let place = self.last();
-        Some(OccupiedEntry { map: self, place })
+        let position = self.last();
+        Some(OccupiedEntry { map: self, position })
     }
 
     /// Retains only the entries for which `keep` returns `true`.
@@ -293,13 +293,13 @@ impl<K, V> SortedMap<K, V> {
     }
 
     /// Eagerly removes and returns all entries for which `predicate` returns `true`.
-    pub fn take_if(&mut self, mut is_meant: impl FnMut(&K, &mut V) -> bool) -> IntoIter<K, V> {
+    pub fn take_if(&mut self, mut predicate: impl FnMut(&K, &mut V) -> bool) -> IntoIter<K, V> {
         let mut taken = Vec::new();
         let mut chunk = 0;
         while chunk < self.chunks.len() {
             let entries = &mut self.chunks[chunk];
             let before = taken.len();
-            taken.extend(entries.extract_if(.., |entry| is_meant(&entry.0, &mut entry.1)));
+            taken.extend(entries.extract_if(.., |entry| predicate(&entry.0, &mut entry.1)));
             self.len -= taken.len() - before;
             if entries.is_empty() {
                 self.chunks.remove(chunk);
@@ -393,7 +393,7 @@ impl<K, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let (from, to) = self.places(range.start_bound(), range.end_bound());
+        let (from, to) = self.range_positions(range.start_bound(), range.end_bound());
         Iter { chunks: &self.chunks, from, to }
     }
 
@@ -402,11 +402,11 @@ impl<K, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let (from, to) = self.places(range.start_bound(), range.end_bound());
+        let (from, to) = self.range_positions(range.start_bound(), range.end_bound());
         IterMut::between(&mut self.chunks, from, to)
     }
 
-    fn places<Q: Ord + ?Sized>(&self, from: Bound<&Q>, to: Bound<&Q>) -> (Place, Place)
+    fn range_positions<Q: Ord + ?Sized>(&self, from: Bound<&Q>, to: Bound<&Q>) -> (Position, Position)
     where
         K: Borrow<Q>,
     {
@@ -424,7 +424,7 @@ impl<K, V> SortedMap<K, V> {
     }
 
     /// Returns the position of the first entry whose key is greater than `key`.
-    fn after<Q: Ord + ?Sized>(&self, key: &Q) -> Place
+    fn after<Q: Ord + ?Sized>(&self, key: &Q) -> Position
     where
         K: Borrow<Q>,
     {

@@ -117,8 +117,8 @@ impl<T> SortedSet<T> {
     }
 
     /// Eagerly removes and returns all elements for which `predicate` returns `true`.
-    pub fn take_if(&mut self, mut is_meant: impl FnMut(&T) -> bool) -> IntoElements<T> {
-        IntoKeys(self.map.take_if(|element, ()| is_meant(element)))
+    pub fn take_if(&mut self, mut predicate: impl FnMut(&T) -> bool) -> IntoElements<T> {
+        IntoKeys(self.map.take_if(|element, ()| predicate(element)))
     }
 
     /// Removes and returns the elements that are `>= element`.

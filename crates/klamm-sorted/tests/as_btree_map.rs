@@ -98,7 +98,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 200, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_map_holds_what_a_btree_map_holds(
+    fn map_behaves_like_btree_map(
         changes in proptest::collection::vec(change(), 1..40),
         from in 0..1300u16,
         to in 0..1300u16,
@@ -133,7 +133,7 @@ proptest! {
     }
 
     #[test]
-    fn sets_compare_as_btree_sets_do(
+    fn set_operations_match_btree_set(
         left in proptest::collection::btree_set(0..300u16, 0..200),
         right in proptest::collection::btree_set(0..300u16, 0..200),
     ) {
@@ -150,7 +150,7 @@ proptest! {
 }
 
 #[test]
-fn a_range_that_ends_before_it_begins_has_no_entries() {
+fn reversed_range_is_empty() {
     let mut map: SortedMap<u16, u16> = (0..1000).map(|key| (key, key)).collect();
     #[expect(clippy::reversed_empty_ranges, reason = "the reversed range is what is being tested")]
     let range = 700..100;

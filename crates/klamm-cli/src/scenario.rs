@@ -13,7 +13,7 @@ use klamm_scenario::syntax;
 use klamm_scenario::{ScenarioErrors, Options};
 use klamm_server::RemoteControlClient;
 
-use klamm_theatre::{Remote, Served};
+use klamm_theatre::{RemoteBackend, LockstepBackend};
 
 use crate::client::{ClientSecurityConfig, security};
 use crate::errors::UsageError;
@@ -266,12 +266,12 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
             let options = Options { seed, vary: seed.is_some() };
             let reports = match (&run.bootstrap, &run.control) {
                 (Some(_), Some(scenario_server)) => {
-                    klamm_scenario::run_in(name, text, options, |setting| Served::behind(scenario_server, setting))
+                    klamm_scenario::run_in(name, text, options, |setting| LockstepBackend::connect(scenario_server, setting))
                 }
                 (Some(bootstrap), None) => {
-                    klamm_scenario::run_in(name, text, options, |_| Remote::open(bootstrap, &security))
+                    klamm_scenario::run_in(name, text, options, |_| RemoteBackend::open(bootstrap, &security))
                 }
-                (None, _) if run.live => klamm_scenario::run_in(name, text, options, Served::here),
+                (None, _) if run.live => klamm_scenario::run_in(name, text, options, LockstepBackend::in_process),
                 (None, _) => klamm_scenario::run(name, text, options),
             };
             let reports = match reports {
@@ -328,7 +328,7 @@ fn check_reachable(run: &Run, security: &ClientSecurityConfig) -> Result<(), Str
                     .to_owned(),
             );
         }
-        return Remote::open(bootstrap, security).map(drop);
+        return RemoteBackend::open(bootstrap, security).map(drop);
     };
     // Guard against resetting the wrong cluster.
     let served_bootstrap = RemoteControlClient::probe(scenario_server)?;

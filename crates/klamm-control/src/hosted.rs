@@ -8,7 +8,7 @@ use std::time::Duration;
 use hyper::StatusCode;
 use klamm_scenario::Session;
 use klamm_server::{Server, ServerSettings, block_on};
-use klamm_theatre::Beside;
+use klamm_theatre::AttachedBackend;
 use klamm_world::Command;
 use parking_lot::{Mutex, RwLock};
 
@@ -104,7 +104,7 @@ impl HostedCluster {
     pub(crate) fn run_steps<T>(
         &self,
         request: &ApiRequest,
-        run: impl FnOnce(&mut Session<Beside>) -> T,
+        run: impl FnOnce(&mut Session<AttachedBackend>) -> T,
     ) -> Result<T, ApiError> {
         let instance = self.running_instance()?;
         let result = instance.step_queue.run(request, run);

@@ -4,25 +4,25 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use klamm_server::Server;
-use klamm_theatre::Beside;
+use klamm_theatre::AttachedBackend;
 
 use crate::step_queue::{CancellableBackend, StepQueue};
 
 pub(crate) struct Instance {
     pub(crate) server: Arc<Server>,
-    pub(crate) step_queue: StepQueue<Beside>,
+    pub(crate) step_queue: StepQueue<AttachedBackend>,
 }
 
 impl Instance {
     pub(crate) fn new(server: Arc<Server>) -> Arc<Self> {
         let watched = server.clone();
-        let step_queue = StepQueue::new(Beside::new(server.clone()), move || watched.stop_reason().is_some());
+        let step_queue = StepQueue::new(AttachedBackend::new(server.clone()), move || watched.stop_reason().is_some());
         Arc::new(Self { server, step_queue })
     }
 }
 
-impl CancellableBackend for Beside {
+impl CancellableBackend for AttachedBackend {
     fn set_cancel_flag(&mut self, cancelled: Arc<AtomicBool>) {
-        Self::ask_for(self, cancelled);
+        Self::set_cancel_flag(self, cancelled);
     }
 }

@@ -1,14 +1,14 @@
 //! Scenario backends that use real [sockets](Sockets): a klamm cluster in this process or in
 //! another one, any external Kafka cluster, and a running cluster that is shared with real clients
-//! ([`Beside`]).
+//! ([`AttachedBackend`]).
 
-mod beside;
+mod attached;
 mod remote;
-mod seen;
-mod served;
+mod observed;
+mod lockstep;
 mod sockets;
 
-pub use beside::Beside;
-pub use remote::Remote;
-pub use served::Served;
+pub use attached::AttachedBackend;
+pub use remote::RemoteBackend;
+pub use lockstep::LockstepBackend;
 pub use sockets::Sockets;

@@ -17,24 +17,24 @@ use klamm_world::{Command, PartitionStatus, World};
 use crate::sockets::Sockets;
 
 /// The client number used to observe the cluster.
-const ONLOOKER: u32 = u32::MAX;
+const OBSERVER_CLIENT: u32 = u32::MAX;
 const METADATA_VERSION: i16 = 12;
 /// The timeout for an observation request.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 /// The timeouts for diagnosing why a broker does not respond.
-const PATIENCE_TO_ASK: Timeouts =
+const DIAGNOSIS_TIMEOUTS: Timeouts =
     Timeouts { connect: Duration::from_secs(5), request: Duration::from_secs(5) };
-const PAUSE: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// A backend for an external cluster.
-pub struct Remote {
-    began: Instant,
+pub struct RemoteBackend {
+    started_at: Instant,
     bootstrap: String,
     sockets: RefCell<Sockets>,
     addresses: RefCell<BTreeMap<NodeId, String>>,
 }
 
-impl Remote {
+impl RemoteBackend {
     /// Connects to a cluster with the given security settings.
     ///
     /// # Errors
@@ -43,16 +43,16 @@ impl Remote {
     /// commas).
     pub fn open(bootstrap: &str, access: &ClientSecurityConfig) -> Result<Self, String> {
         let remote = Self {
-            began: Instant::now(),
+            started_at: Instant::now(),
             bootstrap: bootstrap.to_owned(),
-            sockets: RefCell::new(Sockets::entering(access.clone())),
+            sockets: RefCell::new(Sockets::with_security(access.clone())),
             addresses: RefCell::default(),
         };
         remote.metadata(Some(Vec::new())).map(|_| remote).ok_or_else(|| {
-            let why = Channel::diagnose_no_response(bootstrap, access, PATIENCE_TO_ASK);
+            let reason = Channel::diagnose_no_response(bootstrap, access, DIAGNOSIS_TIMEOUTS);
             format!(
                 "no Kafka broker responded at {bootstrap}{}",
-                why.map_or_else(String::new, |why| format!(": {why}"))
+                reason.map_or_else(String::new, |reason| format!(": {reason}"))
             )
         })
     }
@@ -68,8 +68,8 @@ impl Remote {
         });
         let request = MetadataRequest::default().with_topics(topics).with_allow_auto_topic_creation(false);
         let request = Request::Metadata(request);
-        let answer = self.ask_broker(None, (ApiKey::Metadata, METADATA_VERSION), &request)?;
-        let Response::Other(kind) = answer else { return None };
+        let outcome = self.send_to_broker(None, (ApiKey::Metadata, METADATA_VERSION), &request)?;
+        let Response::Other(kind) = outcome else { return None };
         let ResponseKind::Metadata(metadata) = *kind else { return None };
         let address = |broker: &MetadataResponseBroker| klamm_node::host_port(&broker.host, broker.port);
         let brokers = metadata.brokers.iter().map(|broker| (NodeId(broker.node_id.0), address(broker)));
@@ -79,28 +79,28 @@ impl Remote {
 
     /// Sends a request to the given broker, or to any broker. Returns `None` if there is no
     /// response.
-    pub fn ask_broker(
+    pub fn send_to_broker(
         &self,
         broker: Option<NodeId>,
         api: (ApiKey, i16),
         request: &Request,
     ) -> Option<Response> {
-        let mut places: Vec<_> =
+        let mut candidates: Vec<_> =
             self.addresses.borrow().iter().map(|(node, address)| (*node, address.clone())).collect();
         let bootstrap = self.bootstrap.split(',').zip(0..);
-        places.extend(bootstrap.map(|(address, at)| (NodeId(-1 - at), address.trim().to_owned())));
+        candidates.extend(bootstrap.map(|(address, at)| (NodeId(-1 - at), address.trim().to_owned())));
         let mut sockets = self.sockets.borrow_mut();
         for (node, address) in
-            places.into_iter().filter(|(node, _)| broker.is_none_or(|broker| broker == *node))
+            candidates.into_iter().filter(|(node, _)| broker.is_none_or(|broker| broker == *node))
         {
-            let ticket = sockets.ask(ONLOOKER, node, &address, api, request);
-            let asked = Instant::now();
-            while asked.elapsed() < PATIENCE {
-                sockets.pump();
-                match sockets.answer(ticket) {
+            let ticket = sockets.send_request(OBSERVER_CLIENT, node, &address, api, request);
+            let sent_at = Instant::now();
+            while sent_at.elapsed() < TIMEOUT {
+                sockets.poll();
+                match sockets.take_response(ticket) {
                     Some(RequestOutcome::Response(response)) => return Some(*response),
                     Some(_) => break,
-                    None => std::thread::sleep(PAUSE),
+                    None => std::thread::sleep(POLL_INTERVAL),
                 }
             }
         }
@@ -108,9 +108,9 @@ impl Remote {
     }
 }
 
-impl Transport for Remote {
+impl Transport for RemoteBackend {
     fn now(&self) -> Timestamp {
-        Timestamp(u64::try_from(self.began.elapsed().as_nanos()).unwrap_or(u64::MAX))
+        Timestamp(u64::try_from(self.started_at.elapsed().as_nanos()).unwrap_or(u64::MAX))
     }
 
     fn wall_millis(&self) -> i64 {
@@ -120,15 +120,15 @@ impl Transport for Remote {
 
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let address = self.addresses.get_mut().get(&broker).cloned().unwrap_or_default();
-        self.sockets.get_mut().ask(client, broker, &address, (key, version), &request)
+        self.sockets.get_mut().send_request(client, broker, &address, (key, version), &request)
     }
 
     fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
-        self.sockets.get_mut().answer(ticket)
+        self.sockets.get_mut().take_response(ticket)
     }
 
     fn cancel(&mut self, ticket: Ticket) {
-        self.sockets.get_mut().give_up(ticket);
+        self.sockets.get_mut().cancel(ticket);
     }
 
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
@@ -140,7 +140,7 @@ impl Transport for Remote {
     }
 }
 
-impl Backend for Remote {
+impl Backend for RemoteBackend {
     fn with_world<R>(&self, _: impl FnOnce(&World) -> R) -> Option<R> {
         None
     }
@@ -150,10 +150,10 @@ impl Backend for Remote {
     }
 
     fn step(&mut self, end: Timestamp) -> bool {
-        self.sockets.get_mut().pump();
+        self.sockets.get_mut().poll();
         let left = end.since(self.now());
-        std::thread::sleep(left.min(PAUSE));
-        self.sockets.get_mut().pump();
+        std::thread::sleep(left.min(POLL_INTERVAL));
+        self.sockets.get_mut().poll();
         self.now() < end
     }
 
@@ -162,7 +162,7 @@ impl Backend for Remote {
     }
 
     fn set_client_id(&mut self, client: u32, name: &str) {
-        self.sockets.get_mut().name(client, name);
+        self.sockets.get_mut().set_client_id(client, name);
     }
 
     fn take_problems(&mut self) -> Vec<String> {

@@ -20,7 +20,7 @@ use klamm_wire::{
 };
 
 /// The timeouts for connecting and authenticating to a broker.
-const PATIENCE: Timeouts = Timeouts { connect: Duration::from_secs(5), request: Duration::from_secs(10) };
+const TIMEOUTS: Timeouts = Timeouts { connect: Duration::from_secs(5), request: Duration::from_secs(10) };
 /// Larger than any response that a scenario can request.
 const MAX_FRAME: usize = 256 << 20;
 
@@ -29,12 +29,12 @@ const MAX_FRAME: usize = 256 << 20;
 pub struct Sockets {
     access: ClientSecurityConfig,
     /// The addresses that use plaintext even if the security settings enable TLS.
-    open: BTreeSet<String>,
+    plaintext: BTreeSet<String>,
     names: BTreeMap<u32, String>,
     connections: BTreeMap<(u32, NodeId), Connection>,
     next_ticket: u64,
     next_connection: u64,
-    answers: BTreeMap<Ticket, RequestOutcome>,
+    outcomes: BTreeMap<Ticket, RequestOutcome>,
 }
 
 #[derive(Debug)]
@@ -45,22 +45,22 @@ struct Connection {
     received: BytesMut,
     open: BTreeMap<i32, (Ticket, ApiKey, i16)>,
     /// The `acks=0` requests. They complete only if the connection closes.
-    unanswered: Vec<Ticket>,
+    without_response: Vec<Ticket>,
 }
 
 impl Sockets {
     /// Creates sockets that use the given security settings.
-    pub fn entering(access: ClientSecurityConfig) -> Self {
+    pub fn with_security(access: ClientSecurityConfig) -> Self {
         Self { access, ..Self::default() }
     }
 
     /// Uses plaintext for these addresses, regardless of the security settings.
-    pub(crate) fn but_open(self, open: BTreeSet<String>) -> Self {
-        Self { open, ..self }
+    pub(crate) fn with_plaintext(self, plaintext: BTreeSet<String>) -> Self {
+        Self { plaintext, ..self }
     }
 
     /// Sets a client's `client.id`.
-    pub fn name(&mut self, client: u32, name: &str) {
+    pub fn set_client_id(&mut self, client: u32, name: &str) {
         self.names.insert(client, name.to_owned());
     }
 
@@ -73,7 +73,7 @@ impl Sockets {
 
     /// Sends a request to the broker at `address`. If that fails, the request completes as
     /// disconnected.
-    pub fn ask(
+    pub fn send_request(
         &mut self,
         client: u32,
         broker: NodeId,
@@ -82,14 +82,14 @@ impl Sockets {
         request: &Request,
     ) -> Ticket {
         let ticket = self.ticket();
-        if !self.send(ticket, client, broker, address, (key, version), request) {
-            self.answers.insert(ticket, RequestOutcome::Disconnected);
+        if !self.send_with_ticket(ticket, client, broker, address, (key, version), request) {
+            self.outcomes.insert(ticket, RequestOutcome::Disconnected);
         }
         ticket
     }
 
     /// Sends a request to `broker`, looking up its address in `brokers`.
-    pub fn ask_one_of(
+    pub fn send_to_endpoint(
         &mut self,
         brokers: &[BrokerEndpoint],
         client: u32,
@@ -99,12 +99,12 @@ impl Sockets {
     ) -> Ticket {
         let endpoint = brokers.iter().find(|endpoint| endpoint.id == broker.0);
         let address = endpoint.map(address_of);
-        self.ask(client, broker, &address.unwrap_or_default(), api, request)
+        self.send_request(client, broker, &address.unwrap_or_default(), api, request)
     }
 
     /// Sends a request under an existing ticket. Returns `false` if the connection fails or is
     /// broken.
-    pub(crate) fn send(
+    pub(crate) fn send_with_ticket(
         &mut self,
         ticket: Ticket,
         client: u32,
@@ -116,7 +116,7 @@ impl Sockets {
         let sent = self.try_send(ticket, client, broker, address, (key, version), request).is_some();
         if !sent {
             self.close(client, broker);
-            self.answers.remove(&ticket);
+            self.outcomes.remove(&ticket);
         }
         sent
     }
@@ -141,16 +141,16 @@ impl Sockets {
         let frame = encode_request(&header, request).ok()?;
         let connection = match self.connections.entry((client, broker)) {
             Entry::Occupied(open) => open.into_mut(),
-            Entry::Vacant(place) => {
+            Entry::Vacant(vacant) => {
                 self.next_connection += 1;
-                let open = self.open.contains(address).then(|| self.access.without_tls());
+                let open = self.plaintext.contains(address).then(|| self.access.without_tls());
                 let access = open.as_ref().unwrap_or(&self.access);
-                place.insert(Connection::open(address, access, self.next_connection).ok()?)
+                vacant.insert(Connection::open(address, access, self.next_connection).ok()?)
             }
         };
-        connection.stay().ok()?;
+        connection.maybe_reauthenticate().ok()?;
         if matches!(request, Request::Produce(produce) if produce.acks == 0) {
-            connection.unanswered.push(ticket);
+            connection.without_response.push(ticket);
         } else {
             connection.open.insert(correlation_id, (ticket, key, version));
         }
@@ -158,11 +158,11 @@ impl Sockets {
     }
 
     /// Reads from all connections. Returns `true` if anything arrived.
-    pub fn pump(&mut self) -> bool {
+    pub fn poll(&mut self) -> bool {
         let mut any = false;
         let mut broken = Vec::new();
         for (of, connection) in &mut self.connections {
-            match connection.receive(&mut self.answers) {
+            match connection.receive(&mut self.outcomes) {
                 Ok(received) => any |= received,
                 Err(_) => broken.push(*of),
             }
@@ -176,41 +176,41 @@ impl Sockets {
 
     /// Returns the number of a client's connection to a broker.
     pub fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
-        self.pump();
+        self.poll();
         self.connections.get(&(client, broker)).map(|connection| connection.number)
     }
 
     /// Takes the outcome of a request, if it has completed.
-    pub fn answer(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
-        self.answers.remove(&ticket)
+    pub fn take_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
+        self.outcomes.remove(&ticket)
     }
 
     /// Completes a request that the broker will not respond to.
-    pub(crate) fn end(&mut self, ticket: Ticket, answer: RequestOutcome) {
+    pub(crate) fn complete(&mut self, ticket: Ticket, outcome: RequestOutcome) {
         for connection in self.connections.values_mut() {
-            connection.unanswered.retain(|unanswered| *unanswered != ticket);
+            connection.without_response.retain(|without_response| *without_response != ticket);
             connection.open.retain(|_, (open, ..)| *open != ticket);
         }
-        self.answers.insert(ticket, answer);
+        self.outcomes.insert(ticket, outcome);
     }
 
     /// Returns `true` if a request is waiting for its response, or for its connection to close.
     pub(crate) fn is_waiting(&self, ticket: Ticket) -> bool {
         self.connections.values().any(|connection| {
             connection.open.values().any(|(open, ..)| *open == ticket)
-                || connection.unanswered.contains(&ticket)
+                || connection.without_response.contains(&ticket)
         })
     }
 
     /// Cancels a request by closing its connection.
-    pub fn give_up(&mut self, ticket: Ticket) {
+    pub fn cancel(&mut self, ticket: Ticket) {
         let of = self
             .connections
             .iter()
             .find(|(_, connection)| connection.open.values().any(|(open, ..)| *open == ticket));
         if let Some((client, broker)) = of.map(|(of, _)| *of) {
             self.close(client, broker);
-            self.answers.remove(&ticket);
+            self.outcomes.remove(&ticket);
         }
     }
 
@@ -219,8 +219,8 @@ impl Sockets {
         // Send an RST. A broker that still owes a response would treat a FIN as a half-close and
         // keep the connection.
         let _ = SockRef::from(connection.channel.socket()).set_linger(Some(Duration::ZERO));
-        let tickets = connection.open.into_values().map(|(ticket, ..)| ticket).chain(connection.unanswered);
-        self.answers.extend(tickets.map(|ticket| (ticket, RequestOutcome::Disconnected)));
+        let tickets = connection.open.into_values().map(|(ticket, ..)| ticket).chain(connection.without_response);
+        self.outcomes.extend(tickets.map(|ticket| (ticket, RequestOutcome::Disconnected)));
     }
 }
 
@@ -230,14 +230,14 @@ pub(crate) fn address_of(endpoint: &BrokerEndpoint) -> String {
 
 impl Connection {
     fn open(address: &str, access: &ClientSecurityConfig, number: u64) -> Result<Self, ConnectionError> {
-        let channel = Channel::open(address, access, PATIENCE)?;
+        let channel = Channel::open(address, access, TIMEOUTS)?;
         channel.socket().set_nonblocking(true)?;
-        let (open, unanswered) = (BTreeMap::new(), Vec::new());
-        Ok(Self { number, channel, received: BytesMut::new(), open, unanswered })
+        let (open, without_response) = (BTreeMap::new(), Vec::new());
+        Ok(Self { number, channel, received: BytesMut::new(), open, without_response })
     }
 
     /// Re-authenticates if that is due and no request is in flight.
-    fn stay(&mut self) -> Result<(), ConnectionError> {
+    fn maybe_reauthenticate(&mut self) -> Result<(), ConnectionError> {
         if !self.channel.needs_reauthentication() || !self.open.is_empty() || !self.received.is_empty() {
             return Ok(());
         }
@@ -255,7 +255,7 @@ impl Connection {
 
     /// Reads the available data and returns `true` if there was any. Returns an error if the
     /// connection is closed or the data is invalid.
-    fn receive(&mut self, answers: &mut BTreeMap<Ticket, RequestOutcome>) -> std::io::Result<bool> {
+    fn receive(&mut self, outcomes: &mut BTreeMap<Ticket, RequestOutcome>) -> std::io::Result<bool> {
         let mut any = false;
         let mut chunk = [0; 1 << 16];
         loop {
@@ -264,7 +264,7 @@ impl Connection {
                 Ok(read) => {
                     any = true;
                     self.received.extend_from_slice(&chunk[..read]);
-                    self.answers(answers)?;
+                    self.decode_responses(outcomes)?;
                 }
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(any),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
@@ -273,7 +273,7 @@ impl Connection {
         }
     }
 
-    fn answers(&mut self, answers: &mut BTreeMap<Ticket, RequestOutcome>) -> std::io::Result<()> {
+    fn decode_responses(&mut self, outcomes: &mut BTreeMap<Ticket, RequestOutcome>) -> std::io::Result<()> {
         while let Some(size) = self.received.first_chunk::<4>() {
             let size = u32::from_be_bytes(*size) as usize;
             if !(4..=MAX_FRAME).contains(&size) {
@@ -286,11 +286,11 @@ impl Connection {
             let frame = self.received.split_to(size).freeze();
             let correlation_id = frame.first_chunk::<4>().map_or(-1, |id| i32::from_be_bytes(*id));
             let Some((ticket, key, version)) = self.open.remove(&correlation_id) else { continue };
-            let answer = match decode_response(key, version, frame) {
+            let outcome = match decode_response(key, version, frame) {
                 Ok((_, kind)) => RequestOutcome::Response(Box::new(response(kind))),
                 Err(_) => RequestOutcome::Disconnected,
             };
-            answers.insert(ticket, answer);
+            outcomes.insert(ticket, outcome);
         }
         Ok(())
     }

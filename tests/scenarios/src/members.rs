@@ -63,7 +63,7 @@ impl Clients {
         let answered: Vec<_> = self
             .open
             .iter()
-            .filter_map(|(ticket, open)| Some((*ticket, *open, now.sockets.answer(*ticket)?)))
+            .filter_map(|(ticket, open)| Some((*ticket, *open, now.sockets.take_response(*ticket)?)))
             .collect();
         for (ticket, open, answer) in answered {
             self.open.remove(&ticket);
@@ -101,17 +101,17 @@ impl Clients {
                         FIRST + self.next_number
                     });
                     let Some(sender) = self.clients.get(&client) else { continue };
-                    now.sockets.name(number, &sender.name());
+                    now.sockets.set_client_id(number, &sender.name());
                     let addresses = if sender.uses_sasl() { now.logins } else { now.addresses };
                     let address = addresses.get(&broker).cloned().unwrap_or_default();
-                    let ticket = now.sockets.ask(number, broker, &address, (api_key, api_version), &request);
+                    let ticket = now.sockets.send_request(number, broker, &address, (api_key, api_version), &request);
                     self.open.insert(ticket, Open { client, connection, correlation_id });
                 }
                 ClientOutput::Close(connection) => {
                     self.connections.remove(&connection);
                     let over = self.open.iter().filter(|(_, open)| open.connection == connection);
                     for ticket in over.map(|(ticket, _)| *ticket).collect::<Vec<_>>() {
-                        now.sockets.give_up(ticket);
+                        now.sockets.cancel(ticket);
                         self.open.remove(&ticket);
                     }
                 }

@@ -197,11 +197,11 @@ impl Kafka {
     ) -> Option<Response> {
         let mut sockets = self.sockets.borrow_mut();
         let address = self.nodes.borrow().addresses().get(&broker).cloned().unwrap_or_default();
-        let ticket = sockets.ask(OWNER, broker, &address, (key, version), request);
+        let ticket = sockets.send_request(OWNER, broker, &address, (key, version), request);
         let asked = Instant::now();
         while asked.elapsed() < PATIENCE {
-            sockets.pump();
-            match sockets.answer(ticket) {
+            sockets.poll();
+            match sockets.take_response(ticket) {
                 Some(RequestOutcome::Response(response)) => return Some(*response),
                 Some(_) => return None,
                 None => std::thread::sleep(PAUSE),
@@ -259,15 +259,15 @@ impl Transport for Kafka {
         let nodes = self.nodes.get_mut();
         let addresses = if self.users.contains(&client) { nodes.logins() } else { nodes.addresses() };
         let address = addresses.get(&broker).cloned().unwrap_or_default();
-        self.sockets.get_mut().ask(client, broker, &address, (key, version), &request)
+        self.sockets.get_mut().send_request(client, broker, &address, (key, version), &request)
     }
 
     fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
-        self.sockets.get_mut().answer(ticket)
+        self.sockets.get_mut().take_response(ticket)
     }
 
     fn cancel(&mut self, ticket: Ticket) {
-        self.sockets.get_mut().give_up(ticket);
+        self.sockets.get_mut().cancel(ticket);
     }
 
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
@@ -305,10 +305,10 @@ impl Backend for Kafka {
     }
 
     fn step(&mut self, end: Timestamp) -> bool {
-        self.sockets.get_mut().pump();
+        self.sockets.get_mut().poll();
         let until = self.clients.next_deadline().min(end);
         std::thread::sleep(until.since(self.now()).min(PAUSE));
-        self.sockets.get_mut().pump();
+        self.sockets.get_mut().poll();
         self.with_clients(|clients, now| clients.go_on(now));
         self.now() < end
     }
@@ -334,7 +334,7 @@ impl Backend for Kafka {
     }
 
     fn set_client_id(&mut self, client: u32, name: &str) {
-        self.sockets.get_mut().name(client, name);
+        self.sockets.get_mut().set_client_id(client, name);
     }
 
     fn add_client(&mut self, spec: ClientSpec) {

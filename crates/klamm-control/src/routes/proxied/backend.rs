@@ -9,7 +9,7 @@ use std::time::{Duration, Instant, SystemTime};
 use klamm_node::{NodeId, Timestamp};
 use klamm_proxy::Proxy;
 use klamm_scenario::backend::{RequestOutcome, Capability, Backend, Ticket, Transport};
-use klamm_theatre::{Remote, Sockets};
+use klamm_theatre::{RemoteBackend, Sockets};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{Command, Fault, FaultId, FaultStatus, PartitionStatus, World};
 
@@ -27,7 +27,7 @@ pub(super) struct ProxyBackend {
     /// The connections of the steps' clients. Faults affect them like any other client.
     sockets: Sockets,
     /// A client that inspects the cluster directly, so that no fault affects it.
-    inspector: Remote,
+    inspector: RemoteBackend,
     errors: Vec<String>,
     /// Whether the request that submitted the steps was cancelled.
     cancelled: Arc<AtomicBool>,
@@ -42,9 +42,9 @@ impl ProxyBackend {
     ///
     /// Returns an error if the cluster does not respond.
     pub(super) fn new(proxy: Arc<Proxy>) -> Result<Self, String> {
-        let inspector = Remote::open(proxy.upstream(), proxy.security())?;
+        let inspector = RemoteBackend::open(proxy.upstream(), proxy.security())?;
         Ok(Self {
-            sockets: Sockets::entering(proxy.security().without_tls()),
+            sockets: Sockets::with_security(proxy.security().without_tls()),
             proxy,
             started_at: Instant::now(),
             inspector,
@@ -72,16 +72,16 @@ impl Transport for ProxyBackend {
     }
 
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
-        self.sockets.ask_one_of(&self.proxy.brokers(), client, broker, (key, version), &request)
+        self.sockets.send_to_endpoint(&self.proxy.brokers(), client, broker, (key, version), &request)
     }
 
     fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
-        self.sockets.pump();
-        self.sockets.answer(ticket)
+        self.sockets.poll();
+        self.sockets.take_response(ticket)
     }
 
     fn cancel(&mut self, ticket: Ticket) {
-        self.sockets.give_up(ticket);
+        self.sockets.cancel(ticket);
     }
 
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
@@ -103,11 +103,11 @@ impl Backend for ProxyBackend {
     }
 
     fn step(&mut self, end: Timestamp) -> bool {
-        if self.sockets.pump() {
+        if self.sockets.poll() {
             return true;
         }
         std::thread::sleep(end.since(self.now()).min(POLL_INTERVAL));
-        self.sockets.pump();
+        self.sockets.poll();
         self.now() < end
     }
 
@@ -120,7 +120,7 @@ impl Backend for ProxyBackend {
     }
 
     fn disconnect_all(&mut self) {
-        self.sockets = Sockets::entering(self.proxy.security().without_tls());
+        self.sockets = Sockets::with_security(self.proxy.security().without_tls());
         self.skipped = Duration::ZERO;
     }
 
@@ -142,7 +142,7 @@ impl Backend for ProxyBackend {
     }
 
     fn set_client_id(&mut self, client: u32, name: &str) {
-        self.sockets.name(client, name);
+        self.sockets.set_client_id(client, name);
     }
 
     fn take_problems(&mut self) -> Vec<String> {

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use klamm_proxy::Proxy;
 use klamm_scenario::Session;
-use klamm_theatre::Remote;
+use klamm_theatre::RemoteBackend;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::metadata_response::MetadataResponseTopic;
 use klamm_wire::messages::{
@@ -40,7 +40,7 @@ const DELETE_TOPICS: (ApiKey, i16) = (ApiKey::DeleteTopics, 5);
 pub(crate) struct Proxied {
     proxy: Arc<Proxy>,
     /// A client that inspects the cluster directly, bypassing the proxy and its faults.
-    cluster: Mutex<Remote>,
+    cluster: Mutex<RemoteBackend>,
     step_queue: StepQueue<ProxyBackend>,
 }
 
@@ -94,7 +94,7 @@ impl Proxied {
     ///
     /// Returns an error if the cluster does not respond.
     pub(crate) fn new(proxy: Arc<Proxy>) -> Result<Self, String> {
-        let cluster = Mutex::new(Remote::open(proxy.upstream(), proxy.security())?);
+        let cluster = Mutex::new(RemoteBackend::open(proxy.upstream(), proxy.security())?);
         let step_queue = StepQueue::new(ProxyBackend::new(proxy.clone())?, || false);
         Ok(Self { proxy, cluster, step_queue })
     }
@@ -164,7 +164,7 @@ impl Proxied {
 
     /// Sends a request to any broker, which forwards it to the controller.
     fn send_to_any_broker(&self, api: (ApiKey, i16), request: impl Into<Request>) -> Result<ResponseKind, ApiError> {
-        let response = self.cluster.lock().ask_broker(None, api, &request.into());
+        let response = self.cluster.lock().send_to_broker(None, api, &request.into());
         match response {
             Some(Response::Other(kind)) => Ok(*kind),
             _ => self.metadata(Some(Vec::new())).and_then(|_| {

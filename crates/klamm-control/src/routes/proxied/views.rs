@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use klamm_node::{NodeId, host_port};
 use klamm_proxy::Proxy;
-use klamm_theatre::Remote;
+use klamm_theatre::RemoteBackend;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
 use klamm_wire::messages::{BrokerId, ListOffsetsRequest, MetadataResponse, ResponseKind, TopicName};
@@ -53,13 +53,13 @@ pub(super) fn nodes(proxy: &Proxy, metadata: &MetadataResponse) -> Vec<Value> {
 }
 
 /// Returns the views of all topics.
-pub(super) fn topics(cluster: &Remote, metadata: &MetadataResponse) -> Vec<Value> {
+pub(super) fn topics(cluster: &RemoteBackend, metadata: &MetadataResponse) -> Vec<Value> {
     let successful = metadata.topics.iter().filter(|topic| topic.error_code == 0);
     successful.map(|topic| self::topic(cluster, topic)).collect()
 }
 
 /// Returns the view of a topic with its partitions.
-pub(super) fn topic(cluster: &Remote, topic: &MetadataResponseTopic) -> Value {
+pub(super) fn topic(cluster: &RemoteBackend, topic: &MetadataResponseTopic) -> Value {
     let name = topic.name.as_ref().map(|name| name.0.clone()).unwrap_or_default();
     let mut partitions: Vec<_> = topic.partitions.iter().collect();
     partitions.sort_by_key(|partition| partition.partition_index);
@@ -88,7 +88,7 @@ pub(super) fn topic(cluster: &Remote, topic: &MetadataResponseTopic) -> Value {
 }
 
 /// Fetches each partition's high watermark from its leader.
-fn high_watermarks(cluster: &Remote, name: &StrBytes, partitions: &[&MetadataResponsePartition]) -> BTreeMap<i32, i64> {
+fn high_watermarks(cluster: &RemoteBackend, name: &StrBytes, partitions: &[&MetadataResponsePartition]) -> BTreeMap<i32, i64> {
     let mut by_leader: BTreeMap<i32, Vec<_>> = BTreeMap::new();
     for partition in partitions.iter().filter(|partition| partition.leader_id.0 >= 0) {
         let partition_request = ListOffsetsPartition::default()
@@ -101,7 +101,7 @@ fn high_watermarks(cluster: &Remote, name: &StrBytes, partitions: &[&MetadataRes
         let topic =
             ListOffsetsTopic::default().with_name(TopicName(name.clone())).with_partitions(partitions);
         let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
-        let response = cluster.ask_broker(Some(NodeId(leader)), LIST_OFFSETS, &Request::ListOffsets(request));
+        let response = cluster.send_to_broker(Some(NodeId(leader)), LIST_OFFSETS, &Request::ListOffsets(request));
         let Some(Response::Other(kind)) = response else { continue };
         let ResponseKind::ListOffsets(response) = *kind else { continue };
         let found = response.topics.into_iter().flat_map(|topic| topic.partitions);

@@ -21,44 +21,44 @@ use klamm_world::{Command, FaultId, FaultStatus, World};
 use crate::sockets::{Sockets, address_of};
 
 /// The interval between polls while a step waits.
-const PAUSE: Duration = Duration::from_micros(500);
+const POLL_INTERVAL: Duration = Duration::from_micros(500);
 /// The real time that the cluster's clients get to observe a change.
-const LEEWAY: Duration = Duration::from_secs(1);
+const TOLERANCE: Duration = Duration::from_secs(1);
 
 /// A backend for a running cluster in this process.
-pub struct Beside {
+pub struct AttachedBackend {
     server: Arc<Server>,
     sockets: Sockets,
     /// The cluster's fault ids, keyed by the ids that the runner expected. They differ if others
     /// injected faults in between.
     faults: BTreeMap<FaultId, FaultId>,
     /// The clients that use SASL.
-    users: BTreeSet<u32>,
-    trouble: Vec<String>,
-    refusals: Vec<String>,
+    sasl_clients: BTreeSet<u32>,
+    problems: Vec<String>,
+    rejected_faults: Vec<String>,
     /// Whether the caller has cancelled the steps.
-    gone: Arc<AtomicBool>,
+    cancelled: Arc<AtomicBool>,
     /// The waiting time that cancelled steps have skipped.
     skipped: Duration,
 }
 
 /// Returns the brokers' addresses at a listener that does or does not require SASL.
-fn endpoints(server: &Server, login: bool) -> Option<&[BrokerEndpoint]> {
-    if server.users().is_some() == login {
+fn endpoints(server: &Server, sasl: bool) -> Option<&[BrokerEndpoint]> {
+    if server.users().is_some() == sasl {
         return Some(server.brokers());
     }
-    let listener = server.listeners().iter().find(|listener| listener.requires_sasl == login);
+    let listener = server.listeners().iter().find(|listener| listener.requires_sasl == sasl);
     listener.map(|listener| listener.brokers.as_slice())
 }
 
 /// Creates the sockets. They use TLS, with the first user's certificate, if the brokers do.
 fn sockets(server: &Server) -> Sockets {
-    let Some(ClientCertificates { ca_certificate: authority, certificate, key }) = server.certificates() else {
+    let Some(ClientCertificates { ca_certificate, certificate, key }) = server.certificates() else {
         return Sockets::default();
     };
     let tls = [
         ("security.protocol", "SSL"),
-        ("ssl.ca.pem", authority),
+        ("ssl.ca.pem", ca_certificate),
         ("ssl.certificate.pem", certificate),
         ("ssl.key.pem", key),
     ];
@@ -66,34 +66,34 @@ fn sockets(server: &Server) -> Sockets {
     // This fails only in a build without TLS support: the cluster generated these certificates
     // itself.
     let access = ClientSecurityConfig::from_properties(&tls.into_iter().collect()).unwrap_or_default();
-    let further = server.listeners().iter().filter(|listener| !listener.protocol.ends_with("SSL"));
-    let open = further.flat_map(|listener| &listener.brokers).map(address_of);
-    Sockets::entering(access).but_open(open.collect())
+    let plaintext_listeners = server.listeners().iter().filter(|listener| !listener.protocol.ends_with("SSL"));
+    let open = plaintext_listeners.flat_map(|listener| &listener.brokers).map(address_of);
+    Sockets::with_security(access).with_plaintext(open.collect())
 }
 
-impl Beside {
+impl AttachedBackend {
     /// Attaches to a running cluster.
     pub fn new(server: Arc<Server>) -> Self {
         Self {
             sockets: sockets(&server),
             server,
             faults: BTreeMap::new(),
-            users: BTreeSet::new(),
-            trouble: Vec::new(),
-            refusals: Vec::new(),
-            gone: Arc::default(),
+            sasl_clients: BTreeSet::new(),
+            problems: Vec::new(),
+            rejected_faults: Vec::new(),
+            cancelled: Arc::default(),
             skipped: Duration::ZERO,
         }
     }
 
     /// Sets the cancellation flag for the next steps. They are abandoned once it is set.
-    pub fn ask_for(&mut self, gone: Arc<AtomicBool>) {
-        self.gone = gone;
+    pub fn set_cancel_flag(&mut self, cancelled: Arc<AtomicBool>) {
+        self.cancelled = cancelled;
     }
 
     /// Returns `true` if the steps were cancelled or the cluster has terminated.
-    fn is_given_up(&self) -> bool {
-        self.gone.load(Ordering::Relaxed) || self.server.stop_reason().is_some()
+    fn is_abandoned(&self) -> bool {
+        self.cancelled.load(Ordering::Relaxed) || self.server.stop_reason().is_some()
     }
 
     /// Converts real time to cluster time.
@@ -101,12 +101,12 @@ impl Beside {
         time.mul_f64(self.server.clock_scale().clamp(1.0, 1e6))
     }
 
-    fn named(&self, id: FaultId) -> FaultId {
+    fn actual_id(&self, id: FaultId) -> FaultId {
         self.faults.get(&id).copied().unwrap_or(id)
     }
 }
 
-impl Transport for Beside {
+impl Transport for AttachedBackend {
     fn now(&self) -> Timestamp {
         Timestamp::ZERO + self.server.elapsed() + self.skipped
     }
@@ -118,17 +118,17 @@ impl Transport for Beside {
 
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let server = &self.server;
-        let endpoints = endpoints(server, self.users.contains(&client)).unwrap_or_else(|| server.brokers());
-        self.sockets.ask_one_of(endpoints, client, broker, (key, version), &request)
+        let endpoints = endpoints(server, self.sasl_clients.contains(&client)).unwrap_or_else(|| server.brokers());
+        self.sockets.send_to_endpoint(endpoints, client, broker, (key, version), &request)
     }
 
     fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
-        self.sockets.pump();
-        self.sockets.answer(ticket)
+        self.sockets.poll();
+        self.sockets.take_response(ticket)
     }
 
     fn cancel(&mut self, ticket: Ticket) {
-        self.sockets.give_up(ticket);
+        self.sockets.cancel(ticket);
     }
 
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
@@ -140,7 +140,7 @@ impl Transport for Beside {
     }
 }
 
-impl Backend for Beside {
+impl Backend for AttachedBackend {
     fn with_world<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R> {
         Some(self.server.inspect(f))
     }
@@ -150,41 +150,41 @@ impl Backend for Beside {
     }
 
     fn step(&mut self, end: Timestamp) -> bool {
-        if self.sockets.pump() {
+        if self.sockets.poll() {
             return true;
         }
         let left = end.since(self.now());
         if left.is_zero() {
             return false;
         }
-        let began = Instant::now();
-        std::thread::sleep(PAUSE.min(left));
+        let started_at = Instant::now();
+        std::thread::sleep(POLL_INTERVAL.min(left));
         if self.server.is_clock_paused() {
-            self.server.advance_clock(began.elapsed().min(left));
+            self.server.advance_clock(started_at.elapsed().min(left));
         }
-        self.sockets.pump();
+        self.sockets.poll();
         true
     }
 
     fn jump_to(&mut self, to: Timestamp) -> bool {
-        let gone = &self.gone;
-        self.server.advance_clock_while(to.since(self.now()), || !gone.load(Ordering::Relaxed));
-        self.sockets.pump();
-        !self.is_given_up()
+        let cancelled = &self.cancelled;
+        self.server.advance_clock_while(to.since(self.now()), || !cancelled.load(Ordering::Relaxed));
+        self.sockets.poll();
+        !self.is_abandoned()
     }
 
     fn is_cancelled(&mut self, until: Timestamp) -> bool {
-        let over = self.is_given_up();
-        if over {
+        let abandoned = self.is_abandoned();
+        if abandoned {
             self.skipped += until.since(self.now());
         }
-        over
+        abandoned
     }
 
     fn disconnect_all(&mut self) {
         self.sockets = sockets(&self.server);
         self.faults.clear();
-        self.users.clear();
+        self.sasl_clients.clear();
         self.skipped = Duration::ZERO;
     }
 
@@ -192,14 +192,14 @@ impl Backend for Beside {
         let done = match command {
             Command::Inject { id, fault } => {
                 match self.server.inject(*fault) {
-                    Ok(named) => drop(self.faults.insert(id, named)),
-                    Err(error) => self.refusals.push(error.to_string()),
+                    Ok(actual_id) => drop(self.faults.insert(id, actual_id)),
+                    Err(error) => self.rejected_faults.push(error.to_string()),
                 }
                 return;
             }
             Command::Heal(id) => {
                 // The only possible errors mean that there is nothing to heal.
-                let _ = self.server.heal(self.named(id));
+                let _ = self.server.heal(self.actual_id(id));
                 return;
             }
             Command::Start(node) => block_on(self.server.start_node(node.0)),
@@ -211,12 +211,12 @@ impl Backend for Beside {
             }
         };
         if let Err(error) = done {
-            self.trouble.push(error.to_string());
+            self.problems.push(error.to_string());
         }
     }
 
     fn use_sasl_listener(&mut self, client: u32) -> bool {
-        self.users.insert(client);
+        self.sasl_clients.insert(client);
         endpoints(&self.server, true).is_some()
     }
 
@@ -228,25 +228,25 @@ impl Backend for Beside {
     }
 
     fn set_client_id(&mut self, client: u32, name: &str) {
-        self.sockets.name(client, name);
+        self.sockets.set_client_id(client, name);
     }
 
     fn take_problems(&mut self) -> Vec<String> {
-        let mut trouble = std::mem::take(&mut self.trouble);
-        trouble.extend(self.server.stop_reason().map(|why| format!("the cluster has terminated: {why}")));
-        trouble
+        let mut problems = std::mem::take(&mut self.problems);
+        problems.extend(self.server.stop_reason().map(|reason| format!("the cluster has terminated: {reason}")));
+        problems
     }
 
     fn take_rejected_faults(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.refusals)
+        std::mem::take(&mut self.rejected_faults)
     }
 
     fn tolerance(&self) -> Duration {
-        self.scaled(LEEWAY)
+        self.scaled(TOLERANCE)
     }
 
     fn fault(&self, id: FaultId) -> Option<FaultStatus> {
-        self.server.inspect(|world| world.fault(self.named(id)))
+        self.server.inspect(|world| world.fault(self.actual_id(id)))
     }
 
     fn propagation_delay(&self) -> Duration {

@@ -17,42 +17,42 @@ use klamm_server::{MirrorMessage, Mirror, Server, ServerSettings, RemoteControlC
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{BrokerSpec, Command, Input, LinkSettings, World, WorldSettings};
 
-use crate::seen::Seen;
+use crate::observed::Observed;
 use crate::sockets::{Sockets, correlation_id};
 
 /// The real-time limit for anything that depends only on the speed of the machine.
-const PATIENCE: Duration = Duration::from_secs(90);
-const PAUSE: Duration = Duration::from_micros(50);
+const TIMEOUT: Duration = Duration::from_secs(90);
+const POLL_INTERVAL: Duration = Duration::from_micros(50);
 /// The initial wall-clock time of a cluster: 2024-01-01.
 const WALL_EPOCH: i64 = 1_704_067_200_000;
 /// The listener for clients that use SASL.
-const LOGINS: &str = "SASL_PLAINTEXT=127.0.0.1:0";
+const SASL_LISTENER: &str = "SASL_PLAINTEXT=127.0.0.1:0";
 /// The number of trace events to retain.
 const TRACE_CAPACITY: usize = 1 << 20;
 
 /// A backend for a served cluster whose clock the scenario controls.
-pub struct Served {
-    way: Way,
+pub struct LockstepBackend {
+    control: ClusterControl,
     mirror: Mirror,
-    seen: Seen,
+    observed: Observed,
     sockets: Sockets,
     /// The addresses of the SASL listener, if there is one.
-    logins: Vec<String>,
+    sasl_addresses: Vec<String>,
     /// The clients that use SASL, and each client's connection to each broker.
-    users: BTreeSet<u32>,
+    sasl_clients: BTreeSet<u32>,
     open: BTreeMap<(u32, NodeId), ConnectionId>,
-    trouble: Vec<String>,
+    problems: Vec<String>,
 }
 
 /// The channel that controls the cluster.
-enum Way {
-    Here { server: Box<Server>, told: Receiver<MirrorMessage> },
-    Door(RemoteControlClient),
+enum ClusterControl {
+    InProcess { server: Box<Server>, messages: Receiver<MirrorMessage> },
+    Remote(RemoteControlClient),
 }
 
 /// Returns the world settings for a run.
-fn settings(setting: &RunSetup<'_>) -> WorldSettings {
-    let cluster = setting.cluster;
+fn settings(setup: &RunSetup<'_>) -> WorldSettings {
+    let cluster = setup.cluster;
     let broker = |id: i32| BrokerSpec {
         node: NodeId(id),
         host: StrBytes::from_static_str("127.0.0.1"),
@@ -60,15 +60,15 @@ fn settings(setting: &RunSetup<'_>) -> WorldSettings {
         rack: cluster.racks.get(&NodeId(id)).map(|rack| StrBytes::from(rack.clone())),
     };
     WorldSettings {
-        seed: setting.seed,
+        seed: setup.seed,
         brokers: (1..=cluster.brokers).map(broker).collect(),
         controllers: (0..cluster.controllers)
             .map(|at| NodeId(WorldSettings::FIRST_CONTROLLER + at))
             .collect(),
         config: cluster.configs.clone(),
         link: LinkSettings {
-            latency: cluster.latency + setting.link_delay.latency,
-            jitter: cluster.jitter + setting.link_delay.jitter,
+            latency: cluster.latency + setup.link_delay.latency,
+            jitter: cluster.jitter + setup.link_delay.jitter,
         },
         wall_epoch: WallTime(WALL_EPOCH),
         trace_capacity: TRACE_CAPACITY,
@@ -78,31 +78,31 @@ fn settings(setting: &RunSetup<'_>) -> WorldSettings {
     }
 }
 
-impl Way {
+impl ClusterControl {
     /// Returns the next message from the cluster, or `None` if none arrives within `wait`.
     fn next(&self, wait: Duration) -> Result<Option<MirrorMessage>, String> {
         match self {
-            Self::Here { told, .. } => match told.recv_timeout(wait) {
-                Ok(told) => Ok(Some(told)),
+            Self::InProcess { messages, .. } => match messages.recv_timeout(wait) {
+                Ok(messages) => Ok(Some(messages)),
                 Err(RecvTimeoutError::Timeout) => Ok(None),
                 Err(RecvTimeoutError::Disconnected) => Err("the cluster has shut down".to_owned()),
             },
-            Self::Door(visit) => visit.next(wait),
+            Self::Remote(client) => client.next(wait),
         }
     }
 }
 
-impl Served {
+impl LockstepBackend {
     /// Starts a cluster in this process.
-    pub fn here(setting: &RunSetup<'_>) -> Result<Self, String> {
-        let world = settings(setting);
-        let (follow, told) = channel();
+    pub fn in_process(setup: &RunSetup<'_>) -> Result<Self, String> {
+        let world = settings(setup);
+        let (follow, messages) = channel();
         let racks: Vec<_> = world
             .brokers
             .iter()
             .map(|broker| broker.rack.as_deref().unwrap_or_default().to_owned())
             .collect();
-        let logins = setting.cluster.sasl_listener.then(|| LOGINS.parse()).transpose()?;
+        let sasl_addresses = setup.cluster.sasl_listener.then(|| SASL_LISTENER.parse()).transpose()?;
         let eras = world.eras.old().map(|(era, on)| format!("{era}={}", if on { "on" } else { "off" }));
         let server = Server::start(ServerSettings {
             brokers: u16::try_from(world.brokers.len()).map_err(|error| error.to_string())?,
@@ -117,46 +117,46 @@ impl Served {
             trace_capacity: world.trace_capacity,
             paused: true,
             mirror: Some(follow),
-            listeners: logins.into_iter().collect(),
+            listeners: sasl_addresses.into_iter().collect(),
             ..ServerSettings::default()
         });
         let server = Box::new(server.map_err(|error| error.to_string())?);
-        Self::begin(Way::Here { server, told })
+        Self::start(ClusterControl::InProcess { server, messages })
     }
 
     /// Resets and connects to the cluster at a `--scenario-port` address.
-    pub fn behind(door: &str, setting: &RunSetup<'_>) -> Result<Self, String> {
-        Self::begin(Way::Door(RemoteControlClient::start(door, &settings(setting))?))
+    pub fn connect(address: &str, setup: &RunSetup<'_>) -> Result<Self, String> {
+        Self::start(ClusterControl::Remote(RemoteControlClient::start(address, &settings(setup))?))
     }
 
-    fn begin(way: Way) -> Result<Self, String> {
-        let Some(MirrorMessage::Inputs(first)) = way.next(PATIENCE)? else {
+    fn start(control: ClusterControl) -> Result<Self, String> {
+        let Some(MirrorMessage::Inputs(first)) = control.next(TIMEOUT)? else {
             return Err("the cluster did not send its settings".to_owned());
         };
         let mirror = Mirror::new(first).map_err(|error| error.to_string())?;
-        let (seen, sockets) = (Seen::default(), Sockets::default());
-        let (logins, users, open) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
-        let mut served = Self { way, mirror, seen, sockets, logins, users, open, trouble: Vec::new() };
-        let began = Instant::now();
-        while !served.mirror.world().is_ready() {
-            if !served.follow(Duration::from_millis(10)) && began.elapsed() > PATIENCE {
-                return Err(format!("the cluster did not start:\n{}", served.mirror.world().status()));
+        let (observed, sockets) = (Observed::default(), Sockets::default());
+        let (sasl_addresses, sasl_clients, open) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
+        let mut backend = Self { control, mirror, observed, sockets, sasl_addresses, sasl_clients, open, problems: Vec::new() };
+        let started_at = Instant::now();
+        while !backend.mirror.world().is_ready() {
+            if !backend.apply_next(Duration::from_millis(10)) && started_at.elapsed() > TIMEOUT {
+                return Err(format!("the cluster did not start:\n{}", backend.mirror.world().status()));
             }
         }
-        Ok(served)
+        Ok(backend)
     }
 
     /// Applies the next message from the cluster to the mirror. Returns `false` if none arrives
     /// within `wait`.
-    fn follow(&mut self, wait: Duration) -> bool {
-        match self.way.next(wait) {
-            Ok(Some(followed)) => {
-                self.take(followed);
+    fn apply_next(&mut self, wait: Duration) -> bool {
+        match self.control.next(wait) {
+            Ok(Some(message)) => {
+                self.apply(message);
                 true
             }
             Ok(None) => false,
-            Err(why) => {
-                self.fail(why);
+            Err(reason) => {
+                self.fail(reason);
                 false
             }
         }
@@ -164,17 +164,17 @@ impl Served {
 
     /// Applies a message to the mirror. Returns `true` if the cluster has reached the requested
     /// point.
-    fn take(&mut self, followed: MirrorMessage) -> bool {
-        match followed {
+    fn apply(&mut self, message: MirrorMessage) -> bool {
+        match message {
             MirrorMessage::Inputs(bytes) => {
-                let seen = &mut self.seen;
-                if let Err(error) = self.mirror.feed(bytes, |input, outputs| seen.see(input, outputs)) {
+                let observed = &mut self.observed;
+                if let Err(error) = self.mirror.feed(bytes, |input, outputs| observed.observe(input, outputs)) {
                     self.fail(error.to_string());
                 }
                 false
             }
             MirrorMessage::SaslAddresses(addresses) => {
-                self.logins = addresses;
+                self.sasl_addresses = addresses;
                 false
             }
             MirrorMessage::Checkpoint { events, hash } => {
@@ -190,80 +190,80 @@ impl Served {
         }
     }
 
-    fn fail(&mut self, why: String) {
-        if self.trouble.is_empty() {
-            self.trouble.push(why);
+    fn fail(&mut self, reason: String) {
+        if self.problems.is_empty() {
+            self.problems.push(reason);
         }
     }
 
     /// Advances the cluster to `at`, applies `input`, and waits for the mirror to catch up.
-    fn play(&mut self, at: Timestamp, input: Input) {
-        match &mut self.way {
-            Way::Here { server, .. } => server.play(at, input),
-            Way::Door(visit) => {
-                if let Err(error) = visit.play(at, &input) {
+    fn advance_to(&mut self, at: Timestamp, input: Input) {
+        match &mut self.control {
+            ClusterControl::InProcess { server, .. } => server.play(at, input),
+            ClusterControl::Remote(client) => {
+                if let Err(error) = client.play(at, &input) {
                     return self.fail(format!("lost the connection to the scenario server: {error}"));
                 }
             }
         }
-        let began = Instant::now();
-        while self.trouble.is_empty() {
-            match self.way.next(PAUSE) {
-                Ok(Some(followed)) => {
-                    if self.take(followed) {
+        let started_at = Instant::now();
+        while self.problems.is_empty() {
+            match self.control.next(POLL_INTERVAL) {
+                Ok(Some(message)) => {
+                    if self.apply(message) {
                         break;
                     }
                 }
-                Ok(None) if began.elapsed() < PATIENCE => {}
+                Ok(None) if started_at.elapsed() < TIMEOUT => {}
                 Ok(None) => self.fail("the cluster did not respond to the scenario runner".to_owned()),
-                Err(why) => self.fail(why),
+                Err(reason) => self.fail(reason),
             }
         }
-        self.settle();
+        self.await_outputs();
     }
 
     /// Brings the mirror up to date without advancing time.
     fn sync(&mut self) {
         let now = self.now();
-        self.play(now, Input::Tick);
+        self.advance_to(now, Input::Tick);
     }
 
     /// Waits until all responses and disconnects from the cluster have arrived here.
-    fn settle(&mut self) {
-        let began = Instant::now();
+    fn await_outputs(&mut self) {
+        let started_at = Instant::now();
         while !self.has_arrived() {
-            if !self.sockets.pump() {
-                std::thread::sleep(PAUSE);
+            if !self.sockets.poll() {
+                std::thread::sleep(POLL_INTERVAL);
             }
-            if began.elapsed() > PATIENCE {
+            if started_at.elapsed() > TIMEOUT {
                 return self.fail("a broker's response did not arrive".to_owned());
             }
         }
     }
 
     fn has_arrived(&mut self) -> bool {
-        self.sockets.pump();
-        let Self { seen, sockets, .. } = self;
+        self.sockets.poll();
+        let Self { observed, sockets, .. } = self;
         let waits = |id: &i32| ticket(*id).is_some_and(|ticket| sockets.is_waiting(ticket));
-        seen.taken.retain(|id, _| waits(id));
-        seen.answered.retain(waits);
+        observed.received.retain(|id, _| waits(id));
+        observed.responded.retain(waits);
         // If no request is pending on a closed connection, the next request notices the close.
-        seen.closed.retain(|connection| seen.taken.values().any(|taken| taken == connection));
-        let arrived = seen.answered.is_empty() && seen.closed.is_empty();
-        for correlation_id in std::mem::take(&mut seen.unanswered) {
+        observed.closed.retain(|connection| observed.received.values().any(|received| received == connection));
+        let arrived = observed.responded.is_empty() && observed.closed.is_empty();
+        for correlation_id in std::mem::take(&mut observed.without_response) {
             if let Some(ticket) = ticket(correlation_id)
                 && sockets.is_waiting(ticket)
             {
-                sockets.end(ticket, RequestOutcome::NoResponse);
+                sockets.complete(ticket, RequestOutcome::NoResponse);
             }
         }
         arrived
     }
 
     fn address(&self, client: u32, broker: NodeId) -> String {
-        if self.users.contains(&client) {
-            let place = self.brokers().iter().position(|other| *other == broker);
-            return place.and_then(|place| self.logins.get(place)).cloned().unwrap_or_default();
+        if self.sasl_clients.contains(&client) {
+            let index = self.brokers().iter().position(|other| *other == broker);
+            return index.and_then(|index| self.sasl_addresses.get(index)).cloned().unwrap_or_default();
         }
         let mut brokers = self.mirror.world().settings().brokers.iter();
         let found = brokers.find(|spec| spec.node == broker);
@@ -272,7 +272,7 @@ impl Served {
 
     /// Sends a request, retrying until the cluster has received it. Returns `false` if the broker
     /// is unreachable.
-    fn send(
+    fn send_until_received(
         &mut self,
         ticket: Ticket,
         client: u32,
@@ -281,39 +281,39 @@ impl Served {
         request: &Request,
     ) -> bool {
         let address = self.address(client, broker);
-        self.seen.expected = Some(correlation_id(ticket));
-        let began = Instant::now();
-        while self.trouble.is_empty() {
-            let sent = self.sockets.send(ticket, client, broker, &address, (key, version), request);
-            while sent && self.sockets.is_waiting(ticket) && self.seen.expected.is_some() {
-                self.follow(PAUSE);
-                self.sockets.pump();
-                if began.elapsed() > PATIENCE {
+        self.observed.expected = Some(correlation_id(ticket));
+        let started_at = Instant::now();
+        while self.problems.is_empty() {
+            let sent = self.sockets.send_with_ticket(ticket, client, broker, &address, (key, version), request);
+            while sent && self.sockets.is_waiting(ticket) && self.observed.expected.is_some() {
+                self.apply_next(POLL_INTERVAL);
+                self.sockets.poll();
+                if started_at.elapsed() > TIMEOUT {
                     self.fail(format!("broker {broker} did not receive the request"));
                     return false;
                 }
             }
-            if self.seen.expected.is_none() {
+            if self.observed.expected.is_none() {
                 return true;
             }
             // The connection was rejected or closed: the broker is down, or its listener is not
             // ready yet.
             self.sync();
-            if self.seen.expected.is_none() {
+            if self.observed.expected.is_none() {
                 return true;
             }
-            if let Some(answer) = self.sockets.answer(ticket)
-                && !matches!(answer, RequestOutcome::Disconnected)
+            if let Some(outcome) = self.sockets.take_response(ticket)
+                && !matches!(outcome, RequestOutcome::Disconnected)
             {
                 // The server responded without involving the world, which does not support this API
                 // version.
-                self.sockets.end(ticket, answer);
+                self.sockets.complete(ticket, outcome);
                 return true;
             }
             if !self.mirror.world().is_up(broker) {
                 return false;
             }
-            if began.elapsed() > PATIENCE {
+            if started_at.elapsed() > TIMEOUT {
                 self.fail(format!("broker {broker} is running, but {address} is unreachable"));
             }
             std::thread::sleep(Duration::from_millis(1));
@@ -327,7 +327,7 @@ fn ticket(correlation_id: i32) -> Option<Ticket> {
     u64::try_from(correlation_id).ok().map(Ticket)
 }
 
-impl Transport for Served {
+impl Transport for LockstepBackend {
     fn now(&self) -> Timestamp {
         self.mirror.world().now()
     }
@@ -338,32 +338,32 @@ impl Transport for Served {
 
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let ticket = self.sockets.ticket();
-        if self.send(ticket, client, broker, (key, version), &request) {
-            if let Some(connection) = self.seen.came_by.take() {
+        if self.send_until_received(ticket, client, broker, (key, version), &request) {
+            if let Some(connection) = self.observed.last_connection.take() {
                 self.open.insert((client, broker), connection);
             }
             self.sync();
         } else {
-            self.sockets.end(ticket, RequestOutcome::Disconnected);
+            self.sockets.complete(ticket, RequestOutcome::Disconnected);
         }
         ticket
     }
 
     fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
-        self.sockets.answer(ticket)
+        self.sockets.take_response(ticket)
     }
 
     fn cancel(&mut self, ticket: Ticket) {
-        let connection = self.seen.taken.get(&correlation_id(ticket)).copied();
+        let connection = self.observed.received.get(&correlation_id(ticket)).copied();
         let connection = connection.filter(|_| self.sockets.is_waiting(ticket));
-        self.sockets.give_up(ticket);
-        let began = Instant::now();
+        self.sockets.cancel(ticket);
+        let started_at = Instant::now();
         while let Some(connection) = connection
-            && !self.seen.gone.contains(&connection)
-            && self.trouble.is_empty()
+            && !self.observed.disconnected.contains(&connection)
+            && self.problems.is_empty()
         {
-            self.follow(PAUSE);
-            if began.elapsed() > PATIENCE {
+            self.apply_next(POLL_INTERVAL);
+            if started_at.elapsed() > TIMEOUT {
                 self.fail("a broker did not notice that its client disconnected".to_owned());
             }
         }
@@ -371,7 +371,7 @@ impl Transport for Served {
 
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
         // A close by the cluster may not have arrived here yet.
-        if self.open.get(&(client, broker)).is_some_and(|open| self.seen.over.contains(open)) {
+        if self.open.get(&(client, broker)).is_some_and(|open| self.observed.ever_closed.contains(open)) {
             self.sockets.close(client, broker);
         }
         self.sockets.connection(client, broker)
@@ -382,7 +382,7 @@ impl Transport for Served {
     }
 }
 
-impl Backend for Served {
+impl Backend for LockstepBackend {
     fn with_world<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R> {
         Some(f(self.mirror.world()))
     }
@@ -394,40 +394,40 @@ impl Backend for Served {
 
     fn step(&mut self, end: Timestamp) -> bool {
         let due = self.mirror.world().next_deadline().filter(|at| *at <= end);
-        self.play(due.unwrap_or(end), Input::Tick);
-        due.is_some() && self.trouble.is_empty()
+        self.advance_to(due.unwrap_or(end), Input::Tick);
+        due.is_some() && self.problems.is_empty()
     }
 
     fn skip(&mut self, end: Timestamp) {
         let from = self.now();
         let until = self.mirror.world().idle_until(end);
         if until >= from + Duration::from_secs(1) {
-            self.play(until, Input::Pass { from });
+            self.advance_to(until, Input::Pass { from });
         }
     }
 
     fn command(&mut self, command: Command) {
         let now = self.now();
-        self.play(now, Input::Command(command));
+        self.advance_to(now, Input::Command(command));
     }
 
     fn use_sasl_listener(&mut self, client: u32) -> bool {
-        self.users.insert(client);
-        !self.logins.is_empty()
+        self.sasl_clients.insert(client);
+        !self.sasl_addresses.is_empty()
     }
 
     fn set_client_id(&mut self, client: u32, name: &str) {
-        self.sockets.name(client, name);
+        self.sockets.set_client_id(client, name);
     }
 
     fn take_problems(&mut self) -> Vec<String> {
         // The backend's own failures are permanent.
-        let mut trouble = self.trouble.clone();
-        trouble.append(&mut self.seen.trouble);
-        trouble
+        let mut problems = self.problems.clone();
+        problems.append(&mut self.observed.problems);
+        problems
     }
 
     fn take_rejected_faults(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.seen.refusals)
+        std::mem::take(&mut self.observed.rejected_faults)
     }
 }

@@ -7,58 +7,58 @@ use klamm_world::{Input, Output};
 
 /// The cluster activity that the runner must wait for or report.
 #[derive(Debug, Default)]
-pub(super) struct Seen {
+pub(super) struct Observed {
     /// The correlation id of the request that is being sent.
     pub(super) expected: Option<i32>,
     /// The requests that the cluster has received, with their connections, until they complete.
-    pub(super) taken: BTreeMap<i32, ConnectionId>,
+    pub(super) received: BTreeMap<i32, ConnectionId>,
     /// The requests whose responses were sent but have not arrived here yet.
-    pub(super) answered: BTreeSet<i32>,
+    pub(super) responded: BTreeSet<i32>,
     /// The requests that were handled without a response.
-    pub(super) unanswered: BTreeSet<i32>,
+    pub(super) without_response: BTreeSet<i32>,
     /// The connection that the last expected request arrived on.
-    pub(super) came_by: Option<ConnectionId>,
+    pub(super) last_connection: Option<ConnectionId>,
     /// The connections that the cluster closed, until the close is observed here.
     pub(super) closed: BTreeSet<ConnectionId>,
     /// All connections that the cluster has ever closed.
-    pub(super) over: BTreeSet<ConnectionId>,
+    pub(super) ever_closed: BTreeSet<ConnectionId>,
     /// The connections whose disconnect the cluster has noticed.
-    pub(super) gone: BTreeSet<ConnectionId>,
-    pub(super) trouble: Vec<String>,
-    pub(super) refusals: Vec<String>,
+    pub(super) disconnected: BTreeSet<ConnectionId>,
+    pub(super) problems: Vec<String>,
+    pub(super) rejected_faults: Vec<String>,
 }
 
-impl Seen {
-    pub(super) fn see(&mut self, input: &Input, outputs: &[Output]) {
+impl Observed {
+    pub(super) fn observe(&mut self, input: &Input, outputs: &[Output]) {
         match input {
             Input::Request(request) => {
                 if self.expected.take_if(|expected| *expected == request.correlation_id).is_some() {
-                    self.came_by = Some(request.connection);
+                    self.last_connection = Some(request.connection);
                 }
-                self.taken.insert(request.correlation_id, request.connection);
+                self.received.insert(request.correlation_id, request.connection);
             }
             Input::Disconnect { connection } => {
-                self.gone.insert(*connection);
+                self.disconnected.insert(*connection);
             }
             _ => {}
         }
         for output in outputs {
             match output {
                 Output::Response { correlation_id, .. } | Output::Damaged { correlation_id, .. } => {
-                    self.answered.insert(*correlation_id);
+                    self.responded.insert(*correlation_id);
                 }
                 Output::NoResponse { correlation_id, .. } => {
-                    self.unanswered.insert(*correlation_id);
+                    self.without_response.insert(*correlation_id);
                 }
                 Output::Close { connection } => {
                     self.closed.insert(*connection);
-                    self.over.insert(*connection);
+                    self.ever_closed.insert(*connection);
                 }
                 Output::NodeFailed { node, message } => {
-                    self.trouble.push(format!("node {node} failed: {message}"));
+                    self.problems.push(format!("node {node} failed: {message}"));
                 }
-                Output::FaultRefused { error, .. } => self.refusals.push(error.to_string()),
-                Output::Stalled(stall) => self.trouble.push(stall.to_string()),
+                Output::FaultRefused { error, .. } => self.rejected_faults.push(error.to_string()),
+                Output::Stalled(stall) => self.problems.push(stall.to_string()),
                 Output::NodeStarted { .. }
                 | Output::NodeStopped { .. }
                 | Output::LoginRefused { .. }

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use klamm_tls::authority::{Authority, AuthorityError, DAYS, Issued, Validity};
+use klamm_tls::ca::{CertificateAuthority, CaError, DEFAULT_VALIDITY_DAYS, IssuedCertificate, Validity};
 
 use crate::sasl_config::User;
 use crate::secure_mode::{ClientCertificates, SecurityProtocol};
@@ -22,11 +22,11 @@ const CLIENT_AUTH: &str = "ssl.client.auth";
 /// validity period.
 #[derive(Debug)]
 pub struct GeneratedCa {
-    pub(crate) ca: Authority,
+    pub(crate) ca: CertificateAuthority,
     /// The host names and addresses by which clients reach the brokers.
     pub(crate) hosts: Vec<String>,
     /// The brokers' initial certificate.
-    pub(crate) first: Issued,
+    pub(crate) first: IssuedCertificate,
     /// The time at which the certificates were issued.
     pub(crate) issued_at: SystemTime,
     /// The time at which they expire.
@@ -47,19 +47,19 @@ pub(crate) fn issue_certificates(
     if !protocol.has_tls() {
         return Ok(Vec::new().into_iter());
     }
-    let (now, days) = (SystemTime::now(), DAYS);
+    let (now, days) = (SystemTime::now(), DEFAULT_VALIDITY_DAYS);
     let validity = Validity::days(now, days);
-    let settings_error = |error: AuthorityError| StartError::Settings(error.to_string());
+    let settings_error = |error: CaError| StartError::Settings(error.to_string());
     let ca = match dir {
-        Some(dir) => Authority::keep(dir, now),
-        None => Authority::new(now),
+        Some(dir) => CertificateAuthority::load_or_create(dir, now),
+        None => CertificateAuthority::new(now),
     };
     let ca = ca.map_err(settings_error)?;
     let hosts = hosts(settings);
-    let first = ca.server(&hosts, validity).map_err(settings_error)?;
+    let first = ca.issue_server(&hosts, validity).map_err(settings_error)?;
     let trusted = ca.certificate().to_owned();
     let issue = |name: &str| {
-        let Issued { certificate, key } = ca.client(name, validity).map_err(settings_error)?;
+        let IssuedCertificate { certificate, key } = ca.issue_client(name, validity).map_err(settings_error)?;
         Ok(ClientCertificates { ca_certificate: trusted.clone(), certificate, key })
     };
     let certificates = users.iter().map(|user| issue(&user.name)).collect::<Result<Vec<_>, StartError>>()?;
@@ -79,7 +79,7 @@ pub(crate) fn issue_certificates(
 
 /// Replaces the configured keystore and truststore. If users authenticate only by certificate, also
 /// requires client certificates, unless `ssl.client.auth` is set.
-fn configure_stores(settings: &mut ServerSettings, protocol: SecurityProtocol, issued: &Issued, trusted: &str) {
+fn configure_stores(settings: &mut ServerSettings, protocol: SecurityProtocol, issued: &IssuedCertificate, trusted: &str) {
     let listener_key = format!("listener.name.{}.", protocol.name().to_lowercase());
     let is_replaced = |key: &str| {
         let key = key.strip_prefix(&listener_key).unwrap_or(key);

@@ -41,21 +41,21 @@ impl Subject {
     /// # Errors
     ///
     /// Returns an error if the certificate is malformed.
-    pub fn of(certificate: &CertificateDer<'_>) -> Result<Self, String> {
-        let damaged = |error: x509_cert::der::Error| format!("malformed certificate: {error}");
-        let certificate = Certificate::from_der(certificate).map_err(damaged)?;
+    pub fn parse(certificate: &CertificateDer<'_>) -> Result<Self, String> {
+        let malformed = |error: x509_cert::der::Error| format!("malformed certificate: {error}");
+        let certificate = Certificate::from_der(certificate).map_err(malformed)?;
         let certificate = certificate.tbs_certificate();
         let parts: Vec<_> = certificate.subject().iter_rdn().collect();
         let name = parts.iter().rev().map(|part| {
-            let values: Vec<String> = part.iter().map(written).collect();
+            let values: Vec<String> = part.iter().map(formatted).collect();
             values.join("+")
         });
         let name = name.collect::<Vec<_>>().join(",");
         let common_name = parts.iter().rev().flat_map(|part| part.iter());
         let common_name = common_name.filter(|value| keyword(value) == Some("CN")).find_map(text);
-        let names = certificate.get_extension::<SubjectAltName>().map_err(damaged)?;
+        let names = certificate.get_extension::<SubjectAltName>().map_err(malformed)?;
         let names = names.map_or_else(Vec::new, |(_, names)| names.0);
-        let mut alternative_names: Vec<String> = names.iter().map(alternative).collect();
+        let mut alternative_names: Vec<String> = names.iter().map(format_alternative_name).collect();
         alternative_names.sort_unstable();
         Ok(Self { name, common_name, alternative_names })
     }
@@ -81,30 +81,30 @@ fn text(value: &AttributeTypeAndValue) -> Option<String> {
 }
 
 /// Formats one attribute like `sun.security.x509.AVA.toRFC2253String`.
-fn written(value: &AttributeTypeAndValue) -> String {
+fn formatted(value: &AttributeTypeAndValue) -> String {
     let (Some(keyword), Some(text)) = (keyword(value), text(value)) else {
-        let mut written = keyword(value).map_or_else(|| value.oid.to_string(), str::to_owned);
-        written.push_str("=#");
+        let mut formatted = keyword(value).map_or_else(|| value.oid.to_string(), str::to_owned);
+        formatted.push_str("=#");
         for byte in value.value.to_der().unwrap_or_default() {
-            let _ = write!(written, "{byte:02x}");
+            let _ = write!(formatted, "{byte:02x}");
         }
-        return written;
+        return formatted;
     };
-    let begins = text.len() - text.trim_start_matches([' ', '\r']).len();
-    let ends = text.trim_end_matches([' ', '\r']).len();
-    let mut written = format!("{keyword}=");
+    let start = text.len() - text.trim_start_matches([' ', '\r']).len();
+    let end = text.trim_end_matches([' ', '\r']).len();
+    let mut formatted = format!("{keyword}=");
     for (at, letter) in text.char_indices() {
         match letter {
-            '\0' => written.push_str("\\00"),
-            ',' | '=' | '+' | '<' | '>' | '#' | ';' | '"' | '\\' => written.extend(['\\', letter]),
-            _ if at < begins || at >= ends => written.extend(['\\', letter]),
-            _ => written.push(letter),
+            '\0' => formatted.push_str("\\00"),
+            ',' | '=' | '+' | '<' | '>' | '#' | ';' | '"' | '\\' => formatted.extend(['\\', letter]),
+            _ if at < start || at >= end => formatted.extend(['\\', letter]),
+            _ => formatted.push(letter),
         }
     }
-    written
+    formatted
 }
 
-fn alternative(name: &GeneralName) -> String {
+fn format_alternative_name(name: &GeneralName) -> String {
     match name {
         GeneralName::DnsName(name) => format!("DNS:{name}"),
         GeneralName::Rfc822Name(name) => format!("email:{name}"),

@@ -7,9 +7,9 @@ use rustls::ClientConfig;
 
 use crate::error::Error;
 use crate::protocols::{provider, versions};
-use crate::server::unusable;
+use crate::server::key_error;
 use crate::stores::Stores;
-use crate::trust::{ServerTrust, Trust};
+use crate::trust::{ServerVerifier, Trust};
 
 /// Builds a client's TLS configuration. Without a truststore, it uses the system's root
 /// certificates.
@@ -19,7 +19,7 @@ use crate::trust::{ServerTrust, Trust};
 /// Returns an error if a setting is invalid.
 pub fn client_config(properties: &SortedMap<String, String>, stores: &Stores) -> Result<ClientConfig, Error> {
     let key = "ssl.endpoint.identification.algorithm";
-    let is_name_checked = match properties.get(key).map_or("https", String::as_str) {
+    let verify_hostname = match properties.get(key).map_or("https", String::as_str) {
         "" => false,
         https if https.eq_ignore_ascii_case("https") => true,
         other => {
@@ -38,15 +38,15 @@ pub fn client_config(properties: &SortedMap<String, String>, stores: &Stores) ->
     })?;
     let trust = match &stores.trusted {
         Some(trusted) => Trust::new(trusted, provider),
-        None => Trust::of_machine(provider),
+        None => Trust::system_roots(provider),
     };
-    let trust = trust.map_err(|why| Error::new("ssl.truststore.location", why))?;
-    let verifier = Arc::new(ServerTrust { trust, is_name_checked });
+    let trust = trust.map_err(|reason| Error::new("ssl.truststore.location", reason))?;
+    let verifier = Arc::new(ServerVerifier { trust, verify_hostname });
     let builder = builder.dangerous().with_custom_certificate_verifier(verifier);
     match &stores.identity {
         Some(identity) => builder
             .with_client_auth_cert(identity.chain.clone(), identity.key.clone_key().into())
-            .map_err(|error| unusable(&error)),
+            .map_err(|error| key_error(&error)),
         None => Ok(builder.with_no_client_auth()),
     }
 }

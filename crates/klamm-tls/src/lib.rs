@@ -6,7 +6,7 @@
 //! settings of one listener.
 
 #[cfg(feature = "authority")]
-pub mod authority;
+pub mod ca;
 mod certificate;
 mod client;
 mod error;
@@ -23,5 +23,5 @@ pub use client::client_config;
 pub use error::Error;
 pub use rustls;
 pub use server::{ClientAuth, server_config};
-pub use settings::of_listener;
+pub use settings::listener_settings;
 pub use stores::{Identity, Stores};

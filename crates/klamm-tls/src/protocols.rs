@@ -12,7 +12,7 @@ use crate::settings::list;
 const ENABLED: &str = "ssl.enabled.protocols";
 const SUITES: &str = "ssl.cipher.suites";
 /// Protocols that Java recognizes but disables.
-const OLD: [&str; 4] = ["SSLv2Hello", "SSLv3", "TLSv1", "TLSv1.1"];
+const DISABLED_PROTOCOLS: [&str; 4] = ["SSLv2Hello", "SSLv3", "TLSv1", "TLSv1.1"];
 
 /// Returns the versions in `ssl.enabled.protocols`. As in Java, `ssl.protocol` applies only if that
 /// list is empty.
@@ -20,9 +20,9 @@ pub(crate) fn versions(
     properties: &SortedMap<String, String>,
 ) -> Result<Vec<&'static SupportedProtocolVersion>, Error> {
     let protocol = properties.get("ssl.protocol").map_or("TLSv1.3", String::as_str);
-    if !["TLS", "SSL", "TLSv1.2", "TLSv1.3"].contains(&protocol) && !OLD[1..].contains(&protocol) {
-        let why = format!("unknown protocol {protocol}: expected TLSv1.2 or TLSv1.3");
-        return Err(Error::new("ssl.protocol", why));
+    if !["TLS", "SSL", "TLSv1.2", "TLSv1.3"].contains(&protocol) && !DISABLED_PROTOCOLS[1..].contains(&protocol) {
+        let reason = format!("unknown protocol {protocol}: expected TLSv1.2 or TLSv1.3");
+        return Err(Error::new("ssl.protocol", reason));
     }
     let mut names = list(properties, ENABLED, "TLSv1.2,TLSv1.3");
     if names.is_empty() {
@@ -33,7 +33,7 @@ pub(crate) fn versions(
         match *name {
             "TLSv1.2" => versions.push(&version::TLS12),
             "TLSv1.3" => versions.push(&version::TLS13),
-            old if OLD.contains(&old) => {}
+            old if DISABLED_PROTOCOLS.contains(&old) => {}
             _ => {
                 return Err(Error::new(
                     ENABLED,
@@ -63,12 +63,12 @@ pub(crate) fn provider(properties: &SortedMap<String, String>) -> Result<Arc<Cry
             provider.cipher_suites.iter().map(|suite| java_name(suite.suite())).collect();
         provider.cipher_suites.retain(|suite| names.contains(&java_name(suite.suite()).as_str()));
         if provider.cipher_suites.is_empty() {
-            let why = format!(
+            let reason = format!(
                 "no supported cipher suite in {}; klamm supports {}",
                 names.join(", "),
                 known.join(", ")
             );
-            return Err(Error::new(SUITES, why));
+            return Err(Error::new(SUITES, reason));
         }
     }
     Ok(Arc::new(provider))

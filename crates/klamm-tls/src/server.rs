@@ -8,7 +8,7 @@ use rustls::ServerConfig;
 use crate::error::Error;
 use crate::protocols::{provider, versions};
 use crate::stores::Stores;
-use crate::trust::{ClientTrust, Trust};
+use crate::trust::{ClientVerifier, Trust};
 
 /// The value of `ssl.client.auth`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,12 +59,12 @@ pub fn server_config(properties: &SortedMap<String, String>, stores: &Stores) ->
         let trusted = stores.trusted.as_deref().unwrap_or_default();
         let key = "ssl.truststore.location";
         if trusted.is_empty() && auth == ClientAuth::Required {
-            let why = "ssl.client.auth=required needs a truststore, but none is configured";
-            return Err(Error::new(key, why));
+            let reason = "ssl.client.auth=required needs a truststore, but none is configured";
+            return Err(Error::new(key, reason));
         }
-        let trust = Trust::new(trusted, provider).map_err(|why| Error::new(key, why))?;
+        let trust = Trust::new(trusted, provider).map_err(|reason| Error::new(key, reason))?;
         let trust =
-            ClientTrust::new(trust, auth == ClientAuth::Required).map_err(|why| Error::new(key, why))?;
+            ClientVerifier::new(trust, auth == ClientAuth::Required).map_err(|reason| Error::new(key, reason))?;
         builder.with_client_cert_verifier(Arc::new(trust))
     };
     let Some(identity) = &stores.identity else {
@@ -74,16 +74,16 @@ pub fn server_config(properties: &SortedMap<String, String>, stores: &Stores) ->
         ));
     };
     let key = identity.key.clone_key().into();
-    builder.with_single_cert(identity.chain.clone(), key).map_err(|error| unusable(&error))
+    builder.with_single_cert(identity.chain.clone(), key).map_err(|error| key_error(&error))
 }
 
 /// Converts an error about a private key and its certificate.
-pub(crate) fn unusable(error: &rustls::Error) -> Error {
-    let why = match error {
+pub(crate) fn key_error(error: &rustls::Error) -> Error {
+    let reason = match error {
         rustls::Error::InconsistentKeys(_) => {
             "the private key does not match the first certificate".to_owned()
         }
         other => format!("invalid private key: {other}"),
     };
-    Error::new("ssl.keystore.location", why)
+    Error::new("ssl.keystore.location", reason)
 }

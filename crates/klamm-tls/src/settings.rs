@@ -5,11 +5,11 @@ use klamm_sorted::SortedMap;
 /// Returns a listener's effective settings. Those with the prefix `listener.name.NAME.` override
 /// the unprefixed ones (`AbstractConfig.valuesWithPrefixOverride`).
 #[must_use]
-pub fn of_listener(properties: &SortedMap<String, String>, listener: &str) -> SortedMap<String, String> {
+pub fn listener_settings(properties: &SortedMap<String, String>, listener: &str) -> SortedMap<String, String> {
     let prefix = format!("listener.name.{}.", listener.to_lowercase());
-    let of_all = properties.iter().filter(|(key, _)| !key.starts_with("listener.name."));
+    let global = properties.iter().filter(|(key, _)| !key.starts_with("listener.name."));
     let own = properties.iter().filter_map(|(key, value)| Some((key.strip_prefix(&prefix)?, value)));
-    let all = of_all.map(|(key, value)| (key.as_str(), value)).chain(own);
+    let all = global.map(|(key, value)| (key.as_str(), value)).chain(own);
     all.fold(SortedMap::new(), |mut map, (key, value)| {
         map.insert(key.to_owned(), value.clone());
         map
@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_listener_has_its_own_settings_before_those_of_all() {
+    fn listener_prefix_overrides_global_settings() {
         let all = settings(&[
             ("listener.name.out.ssl.client.auth", "required"),
             ("listener.name.in.ssl.protocol", "TLSv1.2"),
@@ -44,6 +44,6 @@ mod tests {
             ("ssl.protocol", "TLSv1.3"),
         ]);
         let own = settings(&[("ssl.client.auth", "required"), ("ssl.protocol", "TLSv1.3")]);
-        assert_eq!(of_listener(&all, "OUT"), own);
+        assert_eq!(listener_settings(&all, "OUT"), own);
     }
 }

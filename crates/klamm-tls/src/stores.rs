@@ -49,29 +49,29 @@ fn identity(properties: &SortedMap<String, String>) -> Result<Option<Identity>, 
         return Err(Error::new(chain, format!("requires a private key in {key}")));
     }
     let Some(text) = get(key) else {
-        let store = Store::of(properties, "keystore")?;
+        let store = StoreFile::open(properties, "keystore")?;
         return store.map(|store| store.read(|store| store.identity(key_password))).transpose();
     };
-    Store::is_text(properties, "keystore", key)?;
+    StoreFile::check_inline(properties, "keystore", key)?;
     let certificates =
         get(chain).ok_or_else(|| Error::new(key, format!("requires a certificate in {chain}")))?;
-    let certificates = pem::certificates(certificates).map_err(|why| Error::new(chain, why))?;
-    let text = pem::private_key(text, key_password).map_err(|why| Error::new(key, why))?;
+    let certificates = pem::certificates(certificates).map_err(|reason| Error::new(chain, reason))?;
+    let text = pem::private_key(text, key_password).map_err(|reason| Error::new(key, reason))?;
     Ok(Some(Identity { chain: certificates, key: text }))
 }
 
 fn trusted(properties: &SortedMap<String, String>) -> Result<Option<Vec<CertificateDer<'static>>>, Error> {
     let key = "ssl.truststore.certificates";
     let Some(text) = properties.get(key) else {
-        let store = Store::of(properties, "truststore")?;
-        return store.map(|store| store.read(Store::trusted)).transpose();
+        let store = StoreFile::open(properties, "truststore")?;
+        return store.map(|store| store.read(StoreFile::trusted)).transpose();
     };
-    Store::is_text(properties, "truststore", key)?;
-    Ok(Some(pem::certificates(text).map_err(|why| Error::new(key, why))?))
+    StoreFile::check_inline(properties, "truststore", key)?;
+    Ok(Some(pem::certificates(text).map_err(|reason| Error::new(key, reason))?))
 }
 
 /// A keystore or truststore file.
-struct Store<'a> {
+struct StoreFile<'a> {
     location: String,
     path: &'a str,
     is_pem: bool,
@@ -79,15 +79,15 @@ struct Store<'a> {
     bytes: Vec<u8>,
 }
 
-impl<'a> Store<'a> {
+impl<'a> StoreFile<'a> {
     /// Reads the file configured for `kind` (`keystore` or `truststore`), if there is one.
-    fn of(properties: &'a SortedMap<String, String>, kind: &str) -> Result<Option<Self>, Error> {
+    fn open(properties: &'a SortedMap<String, String>, kind: &str) -> Result<Option<Self>, Error> {
         let [location, password_key] = ["location", "password"].map(|what| format!("ssl.{kind}.{what}"));
         let password = properties.get(&password_key).map(String::as_str);
         let Some(path) = properties.get(&location).map(String::as_str) else {
-            let alone =
+            let no_store =
                 || Error::new(&password_key, format!("a password is set without a store: set {location}"));
-            return if password.is_some() { Err(alone()) } else { Ok(None) };
+            return if password.is_some() { Err(no_store()) } else { Ok(None) };
         };
         let is_pem = is_pem(properties, kind)?;
         if is_pem && password.is_some() {
@@ -99,12 +99,12 @@ impl<'a> Store<'a> {
         if !is_pem && password.is_none() && kind == "keystore" {
             return Err(Error::new(&location, format!("{path} requires a password in {password_key}")));
         }
-        let bytes = read(path).map_err(|why| Error::new(&location, why))?;
+        let bytes = read(path).map_err(|reason| Error::new(&location, reason))?;
         Ok(Some(Self { location, path, is_pem, password, bytes }))
     }
 
     /// Checks that no conflicting setting accompanies an inline PEM store.
-    fn is_text(properties: &SortedMap<String, String>, kind: &str, key: &str) -> Result<(), Error> {
+    fn check_inline(properties: &SortedMap<String, String>, kind: &str, key: &str) -> Result<(), Error> {
         if !is_pem(properties, kind)? {
             return Err(Error::new(key, format!("an inline value requires ssl.{kind}.type=PEM")));
         }
@@ -117,7 +117,7 @@ impl<'a> Store<'a> {
     }
 
     fn read<T>(&self, read: impl FnOnce(&Self) -> Result<T, String>) -> Result<T, Error> {
-        read(self).map_err(|why| Error::new(&self.location, format!("{}: {why}", self.path)))
+        read(self).map_err(|reason| Error::new(&self.location, format!("{}: {reason}", self.path)))
     }
 
     fn text(&self) -> Result<&str, String> {
@@ -164,13 +164,13 @@ fn is_pem(properties: &SortedMap<String, String>, kind: &str) -> Result<bool, Er
 }
 
 fn read(path: &str) -> Result<Vec<u8>, String> {
-    let about = |why: String| match std::env::current_dir() {
-        Ok(folder) if Path::new(path).is_relative() => format!("{path} (in {}): {why}", folder.display()),
-        _ => format!("{path}: {why}"),
+    let with_path = |reason: String| match std::env::current_dir() {
+        Ok(dir) if Path::new(path).is_relative() => format!("{path} (in {}): {reason}", dir.display()),
+        _ => format!("{path}: {reason}"),
     };
-    let metadata = std::fs::metadata(path).map_err(|error| about(error.to_string()))?;
+    let metadata = std::fs::metadata(path).map_err(|error| with_path(error.to_string()))?;
     if !metadata.is_file() || metadata.len() > MAX_BYTES {
-        return Err(about("not a regular file, or too large for a keystore or truststore".to_owned()));
+        return Err(with_path("not a regular file, or too large for a keystore or truststore".to_owned()));
     }
-    std::fs::read(path).map_err(|error| about(error.to_string()))
+    std::fs::read(path).map_err(|error| with_path(error.to_string()))
 }

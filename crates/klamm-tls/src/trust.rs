@@ -39,7 +39,7 @@ impl Trust {
     }
 
     /// Uses the system's root certificates.
-    pub(crate) fn of_machine(provider: Arc<CryptoProvider>) -> Result<Self, String> {
+    pub(crate) fn system_roots(provider: Arc<CryptoProvider>) -> Result<Self, String> {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         if roots.is_empty() {
@@ -51,14 +51,14 @@ impl Trust {
 
 /// A server's verifier of client certificates.
 #[derive(Debug)]
-pub(crate) struct ClientTrust {
+pub(crate) struct ClientVerifier {
     trust: Trust,
     /// `None` if there are no trusted CAs.
     inner: Option<Arc<dyn ClientCertVerifier>>,
     is_mandatory: bool,
 }
 
-impl ClientTrust {
+impl ClientVerifier {
     pub(crate) fn new(trust: Trust, is_mandatory: bool) -> Result<Self, String> {
         let inner = (!trust.roots.is_empty()).then(|| {
             let roots = Arc::clone(&trust.roots);
@@ -69,7 +69,7 @@ impl ClientTrust {
     }
 }
 
-impl ClientCertVerifier for ClientTrust {
+impl ClientCertVerifier for ClientVerifier {
     fn client_auth_mandatory(&self) -> bool {
         self.is_mandatory
     }
@@ -116,13 +116,13 @@ impl ClientCertVerifier for ClientTrust {
 
 /// A client's verifier of server certificates.
 #[derive(Debug)]
-pub(crate) struct ServerTrust {
+pub(crate) struct ServerVerifier {
     pub(crate) trust: Trust,
     /// Whether the certificate must match the host name that the client connected to.
-    pub(crate) is_name_checked: bool,
+    pub(crate) verify_hostname: bool,
 }
 
-impl ServerCertVerifier for ServerTrust {
+impl ServerCertVerifier for ServerVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,
@@ -137,9 +137,9 @@ impl ServerCertVerifier for ServerTrust {
             let (roots, chain) = (&self.trust.roots, intermediates);
             verify_server_cert_signed_by_trust_anchor(&certificate, roots, chain, now, algorithms)?;
         }
-        if self.is_name_checked
+        if self.verify_hostname
             && let Err(error) = verify_server_name(&certificate, server_name)
-            && !is_common_name(end_entity, server_name)
+            && !matches_common_name(end_entity, server_name)
         {
             return Err(error);
         }
@@ -171,8 +171,8 @@ impl ServerCertVerifier for ServerTrust {
 
 /// Returns whether the common name matches the host. Java falls back to it for a certificate
 /// without DNS names, as `keytool` creates them.
-fn is_common_name(certificate: &CertificateDer<'_>, server_name: &ServerName<'_>) -> bool {
-    let (ServerName::DnsName(host), Ok(subject)) = (server_name, Subject::of(certificate)) else {
+fn matches_common_name(certificate: &CertificateDer<'_>, server_name: &ServerName<'_>) -> bool {
+    let (ServerName::DnsName(host), Ok(subject)) = (server_name, Subject::parse(certificate)) else {
         return false;
     };
     let host = host.as_ref();

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Once};
 use std::time::SystemTime;
 
-use klamm_tls::authority::{Authority, AuthorityError, Issued, Validity};
+use klamm_tls::ca::{CertificateAuthority, CaError, IssuedCertificate, Validity};
 use klamm_tls::rustls::ServerConfig;
 use klamm_tls::rustls::server::{ClientHello, ResolvesServerCert};
 use klamm_tls::rustls::sign::CertifiedKey;
@@ -21,7 +21,7 @@ const OTHER_HOST: &str = "other-host.invalid";
 
 /// A cache of invalid certificates, one per kind.
 #[derive(Default)]
-pub(super) struct InvalidCertificates(Mutex<Vec<(WrongCertificate, Issued)>>);
+pub(super) struct InvalidCertificates(Mutex<Vec<(WrongCertificate, IssuedCertificate)>>);
 
 impl InvalidCertificates {
     /// Returns the TLS configuration for one client, in place of that of `key`. It is not shared,
@@ -41,7 +41,7 @@ impl InvalidCertificates {
         Ok(Arc::new(config))
     }
 
-    fn issued(&self, generated_ca: &GeneratedCa, invalid: WrongCertificate) -> Result<Issued, AuthorityError> {
+    fn issued(&self, generated_ca: &GeneratedCa, invalid: WrongCertificate) -> Result<IssuedCertificate, CaError> {
         let mut cache = self.0.lock();
         if let Some((_, issued)) = cache.iter().find(|(kind, _)| *kind == invalid) {
             return Ok(issued.clone());
@@ -52,12 +52,12 @@ impl InvalidCertificates {
     }
 }
 
-fn issue(generated_ca: &GeneratedCa, invalid: WrongCertificate) -> Result<Issued, AuthorityError> {
+fn issue(generated_ca: &GeneratedCa, invalid: WrongCertificate) -> Result<IssuedCertificate, CaError> {
     let now = SystemTime::now();
     let validity = Validity::days(now, generated_ca.days);
     match invalid {
-        WrongCertificate::UnknownAuthority => Authority::new(now)?.server(&generated_ca.hosts, validity),
-        WrongCertificate::OtherHost => generated_ca.ca.server(&[OTHER_HOST.to_owned()], validity),
+        WrongCertificate::UnknownAuthority => CertificateAuthority::new(now)?.issue_server(&generated_ca.hosts, validity),
+        WrongCertificate::OtherHost => generated_ca.ca.issue_server(&[OTHER_HOST.to_owned()], validity),
     }
 }
 

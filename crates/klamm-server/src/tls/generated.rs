@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use klamm_node::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
-use klamm_tls::authority::{Issued, Validity};
+use klamm_tls::ca::{IssuedCertificate, Validity};
 use klamm_tls::rustls::ServerConfig;
 use klamm_tls::rustls::pki_types::UnixTime;
 use klamm_tls::rustls::time_provider::TimeProvider;
@@ -111,7 +111,7 @@ impl GeneratedCertificates {
             return Ok(None);
         }
         let GeneratedCa { ca, hosts, .. } = &*self.ca;
-        let issued = ca.server(hosts, validity).map_err(|error| error.to_string())?;
+        let issued = ca.issue_server(hosts, validity).map_err(|error| error.to_string())?;
         let config = Arc::new(config_with_certificate(key, issued)?);
         certificate.redated = Some((validity.until, config.clone()));
         Ok(Some(config))
@@ -135,7 +135,7 @@ impl GeneratedCertificates {
 }
 
 /// Builds a TLS configuration like that of `key`, but with a different certificate.
-pub(super) fn config_with_certificate(key: &KeyMaterial, Issued { certificate, key: secret }: Issued) -> Result<ServerConfig, String> {
+pub(super) fn config_with_certificate(key: &KeyMaterial, IssuedCertificate { certificate, key: secret }: IssuedCertificate) -> Result<ServerConfig, String> {
     let mut properties = key.properties.clone();
     properties.insert(CERTIFICATE_CHAIN.to_owned(), certificate);
     properties.insert(KEYSTORE_KEY.to_owned(), secret);

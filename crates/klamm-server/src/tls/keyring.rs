@@ -68,7 +68,7 @@ impl Keyring {
         let config = keys.server_config(driver, broker).ok_or("the broker is down")?;
         let stream = TlsStream::accept(socket, config, limits.max_idle).await?;
         let presented = stream.session().peer_certificates().and_then(<[_]>::first);
-        let subject = presented.map(Subject::of).transpose()?;
+        let subject = presented.map(Subject::parse).transpose()?;
         Ok((stream, subject.map(|subject| subject.name.into())))
     }
 

@@ -8,7 +8,7 @@ use klamm_node::NodeId;
 use klamm_node::config::is_tls_property;
 use klamm_sorted::SortedMap;
 use klamm_tls::rustls::ServerConfig;
-use klamm_tls::{Error, Stores, Subject, of_listener, server_config};
+use klamm_tls::{Error, Stores, Subject, listener_settings, server_config};
 use parking_lot::Mutex;
 
 use crate::driver::Driver;
@@ -63,7 +63,7 @@ pub(super) fn is_reconfigurable(key: &str) -> bool {
 
 impl ListenerKeys {
     pub(super) fn read(config: &Properties, listener: &str, brokers: &[NodeId]) -> Result<Self, Error> {
-        let mut properties = of_listener(config, listener);
+        let mut properties = listener_settings(config, listener);
         // On a SASL listener, `ssl.client.auth` applies only with the listener's prefix
         // (`ChannelBuilders`).
         let generated = format!("listener.name.{}.{CLIENT_AUTH}", listener.to_lowercase());
@@ -159,7 +159,7 @@ impl KeyMaterial {
         let config = Arc::new(server_config(&properties, &stores)?);
         let leaf = stores.identity.as_ref().and_then(|identity| identity.chain.first());
         let subject =
-            leaf.map_or_else(|| Err("the keystore contains no certificate".to_owned()), Subject::of);
+            leaf.map_or_else(|| Err("the keystore contains no certificate".to_owned()), Subject::parse);
         let subject = subject.map_err(|reason| Error { key: "ssl.keystore.location".to_owned(), reason })?;
         Ok(Self { config, properties, modified_times, subject })
     }

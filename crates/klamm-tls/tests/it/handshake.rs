@@ -13,7 +13,7 @@ type Settings = SortedMap<String, String>;
 
 /// Runs a handshake in which the client connects to `name`. Returns the negotiated version and
 /// cipher suite.
-fn meet(server: &Settings, client: &Settings, name: &'static str) -> Result<String, String> {
+fn handshake(server: &Settings, client: &Settings, name: &'static str) -> Result<String, String> {
     let server = server_config(server, &Stores::read(server).unwrap()).map_err(|error| error.to_string())?;
     let client = client_config(client, &Stores::read(client).unwrap()).map_err(|error| error.to_string())?;
     let mut server = ServerConnection::new(Arc::new(server)).unwrap();
@@ -38,22 +38,22 @@ fn with(mut settings: Settings, pairs: &[(&str, &str)]) -> Settings {
 }
 
 #[test]
-fn versions_and_suites_are_those_of_the_settings() {
-    let authority = Authority::new();
-    let server = authority.sign("broker", &["localhost"]).settings(&authority.pem);
+fn negotiated_version_and_suite_follow_the_settings() {
+    let ca = Authority::new();
+    let server = ca.sign("broker", &["localhost"]).settings(&ca.pem);
     let trusting =
-        settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &authority.pem)]);
-    let spoken = |pairs: &[(&str, &str)]| meet(&with(server.clone(), pairs), &trusting, "localhost");
+        settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &ca.pem)]);
+    let negotiated = |pairs: &[(&str, &str)]| handshake(&with(server.clone(), pairs), &trusting, "localhost");
 
-    assert!(spoken(&[]).unwrap().starts_with("TLSv1_3"));
-    assert!(spoken(&[("ssl.enabled.protocols", "TLSv1.2, TLSv1.1")]).unwrap().starts_with("TLSv1_2"));
+    assert!(negotiated(&[]).unwrap().starts_with("TLSv1_3"));
+    assert!(negotiated(&[("ssl.enabled.protocols", "TLSv1.2, TLSv1.1")]).unwrap().starts_with("TLSv1_2"));
     let java = "TLS_RSA_WITH_AES_128_CBC_SHA,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
     let suite = "TLSv1_2 TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
-    assert_eq!(spoken(&[("ssl.cipher.suites", java)]).unwrap(), suite);
+    assert_eq!(negotiated(&[("ssl.cipher.suites", java)]).unwrap(), suite);
     let suite = "TLSv1_3 TLS13_AES_128_GCM_SHA256";
-    assert_eq!(spoken(&[("ssl.cipher.suites", "TLS_AES_128_GCM_SHA256")]).unwrap(), suite);
+    assert_eq!(negotiated(&[("ssl.cipher.suites", "TLS_AES_128_GCM_SHA256")]).unwrap(), suite);
 
-    for (key, value, why) in [
+    for (key, value, expected) in [
         ("ssl.enabled.protocols", "TLSv1.1", "TLSv1.1 is insecure and not supported: use TLSv1.2 or TLSv1.3"),
         ("ssl.enabled.protocols", "TLSv1.4", "unknown protocol TLSv1.4"),
         ("ssl.protocol", "TLSv1.4", "unknown protocol TLSv1.4"),
@@ -64,63 +64,63 @@ fn versions_and_suites_are_those_of_the_settings() {
         ),
         ("ssl.client.auth", "yes", "invalid value yes: expected none, requested or required"),
     ] {
-        let error = spoken(&[(key, value)]).unwrap_err();
-        assert!(error.starts_with(&format!("{key}: {why}")), "{error}");
+        let error = negotiated(&[(key, value)]).unwrap_err();
+        assert!(error.starts_with(&format!("{key}: {expected}")), "{error}");
     }
     let pairs = [("ssl.cipher.suites", "TLS_AES_128_GCM_SHA256"), ("ssl.enabled.protocols", "TLSv1.2")];
-    assert!(spoken(&pairs).unwrap_err().contains("no cipher suite is compatible with ssl.enabled.protocols"));
+    assert!(negotiated(&pairs).unwrap_err().contains("no cipher suite is compatible with ssl.enabled.protocols"));
 }
 
 #[test]
-fn a_server_is_trusted_if_its_authority_and_its_name_are_right() {
-    let (authority, other) = (Authority::new(), Authority::new());
-    let named = authority.sign("broker", &["localhost", "127.0.0.1"]);
-    let server = named.settings(&authority.pem);
+fn server_is_verified_by_ca_and_host_name() {
+    let (ca, other) = (Authority::new(), Authority::new());
+    let named = ca.sign("broker", &["localhost", "127.0.0.1"]);
+    let server = named.settings(&ca.pem);
     let trusting =
         |pem: &str| settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", pem)]);
     for name in ["localhost", "127.0.0.1"] {
-        meet(&server, &trusting(&authority.pem), name).unwrap();
+        handshake(&server, &trusting(&ca.pem), name).unwrap();
     }
-    let error = meet(&server, &trusting(&other.pem), "localhost").unwrap_err();
+    let error = handshake(&server, &trusting(&other.pem), "localhost").unwrap_err();
     assert!(error.contains("invalid peer certificate"), "{error}");
     // A certificate that is itself in the truststore is trusted too.
-    meet(&server, &trusting(&named.pem), "localhost").unwrap();
+    handshake(&server, &trusting(&named.pem), "localhost").unwrap();
 
-    let error = meet(&server, &trusting(&authority.pem), "example.org").unwrap_err();
+    let error = handshake(&server, &trusting(&ca.pem), "example.org").unwrap_err();
     assert!(error.contains("not valid for name"), "{error}");
-    let unchecked = with(trusting(&authority.pem), &[("ssl.endpoint.identification.algorithm", "")]);
-    meet(&server, &unchecked, "example.org").unwrap();
+    let unchecked = with(trusting(&ca.pem), &[("ssl.endpoint.identification.algorithm", "")]);
+    handshake(&server, &unchecked, "example.org").unwrap();
     // Without DNS names, the common name is used as the host name.
-    let server = authority.sign("Localhost", &[]).settings(&authority.pem);
-    meet(&server, &trusting(&authority.pem), "localhost").unwrap();
-    meet(&server, &trusting(&authority.pem), "example.org").unwrap_err();
-    let server = authority.sign("localhost", &["example.org"]).settings(&authority.pem);
-    meet(&server, &trusting(&authority.pem), "localhost").unwrap_err();
+    let server = ca.sign("Localhost", &[]).settings(&ca.pem);
+    handshake(&server, &trusting(&ca.pem), "localhost").unwrap();
+    handshake(&server, &trusting(&ca.pem), "example.org").unwrap_err();
+    let server = ca.sign("localhost", &["example.org"]).settings(&ca.pem);
+    handshake(&server, &trusting(&ca.pem), "localhost").unwrap_err();
 }
 
 #[test]
-fn clients_show_a_certificate_where_they_have_to() {
-    let (authority, other) = (Authority::new(), Authority::new());
-    let server = authority.sign("broker", &["localhost"]).settings(&authority.pem);
-    let alice = authority.sign("alice", &[]).settings(&authority.pem);
-    let mallory = other.sign("alice", &[]).settings(&authority.pem);
-    let nobody = settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &authority.pem)]);
-    for (auth, who, is_let_in) in [
-        ("none", &nobody, true),
+fn client_certificates_are_checked_according_to_client_auth() {
+    let (ca, other) = (Authority::new(), Authority::new());
+    let server = ca.sign("broker", &["localhost"]).settings(&ca.pem);
+    let alice = ca.sign("alice", &[]).settings(&ca.pem);
+    let mallory = other.sign("alice", &[]).settings(&ca.pem);
+    let anonymous = settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &ca.pem)]);
+    for (auth, client, is_accepted) in [
+        ("none", &anonymous, true),
         ("none", &mallory, true),
-        ("requested", &nobody, true),
+        ("requested", &anonymous, true),
         ("requested", &alice, true),
         ("requested", &mallory, false),
-        ("required", &nobody, false),
+        ("required", &anonymous, false),
         ("required", &alice, true),
         ("required", &mallory, false),
     ] {
         let server = with(server.clone(), &[("ssl.client.auth", auth)]);
-        let met = meet(&server, who, "localhost");
-        assert_eq!(met.is_ok(), is_let_in, "{auth}: {met:?}");
+        let result = handshake(&server, client, "localhost");
+        assert_eq!(result.is_ok(), is_accepted, "{auth}: {result:?}");
     }
-    let mut blind = with(server, &[("ssl.client.auth", "required")]);
-    blind.retain(|key, _| !key.starts_with("ssl.truststore."));
-    let error = meet(&blind, &alice, "localhost").unwrap_err();
+    let mut no_truststore = with(server, &[("ssl.client.auth", "required")]);
+    no_truststore.retain(|key, _| !key.starts_with("ssl.truststore."));
+    let error = handshake(&no_truststore, &alice, "localhost").unwrap_err();
     assert!(error.contains("needs a truststore, but none is configured"), "{error}");
 }

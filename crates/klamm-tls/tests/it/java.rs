@@ -5,15 +5,15 @@ use klamm_tls::rustls::pki_types::CertificateDer;
 use klamm_tls::rustls::pki_types::pem::PemObject as _;
 
 #[test]
-fn a_name_is_written_as_java_writes_it() {
-    for (pem, name) in [(MANY_PARTS, MANY_PARTS_NAME), (ODD_SIGNS, ODD_SIGNS_NAME)] {
+fn distinguished_names_match_javas_format() {
+    for (pem, name) in [(MANY_PARTS, MANY_PARTS_NAME), (SPECIAL_CHARS, SPECIAL_CHARS_NAME)] {
         let certificate = CertificateDer::from_pem_slice(pem.as_bytes()).unwrap();
-        assert_eq!(Subject::of(&certificate).unwrap().name, name);
+        assert_eq!(Subject::parse(&certificate).unwrap().name, name);
     }
 }
 
 const MANY_PARTS_NAME: &str = r#"2.5.4.12=#0c024472,STREET=Main,UID=u1,DC=example,2.5.4.5=#13023432,1.2.840.113549.1.9.1=#160d61406578616d706c652e6f7267,CN=Jürgen \= 東京,OU=a\+b\=c,OU=Orders,O=Ann\, Bob and \<Co\>\;,L=\ Mitte,ST=Be/rlin,C=DE"#;
-const ODD_SIGNS_NAME: &str = r#"CN=last\, \=,O=\ \"a\\b\" \; \<c\>\ \ ,CN=\#x y+OU=second"#;
+const SPECIAL_CHARS_NAME: &str = r#"CN=last\, \=,O=\ \"a\\b\" \; \<c\>\ \ ,CN=\#x y+OU=second"#;
 const MANY_PARTS: &str = "
 -----BEGIN CERTIFICATE-----
 MIIC+TCCAp8CFH0fCEp2c/CuiA3t/3jQ82ATS0REMAoGCCqGSM49BAMCMIH9MQsw
@@ -34,7 +34,7 @@ V/izjxRh5TAKBggqhkjOPQQDAgNIADBFAiAfeGU9gxvNb7bMiocE4V2mK711ZJ2d
 S27aN7WQEmdnsAIhAL/xFLBLGNNqLAA2ASlgNundwN+fRpV4UT/PMb+0M6PQ
 -----END CERTIFICATE-----
 ";
-const ODD_SIGNS: &str = "
+const SPECIAL_CHARS: &str = "
 -----BEGIN CERTIFICATE-----
 MIIB6jCCAY+gAwIBAgIUIeLrIu9u/H7+wJkbA0cuFQVwZzgwCgYIKoZIzj0EAwIw
 STEcMAsGA1UEAwwEI3ggeTANBgNVBAsMBnNlY29uZDEXMBUGA1UECgwOICJhXGIi

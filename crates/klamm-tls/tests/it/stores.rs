@@ -37,17 +37,17 @@ fn read(pairs: &[(&str, &str)]) -> Result<(Option<usize>, Option<usize>), String
 }
 
 #[test]
-fn a_store_is_text_or_a_file() {
-    let authority = Authority::new();
-    let broker = authority.sign("broker", &["localhost"]);
-    let folder = tempfile::tempdir().unwrap();
+fn stores_load_from_inline_pem_and_from_files() {
+    let ca = Authority::new();
+    let broker = ca.sign("broker", &["localhost"]);
+    let dir = tempfile::tempdir().unwrap();
     let file = |name: &str, content: &[u8]| {
-        fs::write(folder.path().join(name), content).unwrap();
-        folder.path().join(name).to_str().unwrap().to_owned()
+        fs::write(dir.path().join(name), content).unwrap();
+        dir.path().join(name).to_str().unwrap().to_owned()
     };
-    let chain = format!("{}{}", broker.pem, authority.pem);
+    let chain = format!("{}{}", broker.pem, ca.pem);
     let pem = file("broker.pem", format!("Bag Attributes\n  x: y\n{}{chain}", broker.key).as_bytes());
-    let p12 = file("broker.p12", &pkcs12(&broker, &authority.pem, "secret"));
+    let p12 = file("broker.p12", &pkcs12(&broker, &ca.pem, "secret"));
 
     assert_eq!(read(&[]).unwrap(), (None, None));
     let text = [("ssl.keystore.type", "PEM"), ("ssl.keystore.key", &broker.key)];
@@ -70,7 +70,7 @@ fn a_store_is_text_or_a_file() {
 
     let jks = file("old.jks", &[0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]);
     let keystore = "ssl.keystore.location";
-    for (pairs, why) in [
+    for (pairs, expected) in [
         (&text[..], "ssl.keystore.key: requires a certificate in ssl.keystore.certificate.chain"),
         (&text[1..], "ssl.keystore.key: an inline value requires ssl.keystore.type=PEM"),
         (
@@ -95,7 +95,7 @@ fn a_store_is_text_or_a_file() {
         (&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", "x")], "no CERTIFICATE found"),
     ] {
         let error = read(pairs).unwrap_err();
-        assert!(error.contains(why) && !error.contains("ecret"), "{why}: {error}");
+        assert!(error.contains(expected) && !error.contains("ecret"), "{expected}: {error}");
     }
     let error = read(&[("ssl.keystore.type", "PEM"), (keystore, "missing/broker.pem")]).unwrap_err();
     let here = std::env::current_dir().unwrap();
@@ -105,9 +105,9 @@ fn a_store_is_text_or_a_file() {
 }
 
 #[test]
-fn a_private_key_is_opened_with_its_password() {
-    let authority = Authority::new();
-    let broker = authority.sign("broker", &["localhost"]);
+fn encrypted_private_key_is_decrypted_with_its_password() {
+    let ca = Authority::new();
+    let broker = ca.sign("broker", &["localhost"]);
     let key = der(&broker.key);
     let scheme = Parameters::generate_pbkdf2_sha256_aes256cbc(2048, &[7; 16], [9; 16]).unwrap();
     let encrypted =
@@ -129,7 +129,7 @@ fn a_private_key_is_opened_with_its_password() {
     assert_eq!(with(&encrypted, Some("secret")).unwrap(), key);
     assert_eq!(with(&broker.key, None).unwrap(), key);
     let old = broker.key.replace("PRIVATE", "EC PRIVATE");
-    for (key, password, why) in [
+    for (key, password, expected) in [
         (&*encrypted, None, "the private key is encrypted: set ssl.key.password"),
         (&encrypted, Some("wrong"), "cannot decrypt the private key with ssl.key.password"),
         (&broker.key, Some("secret"), "ssl.key.password is set, but the private key is not encrypted"),
@@ -137,6 +137,6 @@ fn a_private_key_is_opened_with_its_password() {
         (&broker.key.repeat(2), None, "expected one private key in the PEM data, but found 2"),
     ] {
         let error = with(key, password).unwrap_err();
-        assert!(error.starts_with("ssl.keystore.key: ") && error.contains(why), "{error}");
+        assert!(error.starts_with("ssl.keystore.key: ") && error.contains(expected), "{error}");
     }
 }

@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use klamm_server::{ClientSettings, SecurityProtocol, ServerSettings};
-use klamm_tls::authority::{AuthorityError, CERTIFICATE_FILE, Readers, key_store, trust_store, write};
+use klamm_tls::ca::{CaError, CERTIFICATE_FILE, Readers, key_store, trust_store, write};
 use tempfile::TempDir;
 
 use crate::errors::UsageError;
@@ -78,7 +78,7 @@ impl ClientConfigs {
 
     /// Writes each client's files, once the broker addresses are known. Returns each user's name
     /// and file name prefix.
-    pub(super) fn write(&self, bootstrap: &str) -> Result<Vec<(&str, PathBuf)>, AuthorityError> {
+    pub(super) fn write(&self, bootstrap: &str) -> Result<Vec<(&str, PathBuf)>, CaError> {
         let stems = file_names::file_stems(self.users()).into_iter().map(|name| self.directory.join(name));
         let mut written = Vec::new();
         for (client, stem) in self.clients.iter().zip(stems) {
@@ -111,13 +111,13 @@ impl ClientFiles<'_> {
         self.directory.join(TRUST_STORE)
     }
 
-    fn write(&self, client: &ClientSettings, bootstrap: &str) -> Result<(), AuthorityError> {
+    fn write(&self, client: &ClientSettings, bootstrap: &str) -> Result<(), CaError> {
         if let Some(tls) = &client.certificates {
-            write(&self.path(".pem"), tls.certificate.as_bytes(), Readers::Everybody)?;
+            write(&self.path(".pem"), tls.certificate.as_bytes(), Readers::All)?;
             write(&self.path(".key"), tls.key.as_bytes(), Readers::Owner)?;
             let store = key_store(&tls.certificate, &tls.key, &tls.ca_certificate, STORE_PASSWORD)?;
             write(&self.path(".p12"), &store, Readers::Owner)?;
-            write(&self.trust_store(), &trust_store(&tls.ca_certificate, STORE_PASSWORD)?, Readers::Everybody)?;
+            write(&self.trust_store(), &trust_store(&tls.ca_certificate, STORE_PASSWORD)?, Readers::All)?;
         }
         for (suffix, text) in [
             (".properties", java::properties(self, client, bootstrap)),

@@ -27,40 +27,40 @@ pub const KEY_FILE: &str = "ca.key";
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 /// The validity period of the CA certificate, in days.
-const AUTHORITY_DAYS: u32 = 3650;
+const CA_VALIDITY_DAYS: u32 = 3650;
 /// The default validity period of issued certificates, in days. Some clients reject more than 825.
-pub const DAYS: u32 = 365;
+pub const DEFAULT_VALIDITY_DAYS: u32 = 365;
 
 /// An error from loading or creating a CA, or from issuing a certificate.
 #[derive(Debug, thiserror::Error)]
-pub enum AuthorityError {
+pub enum CaError {
     /// A file cannot be read or written, or is invalid.
     #[error("cannot use {}: {source}", path.display())]
     File { path: PathBuf, source: io::Error },
     /// A certificate cannot be created.
-    #[error("cannot create a certificate for {name:?}: {why}")]
+    #[error("cannot create a certificate for {name:?}: {reason}")]
     Certificate {
         /// The certificate's subject.
         name: String,
-        why: String,
+        reason: String,
     },
 }
 
-impl AuthorityError {
-    fn of(name: &str, why: &dyn fmt::Display) -> Self {
-        Self::Certificate { name: name.to_owned(), why: why.to_string() }
+impl CaError {
+    fn certificate(name: &str, reason: &dyn fmt::Display) -> Self {
+        Self::Certificate { name: name.to_owned(), reason: reason.to_string() }
     }
 }
 
 /// A certificate and its PKCS#8 private key, both in PEM format.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Issued {
+pub struct IssuedCertificate {
     pub certificate: String,
     pub key: String,
 }
 
 /// Omits the private key.
-impl fmt::Debug for Issued {
+impl fmt::Debug for IssuedCertificate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Issued").field("certificate", &self.certificate).finish_non_exhaustive()
     }
@@ -84,29 +84,29 @@ impl Validity {
 
 /// A certificate authority.
 #[derive(Debug)]
-pub struct Authority {
+pub struct CertificateAuthority {
     issuer: Issuer<'static, KeyPair>,
     certificate: String,
 }
 
-impl Authority {
+impl CertificateAuthority {
     /// Generates a new CA.
     ///
     /// # Errors
     ///
     /// Returns an error if the operating system provides no randomness.
-    pub fn new(now: SystemTime) -> Result<Self, AuthorityError> {
-        let key = KeyPair::generate().map_err(|error| AuthorityError::of("the CA", &error))?;
+    pub fn new(now: SystemTime) -> Result<Self, CaError> {
+        let key = KeyPair::generate().map_err(|error| CaError::certificate("the CA", &error))?;
         let mut params = CertificateParams::default();
         // Clients look up a CA by name, so two CAs in one truststore need different names.
         let id: String =
             params.key_identifier(&key).iter().take(4).map(|byte| format!("{byte:02x}")).collect();
-        params.distinguished_name = called(&format!("klamm test CA {id}"));
+        params.distinguished_name = with_common_name(&format!("klamm test CA {id}"));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        set_validity(&mut params, Validity::days(now, AUTHORITY_DAYS));
+        set_validity(&mut params, Validity::days(now, CA_VALIDITY_DAYS));
         let certificate =
-            params.self_signed(&key).map_err(|error| AuthorityError::of("the CA", &error))?.pem();
+            params.self_signed(&key).map_err(|error| CaError::certificate("the CA", &error))?.pem();
         Ok(Self { issuer: Issuer::new(params, key), certificate })
     }
 
@@ -115,31 +115,31 @@ impl Authority {
     /// # Errors
     ///
     /// Returns an error if the files cannot be read or written, or are not a valid CA.
-    pub fn keep(folder: &Path, now: SystemTime) -> Result<Self, AuthorityError> {
-        let (certificate, key) = (folder.join(CERTIFICATE_FILE), folder.join(KEY_FILE));
+    pub fn load_or_create(dir: &Path, now: SystemTime) -> Result<Self, CaError> {
+        let (certificate, key) = (dir.join(CERTIFICATE_FILE), dir.join(KEY_FILE));
         let text = match fs::read_to_string(&key) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let new = Self::new(now)?;
                 // Write the key last, so that its presence implies that the certificate exists.
-                write(&certificate, new.certificate.as_bytes(), Readers::Everybody)?;
+                write(&certificate, new.certificate.as_bytes(), Readers::All)?;
                 write(&key, new.issuer.key().serialize_pem().as_bytes(), Readers::Owner)?;
                 return Ok(new);
             }
-            read => read.map_err(|source| AuthorityError::File { path: key.clone(), source })?,
+            read => read.map_err(|source| CaError::File { path: key.clone(), source })?,
         };
-        let wrong = |path: &Path, why: &str| {
-            let why = format!("{why}; remove {KEY_FILE} and {CERTIFICATE_FILE} to generate a new CA");
-            AuthorityError::File { path: path.to_owned(), source: io::Error::other(why) }
+        let to_error = |path: &Path, reason: &str| {
+            let reason = format!("{reason}; remove {KEY_FILE} and {CERTIFICATE_FILE} to generate a new CA");
+            CaError::File { path: path.to_owned(), source: io::Error::other(reason) }
         };
-        let pair = KeyPair::from_pem(&text).map_err(|_| wrong(&key, "not a supported PKCS#8 signing key"))?;
+        let pair = KeyPair::from_pem(&text).map_err(|_| to_error(&key, "not a supported PKCS#8 signing key"))?;
         let text = fs::read_to_string(&certificate)
-            .map_err(|source| AuthorityError::File { path: certificate.clone(), source })?;
-        let der = pem_certificate(&text).ok_or_else(|| wrong(&certificate, "not a PEM certificate"))?;
+            .map_err(|source| CaError::File { path: certificate.clone(), source })?;
+        let der = pem_certificate(&text).ok_or_else(|| to_error(&certificate, "not a PEM certificate"))?;
         if !der.windows(pair.public_key_raw().len()).any(|part| part == pair.public_key_raw()) {
-            return Err(wrong(&certificate, &format!("the certificate does not match {KEY_FILE}")));
+            return Err(to_error(&certificate, &format!("the certificate does not match {KEY_FILE}")));
         }
         let issuer = Issuer::from_ca_cert_der(&der.into(), pair)
-            .map_err(|_| wrong(&certificate, "not a usable CA certificate"))?;
+            .map_err(|_| to_error(&certificate, "not a usable CA certificate"))?;
         Ok(Self { issuer, certificate: text })
     }
 
@@ -153,14 +153,14 @@ impl Authority {
     /// # Errors
     ///
     /// Returns an error if a host is not valid in a certificate.
-    pub fn server(&self, hosts: &[String], validity: Validity) -> Result<Issued, AuthorityError> {
+    pub fn issue_server(&self, hosts: &[String], validity: Validity) -> Result<IssuedCertificate, CaError> {
         let name = hosts.first().map_or("klamm", String::as_str);
         let mut params = CertificateParams::default();
         for host in hosts {
             params.subject_alt_names.push(match host.parse::<IpAddr>() {
                 Ok(ip) => SanType::IpAddress(ip),
                 Err(_) => SanType::DnsName(host.as_str().try_into().map_err(|_| {
-                    AuthorityError::of(host, &"host names must be ASCII (use Punycode: xn--…)")
+                    CaError::certificate(host, &"host names must be ASCII (use Punycode: xn--…)")
                 })?),
             });
         }
@@ -173,7 +173,7 @@ impl Authority {
     /// # Errors
     ///
     /// Returns an error if key generation or signing fails.
-    pub fn client(&self, user: &str, validity: Validity) -> Result<Issued, AuthorityError> {
+    pub fn issue_client(&self, user: &str, validity: Validity) -> Result<IssuedCertificate, CaError> {
         let mut params = CertificateParams::default();
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         self.sign(user, params, validity)
@@ -184,17 +184,17 @@ impl Authority {
         name: &str,
         mut params: CertificateParams,
         validity: Validity,
-    ) -> Result<Issued, AuthorityError> {
-        let wrong = |error| AuthorityError::of(name, &error);
-        let key = KeyPair::generate().map_err(wrong)?;
-        params.distinguished_name = called(name);
+    ) -> Result<IssuedCertificate, CaError> {
+        let to_error = |error| CaError::certificate(name, &error);
+        let key = KeyPair::generate().map_err(to_error)?;
+        params.distinguished_name = with_common_name(name);
         params.is_ca = IsCa::ExplicitNoCa;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.use_authority_key_identifier_extension = true;
         params.serial_number = Some(serial(&params.key_identifier(&key)));
         set_validity(&mut params, validity);
-        let certificate = params.signed_by(&key, &self.issuer).map_err(wrong)?.pem();
-        Ok(Issued { certificate, key: key.serialize_pem() })
+        let certificate = params.signed_by(&key, &self.issuer).map_err(to_error)?.pem();
+        Ok(IssuedCertificate { certificate, key: key.serialize_pem() })
     }
 }
 
@@ -208,7 +208,7 @@ fn serial(id: &[u8]) -> SerialNumber {
     SerialNumber::from(serial)
 }
 
-fn called(name: &str) -> DistinguishedName {
+fn with_common_name(name: &str) -> DistinguishedName {
     let mut subject = DistinguishedName::new();
     subject.push(DnType::CommonName, name);
     subject

@@ -4,7 +4,7 @@
 //! the response before the next call. No address or length from the caller is trusted.
 
 use std::cell::RefCell;
-use std::panic::PanicHookInfo;
+use std::panic_message::PanicHookInfo;
 
 use serde_json::json;
 
@@ -26,7 +26,7 @@ thread_local! {
 /// Allocates a request buffer of `len` bytes and returns its address.
 #[unsafe(no_mangle)]
 extern "C" fn klamm_allocate(len: usize) -> *mut u8 {
-    std::panic::set_hook(Box::new(tell));
+    std::panic_message::set_hook(Box::new(details));
     DOOR.with_borrow_mut(|door| {
         door.request = vec![0; len];
         door.request.as_mut_ptr()
@@ -43,14 +43,14 @@ extern "C" fn klamm_ask() -> usize {
         let request = std::mem::take(&mut door.request);
         door.engine.ask(&String::from_utf8_lossy(&request))
     });
-    ANSWER.set(answer.into_bytes());
+    ANSWER.set(dispatch.into_bytes());
     klamm_answer_len()
 }
 
 /// Returns the address of the last response.
 #[unsafe(no_mangle)]
 extern "C" fn klamm_answer() -> *const u8 {
-    ANSWER.with_borrow(|answer| answer.as_ptr())
+    ANSWER.with_borrow(|dispatch| dispatch.as_ptr())
 }
 
 /// Returns the length of the last response, in bytes.
@@ -66,7 +66,7 @@ extern "C" fn klamm_free() {
 }
 
 /// Stores a panic as the last response.
-fn tell(panic: &PanicHookInfo<'_>) {
+fn details(panic_message: &PanicHookInfo<'_>) {
     let answer = json!({ "error": format!("internal error in klamm: {panic}"), "panicked": true });
-    ANSWER.set(answer.to_string().into_bytes());
+    ANSWER.set(dispatch.to_string().into_bytes());
 }

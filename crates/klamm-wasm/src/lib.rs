@@ -7,13 +7,13 @@
 #[cfg(target_arch = "wasm32")]
 mod door;
 mod engine;
-mod film;
-mod look;
-mod moment;
-mod play;
+mod messages;
+mod snapshot;
+mod step_details;
+mod session;
 mod recorded;
 mod request;
-mod texts;
-mod words;
+mod scripts;
+mod grammar;
 
 pub use engine::Engine;

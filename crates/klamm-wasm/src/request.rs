@@ -98,7 +98,7 @@ pub(crate) const fn options(seed: Option<u64>) -> Options {
 }
 
 impl Open {
-    pub(crate) const fn opening(&self) -> OpenOptions {
+    pub(crate) const fn open_options(&self) -> OpenOptions {
         OpenOptions { options: options(self.seed), run: self.run, steps: self.steps, last_messages: false }
     }
 }

@@ -6,25 +6,25 @@ use std::sync::Arc;
 use flate2::read::GzDecoder;
 
 /// Maximum size of a recording, in bytes. All of it is held in the browser's memory.
-const MOST: u64 = 256 << 20;
+const MAX_BYTES: u64 = 256 << 20;
 /// The gzip magic number.
-const GZIP: [u8; 2] = [0x1f, 0x8b];
+const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 
 /// Returns the recording's bytes, decompressed if necessary.
-pub(super) fn unpacked(file: &[u8]) -> Result<Arc<[u8]>, String> {
-    if !file.starts_with(&GZIP) {
+pub(super) fn decompress(file: &[u8]) -> Result<Arc<[u8]>, String> {
+    if !file.starts_with(&GZIP_MAGIC) {
         return Ok(file.into());
     }
     let mut bytes = Vec::new();
-    let read = GzDecoder::new(file).take(MOST + 1).read_to_end(&mut bytes);
+    let read = GzDecoder::new(file).take(MAX_BYTES + 1).read_to_end(&mut bytes);
     // If the file is truncated, use the part that could be decompressed.
     if let Err(error) = read
         && bytes.is_empty()
     {
         return Err(format!("cannot decompress the recording: {error}"));
     }
-    if bytes.len() as u64 > MOST {
-        return Err(format!("the recording is larger than {} MiB, the limit of the web UI", MOST >> 20));
+    if bytes.len() as u64 > MAX_BYTES {
+        return Err(format!("the recording is larger than {} MiB, the limit of the web UI", MAX_BYTES >> 20));
     }
     Ok(bytes.into())
 }

@@ -1,7 +1,7 @@
 //! Replays a recording to build its timeline, and restores the cluster at any timeline entry.
 
 mod file;
-mod rows;
+mod timeline;
 
 use std::io::Cursor;
 use std::sync::Arc;
@@ -11,31 +11,31 @@ use klamm_scenario::report::Report;
 use klamm_world::recording::{Fidelity, RecordingError, RecordingReader, Replay};
 use klamm_world::{CannotFork, Input, World};
 
-use self::rows::Rows;
+use self::timeline::BoundedTimeline;
 
 /// Maximum number of instants to replay. An instant is a point in time at which something happens.
-const MOST_MOMENTS: u64 = 5_000_000;
+const MAX_INSTANTS: u64 = 5_000_000;
 /// Maximum number of checkpoints to keep.
-const PLACES: usize = 12;
+const MAX_CHECKPOINTS: usize = 12;
 /// The initial distance between checkpoints, in instants.
 const STRIDE: u64 = 5_000;
 
 /// A recording that has been replayed to its end.
-pub(crate) struct Recorded {
+pub(crate) struct RecordedRun {
     /// Evenly spaced, starting at the beginning of the run.
-    places: Vec<Place>,
+    checkpoints: Vec<Checkpoint>,
     /// The instant count at which each timeline entry was created.
-    rows: Vec<u64>,
+    entries: Vec<u64>,
 }
 
 /// A replay that is paused after a number of instants.
-struct Place {
+struct Checkpoint {
     replay: Replay<Cursor<Arc<[u8]>>>,
-    moments: u64,
+    instants: u64,
 }
 
 /// The result of replaying a recording.
-pub(crate) struct Told {
+pub(crate) struct ReplayResult {
     pub(crate) report: Report,
     /// Notes on what is missing from the replay, or differs from the recorded run.
     pub(crate) notes: Vec<String>,
@@ -44,40 +44,40 @@ pub(crate) struct Told {
     pub(crate) clients: Vec<String>,
 }
 
-impl Place {
+impl Checkpoint {
     fn fork(&self) -> Result<Self, CannotFork> {
-        Ok(Self { replay: self.replay.fork()?, moments: self.moments })
+        Ok(Self { replay: self.replay.fork()?, instants: self.instants })
     }
 
-    fn step(&mut self, see: impl FnOnce(&Input)) -> Result<bool, RecordingError> {
-        let goes_on = self.replay.moment(see)?;
-        self.moments += u64::from(goes_on);
-        Ok(goes_on)
+    fn step(&mut self, on_input: impl FnOnce(&Input)) -> Result<bool, RecordingError> {
+        let has_more = self.replay.moment(on_input)?;
+        self.instants += u64::from(has_more);
+        Ok(has_more)
     }
 }
 
-impl Recorded {
+impl RecordedRun {
     /// Replays a recording from `klamm serve --record`, optionally gzip-compressed. `ends` is the
     /// text of the final timeline entry.
-    pub(crate) fn play(name: &str, file: &[u8], ends: &str) -> Result<(Self, Told), String> {
-        let bytes = file::unpacked(file)?;
+    pub(crate) fn replay(name: &str, file: &[u8], ends: &str) -> Result<(Self, ReplayResult), String> {
+        let bytes = file::decompress(file)?;
         let reader = RecordingReader::begin(Cursor::new(bytes)).map_err(|error| error.to_string())?;
         let settings = reader.settings();
         let (seed, version) = (settings.seed, settings.kafka_version.to_string());
-        let mut now = Place { replay: Replay::begin(reader), moments: 0 };
-        let mut places = vec![now.fork().map_err(|error| error.to_string())?];
-        now.replay.world_mut().listen_to_trace(true);
+        let mut current = Checkpoint { replay: Replay::begin(reader), instants: 0 };
+        let mut checkpoints = vec![current.fork().map_err(|error| error.to_string())?];
+        current.replay.world_mut().listen_to_trace(true);
 
-        let (mut chronicle, mut rows, mut stride) = (Timeline::new(), Rows::default(), STRIDE);
+        let (mut timeline, mut entries, mut stride) = (Timeline::new(), BoundedTimeline::default(), STRIDE);
         let (mut notes, mut clients) = (Vec::new(), Vec::<String>::new());
         loop {
-            let stepped = now.step(|input| {
+            let stepped = current.step(|input| {
                 if let Input::Request(request) = input {
                     let client = request.client_id.as_deref().unwrap_or_default();
-                    if let Err(place) = clients.binary_search_by(|known| known.as_str().cmp(client)) {
-                        clients.insert(place, client.to_owned());
+                    if let Err(checkpoint) = clients.binary_search_by(|known| known.as_str().cmp(client)) {
+                        clients.insert(checkpoint, client.to_owned());
                     }
-                    chronicle.on_request(request);
+                    timeline.on_request(request);
                 }
             });
             match stepped {
@@ -88,12 +88,12 @@ impl Recorded {
                     break;
                 }
             }
-            chronicle.on_events(now.replay.world_mut().take_heard());
-            chronicle.on_outputs(now.replay.outputs(), now.replay.world());
-            if let Some(row) = chronicle.poll_entry(now.replay.world()) {
-                rows.push(row, now.moments);
+            timeline.on_events(current.replay.world_mut().take_heard());
+            timeline.on_outputs(current.replay.outputs(), current.replay.world());
+            if let Some(entry) = timeline.poll_entry(current.replay.world()) {
+                entries.push(entry, current.instants);
             }
-            if now.moments == MOST_MOMENTS {
+            if current.instants == MAX_INSTANTS {
                 notes.push(
                     "The run is too long for the web UI, so everything after the last timeline entry \
                      is omitted. Use `klamm replay` to see its final state."
@@ -101,19 +101,19 @@ impl Recorded {
                 );
                 break;
             }
-            if now.moments.is_multiple_of(stride) {
-                places.push(now.fork().map_err(|error| error.to_string())?);
-                if places.len() > PLACES {
+            if current.instants.is_multiple_of(stride) {
+                checkpoints.push(current.fork().map_err(|error| error.to_string())?);
+                if checkpoints.len() > MAX_CHECKPOINTS {
                     stride *= 2;
-                    places.retain(|place| place.moments % stride == 0);
+                    checkpoints.retain(|checkpoint| checkpoint.instants % stride == 0);
                 }
             }
         }
-        rows.push(chronicle.finish(now.replay.world(), ends), now.moments);
-        if let Some(note) = note(now.replay.fidelity()) {
+        entries.push(timeline.finish(current.replay.world(), ends), current.instants);
+        if let Some(note) = note(current.replay.fidelity()) {
             notes.push(note);
         }
-        let (rows, moments) = rows.finish();
+        let (entries, instants) = entries.finish();
         let report = Report {
             file: name.to_owned(),
             id: name.to_owned(),
@@ -122,32 +122,32 @@ impl Recorded {
             variant: None,
             seed,
             skipped: 0,
-            entries: rows,
+            entries,
         };
-        Ok((Self { places, rows: moments }, Told { report, notes, clients }))
+        Ok((Self { checkpoints, entries: instants }, ReplayResult { report, notes, clients }))
     }
 
     /// Restores the cluster at a timeline entry. With `capture`, it includes the network messages
     /// since the previous entry.
-    pub(crate) fn at(&self, row: usize, film: bool) -> Result<World, String> {
-        let rows = self.rows.len();
-        let to = self.rows.get(row).copied().ok_or_else(|| {
-            format!("the step is out of range: the recording has {rows} timeline entries, numbered from 0")
+    pub(crate) fn world_at(&self, entry: usize, capture: bool) -> Result<World, String> {
+        let entries = self.entries.len();
+        let to = self.entries.get(entry).copied().ok_or_else(|| {
+            format!("the step is out of range: the recording has {entries} timeline entries, numbered from 0")
         })?;
-        let before = row.checked_sub(1).and_then(|before| self.rows.get(before)).copied().unwrap_or_default();
-        let from = if film { before } else { to };
-        let place = self.places.iter().rfind(|place| place.moments <= from);
-        let place = place.ok_or("the recording has no initial checkpoint")?;
-        let mut place = place.fork().map_err(|error| error.to_string())?;
-        while place.moments < to {
-            if film && place.moments == before {
-                place.replay.world_mut().watch_network();
+        let before = entry.checked_sub(1).and_then(|before| self.entries.get(before)).copied().unwrap_or_default();
+        let from = if capture { before } else { to };
+        let checkpoint = self.checkpoints.iter().rfind(|checkpoint| checkpoint.instants <= from);
+        let checkpoint = checkpoint.ok_or("the recording has no initial checkpoint")?;
+        let mut checkpoint = checkpoint.fork().map_err(|error| error.to_string())?;
+        while checkpoint.instants < to {
+            if capture && checkpoint.instants == before {
+                checkpoint.replay.world_mut().watch_network();
             }
-            if !place.step(|_| {}).map_err(|error| error.to_string())? {
+            if !checkpoint.step(|_| {}).map_err(|error| error.to_string())? {
                 break;
             }
         }
-        Ok(place.replay.end().0)
+        Ok(checkpoint.replay.end().0)
     }
 }
 

@@ -1,13 +1,13 @@
 //! Tests the engine through its JSON API, as the web UI uses it.
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
-mod film;
-mod moment;
-mod play;
+mod messages;
+mod step_details;
+mod session;
 mod recorded;
 mod recorder;
-mod texts;
-mod wrong;
+mod scripts;
+mod errors;
 
 use klamm_wasm::Engine;
 use serde_json::{Value, json};
@@ -15,38 +15,38 @@ use serde_json::{Value, json};
 /// A lesson with clients, a fault and expectations.
 const LESSON: &str = include_str!("../../../../scenarios/acks/ACK-02-acks-1-lost-on-failover.kdl");
 
-fn ask(engine: &mut Engine, request: &Value) -> Value {
-    serde_json::from_str(&engine.ask(&request.to_string())).unwrap()
+fn send(engine: &mut Engine, request: &Value) -> Value {
+    serde_json::from_str(&engine.handle(&request.to_string())).unwrap()
 }
 
 /// Like [`ask`], but the response must not be an error.
-fn done(engine: &mut Engine, request: Value) -> Value {
-    let answer = ask(engine, &request);
-    assert!(answer.get("error").is_none(), "{request}: {answer}");
-    answer
+fn send_ok(engine: &mut Engine, request: Value) -> Value {
+    let response = send(engine, &request);
+    assert!(response.get("error").is_none(), "{request}: {response}");
+    response
 }
 
 #[test]
-fn a_scenario_is_told_as_the_command_tells_it() {
+fn run_response_matches_cli_json_output() {
     let request = json!({ "op": "run", "name": "lesson.kdl", "text": LESSON });
     let reports = klamm_scenario::run("lesson.kdl", LESSON, klamm_scenario::Options::default()).unwrap();
     let expected = klamm_scenario::report::json::render(&reports).to_string();
-    assert_eq!(Engine::default().ask(&request.to_string()), expected);
+    assert_eq!(Engine::default().handle(&request.to_string()), expected);
 }
 
 #[test]
-fn another_seed_makes_another_run() {
+fn different_seed_gives_different_run() {
     let mut engine = Engine::default();
     let mut run =
-        |seed: Value| done(&mut engine, json!({ "op": "run", "name": "a", "text": LESSON, "seed": seed }));
+        |seed: Value| send_ok(&mut engine, json!({ "op": "run", "name": "a", "text": LESSON, "seed": seed }));
     let (first, again, other) = (run(json!(7)), run(json!(7)), run(json!(8)));
     assert_eq!(first, again);
     assert_ne!(first["runs"][0]["steps"], other["runs"][0]["steps"]);
 }
 
 #[test]
-fn every_word_says_what_it_takes() {
-    let words = done(&mut Engine::default(), json!({ "op": "words" }));
+fn grammar_describes_every_keyword() {
+    let words = send_ok(&mut Engine::default(), json!({ "op": "words" }));
     let words = words["words"].as_array().unwrap();
     let find = |name: &str| words.iter().find(|word| word["name"] == name).unwrap();
     let crash = find("crash");

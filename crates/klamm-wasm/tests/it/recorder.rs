@@ -39,7 +39,7 @@ impl Recorder {
         for node in [100, 1, 2, 3] {
             recorder.command(Command::Start(NodeId(node)));
         }
-        recorder.pass(5);
+        recorder.advance_secs(5);
         for broker in 1..=3 {
             let (connection, host) = (ConnectionId(u64::try_from(broker).unwrap()), "127.0.0.1".into());
             recorder.input(Input::Connect { connection, broker: NodeId(broker), host, login: None });
@@ -50,8 +50,8 @@ impl Recorder {
             .with_num_partitions(-1)
             .with_replication_factor(-1)
             .with_assignments(vec![replicas]);
-        recorder.ask(1, ApiKey::CreateTopics, 7, CreateTopicsRequest::default().with_topics(vec![topic]));
-        recorder.pass(1);
+        recorder.send(1, ApiKey::CreateTopics, 7, CreateTopicsRequest::default().with_topics(vec![topic]));
+        recorder.advance_secs(1);
         recorder
     }
 
@@ -64,7 +64,7 @@ impl Recorder {
         self.input(Input::Command(command));
     }
 
-    fn ask(&mut self, broker: i32, api_key: ApiKey, api_version: i16, request: impl Into<Request>) {
+    fn send(&mut self, broker: i32, api_key: ApiKey, api_version: i16, request: impl Into<Request>) {
         self.requests += 1;
         self.input(Input::Request(ClientRequest {
             connection: ConnectionId(u64::try_from(broker).unwrap()),
@@ -88,23 +88,23 @@ impl Recorder {
         let topic =
             TopicProduceData::default().with_name(TopicName(TOPIC.into())).with_partition_data(vec![data]);
         let produce = ProduceRequest::default().with_acks(-1).with_timeout_ms(5_000);
-        self.ask(broker, ApiKey::Produce, 12, produce.with_topic_data(vec![topic]));
+        self.send(broker, ApiKey::Produce, 12, produce.with_topic_data(vec![topic]));
     }
 
     /// Advances time by a number of seconds.
-    pub(crate) fn pass(&mut self, seconds: u64) {
-        self.pass_for(Duration::from_secs(seconds));
+    pub(crate) fn advance_secs(&mut self, seconds: u64) {
+        self.advance(Duration::from_secs(seconds));
     }
 
     /// Advances time.
-    pub(crate) fn pass_for(&mut self, time: Duration) {
+    pub(crate) fn advance(&mut self, time: Duration) {
         self.now += time;
         self.world.handle(self.now, Input::Tick, &mut Vec::new());
         self.writer.digest(self.now, self.world.trace().digest()).unwrap();
     }
 
     /// Writes a digest that does not match the run.
-    pub(crate) fn lie(&mut self) {
+    pub(crate) fn write_bad_digest(&mut self) {
         self.writer.digest(self.now, 1).unwrap();
     }
 

@@ -3,11 +3,11 @@
 use klamm_wasm::Engine;
 use serde_json::{Value, json};
 
-use super::{LESSON, done};
+use super::{LESSON, send_ok};
 
 /// A script as a user builds it, step by step. A fault that has not fired yet is reported as a
 /// failure.
-const PLAYED: &str = r#"scenario "PLAY" title="my own cluster"
+const SCRIPT: &str = r#"scenario "PLAY" title="my own cluster"
 
 cluster brokers=3 controllers=3
 config min.insync.replicas=2
@@ -31,44 +31,44 @@ send p e
 "#;
 
 fn run(engine: &mut Engine, text: &str) -> String {
-    engine.ask(&json!({ "op": "run", "name": "studio.kdl", "text": text }).to_string())
+    engine.handle(&json!({ "op": "run", "name": "studio.kdl", "text": text }).to_string())
 }
 
 fn moment(engine: &mut Engine, text: &str, step: usize) -> Value {
-    done(engine, json!({ "op": "moment", "text": text, "step": step }))
+    send_ok(engine, json!({ "op": "moment", "text": text, "step": step }))
 }
 
 /// Returns every valid prefix of the script that ends at a line break.
-fn growing(text: &str) -> impl Iterator<Item = &str> {
+fn valid_prefixes(text: &str) -> impl Iterator<Item = &str> {
     let ends = text.match_indices('\n').map(|(at, _)| &text[..=at]);
     ends.filter(|text| klamm_scenario::check("a", text).is_ok())
 }
 
 #[test]
-fn a_text_that_goes_on_is_told_as_if_it_began() {
-    for text in [PLAYED, LESSON] {
+fn incremental_run_matches_fresh_run() {
+    for text in [SCRIPT, LESSON] {
         let mut engine = Engine::default();
         let mut steps = 0;
-        for text in growing(text) {
-            let told = run(&mut engine, text);
-            assert!(told == run(&mut Engine::default(), text), "{text}\n{told}");
-            let rows =
-                serde_json::from_str::<Value>(&told).unwrap()["runs"][0]["steps"].as_array().unwrap().len();
+        for text in valid_prefixes(text) {
+            let report = run(&mut engine, text);
+            assert!(report == run(&mut Engine::default(), text), "{text}\n{report}");
+            let entries =
+                serde_json::from_str::<Value>(&report).unwrap()["runs"][0]["steps"].as_array().unwrap().len();
             // The web UI requests the current step and the previous one.
-            for step in rows.saturating_sub(2)..rows {
+            for step in entries.saturating_sub(2)..entries {
                 let fresh = moment(&mut Engine::default(), text, step);
                 for _ in 0..2 {
                     assert_eq!(moment(&mut engine, text, step), fresh, "step {step} of\n{text}");
                 }
             }
-            steps = steps.max(rows);
+            steps = steps.max(entries);
         }
         assert!(steps > 12, "{steps}");
     }
 }
 
 #[test]
-fn a_text_that_went_another_way_begins_anew() {
+fn changed_script_is_run_from_start() {
     let mut engine = Engine::default();
     let head = "scenario \"A\"\ntopic t replicas=\"1,2,3\"\nproducer p\n";
     let texts = [
@@ -89,7 +89,7 @@ fn a_text_that_went_another_way_begins_anew() {
 }
 
 #[test]
-fn a_mistake_leaves_the_last_text_as_it_was() {
+fn invalid_script_keeps_previous_run() {
     let mut engine = Engine::default();
     let text = "scenario \"A\"\ntopic t replicas=\"1,2,3\"\ncrash 1\n";
     run(&mut engine, text);

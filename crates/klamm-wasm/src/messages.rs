@@ -9,9 +9,9 @@ use klamm_shapes::{Message, messages};
 
 /// Takes the messages captured since the last call, in the order they were sent. `elapsed` is the
 /// time since the first step.
-pub(crate) fn take(stage: &mut SimulatedBackend, passed: Duration) -> Vec<Message> {
-    let flights = stage.take_captured_messages();
+pub(crate) fn take(backend: &mut SimulatedBackend, elapsed: Duration) -> Vec<Message> {
+    let flights = backend.take_captured_messages();
     // Message times are relative to the first step, like those of timeline entries.
-    let began = Timestamp::ZERO + stage.now().since(Timestamp::ZERO + passed);
-    messages(&flights, began)
+    let started_at = Timestamp::ZERO + backend.now().since(Timestamp::ZERO + elapsed);
+    messages(&flights, started_at)
 }

@@ -9,7 +9,7 @@ use klamm_world::World;
 use serde_json::{Value, json};
 
 /// Returns the snapshot. `elapsed` is the time since the first step.
-pub(crate) fn look(world: &World, passed: Duration) -> Value {
+pub(crate) fn snapshot(world: &World, elapsed: Duration) -> Value {
     let brokers = world.settings().brokers.iter();
     let addresses: Vec<_> =
         brokers.map(|broker| (broker.node.0, host_port(&broker.host, broker.port))).collect();
@@ -27,7 +27,7 @@ pub(crate) fn look(world: &World, passed: Duration) -> Value {
     // The cluster's clock is paused between requests.
     all["clock"] = json!(Clock::new(world, world.now().since(Timestamp::ZERO), true, 1.0));
     all["metrics"] = json!(metrics(world));
-    all["at_ms"] = json!(passed.as_secs_f64() * 1e3);
+    all["at_ms"] = json!(elapsed.as_secs_f64() * 1e3);
     all
 }
 

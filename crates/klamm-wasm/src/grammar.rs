@@ -5,10 +5,10 @@ use serde_json::{Value, json};
 
 /// Returns all keywords, in the order of the reference.
 pub(crate) fn all() -> Value {
-    json!({ "words": keywords().map(word).collect::<Vec<_>>() })
+    json!({ "words": keywords().map(keyword).collect::<Vec<_>>() })
 }
 
-fn word(word: &Keyword) -> Value {
+fn keyword(keyword: &Keyword) -> Value {
     let arg = |arg: &Arg| {
         json!({
             "name": arg.name,
@@ -26,15 +26,15 @@ fn word(word: &Keyword) -> Value {
         })
     };
     json!({
-        "name": word.name,
-        "place": name(word.scope),
-        "live": word.is_live(),
-        "args": word.args.iter().map(arg).collect::<Vec<_>>(),
-        "props": word.props.iter().map(prop).collect::<Vec<_>>(),
-        "configs": word.configs,
-        "block": word.block.map(name),
-        "doc": word.doc,
-        "example": word.example,
+        "name": keyword.name,
+        "place": name(keyword.scope),
+        "live": keyword.is_live(),
+        "args": keyword.args.iter().map(arg).collect::<Vec<_>>(),
+        "props": keyword.props.iter().map(prop).collect::<Vec<_>>(),
+        "configs": keyword.configs,
+        "block": keyword.block.map(name),
+        "doc": keyword.doc,
+        "example": keyword.example,
     })
 }
 

@@ -3,7 +3,7 @@
 use klamm_wasm::Engine;
 use serde_json::{Value, json};
 
-use super::done;
+use super::send_ok;
 
 const TEXT: &str = r#"scenario a
 cluster latency=5ms
@@ -19,7 +19,7 @@ advance 20s
 "#;
 
 fn moment(step: usize) -> Value {
-    done(&mut Engine::default(), json!({ "op": "moment", "text": TEXT, "step": step }))
+    send_ok(&mut Engine::default(), json!({ "op": "moment", "text": TEXT, "step": step }))
 }
 
 fn metric<'a>(moment: &'a Value, name: &str) -> &'a Value {
@@ -27,7 +27,7 @@ fn metric<'a>(moment: &'a Value, name: &str) -> &'a Value {
 }
 
 #[test]
-fn messages_are_those_of_the_step() {
+fn step_details_contain_only_messages_of_that_step() {
     let produces = |moment: &Value| {
         let messages = moment["messages"].as_array().unwrap();
         messages.iter().filter(|message| message["api"] == "Produce").count()
@@ -38,7 +38,7 @@ fn messages_are_those_of_the_step() {
 }
 
 #[test]
-fn metrics_and_groups_are_as_they_were_then() {
+fn step_details_contain_metrics_and_groups_after_that_step() {
     let (produced, committed, crashed) = (moment(2), moment(5), moment(7));
     let under = "UnderReplicatedPartitions";
     assert_eq!(metric(&produced, under)["value"], 0.0);

@@ -7,13 +7,13 @@ use klamm_scenario::backend::Backend as _;
 use klamm_shapes::{groups, metrics};
 use serde_json::{Value, json};
 
-use crate::film;
+use crate::messages;
 
 /// Returns the captured messages, and the current metrics and groups. `elapsed` is the time since
 /// the first step.
-pub(crate) fn tell(stage: &mut SimulatedBackend, passed: Duration) -> Value {
-    let messages = film::take(stage, passed);
-    let told =
+pub(crate) fn details(backend: &mut SimulatedBackend, elapsed: Duration) -> Value {
+    let messages = messages::take(backend, elapsed);
+    let to_json =
         |world: &_| json!({ "messages": messages, "metrics": metrics(world), "groups": groups(world) });
-    json!(stage.with_world(told))
+    json!(backend.with_world(to_json))
 }

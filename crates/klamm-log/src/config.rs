@@ -1,7 +1,7 @@
 //! The configuration of one log (`LogConfig`): topic-level keys with Kafka 4.4's defaults.
 
 use klamm_sorted::SortedMap;
-use klamm_wire::record::recode::Codec;
+use klamm_wire::record::recompress::Codec;
 use klamm_wire::{BatchHeader, Compression};
 
 /// The source of record timestamps (`message.timestamp.type`).

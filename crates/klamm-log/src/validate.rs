@@ -7,7 +7,7 @@ use std::borrow::Cow;
 
 use klamm_wire::record::batch::RecordBatch;
 use klamm_wire::record::inspect::{BatchFacts, DECOMPRESSED_LIMIT, InspectedBatch};
-use klamm_wire::record::recode::recode;
+use klamm_wire::record::recompress::recompress;
 use klamm_wire::{BatchHeader, ErrorCode};
 
 use crate::config::{LogConfig, TimestampType};
@@ -188,13 +188,13 @@ fn maybe_recompress<'a>(
     config: &LogConfig,
     inspected: &'a InspectedBatch,
 ) -> Result<Cow<'a, RecordBatch>, AppendError> {
-    let InspectedBatch { batch, recoded: recompressed, .. } = inspected;
+    let InspectedBatch { batch, recompressed, .. } = inspected;
     let Some(codec) = config.codec_for(&batch.header) else { return Ok(Cow::Borrowed(batch)) };
     let batch = match recompressed {
         Some(recompressed) if recompressed.codec == codec => recompressed.batch.clone(),
         // The batch has not been recompressed for this topic yet, or the topic's configuration has
         // changed since.
-        _ => recode(batch, codec, DECOMPRESSED_LIMIT),
+        _ => recompress(batch, codec, DECOMPRESSED_LIMIT),
     };
     let batch = batch.map_err(|e| AppendError::new(e.code, e.message))?;
     check_batch_size(config, &batch)?;

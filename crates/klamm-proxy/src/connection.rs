@@ -116,7 +116,7 @@ impl Connection {
             }
             let header = Header::read(&request)
                 .ok_or_else(|| Disconnect::ProtocolError("the client sent data that is not a Kafka request".to_owned()))?;
-            let has_addresses = addresses::has_any(header.raw_api_key, header.version);
+            let has_addresses = addresses::has_addresses(header.raw_api_key, header.version);
             if has_addresses.is_none() && header.api != Some(ApiKey::ApiVersions) {
                 return Err(Disconnect::ProtocolError(format!(
                     "API {} version {} is newer than klamm supports, so the broker addresses in its \

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_access::ClientSecurityConfig;
-use klamm_wire::subject::{TopicRef, is_about};
+use klamm_wire::request_topics::{TopicRef, any_topic_matches};
 use klamm_wire::{Request, StrBytes, Uuid};
 use parking_lot::Mutex;
 
@@ -23,7 +23,7 @@ impl TopicNames {
         security: &ClientSecurityConfig,
     ) -> BTreeMap<StrBytes, Uuid> {
         let mut ids = Vec::new();
-        is_about(request, &mut |topic, _| {
+        any_topic_matches(request, &mut |topic, _| {
             if let TopicRef::Id(id) = topic {
                 ids.push(id);
             }

@@ -7,7 +7,7 @@ use klamm_wire::messages::{ResponseKind, SaslAuthenticateRequest};
 use klamm_wire::record::inspect::{
     DECOMPRESSED_LIMIT, inspect_each, inspect_partition, inspect_small_produce,
 };
-use klamm_wire::record::recode::{Codecs, Recoded, recode};
+use klamm_wire::record::recompress::{Codecs, Recompressed, recompress};
 use klamm_wire::{ApiKey, KafkaVersion, Request, Response, frame};
 use klamm_world::ClientRequest;
 use parking_lot::{Mutex, MutexGuard};
@@ -52,13 +52,13 @@ pub(crate) fn recompress_all(request: &mut ClientRequest, codecs: &Codecs) {
     for (batches, codec) in inspected.zip(codecs.iter().flatten()) {
         let (Ok(batches), Some(codec)) = (batches, *codec) else { continue };
         for inspected in batches {
-            let batch = recode(&inspected.batch, codec, MAX_INLINE_DECOMPRESSED).or_else(|_| {
+            let batch = recompress(&inspected.batch, codec, MAX_INLINE_DECOMPRESSED).or_else(|_| {
                 let guard = LARGE_BATCH_LOCK.lock();
-                let batch = recode(&inspected.batch, codec, DECOMPRESSED_LIMIT);
+                let batch = recompress(&inspected.batch, codec, DECOMPRESSED_LIMIT);
                 MutexGuard::unlock_fair(guard);
                 batch
             });
-            inspected.recoded = Some(Box::new(Recoded { codec, batch }));
+            inspected.recompressed = Some(Box::new(Recompressed { codec, batch }));
         }
     }
 }

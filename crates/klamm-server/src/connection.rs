@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use bytes::{Buf, Bytes, BytesMut};
 use klamm_node::{ConnectionId, NodeId, ClientAddress};
 use klamm_wire::api::encode_response;
-use klamm_wire::record::recode::Codecs;
+use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{ApiKey, KafkaVersion, StrBytes, frame};
 use klamm_world::{ClientRequest, SaslState};
 use smallvec::SmallVec;

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use klamm_node::{ConnectionId, NodeId, ClientAddress, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
-use klamm_wire::record::recode::Codecs;
+use klamm_wire::record::recompress::Codecs;
 use klamm_world::{ClientRequest, Command, Fault, FaultError, FaultId, Input, Output, World};
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;

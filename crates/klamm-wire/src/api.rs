@@ -2,7 +2,7 @@
 
 pub(crate) mod table;
 
-pub use self::table::{APIS, Answers, Api, api_of};
+pub use self::table::{APIS, ListenerType, Api, api_of};
 pub use crate::frame::FrameError;
 pub use crate::messages::ApiKey;
 /// A decoded request body, tagged by its API key.
@@ -11,7 +11,7 @@ use crate::messages::{ApiVersionsResponse, ResponseKind};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 use crate::fetch_response::FetchResponse;
-use crate::frame::{put_response_header, seal};
+use crate::frame::{put_response_header, finish_frame};
 use crate::record::varint;
 use crate::release::KafkaVersion;
 use crate::{ErrorCode, StrBytes, limits};
@@ -110,15 +110,15 @@ pub fn decode_request_in(frame: Bytes, release: KafkaVersion) -> Result<DecodedR
 }
 
 fn decode_header(bytes: &mut Bytes) -> Result<RequestHeader, FrameError> {
-    const CUT_OFF: FrameError = FrameError::Header("truncated header");
+    const TRUNCATED: FrameError = FrameError::Header("truncated header");
     if bytes.len() < 8 {
-        return Err(CUT_OFF);
+        return Err(TRUNCATED);
     }
     let number = bytes.get_i16();
     let api_version = bytes.get_i16();
     let correlation_id = bytes.get_i32();
     let api = Api::by_number(number).ok_or(FrameError::UnknownApi(number))?;
-    let len = bytes.try_get_i16().map_err(|_| CUT_OFF)?;
+    let len = bytes.try_get_i16().map_err(|_| TRUNCATED)?;
     let client_id = match usize::try_from(len) {
         Ok(len) if len <= bytes.len() => {
             let text = bytes.split_to(len);
@@ -127,7 +127,7 @@ fn decode_header(bytes: &mut Bytes) -> Result<RequestHeader, FrameError> {
                     .map_err(|_| FrameError::Header("the client id is not valid UTF-8"))?,
             )
         }
-        Ok(_) => return Err(CUT_OFF),
+        Ok(_) => return Err(TRUNCATED),
         Err(_) if len == -1 => None,
         Err(_) => return Err(FrameError::Header("the client id has a negative length")),
     };
@@ -192,7 +192,7 @@ fn encode_kind(
     let mut out = BytesMut::with_capacity(256);
     put_response_header(&mut out, key, version, correlation_id);
     kind.encode(&mut out, version).map_err(|error| encode_error(key, version, &error))?;
-    Ok(seal(out, 0))
+    Ok(finish_frame(out, 0))
 }
 
 fn encode_error(key: ApiKey, version: i16, error: &impl std::fmt::Display) -> EncodeError {
@@ -219,7 +219,7 @@ pub fn encode_request(header: &RequestHeader, request: &Request) -> Result<Bytes
         out.put_u8(0);
     }
     request.encode(&mut out, version).map_err(|error| encode_error(key, version, &error))?;
-    Ok(seal(out, 0))
+    Ok(finish_frame(out, 0))
 }
 
 /// Decodes a response frame, given without its length prefix, for klamm's own clients. Returns the
@@ -249,7 +249,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_request_is_read_as_kafka_protocol_writes_it_and_as_we_write_it() {
+    fn request_encoding_matches_kafka_protocol_and_round_trips() {
         for version in 0..=13 {
             let request = Request::Metadata(MetadataRequest::default());
             let header = RequestHeader {
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_version_of_api_versions_is_answered_in_version_0() {
+    fn unsupported_api_versions_request_gets_v0_response() {
         let frame = Bytes::from_static(b"\x00\x12\x00\x63\x00\x00\x00\x07\xff\xff\x00");
         assert_eq!(decode_request(frame), Err(FrameError::UnsupportedApiVersions { correlation_id: 7 }));
         let answer = unsupported_api_versions(7, KafkaVersion::NEWEST);
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn frames_that_are_no_requests_are_refused() {
+    fn invalid_request_frames_are_rejected() {
         let whole = encode_request(
             &RequestHeader {
                 api_key: ApiKey::ApiVersions,
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn the_header_of_api_versions_answers_is_always_the_old_one() {
+    fn api_versions_response_always_uses_header_v0() {
         let kind = ResponseKind::ApiVersions(ApiVersionsResponse::default());
         let frame = encode_response(ApiKey::ApiVersions, 4, 9, &kind.into()).unwrap().remove(0);
         let mut body = frame.slice(8..);

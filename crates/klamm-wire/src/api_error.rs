@@ -18,7 +18,7 @@ impl ApiError {
     }
 
     /// Creates an error with Kafka's default message for the code ([`ErrorCode::message`]).
-    pub fn explained(code: ErrorCode) -> Self {
+    pub fn with_default_message(code: ErrorCode) -> Self {
         Self { code, message: code.message().map(StrBytes::from_static_str) }
     }
 

@@ -10,19 +10,19 @@ mod control;
 mod groups;
 mod quotas;
 mod records;
-mod refusal;
+mod response_error;
 mod security;
 mod share;
 mod telemetry;
 mod transactions;
 
-use self::refusal::Refusal;
+use self::response_error::ResponseError;
 use crate::fetch_response::{FetchPartition, FetchResponse, FetchTopic};
 use crate::messages::FetchRequest;
 use crate::{ApiError, ErrorCode, Request, Response};
 
 /// The first Fetch version whose response lists no partitions if it has a top-level error.
-const FETCH_ERROR_ALONE: i16 = 13;
+const FETCH_TOP_LEVEL_ERROR_VERSION: i16 = 13;
 
 /// Returns the response that fails `request` with `error` in `version`, or `None` if klamm does not
 /// implement the API.
@@ -31,24 +31,24 @@ pub fn error_response(request: &Request, version: i16, error: impl Into<ApiError
     if let Request::Fetch(request) = request {
         return Some(fetch(request, version, error.code).into());
     }
-    let refusal = &Refusal { code: error.code.code(), error };
-    records::answer(request, version, refusal)
-        .or_else(|| groups::answer(request, version, refusal))
-        .or_else(|| admin::answer(request, version, refusal))
-        .or_else(|| control::answer(request, refusal))
-        .or_else(|| quotas::answer(request, refusal))
-        .or_else(|| security::answer(request, version, refusal))
-        .or_else(|| transactions::answer(request, version, refusal))
-        .or_else(|| share::group(request, refusal))
-        .or_else(|| share::state(request, refusal))
-        .or_else(|| telemetry::answer(request, refusal))
+    let response_error = &ResponseError { code: error.code.code(), error };
+    records::build(request, version, response_error)
+        .or_else(|| groups::build(request, version, response_error))
+        .or_else(|| admin::build(request, version, response_error))
+        .or_else(|| control::build(request, response_error))
+        .or_else(|| quotas::build(request, response_error))
+        .or_else(|| security::build(request, version, response_error))
+        .or_else(|| transactions::build(request, version, response_error))
+        .or_else(|| share::group(request, response_error))
+        .or_else(|| share::state(request, response_error))
+        .or_else(|| telemetry::build(request, response_error))
         .map(Response::from)
 }
 
 /// Returns the error response for a Fetch request, which echoes its session id.
 fn fetch(request: &FetchRequest, version: i16, error_code: ErrorCode) -> FetchResponse {
-    let named = request.topics.iter().filter(|_| version < FETCH_ERROR_ALONE);
-    let topics = named.map(|topic| FetchTopic {
+    let listed = request.topics.iter().filter(|_| version < FETCH_TOP_LEVEL_ERROR_VERSION);
+    let topics = listed.map(|topic| FetchTopic {
         topic: topic.topic.0.clone(),
         topic_id: topic.topic_id,
         partitions: topic
@@ -83,7 +83,7 @@ mod tests {
     use crate::api::{APIS, decode_response, empty_request, encode_response};
 
     #[test]
-    fn every_served_api_can_be_answered_with_an_error_in_every_version() {
+    fn every_served_api_has_an_error_response_in_every_version() {
         for api in APIS.iter().filter(|api| api.served) {
             for version in api.min..=api.max {
                 let request = empty_request(api.key);
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_request_names_is_named_in_the_answer() {
+    fn error_response_lists_requested_topics_and_partitions() {
         let topic = TopicName("t".to_owned().into());
         let produce = ProduceRequest::default().with_topic_data(vec![
             TopicProduceData::default()
@@ -125,7 +125,7 @@ mod tests {
         assert_eq!(response.topics[0].error_code, error.code());
     }
 
-    fn refused(request: impl Into<Request>, version: i16, error: impl Into<ApiError>) -> ResponseKind {
+    fn error_response_kind(request: impl Into<Request>, version: i16, error: impl Into<ApiError>) -> ResponseKind {
         match error_response(&request.into(), version, error) {
             Some(Response::Other(kind)) => *kind,
             other => panic!("{other:?}"),
@@ -133,50 +133,50 @@ mod tests {
     }
 
     #[test]
-    fn words_are_those_that_were_said_or_none() {
+    fn error_message_is_the_given_one_or_none() {
         let name = TopicName("t".to_owned().into());
         let topics = vec![CreatableTopic::default().with_name(name)];
         let request = CreateTopicsRequest::default().with_topics(topics);
-        let words = |error: ApiError| match refused(request.clone(), 7, error) {
-            ResponseKind::CreateTopics(answer) => answer.topics[0].error_message.clone(),
+        let message_of = |error: ApiError| match error_response_kind(request.clone(), 7, error) {
+            ResponseKind::CreateTopics(response) => response.topics[0].error_message.clone(),
             other => panic!("{other:?}"),
         };
-        assert_eq!(words(ErrorCode::RequestTimedOut.into()), None, "Java clients use their default message");
-        let said = ApiError::new(ErrorCode::NotController, "No controller appears to be active.");
-        assert_eq!(words(said.clone()), said.message);
+        assert_eq!(message_of(ErrorCode::RequestTimedOut.into()), None, "Java clients use their default message");
+        let with_message = ApiError::new(ErrorCode::NotController, "No controller appears to be active.");
+        assert_eq!(message_of(with_message.clone()), with_message.message);
     }
 
     #[test]
-    fn some_apis_tell_what_the_code_means_instead() {
+    fn some_apis_use_the_default_message_of_the_code() {
         let error = ApiError::new(ErrorCode::RequestTimedOut, "said");
-        let ResponseKind::DescribeQuorum(answer) = refused(DescribeQuorumRequest::default(), 2, error) else {
+        let ResponseKind::DescribeQuorum(response) = error_response_kind(DescribeQuorumRequest::default(), 2, error) else {
             panic!("unexpected response type");
         };
-        assert_eq!(answer.error_message.as_deref(), Some("The request timed out."));
+        assert_eq!(response.error_message.as_deref(), Some("The request timed out."));
     }
 
     #[test]
-    fn a_refused_list_of_reassignments_names_what_was_asked_about() {
-        let asked = ListPartitionReassignmentsTopics::default()
+    fn list_partition_reassignments_error_lists_requested_partitions() {
+        let requested = ListPartitionReassignmentsTopics::default()
             .with_name(TopicName("t".to_owned().into()))
             .with_partition_indexes(vec![4]);
-        let request = ListPartitionReassignmentsRequest::default().with_topics(Some(vec![asked]));
-        let ResponseKind::ListPartitionReassignments(answer) = refused(request, 0, ErrorCode::NotController)
+        let request = ListPartitionReassignmentsRequest::default().with_topics(Some(vec![requested]));
+        let ResponseKind::ListPartitionReassignments(response) = error_response_kind(request, 0, ErrorCode::NotController)
         else {
             panic!("unexpected response type");
         };
-        assert_eq!(answer.topics[0].partitions[0].partition_index, 4);
+        assert_eq!(response.topics[0].partitions[0].partition_index, 4);
     }
 
     #[test]
-    fn a_refused_fetch_names_partitions_only_to_old_clients() {
+    fn fetch_error_lists_partitions_only_before_v13() {
         let topic = FetchTopicAsked::default().with_partitions(vec![FetchPartitionAsked::default()]);
         let request = Request::from(FetchRequest::default().with_session_id(5).with_topics(vec![topic]));
-        let answer = |version| match error_response(&request, version, ErrorCode::UnknownServerError) {
-            Some(Response::Fetch(answer)) => answer,
+        let response = |version| match error_response(&request, version, ErrorCode::UnknownServerError) {
+            Some(Response::Fetch(response)) => response,
             other => panic!("{other:?}"),
         };
-        assert_eq!((answer(12).session_id, answer(12).topics.len()), (5, 1));
-        assert_eq!((answer(13).session_id, answer(13).topics.len()), (5, 0));
+        assert_eq!((response(12).session_id, response(12).topics.len()), (5, 1));
+        assert_eq!((response(13).session_id, response(13).topics.len()), (5, 0));
     }
 }

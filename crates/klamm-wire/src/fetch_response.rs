@@ -12,7 +12,7 @@ use crate::messages::fetch_response::{
 use bytes::{BufMut, Bytes, BytesMut};
 use uuid::Uuid;
 
-use crate::frame::{put_response_header, seal};
+use crate::frame::{put_response_header, finish_frame};
 use crate::record::varint::write_unsigned;
 use crate::{ApiKey, ErrorCode, StrBytes};
 
@@ -272,7 +272,7 @@ impl Encoder {
 
     fn finish(self) -> Vec<Bytes> {
         let Self { buffer, shared, .. } = self;
-        let written = seal(buffer, shared.iter().map(|(_, slice)| slice.len()).sum());
+        let written = finish_frame(buffer, shared.iter().map(|(_, slice)| slice.len()).sum());
         let mut segments = Vec::with_capacity(2 * shared.len() + 1);
         let mut from = 0;
         for (at, slice) in shared {
@@ -376,7 +376,7 @@ mod tests {
     }
 
     #[test]
-    fn every_version_is_what_kafka_protocol_writes() {
+    fn encoding_matches_kafka_protocol_in_every_version() {
         for version in 4..=18 {
             for response in [sample(version), FetchResponse::default()] {
                 let mut expected = BytesMut::new();
@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn a_size_is_counted_as_it_is_written() {
+    fn computed_size_matches_encoded_size() {
         for version in 4..=18 {
             let mut large = sample(version);
             large.topics.extend_from_within(..);
@@ -411,7 +411,7 @@ mod tests {
     }
 
     #[test]
-    fn records_are_shared_and_not_copied() {
+    fn records_are_shared_not_copied() {
         let response = sample(18);
         let records = &response.topics[0].partitions[0].records[2];
         let frame = response.encode_frame(18, 1);

@@ -111,8 +111,8 @@ pub(crate) fn put_response_header(out: &mut BytesMut, key: ApiKey, version: i16,
 
 /// Fills in a frame's length prefix. `external_len` is the number of bytes of the frame that are
 /// not in `out`.
-pub(crate) fn seal(mut out: BytesMut, later: usize) -> Bytes {
-    let len = out.len() - 4 + later;
+pub(crate) fn finish_frame(mut out: BytesMut, external_len: usize) -> Bytes {
+    let len = out.len() - 4 + external_len;
     // A frame is far smaller than 2 GiB, because the request bounds the size of its response.
     out[..4].copy_from_slice(&(len as u32).to_be_bytes());
     out.freeze()
@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn frames_come_out_one_by_one() {
+    fn frames_are_split_one_at_a_time() {
         let mut buffer = BytesMut::from(&b"\0\0\0\x02ab\0\0\0\0\0\0\0\x03c"[..]);
         assert_eq!(split_frame(&mut buffer, 10).unwrap().unwrap(), "ab");
         assert_eq!(split_frame(&mut buffer, 10).unwrap().unwrap(), "");
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn negative_and_oversized_lengths_are_refused() {
+    fn negative_and_oversized_lengths_are_rejected() {
         for len in [-1, i32::MIN, 11, i32::MAX] {
             let mut buffer = BytesMut::from(&len.to_be_bytes()[..]);
             assert_eq!(split_frame(&mut buffer, 10), Err(FrameError::Size { len, max: 10 }));

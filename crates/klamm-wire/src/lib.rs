@@ -17,7 +17,7 @@ mod partitioner;
 pub mod record;
 pub mod release;
 pub mod size;
-pub mod subject;
+pub mod request_topics;
 pub mod throttle;
 
 pub use api::{Api, ApiKey, DecodedRequest, FrameError, Request, RequestHeader, Response};

@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hashes_as_kafka_does() {
+    fn murmur2_matches_kafka() {
         // The test vectors of Kafka's `UtilsTest.testMurmur2`.
         for (key, hash) in [
             ("21", -973_932_308),

@@ -78,14 +78,14 @@ impl From<KafkaVersion> for String {
 /// one.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "unsupported Kafka version {asked:?}: klamm supports {} to {}{}",
+    "unsupported Kafka version {requested:?}: klamm supports {} to {}{}",
     KafkaVersion::ALL[0],
     KafkaVersion::NEWEST,
     nearest.map_or_else(String::new, |nearest| format!("; the nearest is {nearest}"))
 )]
 pub struct UnknownRelease {
     /// The requested version.
-    pub asked: String,
+    pub requested: String,
     /// The nearest supported release, or `None` if the requested version is not numeric.
     pub nearest: Option<KafkaVersion>,
 }
@@ -95,7 +95,7 @@ impl FromStr for KafkaVersion {
     type Err = UnknownRelease;
 
     fn from_str(text: &str) -> Result<Self, UnknownRelease> {
-        let unknown = |nearest| UnknownRelease { asked: text.to_owned(), nearest };
+        let unknown = |nearest| UnknownRelease { requested: text.to_owned(), nearest };
         let mut parts = text.trim().split('.').map(str::parse::<u32>);
         let Some(Ok(major)) = parts.next() else { return Err(unknown(None)) };
         let minor = parts.next();
@@ -105,15 +105,15 @@ impl FromStr for KafkaVersion {
             let mut parts = version.name().split('.').map(|part| part.parse::<u32>().unwrap_or(0));
             (parts.next().unwrap_or(0), parts.next().unwrap_or(0))
         };
-        let asked = (major, minor);
-        if let Some(exact) = Self::ALL.iter().find(|version| number(version) == asked)
+        let requested = (major, minor);
+        if let Some(exact) = Self::ALL.iter().find(|version| number(version) == requested)
             && text.contains('.')
             && patch_is_number
         {
             return Ok(*exact);
         }
         // Suggest the newest release that is not newer than the requested one, or else the oldest.
-        let nearest = Self::ALL.iter().rev().find(|version| number(version) <= asked).or(Self::ALL.first());
+        let nearest = Self::ALL.iter().rev().find(|version| number(version) <= requested).or(Self::ALL.first());
         Err(unknown(nearest.copied()))
     }
 }
@@ -246,7 +246,7 @@ mod tests {
     use crate::api::table::APIS;
 
     #[test]
-    fn reads_a_release() {
+    fn version_is_parsed_or_nearest_is_suggested() {
         assert_eq!("3.6".parse(), Ok(KafkaVersion::V3_6));
         assert_eq!("4.1.0".parse(), Ok(KafkaVersion::V4_1));
         let error = |text: &str| text.parse::<KafkaVersion>().unwrap_err().to_string();
@@ -291,7 +291,7 @@ mod tests {
 
     /// Returns `true` if klamm lacks the API's oldest versions: it does not read record formats 0
     /// and 1, and has no schemas for the oldest security requests.
-    fn lacks_its_oldest(key: ApiKey) -> bool {
+    fn lacks_oldest_versions(key: ApiKey) -> bool {
         use ApiKey::{
             CreateAcls, CreateDelegationToken, DeleteAcls, DescribeAcls, DescribeDelegationToken,
             ExpireDelegationToken, Fetch, RenewDelegationToken,
@@ -310,13 +310,13 @@ mod tests {
     }
 
     #[test]
-    fn the_profile_of_3_6_serves_what_kafka_3_6_does() {
+    fn profile_3_6_matches_api_versions_of_kafka_3_6() {
         // Normalize whitespace, because a line may break between an API's name and its versions.
-        let words = |api: &str| api.split_whitespace().collect::<Vec<_>>().join(" ");
-        let kafka: Vec<String> = KAFKA_3_6_2.split(';').map(words).filter(|api| !api.is_empty()).collect();
+        let normalize = |api: &str| api.split_whitespace().collect::<Vec<_>>().join(" ");
+        let kafka: Vec<String> = KAFKA_3_6_2.split(';').map(normalize).filter(|api| !api.is_empty()).collect();
         for api in APIS.iter().filter(|api| api.is_advertised_by_broker()) {
             let served = api.entry_in(KafkaVersion::V3_6).map(|it| {
-                let min = if lacks_its_oldest(api.key) { 0 } else { it.min_version };
+                let min = if lacks_oldest_versions(api.key) { 0 } else { it.min_version };
                 format!("{} {min}-{}", api.name, it.max_version)
             });
             let has = kafka.iter().find(|line| line.split(' ').next() == Some(api.name));
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn older_releases_serve_less() {
+    fn older_releases_support_fewer_versions() {
         let of = |key, release| Api::of(key).versions_in(release);
         assert_eq!(of(ApiKey::Fetch, KafkaVersion::V3_6), Some((4, 15)));
         assert_eq!(of(ApiKey::Fetch, KafkaVersion::V4_0), Some((4, 17)));

@@ -7,7 +7,7 @@ use crate::messages::{ProduceRequest, ResponseKind};
 use crate::{ApiKey, StrBytes};
 
 /// The size of a frame's length prefix.
-const LENGTH: usize = 4;
+const LENGTH_PREFIX: usize = 4;
 
 /// Returns the size of a request header: the API key, version, correlation id, client id and empty
 /// tagged fields.
@@ -36,7 +36,7 @@ pub fn quorum_request_size(request: &Request, version: i16, client_id: Option<&S
         Request::UpdateRaftVoter(request) => (ApiKey::UpdateRaftVoter, request.compute_size(version)),
         _ => return None,
     };
-    Some(LENGTH + request_header_size(key, version, client_id) + body.ok()?)
+    Some(LENGTH_PREFIX + request_header_size(key, version, client_id) + body.ok()?)
 }
 
 /// Returns the wire size of the response to a Raft request.
@@ -56,7 +56,7 @@ pub fn quorum_response_size(response: &Response, version: i16) -> Option<usize> 
         _ => return None,
     };
     let tags = usize::from(version >= Api::of(key).flexible);
-    Some(LENGTH + 4 + tags + body.ok()?)
+    Some(LENGTH_PREFIX + 4 + tags + body.ok()?)
 }
 
 #[cfg(test)]
@@ -69,9 +69,9 @@ mod tests {
     use crate::messages::*;
 
     #[test]
-    fn sizes_are_those_of_what_is_encoded() {
+    fn computed_sizes_match_encoded_sizes() {
         let topics = || vec![vote_request::TopicData::default().with_topic_name(TopicName("t".into()))];
-        let told = vec![vote_response::TopicData::default().with_topic_name(TopicName("t".into()))];
+        let response_topics = vec![vote_response::TopicData::default().with_topic_name(TopicName("t".into()))];
         let snapshot = fetch_snapshot_response::PartitionSnapshot::default()
             .with_unaligned_records(Bytes::from_static(&[7; 300]));
         let snapshot = fetch_snapshot_response::TopicSnapshot::default().with_partitions(vec![snapshot]);
@@ -83,7 +83,7 @@ mod tests {
             ),
             (
                 VoteRequest::default().with_topics(topics()).into(),
-                VoteResponse::default().with_topics(told).into(),
+                VoteResponse::default().with_topics(response_topics).into(),
             ),
             (BeginQuorumEpochRequest::default().into(), BeginQuorumEpochResponse::default().into()),
             (EndQuorumEpochRequest::default().into(), EndQuorumEpochResponse::default().into()),

@@ -11,7 +11,7 @@ use klamm_node::{NodeId, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::InspectedProduce;
-use klamm_wire::record::recode::Codecs;
+use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{StrBytes, Uuid};
 
 use crate::broker::Broker;

@@ -52,7 +52,7 @@ pub(super) fn alter_resources<T>(
             target(release, origin, &requested).and_then(|target| {
                 authorizer
                     .check_config(AclOperation::AlterConfigs, target.kind, &target.name)
-                    .map_err(ApiError::explained)?;
+                    .map_err(ApiError::with_default_message)?;
                 records.extend(alter(resource, target)?);
                 check_size(&records)
             })

@@ -51,7 +51,7 @@ fn describe(controller: &mut Controller, ctx: &Ctx<'_>, version: i16) -> Describ
         None => {
             let error = ErrorCode::NotLeaderOrFollower;
             partition =
-                partition.with_error_code(error.code()).with_error_message(ApiError::explained(error).text());
+                partition.with_error_code(error.code()).with_error_message(ApiError::with_default_message(error).text());
         }
     }
     let topic = TopicData::default().with_topic_name(topic_name()).with_partitions(vec![partition]);
@@ -82,7 +82,7 @@ fn unknown_partition_response(request: &DescribeQuorumRequest) -> DescribeQuorum
             PartitionData::default()
                 .with_partition_index(partition.partition_index)
                 .with_error_code(error.code())
-                .with_error_message(ApiError::explained(error).text())
+                .with_error_message(ApiError::with_default_message(error).text())
         });
         TopicData::default().with_topic_name(topic.topic_name.clone()).with_partitions(partitions.collect())
     });

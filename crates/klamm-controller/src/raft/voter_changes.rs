@@ -74,7 +74,7 @@ fn error_fields(result: Result<(), ApiError>) -> (i16, Option<StrBytes>) {
 
 /// Returns an error with the default message of its code (`RaftUtil.addVoterResponse`).
 fn default_error(code: ErrorCode) -> ApiError {
-    ApiError::explained(code)
+    ApiError::with_default_message(code)
 }
 
 /// Formats a voter as in Kafka's error messages.

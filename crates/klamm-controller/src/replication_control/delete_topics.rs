@@ -64,7 +64,7 @@ pub(crate) fn delete_topics(
     }
     let all = authorizer.allows_cluster(AclOperation::Delete);
     let is_allowed = |operation, name: &str| all || authorizer.allows(operation, ResourceType::Topic, name);
-    let unauthorized = ApiError::explained(ErrorCode::TopicAuthorizationFailed);
+    let unauthorized = ApiError::with_default_message(ErrorCode::TopicAuthorizationFailed);
     let topics = &state.image.topics;
     let mut chosen: SortedMap<Uuid, StrBytes> = SortedMap::new();
     for id in &ids.single {
@@ -77,7 +77,7 @@ pub(crate) fn delete_topics(
                 let name = is_allowed(AclOperation::Describe, &topic.name).then_some(&topic.name);
                 reject(name, *id, &unauthorized);
             }
-            None => reject(None, *id, &ApiError::explained(ErrorCode::UnknownTopicId)),
+            None => reject(None, *id, &ApiError::with_default_message(ErrorCode::UnknownTopicId)),
         }
     }
     for name in &names.single {
@@ -86,7 +86,7 @@ pub(crate) fn delete_topics(
             continue;
         }
         let Some(id) = topics.id(name) else {
-            reject(Some(name), Uuid::nil(), &ApiError::explained(ErrorCode::UnknownTopicOrPartition));
+            reject(Some(name), Uuid::nil(), &ApiError::with_default_message(ErrorCode::UnknownTopicOrPartition));
             continue;
         };
         if !is_allowed(AclOperation::Delete, name) {

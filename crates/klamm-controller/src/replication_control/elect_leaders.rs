@@ -96,7 +96,7 @@ fn elect(
         ElectionType::Unclean => (!partition.has_leader(), Election::Unclean),
     };
     if !needed {
-        return Err(ApiError::explained(ErrorCode::ElectionNotNeeded));
+        return Err(ApiError::with_default_message(ErrorCode::ElectionNotNeeded));
     }
     let key = TopicIdPartition { topic_id: image.id, partition: index };
     match elect_leader(state, key, strategy) {
@@ -105,8 +105,8 @@ fn elect(
             Ok(())
         }
         None if election == ElectionType::Preferred => {
-            Err(ApiError::explained(ErrorCode::PreferredLeaderNotAvailable))
+            Err(ApiError::with_default_message(ErrorCode::PreferredLeaderNotAvailable))
         }
-        None => Err(ApiError::explained(ErrorCode::EligibleLeadersNotAvailable)),
+        None => Err(ApiError::with_default_message(ErrorCode::EligibleLeadersNotAvailable)),
     }
 }

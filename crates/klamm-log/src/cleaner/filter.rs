@@ -89,7 +89,7 @@ impl RecordFilter<'_> {
         if count == self.kept.len() && !needs_horizon {
             return Ok(Some(batch));
         }
-        let mut builder = BatchBuilder::like(&header);
+        let mut builder = BatchBuilder::from_header(&header);
         if needs_horizon {
             builder = builder.delete_horizon(self.now_ms.saturating_add(self.config.delete_retention_ms));
         }

@@ -70,7 +70,7 @@ pub fn versions(api_key: i16) -> Option<RangeInclusive<i16>> {
 
 /// Returns whether this version of an API's response contains addresses, or `None` if that is
 /// unknown.
-pub fn has_any(api_key: i16, version: i16) -> Option<bool> {
+pub fn has_addresses(api_key: i16, version: i16) -> Option<bool> {
     program(api_key, version).map(|program| program != 0)
 }
 
@@ -95,7 +95,7 @@ fn program(api_key: i16, version: i16) -> Option<u8> {
 pub fn rewrite(
     api_key: i16,
     version: i16,
-    answer: &[u8],
+    response: &[u8],
     change: &mut dyn FnMut(&Address) -> Option<(String, u16)>,
 ) -> Result<Option<Bytes>, FrameError> {
     let program = program(api_key, version).ok_or(FrameError::Header("unknown API version"))?;
@@ -103,40 +103,40 @@ pub fn rewrite(
         return Ok(None);
     }
     let out = BytesMut::new();
-    let mut walker = Walker { answer, at: 0, copied: 0, out, node: -1, host: None, changed: false, change };
-    walker
+    let mut scanner = Scanner { response, position: 0, copied: 0, out, node: -1, host: None, changed: false, change };
+    scanner
         .run(program)
         .ok_or(FrameError::Header("the response is truncated, or a length exceeds its size"))?;
-    if !walker.changed {
+    if !scanner.changed {
         return Ok(None);
     }
-    walker.copy(answer.len());
-    Ok(Some(walker.out.freeze()))
+    scanner.copy(response.len());
+    Ok(Some(scanner.out.freeze()))
 }
 
-struct Walker<'a> {
-    answer: &'a [u8],
+struct Scanner<'a> {
+    response: &'a [u8],
     /// The read position.
-    at: usize,
+    position: usize,
     /// The number of response bytes that have been copied to `out` or replaced in it.
     copied: usize,
     out: BytesMut,
     /// The most recently read node id.
     node: i32,
-    host: Option<HostAt<'a>>,
+    host: Option<PendingHost<'a>>,
     changed: bool,
     change: &'a mut dyn FnMut(&Address) -> Option<(String, u16)>,
 }
 
 /// A host whose port has not been read yet.
-struct HostAt<'a> {
+struct PendingHost<'a> {
     /// The position of the host's length prefix.
-    begin: usize,
+    start: usize,
     compact: bool,
     host: &'a str,
 }
 
-impl<'a> Walker<'a> {
+impl<'a> Scanner<'a> {
     fn run(&mut self, program: u8) -> Option<()> {
         for op in table::PROGRAMS[usize::from(program)] {
             match *op {
@@ -160,15 +160,15 @@ impl<'a> Walker<'a> {
                 }
                 Op::Node => self.node = i32::from_be_bytes(self.take(4)?.try_into().ok()?),
                 Op::Host => {
-                    let begin = self.at;
+                    let start = self.position;
                     let host = std::str::from_utf8(self.short()?).ok()?;
-                    self.host = Some(HostAt { begin, compact: false, host });
+                    self.host = Some(PendingHost { start, compact: false, host });
                 }
                 Op::CompactHost => {
-                    let begin = self.at;
+                    let start = self.position;
                     let len = self.compact()?;
                     let host = std::str::from_utf8(self.take(len)?).ok()?;
-                    self.host = Some(HostAt { begin, compact: true, host });
+                    self.host = Some(PendingHost { start, compact: true, host });
                 }
                 Op::Port(size) => self.port(size.into())?,
                 Op::Tags(known) => self.tags(table::TAGS[usize::from(known)])?,
@@ -179,7 +179,7 @@ impl<'a> Walker<'a> {
 
     /// Reads the port, which completes the address, and writes the replacement if there is one.
     fn port(&mut self, size: usize) -> Option<()> {
-        let HostAt { begin, compact, host } = self.host.take()?;
+        let PendingHost { start, compact, host } = self.host.take()?;
         let port = self.take(size)?.iter().fold(0_u32, |port, byte| port << 8 | u32::from(*byte));
         // An unknown node has an empty host or port -1.
         let Some(port) = u16::try_from(port).ok().filter(|port| *port > 0 && !host.is_empty()) else {
@@ -188,7 +188,7 @@ impl<'a> Walker<'a> {
         let address = Address { node: self.node, host: host.to_owned(), port };
         let Some((host, port)) = (self.change)(&address) else { return Some(()) };
         self.changed = true;
-        self.copy(begin);
+        self.copy(start);
         if compact {
             varint::write_unsigned(&mut self.out, u32::try_from(host.len()).ok()? + 1);
         } else {
@@ -196,26 +196,26 @@ impl<'a> Walker<'a> {
         }
         self.out.put_slice(host.as_bytes());
         self.out.put_uint(port.into(), size);
-        self.copied = self.at;
+        self.copied = self.position;
         Some(())
     }
 
     fn tags(&mut self, known: &[Tag]) -> Option<()> {
         for _ in 0..self.varint()? {
             let tag = self.varint()?;
-            let size_at = self.at;
+            let size_at = self.position;
             let size = self.varint()? as usize;
             let Some(Tag { program, .. }) = known.iter().find(|known| known.tag == tag) else {
                 self.take(size)?;
                 continue;
             };
-            let end = self.at.checked_add(size)?;
+            let end = self.position.checked_add(size)?;
             // The field is prefixed with its size, which changes if an address is rewritten.
             self.copy(size_at);
             let before = std::mem::take(&mut self.out);
-            self.copied = self.at;
+            self.copied = self.position;
             self.run(*program)?;
-            if self.at != end {
+            if self.position != end {
                 return None;
             }
             self.copy(end);
@@ -228,13 +228,13 @@ impl<'a> Walker<'a> {
 
     /// Copies the unchanged bytes up to position `to` into `out`.
     fn copy(&mut self, to: usize) {
-        self.out.put_slice(&self.answer[self.copied..to]);
+        self.out.put_slice(&self.response[self.copied..to]);
         self.copied = to;
     }
 
     fn take(&mut self, bytes: usize) -> Option<&'a [u8]> {
-        let taken = self.answer.get(self.at..)?.get(..bytes)?;
-        self.at += bytes;
+        let taken = self.response.get(self.position..)?.get(..bytes)?;
+        self.position += bytes;
         Some(taken)
     }
 
@@ -250,9 +250,9 @@ impl<'a> Walker<'a> {
     }
 
     fn varint(&mut self) -> Option<u32> {
-        let mut rest = self.answer.get(self.at..)?;
+        let mut rest = self.response.get(self.position..)?;
         let value = varint::read_unsigned(&mut rest)?;
-        self.at = self.answer.len() - rest.len();
+        self.position = self.response.len() - rest.len();
         Some(value)
     }
 }

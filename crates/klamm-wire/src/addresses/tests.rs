@@ -19,7 +19,7 @@ const HOST: &str = "upstream.example.org";
 
 /// Builds a response for every broker API that has addresses, each with node 7 at `host` and
 /// `port`.
-fn answers(version: impl Fn(ApiKey) -> i16, host: &str, port: u16) -> Vec<(ApiKey, ResponseKind)> {
+fn responses(version: impl Fn(ApiKey) -> i16, host: &str, port: u16) -> Vec<(ApiKey, ResponseKind)> {
     let (text, wide) = (crate::StrBytes::from(host.to_owned()), i32::from(port));
     let node = BrokerId(7);
     macro_rules! endpoints {
@@ -77,29 +77,29 @@ fn answers(version: impl Fn(ApiKey) -> i16, host: &str, port: u16) -> Vec<(ApiKe
     ]
 }
 
-fn frame(key: ApiKey, version: i16, answer: ResponseKind) -> Bytes {
-    let frame = encode_response(key, version, 5, &answer.into()).unwrap();
+fn frame(key: ApiKey, version: i16, response: ResponseKind) -> Bytes {
+    let frame = encode_response(key, version, 5, &response.into()).unwrap();
     Bytes::from(frame.concat()).slice(4..)
 }
 
 #[test]
-fn every_address_of_every_version_is_changed_and_nothing_else() {
+fn only_addresses_are_rewritten_in_every_version() {
     let mut changed = 0;
-    for (at, (key, _)) in answers(|_| 0, HOST, 9).into_iter().enumerate() {
+    for (at, (key, _)) in responses(|_| 0, HOST, 9).into_iter().enumerate() {
         for version in Api::of(key).min..=Api::of(key).max {
-            let answer =
-                |host: &str, port| frame(key, version, answers(|_| version, host, port).remove(at).1);
+            let response =
+                |host: &str, port| frame(key, version, responses(|_| version, host, port).remove(at).1);
             let mut seen = Vec::new();
-            let rewritten = rewrite(key as i16, version, &answer(HOST, 9092), &mut |address| {
+            let rewritten = rewrite(key as i16, version, &response(HOST, 9092), &mut |address| {
                 seen.push(address.clone());
                 Some(("127.0.0.1".to_owned(), 41000))
             });
             let Some(rewritten) = rewritten.unwrap() else {
-                assert_eq!(answer(HOST, 9092), answer("", 1), "{key:?} v{version} has an address");
+                assert_eq!(response(HOST, 9092), response("", 1), "{key:?} v{version} has an address");
                 continue;
             };
             assert_eq!(seen, [Address { node: 7, host: HOST.to_owned(), port: 9092 }], "{key:?} v{version}");
-            assert_eq!(rewritten, answer("127.0.0.1", 41000), "{key:?} v{version}");
+            assert_eq!(rewritten, response("127.0.0.1", 41000), "{key:?} v{version}");
             decode_response(key, version, rewritten).unwrap();
             changed += 1;
         }
@@ -110,8 +110,8 @@ fn every_address_of_every_version_is_changed_and_nothing_else() {
 }
 
 #[test]
-fn an_answer_that_is_cut_off_is_refused() {
-    let whole = frame(ApiKey::Fetch, 17, answers(|_| 17, HOST, 9).remove(5).1);
+fn truncated_response_is_rejected() {
+    let whole = frame(ApiKey::Fetch, 17, responses(|_| 17, HOST, 9).remove(5).1);
     let walk = |bytes: &[u8]| rewrite(ApiKey::Fetch as i16, 17, bytes, &mut |_| None);
     assert_eq!(walk(&whole), Ok(None));
     for len in 0..whole.len() {
@@ -123,11 +123,11 @@ fn an_answer_that_is_cut_off_is_refused() {
 }
 
 #[test]
-fn what_newer_kafkas_may_say_is_not_known() {
-    assert_eq!(has_any(ApiKey::Metadata as i16, 13), Some(true));
-    assert_eq!(has_any(ApiKey::Metadata as i16, 14), None);
-    assert_eq!(has_any(ApiKey::Heartbeat as i16, 4), Some(false));
-    assert_eq!(has_any(ApiKey::Produce as i16, 1), Some(false));
-    assert_eq!(has_any(1000, 0), None);
+fn versions_newer_than_the_schemas_are_unknown() {
+    assert_eq!(has_addresses(ApiKey::Metadata as i16, 13), Some(true));
+    assert_eq!(has_addresses(ApiKey::Metadata as i16, 14), None);
+    assert_eq!(has_addresses(ApiKey::Heartbeat as i16, 4), Some(false));
+    assert_eq!(has_addresses(ApiKey::Produce as i16, 1), Some(false));
+    assert_eq!(has_addresses(1000, 0), None);
     assert_eq!(versions(ApiKey::Fetch as i16), Some(4..=18));
 }

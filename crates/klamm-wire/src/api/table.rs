@@ -8,7 +8,7 @@ use crate::messages::{ApiKey, RequestKind as Request};
 
 /// The node types that handle an API, according to `listeners` in Kafka's schema.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Answers {
+pub enum ListenerType {
     Broker,
     Controller,
     Both,
@@ -27,7 +27,7 @@ pub struct Api {
     /// The first flexible version, or `i16::MAX` if there is none.
     pub flexible: i16,
     /// The node types that handle the API.
-    pub answers: Answers,
+    pub listeners: ListenerType,
     /// Whether klamm implements the API. Other APIs are not advertised, and a request for one
     /// closes the connection.
     pub served: bool,
@@ -41,8 +41,8 @@ impl Api {
 
     /// Returns the entry for a numeric API key, or `None` if Kafka has not assigned that number.
     pub fn by_number(number: i16) -> Option<&'static Self> {
-        let line = *LINE_OF.get(usize::try_from(number).ok()?)?;
-        APIS.get(usize::from(line))
+        let index = *INDEX_BY_KEY.get(usize::try_from(number).ok()?)?;
+        APIS.get(usize::from(index))
     }
 
     /// Returns `true` if the version is supported.
@@ -52,14 +52,14 @@ impl Api {
 
     /// Returns `true` if a broker lists the API in its ApiVersions response.
     pub const fn is_advertised_by_broker(&self) -> bool {
-        self.served && !matches!(self.answers, Answers::Controller)
+        self.served && !matches!(self.listeners, ListenerType::Controller)
     }
 
     /// Returns `true` if a controller lists the API in its ApiVersions response. It lists the APIs
     /// that clients can use, and UpdateRaftVoter, which reports a voter's listeners. Other
     /// inter-node APIs are internal to klamm.
     pub const fn is_advertised_by_controller(&self) -> bool {
-        self.served && (matches!(self.answers, Answers::Both) || matches!(self.key, ApiKey::UpdateRaftVoter))
+        self.served && (matches!(self.listeners, ListenerType::Both) || matches!(self.key, ApiKey::UpdateRaftVoter))
     }
 
     /// Returns the oldest version to advertise. Produce is advertised from version 0, as in Kafka
@@ -87,7 +87,7 @@ macro_rules! apis {
             min: $min,
             max: $max,
             flexible: apis!(@flexible $flexible),
-            answers: Answers::$answers,
+            listeners: ListenerType::$answers,
             served: apis!(@served $served),
         },)*];
 
@@ -200,14 +200,14 @@ apis! {
 }
 
 /// The index in `APIS` of each API key, or 255 if there is none.
-const LINE_OF: [u8; 128] = {
-    let mut lines = [255; 128];
-    let mut line = 0;
-    while line < APIS.len() {
-        lines[APIS[line].key as usize] = line as u8;
-        line += 1;
+const INDEX_BY_KEY: [u8; 128] = {
+    let mut indexes = [255; 128];
+    let mut index = 0;
+    while index < APIS.len() {
+        indexes[APIS[index].key as usize] = index as u8;
+        index += 1;
     }
-    lines
+    indexes
 };
 
 #[cfg(test)]
@@ -216,7 +216,7 @@ mod tests {
     use crate::messages::known_versions;
 
     #[test]
-    fn the_table_has_each_key_once_in_order_and_only_versions_that_can_be_decoded() {
+    fn table_is_sorted_complete_and_lists_only_decodable_versions() {
         let numbers: Vec<i16> = APIS.iter().map(|api| api.key as i16).collect();
         assert!(numbers.windows(2).all(|pair| pair[0] < pair[1]), "{numbers:?}");
         for number in 0..200 {
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn produce_is_advertised_from_0() {
+    fn produce_is_advertised_from_version_0() {
         assert_eq!(Api::of(ApiKey::Produce).entry().min_version, 0);
         assert_eq!(Api::of(ApiKey::Fetch).entry().min_version, 4);
     }

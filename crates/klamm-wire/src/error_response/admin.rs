@@ -1,6 +1,6 @@
 //! Error responses for admin requests about topics, configs, log directories and the cluster.
 
-use super::refusal::Refusal;
+use super::response_error::ResponseError;
 use crate::api::table::Api;
 use crate::messages::{
     AddRaftVoterResponse, AlterConfigsResponse, AlterPartitionReassignmentsResponse,
@@ -17,13 +17,13 @@ use crate::messages::{
 };
 use crate::{ApiKey, ErrorCode, Request};
 
-pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Option<ResponseKind> {
+pub(super) fn build(request: &Request, version: i16, error: &ResponseError) -> Option<ResponseKind> {
     Some(match request {
         Request::ApiVersions(_) => {
             // A client that uses an unsupported version is sent the supported ones (KIP-511).
-            let unsupported = refusal.code == ErrorCode::UnsupportedVersion.code();
+            let unsupported = error.code == ErrorCode::UnsupportedVersion.code();
             let known = unsupported.then(|| Api::of(ApiKey::ApiVersions).entry());
-            let response = ApiVersionsResponse::default().with_error_code(refusal.code);
+            let response = ApiVersionsResponse::default().with_error_code(error.code);
             response.with_api_keys(known.into_iter().collect()).into()
         }
         Request::CreateTopics(request) => {
@@ -31,15 +31,15 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
             let topics = request.topics.iter().map(|topic| {
                 CreatableTopicResult::default()
                     .with_name(topic.name.clone())
-                    .with_error_code(refusal.code)
-                    .with_error_message(refusal.why())
+                    .with_error_code(error.code)
+                    .with_error_message(error.message())
             });
             ResponseKind::CreateTopics(CreateTopicsResponse::default().with_topics(topics.collect()))
         }
         Request::DeleteTopics(request) => {
             use delete_topics_response::DeletableTopicResult;
             // Kafka sends no error message here.
-            let result = || DeletableTopicResult::default().with_error_code(refusal.code);
+            let result = || DeletableTopicResult::default().with_error_code(error.code);
             let named = request.topic_names.iter().map(|name| result().with_name(Some(name.clone())));
             let by_id = request
                 .topics
@@ -53,8 +53,8 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
             let results = request.topics.iter().map(|topic| {
                 CreatePartitionsTopicResult::default()
                     .with_name(topic.name.clone())
-                    .with_error_code(refusal.code)
-                    .with_error_message(refusal.why())
+                    .with_error_code(error.code)
+                    .with_error_message(error.message())
             });
             ResponseKind::CreatePartitions(
                 CreatePartitionsResponse::default().with_results(results.collect()),
@@ -66,8 +66,8 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 DescribeConfigsResult::default()
                     .with_resource_type(resource.resource_type)
                     .with_resource_name(resource.resource_name.clone())
-                    .with_error_code(refusal.code)
-                    .with_error_message(refusal.meaning())
+                    .with_error_code(error.code)
+                    .with_error_message(error.default_message())
             });
             ResponseKind::DescribeConfigs(DescribeConfigsResponse::default().with_results(results.collect()))
         }
@@ -77,8 +77,8 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 AlterConfigsResourceResponse::default()
                     .with_resource_type(resource.resource_type)
                     .with_resource_name(resource.resource_name.clone())
-                    .with_error_code(refusal.code)
-                    .with_error_message(refusal.why())
+                    .with_error_code(error.code)
+                    .with_error_message(error.message())
             });
             ResponseKind::AlterConfigs(AlterConfigsResponse::default().with_responses(responses.collect()))
         }
@@ -88,8 +88,8 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 AlterConfigsResourceResponse::default()
                     .with_resource_type(resource.resource_type)
                     .with_resource_name(resource.resource_name.clone())
-                    .with_error_code(refusal.code)
-                    .with_error_message(refusal.why())
+                    .with_error_code(error.code)
+                    .with_error_message(error.message())
             });
             let response = IncrementalAlterConfigsResponse::default().with_responses(responses.collect());
             ResponseKind::IncrementalAlterConfigs(response)
@@ -97,7 +97,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
         // Versions before 3 have no top-level error field, so the response just lists no
         // directories.
         Request::DescribeLogDirs(_) => {
-            ResponseKind::DescribeLogDirs(DescribeLogDirsResponse::default().with_error_code(refusal.code))
+            ResponseKind::DescribeLogDirs(DescribeLogDirsResponse::default().with_error_code(error.code))
         }
         Request::AlterReplicaLogDirs(request) => {
             use alter_replica_log_dirs_response::{
@@ -107,7 +107,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 let partitions = topic.partitions.iter().map(|partition| {
                     AlterReplicaLogDirPartitionResult::default()
                         .with_partition_index(*partition)
-                        .with_error_code(refusal.code)
+                        .with_error_code(error.code)
                 });
                 AlterReplicaLogDirTopicResult::default()
                     .with_topic_name(topic.name.clone())
@@ -122,8 +122,8 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 let partitions = topic.partitions.iter().map(|partition| {
                     PartitionResult::default()
                         .with_partition_id(*partition)
-                        .with_error_code(refusal.code)
-                        .with_error_message(refusal.why())
+                        .with_error_code(error.code)
+                        .with_error_message(error.message())
                 });
                 ReplicaElectionResult::default()
                     .with_topic(topic.topic.clone())
@@ -131,7 +131,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
             });
             // The top-level error code was added in version 1.
             let response =
-                ElectLeadersResponse::default().with_error_code(if version >= 1 { refusal.code } else { 0 });
+                ElectLeadersResponse::default().with_error_code(if version >= 1 { error.code } else { 0 });
             ResponseKind::ElectLeaders(response.with_replica_election_results(results.collect()))
         }
         Request::AlterPartitionReassignments(request) => {
@@ -142,16 +142,16 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 let partitions = topic.partitions.iter().map(|partition| {
                     ReassignablePartitionResponse::default()
                         .with_partition_index(partition.partition_index)
-                        .with_error_code(refusal.code)
-                        .with_error_message(refusal.why())
+                        .with_error_code(error.code)
+                        .with_error_message(error.message())
                 });
                 ReassignableTopicResponse::default()
                     .with_name(topic.name.clone())
                     .with_partitions(partitions.collect())
             });
             let response = AlterPartitionReassignmentsResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.why());
+                .with_error_code(error.code)
+                .with_error_message(error.message());
             ResponseKind::AlterPartitionReassignments(response.with_responses(topics.collect()))
         }
         Request::ListPartitionReassignments(request) => {
@@ -167,45 +167,45 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                     .with_partitions(partitions.collect())
             });
             let response = ListPartitionReassignmentsResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.why());
+                .with_error_code(error.code)
+                .with_error_message(error.message());
             response.with_topics(topics.collect()).into()
         }
         Request::ListConfigResources(_) => ResponseKind::ListConfigResources(
-            ListConfigResourcesResponse::default().with_error_code(refusal.code),
+            ListConfigResourcesResponse::default().with_error_code(error.code),
         ),
         Request::DescribeCluster(_) => ResponseKind::DescribeCluster(
             DescribeClusterResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.why()),
+                .with_error_code(error.code)
+                .with_error_message(error.message()),
         ),
         Request::DescribeQuorum(_) => ResponseKind::DescribeQuorum(
             DescribeQuorumResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.meaning()),
+                .with_error_code(error.code)
+                .with_error_message(error.default_message()),
         ),
         Request::AddRaftVoter(_) => ResponseKind::AddRaftVoter(
             AddRaftVoterResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.meaning()),
+                .with_error_code(error.code)
+                .with_error_message(error.default_message()),
         ),
         Request::RemoveRaftVoter(_) => ResponseKind::RemoveRaftVoter(
             RemoveRaftVoterResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.meaning()),
+                .with_error_code(error.code)
+                .with_error_message(error.default_message()),
         ),
         Request::UnregisterBroker(_) => ResponseKind::UnregisterBroker(
             UnregisterBrokerResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.why()),
+                .with_error_code(error.code)
+                .with_error_message(error.message()),
         ),
         Request::UnregisterController(_) => ResponseKind::UnregisterController(
             UnregisterControllerResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.why()),
+                .with_error_code(error.code)
+                .with_error_message(error.message()),
         ),
         Request::UpdateFeatures(_) => ResponseKind::UpdateFeatures(
-            UpdateFeaturesResponse::default().with_error_code(refusal.code).with_error_message(refusal.why()),
+            UpdateFeaturesResponse::default().with_error_code(error.code).with_error_message(error.message()),
         ),
         _ => return None,
     })

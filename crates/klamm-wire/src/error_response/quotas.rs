@@ -3,15 +3,15 @@
 use crate::messages::alter_client_quotas_response::{EntityData, EntryData};
 use crate::messages::{AlterClientQuotasResponse, DescribeClientQuotasResponse, ResponseKind};
 
-use super::refusal::Refusal;
+use super::response_error::ResponseError;
 use crate::Request;
 
-pub(super) fn answer(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
+pub(super) fn build(request: &Request, error: &ResponseError) -> Option<ResponseKind> {
     Some(match request {
         Request::DescribeClientQuotas(_) => {
             let response = DescribeClientQuotasResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.why())
+                .with_error_code(error.code)
+                .with_error_message(error.message())
                 .with_entries(None);
             ResponseKind::DescribeClientQuotas(response)
         }
@@ -23,8 +23,8 @@ pub(super) fn answer(request: &Request, refusal: &Refusal) -> Option<ResponseKin
                         .with_entity_name(part.entity_name.clone())
                 });
                 EntryData::default()
-                    .with_error_code(refusal.code)
-                    .with_error_message(refusal.meaning())
+                    .with_error_code(error.code)
+                    .with_error_message(error.default_message())
                     .with_entity(parts.collect())
             });
             let response = AlterClientQuotasResponse::default().with_entries(entries.collect());

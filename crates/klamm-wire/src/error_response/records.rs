@@ -1,6 +1,6 @@
 //! Error responses for requests about records, offsets and partition metadata.
 
-use super::refusal::Refusal;
+use super::response_error::ResponseError;
 use crate::Request;
 use crate::messages::{
     DeleteRecordsResponse, DescribeProducersResponse, DescribeTopicPartitionsResponse,
@@ -12,7 +12,7 @@ use crate::messages::{
     list_offsets_response, metadata_response, offset_for_leader_epoch_response, produce_response,
 };
 
-pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Option<ResponseKind> {
+pub(super) fn build(request: &Request, version: i16, error: &ResponseError) -> Option<ResponseKind> {
     Some(match request {
         Request::Produce(request) => {
             use produce_response::{PartitionProduceResponse, TopicProduceResponse};
@@ -20,8 +20,8 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 let partitions = topic.partition_data.iter().map(|partition| {
                     PartitionProduceResponse::default()
                         .with_index(partition.index)
-                        .with_error_code(refusal.code)
-                        .with_error_message(refusal.why())
+                        .with_error_code(error.code)
+                        .with_error_message(error.message())
                         .with_base_offset(-1)
                         .with_log_append_time_ms(-1)
                         .with_log_start_offset(-1)
@@ -39,7 +39,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 let partitions = topic.partitions.iter().map(|partition| {
                     ListOffsetsPartitionResponse::default()
                         .with_partition_index(partition.partition_index)
-                        .with_error_code(refusal.code)
+                        .with_error_code(error.code)
                         .with_timestamp(-1)
                         .with_offset(-1)
                 });
@@ -53,13 +53,13 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
             use metadata_response::MetadataResponseTopic;
             let topics = request.topics.iter().flatten().map(|topic| {
                 MetadataResponseTopic::default()
-                    .with_error_code(refusal.code)
+                    .with_error_code(error.code)
                     .with_name(Some(topic.name.clone().unwrap_or_default()))
                     .with_topic_id(topic.topic_id)
             });
             let response = MetadataResponse::default().with_topics(topics.collect());
             ResponseKind::Metadata(if version >= 13 {
-                response.with_error_code(refusal.code)
+                response.with_error_code(error.code)
             } else {
                 response
             })
@@ -71,7 +71,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                     DeleteRecordsPartitionResult::default()
                         .with_partition_index(partition.partition_index)
                         .with_low_watermark(-1)
-                        .with_error_code(refusal.code)
+                        .with_error_code(error.code)
                 });
                 DeleteRecordsTopicResult::default()
                     .with_name(topic.name.clone())
@@ -85,7 +85,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 let partitions = topic.partitions.iter().map(|partition| {
                     EpochEndOffset::default()
                         .with_partition(partition.partition)
-                        .with_error_code(refusal.code)
+                        .with_error_code(error.code)
                         .with_leader_epoch(-1)
                         .with_end_offset(-1)
                 });
@@ -100,7 +100,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
             use describe_topic_partitions_response::DescribeTopicPartitionsResponseTopic;
             let topics = request.topics.iter().map(|topic| {
                 DescribeTopicPartitionsResponseTopic::default()
-                    .with_error_code(refusal.code)
+                    .with_error_code(error.code)
                     .with_name(Some(topic.name.clone()))
             });
             let response = DescribeTopicPartitionsResponse::default().with_topics(topics.collect());
@@ -112,7 +112,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 let partitions = topic.partition_indexes.iter().map(|partition| {
                     PartitionResponse::default()
                         .with_partition_index(*partition)
-                        .with_error_code(refusal.code)
+                        .with_error_code(error.code)
                 });
                 TopicResponse::default().with_name(topic.name.clone()).with_partitions(partitions.collect())
             });
@@ -122,7 +122,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
         }
         Request::InitProducerId(_) => ResponseKind::InitProducerId(
             InitProducerIdResponse::default()
-                .with_error_code(refusal.code)
+                .with_error_code(error.code)
                 .with_producer_id(ProducerId(-1))
                 .with_producer_epoch(-1),
         ),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::refusal::Refusal;
+use super::response_error::ResponseError;
 use crate::messages::alter_user_scram_credentials_response::AlterUserScramCredentialsResult;
 use crate::messages::create_acls_response::AclCreationResult;
 use crate::messages::delete_acls_response::DeleteAclsFilterResult;
@@ -15,28 +15,28 @@ use crate::messages::{
 };
 use crate::{Request, StrBytes};
 
-pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Option<ResponseKind> {
-    acls(request, refusal)
-        .or_else(|| scram(request, refusal))
-        .or_else(|| delegation_tokens(request, version, refusal))
-        .or_else(|| login(request, refusal))
+pub(super) fn build(request: &Request, version: i16, error: &ResponseError) -> Option<ResponseKind> {
+    acls(request, error)
+        .or_else(|| scram(request, error))
+        .or_else(|| delegation_tokens(request, version, error))
+        .or_else(|| sasl(request, error))
 }
 
-fn acls(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
+fn acls(request: &Request, error: &ResponseError) -> Option<ResponseKind> {
     Some(match request {
         Request::DescribeAcls(_) => ResponseKind::DescribeAcls(
-            DescribeAclsResponse::default().with_error_code(refusal.code).with_error_message(refusal.why()),
+            DescribeAclsResponse::default().with_error_code(error.code).with_error_message(error.message()),
         ),
         Request::CreateAcls(request) => {
             let result =
-                AclCreationResult::default().with_error_code(refusal.code).with_error_message(refusal.why());
+                AclCreationResult::default().with_error_code(error.code).with_error_message(error.message());
             let results = vec![result; request.creations.len()];
             ResponseKind::CreateAcls(CreateAclsResponse::default().with_results(results))
         }
         Request::DeleteAcls(request) => {
             let result = DeleteAclsFilterResult::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.why());
+                .with_error_code(error.code)
+                .with_error_message(error.message());
             let results = vec![result; request.filters.len()];
             ResponseKind::DeleteAcls(DeleteAclsResponse::default().with_filter_results(results))
         }
@@ -44,31 +44,31 @@ fn acls(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
     })
 }
 
-fn login(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
+fn sasl(request: &Request, error: &ResponseError) -> Option<ResponseKind> {
     Some(match request {
         Request::SaslHandshake(_) => {
-            ResponseKind::SaslHandshake(SaslHandshakeResponse::default().with_error_code(refusal.code))
+            ResponseKind::SaslHandshake(SaslHandshakeResponse::default().with_error_code(error.code))
         }
         Request::SaslAuthenticate(_) => ResponseKind::SaslAuthenticate(
             SaslAuthenticateResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.why()),
+                .with_error_code(error.code)
+                .with_error_message(error.message()),
         ),
         _ => return None,
     })
 }
 
-fn scram(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
+fn scram(request: &Request, error: &ResponseError) -> Option<ResponseKind> {
     Some(match request {
         Request::DescribeUserScramCredentials(request) => {
             // Kafka does not set the user name in these results.
             let result = DescribeUserScramCredentialsResult::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.why());
+                .with_error_code(error.code)
+                .with_error_message(error.message());
             let results = vec![result; request.users.as_ref().map_or(0, Vec::len)];
             let response = DescribeUserScramCredentialsResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.why());
+                .with_error_code(error.code)
+                .with_error_message(error.message());
             ResponseKind::DescribeUserScramCredentials(response.with_results(results))
         }
         Request::AlterUserScramCredentials(request) => {
@@ -78,8 +78,8 @@ fn scram(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
             let results = users.into_iter().map(|user| {
                 AlterUserScramCredentialsResult::default()
                     .with_user(user.clone())
-                    .with_error_code(refusal.code)
-                    .with_error_message(refusal.why())
+                    .with_error_code(error.code)
+                    .with_error_message(error.message())
             });
             let response = AlterUserScramCredentialsResponse::default().with_results(results.collect());
             ResponseKind::AlterUserScramCredentials(response)
@@ -88,12 +88,12 @@ fn scram(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
     })
 }
 
-fn delegation_tokens(request: &Request, version: i16, refusal: &Refusal) -> Option<ResponseKind> {
+fn delegation_tokens(request: &Request, version: i16, error: &ResponseError) -> Option<ResponseKind> {
     Some(match request {
         Request::CreateDelegationToken(_) => {
             let (kind, name) = (StrBytes::from_static_str("User"), StrBytes::from_static_str("ANONYMOUS"));
             let mut response = CreateDelegationTokenResponse::default()
-                .with_error_code(refusal.code)
+                .with_error_code(error.code)
                 .with_principal_type(kind.clone())
                 .with_principal_name(name.clone())
                 .with_issue_timestamp_ms(-1)
@@ -108,13 +108,13 @@ fn delegation_tokens(request: &Request, version: i16, refusal: &Refusal) -> Opti
             ResponseKind::CreateDelegationToken(response)
         }
         Request::RenewDelegationToken(_) => ResponseKind::RenewDelegationToken(
-            RenewDelegationTokenResponse::default().with_error_code(refusal.code),
+            RenewDelegationTokenResponse::default().with_error_code(error.code),
         ),
         Request::ExpireDelegationToken(_) => ResponseKind::ExpireDelegationToken(
-            ExpireDelegationTokenResponse::default().with_error_code(refusal.code),
+            ExpireDelegationTokenResponse::default().with_error_code(error.code),
         ),
         Request::DescribeDelegationToken(_) => ResponseKind::DescribeDelegationToken(
-            DescribeDelegationTokenResponse::default().with_error_code(refusal.code),
+            DescribeDelegationTokenResponse::default().with_error_code(error.code),
         ),
         _ => return None,
     })

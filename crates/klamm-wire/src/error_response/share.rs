@@ -10,26 +10,26 @@ use crate::messages::{
     read_share_group_state_summary_response, share_group_describe_response, write_share_group_state_response,
 };
 
-use super::refusal::Refusal;
+use super::response_error::ResponseError;
 use crate::Request;
 
 /// Builds the error response for a request from a share consumer, or an admin request about share
 /// groups.
-pub(super) fn group(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
+pub(super) fn group(request: &Request, error: &ResponseError) -> Option<ResponseKind> {
     Some(match request {
         Request::ShareFetch(_) => {
-            ResponseKind::ShareFetch(ShareFetchResponse::default().with_error_code(refusal.code))
+            ResponseKind::ShareFetch(ShareFetchResponse::default().with_error_code(error.code))
         }
         Request::ShareAcknowledge(_) => {
-            ResponseKind::ShareAcknowledge(ShareAcknowledgeResponse::default().with_error_code(refusal.code))
+            ResponseKind::ShareAcknowledge(ShareAcknowledgeResponse::default().with_error_code(error.code))
         }
         Request::ShareGroupHeartbeat(_) => ResponseKind::ShareGroupHeartbeat(
-            ShareGroupHeartbeatResponse::default().with_error_code(refusal.code),
+            ShareGroupHeartbeatResponse::default().with_error_code(error.code),
         ),
         Request::ShareGroupDescribe(request) => {
             use share_group_describe_response::DescribedGroup;
             let groups = request.group_ids.iter().map(|group| {
-                DescribedGroup::default().with_group_id(group.clone()).with_error_code(refusal.code)
+                DescribedGroup::default().with_group_id(group.clone()).with_error_code(error.code)
             });
             let response = ShareGroupDescribeResponse::default().with_groups(groups.collect());
             ResponseKind::ShareGroupDescribe(response)
@@ -39,34 +39,34 @@ pub(super) fn group(request: &Request, refusal: &Refusal) -> Option<ResponseKind
             let groups = request.groups.iter().map(|group| {
                 DescribeShareGroupOffsetsResponseGroup::default()
                     .with_group_id(group.group_id.clone())
-                    .with_error_code(refusal.code)
-                    .with_error_message(refusal.why())
+                    .with_error_code(error.code)
+                    .with_error_message(error.message())
             });
             let response = DescribeShareGroupOffsetsResponse::default().with_groups(groups.collect());
             ResponseKind::DescribeShareGroupOffsets(response)
         }
         Request::AlterShareGroupOffsets(_) => ResponseKind::AlterShareGroupOffsets(
             AlterShareGroupOffsetsResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.meaning()),
+                .with_error_code(error.code)
+                .with_error_message(error.default_message()),
         ),
         Request::DeleteShareGroupOffsets(_) => ResponseKind::DeleteShareGroupOffsets(
             DeleteShareGroupOffsetsResponse::default()
-                .with_error_code(refusal.code)
-                .with_error_message(refusal.meaning()),
+                .with_error_code(error.code)
+                .with_error_message(error.default_message()),
         ),
         _ => return None,
     })
 }
 
 /// Builds the error response for a request to the share coordinator.
-pub(super) fn state(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
+pub(super) fn state(request: &Request, error: &ResponseError) -> Option<ResponseKind> {
     Some(match request {
         Request::InitializeShareGroupState(request) => {
             use initialize_share_group_state_response::{InitializeStateResult, PartitionResult};
             let results = request.topics.iter().map(|topic| {
-                let partitions = topic.partitions.iter().map(|asked| {
-                    PartitionResult::default().with_partition(asked.partition).with_error_code(refusal.code)
+                let partitions = topic.partitions.iter().map(|requested| {
+                    PartitionResult::default().with_partition(requested.partition).with_error_code(error.code)
                 });
                 InitializeStateResult::default()
                     .with_topic_id(topic.topic_id)
@@ -78,11 +78,11 @@ pub(super) fn state(request: &Request, refusal: &Refusal) -> Option<ResponseKind
         Request::ReadShareGroupState(request) => {
             use read_share_group_state_response::{PartitionResult, ReadStateResult};
             let results = request.topics.iter().map(|topic| {
-                let partitions = topic.partitions.iter().map(|asked| {
+                let partitions = topic.partitions.iter().map(|requested| {
                     PartitionResult::default()
-                        .with_partition(asked.partition)
-                        .with_error_code(refusal.code)
-                        .with_error_message(refusal.meaning())
+                        .with_partition(requested.partition)
+                        .with_error_code(error.code)
+                        .with_error_message(error.default_message())
                 });
                 ReadStateResult::default().with_topic_id(topic.topic_id).with_partitions(partitions.collect())
             });
@@ -92,11 +92,11 @@ pub(super) fn state(request: &Request, refusal: &Refusal) -> Option<ResponseKind
         Request::WriteShareGroupState(request) => {
             use write_share_group_state_response::{PartitionResult, WriteStateResult};
             let results = request.topics.iter().map(|topic| {
-                let partitions = topic.partitions.iter().map(|asked| {
+                let partitions = topic.partitions.iter().map(|requested| {
                     PartitionResult::default()
-                        .with_partition(asked.partition)
-                        .with_error_code(refusal.code)
-                        .with_error_message(refusal.meaning())
+                        .with_partition(requested.partition)
+                        .with_error_code(error.code)
+                        .with_error_message(error.default_message())
                 });
                 WriteStateResult::default()
                     .with_topic_id(topic.topic_id)
@@ -108,8 +108,8 @@ pub(super) fn state(request: &Request, refusal: &Refusal) -> Option<ResponseKind
         Request::DeleteShareGroupState(request) => {
             use delete_share_group_state_response::{DeleteStateResult, PartitionResult};
             let results = request.topics.iter().map(|topic| {
-                let partitions = topic.partitions.iter().map(|asked| {
-                    PartitionResult::default().with_partition(asked.partition).with_error_code(refusal.code)
+                let partitions = topic.partitions.iter().map(|requested| {
+                    PartitionResult::default().with_partition(requested.partition).with_error_code(error.code)
                 });
                 DeleteStateResult::default()
                     .with_topic_id(topic.topic_id)
@@ -121,11 +121,11 @@ pub(super) fn state(request: &Request, refusal: &Refusal) -> Option<ResponseKind
         Request::ReadShareGroupStateSummary(request) => {
             use read_share_group_state_summary_response::{PartitionResult, ReadStateSummaryResult};
             let results = request.topics.iter().map(|topic| {
-                let partitions = topic.partitions.iter().map(|asked| {
+                let partitions = topic.partitions.iter().map(|requested| {
                     PartitionResult::default()
-                        .with_partition(asked.partition)
-                        .with_error_code(refusal.code)
-                        .with_error_message(refusal.meaning())
+                        .with_partition(requested.partition)
+                        .with_error_code(error.code)
+                        .with_error_message(error.default_message())
                 });
                 ReadStateSummaryResult::default()
                     .with_topic_id(topic.topic_id)

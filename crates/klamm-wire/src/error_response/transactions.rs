@@ -10,23 +10,23 @@ use crate::messages::{
 };
 use crate::messages::{txn_offset_commit_response, write_txn_markers_response};
 
-use super::refusal::Refusal;
+use super::response_error::ResponseError;
 use crate::Request;
 
 /// The first AddPartitionsToTxn version that batches transactions and has a top-level error code.
-const BATCHED: i16 = 4;
+const FIRST_BATCHED_VERSION: i16 = 4;
 
-pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Option<ResponseKind> {
+pub(super) fn build(request: &Request, version: i16, error: &ResponseError) -> Option<ResponseKind> {
     Some(match request {
-        Request::AddPartitionsToTxn(_) if version >= BATCHED => ResponseKind::AddPartitionsToTxn(
-            AddPartitionsToTxnResponse::default().with_error_code(refusal.code),
+        Request::AddPartitionsToTxn(_) if version >= FIRST_BATCHED_VERSION => ResponseKind::AddPartitionsToTxn(
+            AddPartitionsToTxnResponse::default().with_error_code(error.code),
         ),
         Request::AddPartitionsToTxn(request) => {
             let topics = request.v3_and_below_topics.iter().map(|topic| {
                 let partitions = topic.partitions.iter().map(|index| {
                     AddPartitionsToTxnPartitionResult::default()
                         .with_partition_index(*index)
-                        .with_partition_error_code(refusal.code)
+                        .with_partition_error_code(error.code)
                 });
                 AddPartitionsToTxnTopicResult::default()
                     .with_name(topic.name.clone())
@@ -36,11 +36,11 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
             ResponseKind::AddPartitionsToTxn(response.with_results_by_topic_v3_and_below(topics.collect()))
         }
         Request::AddOffsetsToTxn(_) => {
-            ResponseKind::AddOffsetsToTxn(AddOffsetsToTxnResponse::default().with_error_code(refusal.code))
+            ResponseKind::AddOffsetsToTxn(AddOffsetsToTxnResponse::default().with_error_code(error.code))
         }
         Request::EndTxn(_) => ResponseKind::EndTxn(
             EndTxnResponse::default()
-                .with_error_code(refusal.code)
+                .with_error_code(error.code)
                 .with_producer_id(ProducerId(-1))
                 .with_producer_epoch(-1),
         ),
@@ -53,7 +53,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                     let partitions = topic.partition_indexes.iter().map(|index| {
                         WritableTxnMarkerPartitionResult::default()
                             .with_partition_index(*index)
-                            .with_error_code(refusal.code)
+                            .with_error_code(error.code)
                     });
                     WritableTxnMarkerTopicResult::default()
                         .with_name(topic.name.clone())
@@ -73,7 +73,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 let partitions = topic.partitions.iter().map(|partition| {
                     TxnOffsetCommitResponsePartition::default()
                         .with_partition_index(partition.partition_index)
-                        .with_error_code(refusal.code)
+                        .with_error_code(error.code)
                 });
                 TxnOffsetCommitResponseTopic::default()
                     .with_name(topic.name.clone())
@@ -84,13 +84,13 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
         }
         Request::DescribeTransactions(request) => {
             let states = request.transactional_ids.iter().map(|id| {
-                TransactionState::default().with_transactional_id(id.clone()).with_error_code(refusal.code)
+                TransactionState::default().with_transactional_id(id.clone()).with_error_code(error.code)
             });
             let response = DescribeTransactionsResponse::default();
             ResponseKind::DescribeTransactions(response.with_transaction_states(states.collect()))
         }
         Request::ListTransactions(_) => {
-            ResponseKind::ListTransactions(ListTransactionsResponse::default().with_error_code(refusal.code))
+            ResponseKind::ListTransactions(ListTransactionsResponse::default().with_error_code(error.code))
         }
         _ => return None,
     })

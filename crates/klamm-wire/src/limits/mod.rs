@@ -70,24 +70,24 @@ pub fn check(key: ApiKey, version: i16, body: &[u8]) -> Result<(), &'static str>
             layout.programs.get(version)
         })
         .ok_or("unknown API key or version")?;
-    Walker { rest: body, elements_left: MAX_ELEMENTS }.run(*program)
+    Scanner { rest: body, elements_left: MAX_ELEMENTS }.run(*program)
 }
 
 /// The maximum length of a string in bytes. It is the limit of a two-byte length prefix, and Kafka
 /// also applies it to compact strings.
-const MAX_TEXT: usize = 0x7fff;
+const MAX_STRING_LEN: usize = 0x7fff;
 
-const CUT_OFF: &str = "the body is truncated, or a length exceeds its size";
+const TRUNCATED: &str = "the body is truncated, or a length exceeds its size";
 const NULL: &str = "a non-nullable field is null";
 const TOO_MANY: &str = "the request has too many elements";
 const TOO_LONG: &str = "a string is too long";
 
-struct Walker<'a> {
+struct Scanner<'a> {
     rest: &'a [u8],
     elements_left: usize,
 }
 
-impl Walker<'_> {
+impl Scanner<'_> {
     fn run(&mut self, program: u16) -> Result<(), &'static str> {
         for op in table::PROGRAMS[usize::from(program)] {
             match *op {
@@ -97,7 +97,7 @@ impl Walker<'_> {
                         Len::Plain | Len::PlainOrNull => self.short_len(len)?,
                         Len::Compact | Len::CompactOrNull => self.len(len)?,
                     };
-                    if bytes > MAX_TEXT {
+                    if bytes > MAX_STRING_LEN {
                         return Err(TOO_LONG);
                     }
                     self.skip(bytes)?;
@@ -108,7 +108,7 @@ impl Walker<'_> {
                 }
                 Op::Numbers(len, size) => {
                     let count = self.len(len)?;
-                    self.skip(count.checked_mul(usize::from(size)).ok_or(CUT_OFF)?)?;
+                    self.skip(count.checked_mul(usize::from(size)).ok_or(TRUNCATED)?)?;
                 }
                 Op::Array(len, element) => {
                     let count = self.len(len)?;
@@ -118,9 +118,9 @@ impl Walker<'_> {
                     }
                 }
                 Op::StructOrNull(content) => {
-                    let (&there, rest) = self.rest.split_first().ok_or(CUT_OFF)?;
+                    let (&present, rest) = self.rest.split_first().ok_or(TRUNCATED)?;
                     self.rest = rest;
-                    match there as i8 {
+                    match present as i8 {
                         1 => self.run(content)?,
                         -1 => {}
                         _ => return Err("invalid presence byte of a nullable struct"),
@@ -141,7 +141,7 @@ impl Walker<'_> {
         for _ in 0..count {
             let tag = self.varint()?;
             let size = self.varint()?;
-            let after = self.rest.len().checked_sub(size).ok_or(CUT_OFF)?;
+            let after = self.rest.len().checked_sub(size).ok_or(TRUNCATED)?;
             match known.iter().find(|field| field.tag as usize == tag) {
                 // The decoder reads the field's content and ignores its declared size, so the two
                 // must agree.
@@ -160,7 +160,7 @@ impl Walker<'_> {
     /// Subtracts `count` from the element budget. Each element takes at least one byte.
     const fn elements(&mut self, count: usize) -> Result<(), &'static str> {
         if count > self.rest.len() {
-            return Err(CUT_OFF);
+            return Err(TRUNCATED);
         }
         match self.elements_left.checked_sub(count) {
             Some(left) => self.elements_left = left,
@@ -171,7 +171,7 @@ impl Walker<'_> {
 
     /// Reads the two-byte length of a string in a non-flexible version.
     fn short_len(&mut self, len: Len) -> Result<usize, &'static str> {
-        let (bytes, rest) = self.rest.split_first_chunk().ok_or(CUT_OFF)?;
+        let (bytes, rest) = self.rest.split_first_chunk().ok_or(TRUNCATED)?;
         self.rest = rest;
         non_negative(i64::from(i16::from_be_bytes(*bytes)), len)
     }
@@ -179,23 +179,23 @@ impl Walker<'_> {
     fn len(&mut self, len: Len) -> Result<usize, &'static str> {
         match len {
             Len::Plain | Len::PlainOrNull => {
-                let (bytes, rest) = self.rest.split_first_chunk().ok_or(CUT_OFF)?;
+                let (bytes, rest) = self.rest.split_first_chunk().ok_or(TRUNCATED)?;
                 self.rest = rest;
                 non_negative(i64::from(i32::from_be_bytes(*bytes)), len)
             }
             Len::Compact | Len::CompactOrNull => {
-                let raw = varint::read_unsigned(&mut self.rest).ok_or(CUT_OFF)?;
+                let raw = varint::read_unsigned(&mut self.rest).ok_or(TRUNCATED)?;
                 non_negative(i64::from(raw) - 1, len)
             }
         }
     }
 
     fn varint(&mut self) -> Result<usize, &'static str> {
-        varint::read_unsigned(&mut self.rest).map(|value| value as usize).ok_or(CUT_OFF)
+        varint::read_unsigned(&mut self.rest).map(|value| value as usize).ok_or(TRUNCATED)
     }
 
     fn skip(&mut self, bytes: usize) -> Result<(), &'static str> {
-        self.rest = self.rest.get(bytes..).ok_or(CUT_OFF)?;
+        self.rest = self.rest.get(bytes..).ok_or(TRUNCATED)?;
         Ok(())
     }
 }
@@ -206,7 +206,7 @@ const fn non_negative(len: i64, kind: Len) -> Result<usize, &'static str> {
         (0.., _) => Ok(len as usize),
         (-1, Len::PlainOrNull | Len::CompactOrNull) => Ok(0),
         (-1, _) => Err(NULL),
-        _ => Err(CUT_OFF),
+        _ => Err(TRUNCATED),
     }
 }
 

@@ -18,43 +18,43 @@ const CAP: usize = 128 << 20;
 
 /// An allocator that counts each thread's live bytes and fails allocations beyond [`CAP`]. The test
 /// then aborts with "memory allocation of … bytes failed", as a broker would.
-struct Capped;
+struct CappedAllocator;
 
 thread_local! {
-    static HELD: Cell<usize> = const { Cell::new(0) };
+    static ALLOCATED: Cell<usize> = const { Cell::new(0) };
     static PEAK: Cell<usize> = const { Cell::new(0) };
 }
 
 #[global_allocator]
-static ALLOCATOR: Capped = Capped;
+static ALLOCATOR: CappedAllocator = CappedAllocator;
 
 // SAFETY: every call is either forwarded unchanged to the system allocator or returns null, which
 // the contract allows.
-unsafe impl GlobalAlloc for Capped {
-    unsafe fn alloc(&self, shape: Shape) -> *mut u8 {
-        let held = HELD.try_with(|held| {
-            held.set(held.get().saturating_add(shape.size()));
-            held.get()
+unsafe impl GlobalAlloc for CappedAllocator {
+    unsafe fn alloc(&self, layout: Shape) -> *mut u8 {
+        let allocated = ALLOCATED.try_with(|allocated| {
+            allocated.set(allocated.get().saturating_add(layout.size()));
+            allocated.get()
         });
-        let held = held.unwrap_or(0);
-        let _ = PEAK.try_with(|peak| peak.set(peak.get().max(held)));
-        if held > CAP {
+        let allocated = allocated.unwrap_or(0);
+        let _ = PEAK.try_with(|peak| peak.set(peak.get().max(allocated)));
+        if allocated > CAP {
             return std::ptr::null_mut();
         }
         // SAFETY: the caller upholds the contract.
-        unsafe { System.alloc(shape) }
+        unsafe { System.alloc(layout) }
     }
 
-    unsafe fn dealloc(&self, at: *mut u8, shape: Shape) {
+    unsafe fn dealloc(&self, at: *mut u8, layout: Shape) {
         // Memory may be freed by a different thread than the one that allocated it.
-        let _ = HELD.try_with(|held| held.set(held.get().saturating_sub(shape.size())));
+        let _ = ALLOCATED.try_with(|allocated| allocated.set(allocated.get().saturating_sub(layout.size())));
         // SAFETY: the caller upholds the contract.
-        unsafe { System.dealloc(at, shape) }
+        unsafe { System.dealloc(at, layout) }
     }
 }
 
 fn peak_of<T>(work: impl FnOnce() -> T) -> (T, usize) {
-    let before = HELD.get();
+    let before = ALLOCATED.get();
     PEAK.set(before);
     let result = work();
     (result, PEAK.get().saturating_sub(before))
@@ -186,7 +186,7 @@ fn every_version() -> impl Iterator<Item = (ApiKey, i16)> {
 }
 
 #[test]
-fn what_the_tables_describe_is_what_the_decoder_reads() {
+fn tables_match_decoder() {
     let mut random = Random(1);
     for (key, version) in every_version() {
         for _ in 0..30 {
@@ -208,7 +208,7 @@ fn what_the_tables_describe_is_what_the_decoder_reads() {
 }
 
 #[test]
-fn damaged_requests_cost_little() {
+fn corrupted_requests_allocate_little_memory() {
     let mut random = Random(2);
     for (key, version) in every_version() {
         let header = RequestHeader { api_key: key, api_version: version, correlation_id: 1, client_id: None };
@@ -252,7 +252,7 @@ fn damaged_requests_cost_little() {
 }
 
 #[test]
-fn the_emptiest_elements_take_little_memory_each() {
+fn minimal_elements_allocate_little_memory_each() {
     const MANY: usize = 4_000;
     // At this size per element, `MAX_ELEMENTS` elements still fit within `CAP`.
     const BYTES_EACH: usize = CAP / MAX_ELEMENTS;
@@ -272,18 +272,18 @@ fn the_emptiest_elements_take_little_memory_each() {
             check(key, version, &body).unwrap();
             let (_, peak) = peak_of(|| Request::decode(key, &mut body.clone(), version));
             // A request may have several arrays at the same depth.
-            let most = MANY * share * 3 * BYTES_EACH;
-            assert!(peak < most, "{key:?} v{version}: {peak} bytes for {} elements", MANY * share);
+            let limit = MANY * share * 3 * BYTES_EACH;
+            assert!(peak < limit, "{key:?} v{version}: {peak} bytes for {} elements", MANY * share);
         }
     }
 }
 
 #[test]
-fn absurd_counts_are_refused() {
+fn huge_counts_are_rejected() {
     // These would abort the process if they reached the decoder.
-    assert_eq!(check(ApiKey::Metadata, 1, b"\x7f\xff\xff\xff"), Err(CUT_OFF));
-    assert_eq!(check(ApiKey::Metadata, 12, b"\xff\xff\xff\xff\x0f"), Err(CUT_OFF));
-    assert_eq!(check(ApiKey::Produce, 9, b"\0\0\x01\0\0\0\x10\xff\xff\xff\xff\x0f"), Err(CUT_OFF));
+    assert_eq!(check(ApiKey::Metadata, 1, b"\x7f\xff\xff\xff"), Err(TRUNCATED));
+    assert_eq!(check(ApiKey::Metadata, 12, b"\xff\xff\xff\xff\x0f"), Err(TRUNCATED));
+    assert_eq!(check(ApiKey::Produce, 9, b"\0\0\x01\0\0\0\x10\xff\xff\xff\xff\x0f"), Err(TRUNCATED));
     let mut body = vec![0x00, 0x0f, 0x42, 0x40];
     body.extend(vec![0; 3_000_000]);
     assert_eq!(check(ApiKey::Metadata, 4, &body), Err(TOO_MANY));
@@ -294,7 +294,7 @@ fn absurd_counts_are_refused() {
 }
 
 #[test]
-fn random_records_cost_little() {
+fn random_records_allocate_little_memory() {
     let mut random = Random(4);
     for _ in 0..20_000 {
         let len = random.below(120);
@@ -319,7 +319,7 @@ fn random_records_cost_little() {
 }
 
 #[test]
-fn a_request_of_our_own_passes() {
+fn valid_request_passes_limits() {
     let header = RequestHeader {
         api_key: ApiKey::Fetch,
         api_version: 18,
@@ -333,7 +333,7 @@ fn a_request_of_our_own_passes() {
 
 /// A compact length can exceed Kafka's maximum string length.
 #[test]
-fn a_string_is_never_longer_than_two_bytes_of_length_can_say() {
+fn compact_string_longer_than_i16_max_is_rejected() {
     let checked = |len: usize| {
         let mut body = BytesMut::new();
         crate::messages::ShareGroupHeartbeatRequest::default()

@@ -239,7 +239,7 @@ mod tests {
     use super::ApiKey;
 
     #[test]
-    fn every_key_of_the_library_is_here() {
+    fn every_kafka_protocol_api_key_is_listed() {
         for number in 0..1000 {
             if let Ok(theirs) = kafka_protocol::messages::ApiKey::try_from(number) {
                 assert_eq!(ApiKey::from(theirs) as i16, number);

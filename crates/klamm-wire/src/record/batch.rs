@@ -210,7 +210,7 @@ impl RecordBatch {
         }
         let Some(magic) = legacy::magic_of(bytes) else { return Ok(None) };
         if magic != 2 {
-            return Err(legacy::refuse(magic));
+            return Err(legacy::unsupported_magic_error(magic));
         }
         // The check above guarantees that the length is positive.
         let size = LOG_OVERHEAD + length as usize;

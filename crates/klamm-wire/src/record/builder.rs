@@ -29,7 +29,7 @@ pub struct BatchBuilder {
 
 /// The initial capacity of a batch's body in bytes, which is enough for most batches of
 /// coordinators and simulated clients.
-const FIRST_ROOM: usize = 256;
+const INITIAL_CAPACITY: usize = 256;
 
 /// A record header to write: a key and a nullable value.
 pub type HeaderPair<'a> = (&'a [u8], Option<&'a [u8]>);
@@ -67,7 +67,7 @@ impl BatchBuilder {
 
     /// Creates an empty batch with the base offset, leader epoch, producer, timestamp type and
     /// flags of `header`.
-    pub fn like(header: &BatchHeader) -> Self {
+    pub fn from_header(header: &BatchHeader) -> Self {
         let empty = Self::default();
         let header = BatchHeader {
             base_offset: header.base_offset,
@@ -224,7 +224,7 @@ impl BatchBuilder {
             + len_i32(headers_count)
             + headers_len;
         let body = &mut self.body;
-        body.reserve(if body.is_empty() { (len + 5).max(FIRST_ROOM) } else { len + 5 });
+        body.reserve(if body.is_empty() { (len + 5).max(INITIAL_CAPACITY) } else { len + 5 });
         write_i32(body, len as i32);
         body.put_i8(attributes);
         write_i64(body, timestamp_delta);

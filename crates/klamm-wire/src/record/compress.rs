@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use crate::ErrorCode;
 use crate::record::error::RecordError;
-use crate::record::lz4_high;
+use crate::record::lz4_hc;
 
 /// The level at which Kafka uses the fast LZ4 compressor (`CompressionType.LZ4.defaultLevel`). Any
 /// other level uses high compression.
@@ -124,7 +124,7 @@ pub fn compress(codec: Compression, bytes: &Bytes, level: Option<i32>) -> Result
         Compression::Snappy => snappy::compress(bytes),
         Compression::Lz4 => match level {
             None | Some(LZ4_DEFAULT_LEVEL) => lz4(bytes),
-            Some(level) => Ok(lz4_high::frame(bytes, level)),
+            Some(level) => Ok(lz4_hc::frame(bytes, level)),
         },
         Compression::Zstd => zstd_codec::compress(bytes, level),
     };
@@ -197,7 +197,7 @@ mod snappy {
     use std::io;
 
     const MAGIC: [u8; 8] = *b"\x82SNAPPY\0";
-    const HEAD: [u8; 16] = *b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
+    const HEADER: [u8; 16] = *b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
     const BLOCK: usize = 32 * 1024;
     /// The maximum compression ratio: three bytes of input expand to at most 64.
     const MAX_RATIO: usize = 22;
@@ -208,12 +208,12 @@ mod snappy {
         }
         while !input.is_empty() {
             if input.starts_with(&MAGIC) {
-                input = input.get(HEAD.len()..).ok_or_else(cut_off)?;
+                input = input.get(HEADER.len()..).ok_or_else(truncated)?;
                 continue;
             }
-            let len = input.split_off(..4).ok_or_else(cut_off)?;
+            let len = input.split_off(..4).ok_or_else(truncated)?;
             let len = u32::from_be_bytes([len[0], len[1], len[2], len[3]]) as usize;
-            block(input.split_off(..len).ok_or_else(cut_off)?, limit, out)?;
+            block(input.split_off(..len).ok_or_else(truncated)?, limit, out)?;
         }
         Ok(())
     }
@@ -233,7 +233,7 @@ mod snappy {
     }
 
     pub(super) fn compress(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
-        let mut out = HEAD.to_vec();
+        let mut out = HEADER.to_vec();
         let mut encoder = Encoder::new();
         for block in bytes.chunks(BLOCK) {
             let start = out.len();
@@ -246,7 +246,7 @@ mod snappy {
         Ok(out)
     }
 
-    fn cut_off() -> CodecError {
+    fn truncated() -> CodecError {
         CodecError::Io(io::Error::from(io::ErrorKind::UnexpectedEof))
     }
 }
@@ -282,38 +282,38 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_codec_gives_back_what_it_took() {
+    fn compression_round_trips() {
         let long: Vec<u8> = (0..200_000u32).flat_map(|i| (i / 7).to_le_bytes()).collect();
         for sample in [Bytes::new(), Bytes::from_static(b"x"), Bytes::from(long)] {
             for codec in Compression::ALL {
-                let packed = compress(codec, &sample, None).unwrap();
-                assert_eq!(decompress(codec, &packed, sample.len()).unwrap(), sample, "{codec:?}");
+                let compressed = compress(codec, &sample, None).unwrap();
+                assert_eq!(decompress(codec, &compressed, sample.len()).unwrap(), sample, "{codec:?}");
             }
         }
     }
 
     #[test]
-    fn a_bomb_is_an_error() {
+    fn compression_bomb_is_rejected() {
         let zeros = Bytes::from(vec![0u8; 4 << 20]);
         for codec in [Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd] {
-            let packed = compress(codec, &zeros, None).unwrap();
-            let error = decompress(codec, &packed, zeros.len() - 1).unwrap_err();
+            let compressed = compress(codec, &zeros, None).unwrap();
+            let error = decompress(codec, &compressed, zeros.len() - 1).unwrap_err();
             assert_eq!(error.code, ErrorCode::InvalidRecord, "{codec:?}: {error}");
         }
     }
 
     #[test]
-    fn raw_snappy_is_read_too() {
+    fn raw_snappy_without_framing_is_decompressed() {
         let text = Bytes::from_static(b"a raw block, as some clients send it, without snappy-java's head");
         let raw = Bytes::from(snap::raw::Encoder::new().compress_vec(&text).unwrap());
         assert_eq!(decompress(Compression::Snappy, &raw, 1000).unwrap(), text);
     }
 
     #[test]
-    fn nonsense_is_an_error_in_every_codec() {
-        let nonsense = Bytes::from_static(b"\xff\xff\xff\xff\x0f nonsense that no codec wrote");
+    fn invalid_data_is_rejected_by_every_codec() {
+        let garbage = Bytes::from_static(b"\xff\xff\xff\xff\x0f nonsense that no codec wrote");
         for codec in [Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd] {
-            decompress(codec, &nonsense, 1 << 20).unwrap_err();
+            decompress(codec, &garbage, 1 << 20).unwrap_err();
         }
     }
 }

@@ -12,7 +12,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_check_value_of_the_castagnoli_polynomial() {
+    fn crc32c_matches_standard_check_value() {
         assert_eq!(crc32c(b"123456789"), 0xe306_9283);
         assert_eq!(crc32c_of_two(b"12345", b"6789"), 0xe306_9283);
         assert_eq!(crc32c_of_two(b"", b""), 0);

@@ -10,7 +10,7 @@ use crate::record::builder::BatchBuilder;
 use crate::record::compress::{Compression, check_lz4_frame};
 pub use crate::record::error::RecordError;
 use crate::record::legacy;
-use crate::record::recode::Recoded;
+use crate::record::recompress::Recompressed;
 
 /// The maximum decompressed size of a batch's records, in bytes.
 pub const DECOMPRESSED_LIMIT: usize = 128 << 20;
@@ -40,7 +40,7 @@ pub struct InspectedBatch {
     /// The statistics of its records.
     pub facts: BatchFacts,
     /// The batch recompressed with its topic's codec, if that was done in advance.
-    pub recoded: Option<Box<Recoded>>,
+    pub recompressed: Option<Box<Recompressed>>,
 }
 
 /// The inspection results of a Produce request, by topic and then by partition, in the request's
@@ -61,17 +61,17 @@ pub fn inspect_produce(request: &ProduceRequest, version: i16) -> InspectedProdu
 pub fn inspect_small_produce(
     request: &ProduceRequest,
     version: i16,
-    mut room: usize,
+    mut budget: usize,
 ) -> Option<InspectedProduce> {
     let inspected = inspect_each(request, |records| {
         // Skip the remaining partitions once the budget is exhausted.
-        if room == 0 {
+        if budget == 0 {
             return Ok(Vec::new());
         }
         let records = records.ok_or_else(|| no_batch(version))?;
-        inspect_within(records, version, &mut room).map(|batch| vec![batch])
+        inspect_within(records, version, &mut budget).map(|batch| vec![batch])
     });
-    (room > 0).then_some(inspected)
+    (budget > 0).then_some(inspected)
 }
 
 /// Applies `inspect` to the records of each partition.
@@ -98,7 +98,7 @@ pub fn inspect_produced(records: &Bytes, version: i16) -> Result<InspectedBatch,
 
 /// Inspects produced records and subtracts their decompressed size from `budget`, which becomes 0
 /// if it is too small. Uncompressed records are free.
-fn inspect_within(records: &Bytes, version: i16, room: &mut usize) -> Result<InspectedBatch, RecordError> {
+fn inspect_within(records: &Bytes, version: i16, budget: &mut usize) -> Result<InspectedBatch, RecordError> {
     if let Some(magic @ (0 | 1)) = legacy::magic_of(records) {
         return Err(RecordError::invalid(format!(
             "Produce requests with version {version} may only hold record batches with magic version 2, not {magic}"
@@ -128,7 +128,7 @@ fn inspect_within(records: &Bytes, version: i16, room: &mut usize) -> Result<Ins
     if batch.header.compression() == Some(Compression::Lz4) {
         check_lz4_frame(&batch.body)?;
     }
-    inspect_records(batch, room)
+    inspect_records(batch, budget)
 }
 
 /// Inspects batches from a Raft leader, a replica or a tool. Checks the sizes, CRC and records, but
@@ -138,7 +138,7 @@ pub fn inspect_batches(records: &Bytes) -> Result<Vec<InspectedBatch>, RecordErr
         let batch = batch?;
         check_crc(&batch)?;
         let facts = read_facts(&batch, &mut { DECOMPRESSED_LIMIT })?.0;
-        Ok(InspectedBatch { batch, facts, recoded: None })
+        Ok(InspectedBatch { batch, facts, recompressed: None })
     };
     BatchIter::new(records.clone()).map(inspect).collect()
 }
@@ -185,22 +185,22 @@ fn check_client_header(header: &BatchHeader) -> Result<(), RecordError> {
 /// Reads the records, and rebuilds the batch if their offset deltas are not consecutive from 0.
 /// Kafka rewrites such compressed batches, and an uncompressed one could otherwise give a consumer
 /// the same offset twice.
-fn inspect_records(batch: RecordBatch, room: &mut usize) -> Result<InspectedBatch, RecordError> {
-    let (facts, in_order) = read_facts(&batch, room)?;
+fn inspect_records(batch: RecordBatch, budget: &mut usize) -> Result<InspectedBatch, RecordError> {
+    let (facts, in_order) = read_facts(&batch, budget)?;
     if in_order {
-        return Ok(InspectedBatch { batch, facts, recoded: None });
+        return Ok(InspectedBatch { batch, facts, recompressed: None });
     }
     let batch = renumber(&batch)?;
     let facts = read_facts(&batch, &mut { DECOMPRESSED_LIMIT })?.0;
-    Ok(InspectedBatch { batch, facts, recoded: None })
+    Ok(InspectedBatch { batch, facts, recompressed: None })
 }
 
 /// Returns the batch's statistics, and whether the offset deltas are consecutive from 0.
-fn read_facts(batch: &RecordBatch, room: &mut usize) -> Result<(BatchFacts, bool), RecordError> {
+fn read_facts(batch: &RecordBatch, budget: &mut usize) -> Result<(BatchFacts, bool), RecordError> {
     let header = &batch.header;
-    let records = batch.records(*room).inspect_err(|_| *room = 0)?;
+    let records = batch.records(*budget).inspect_err(|_| *budget = 0)?;
     if header.compression() != Some(Compression::None) {
-        *room -= records.bytes().len();
+        *budget -= records.bytes().len();
     }
     let mut facts =
         BatchFacts { max_timestamp: -1, min_timestamp: -1, max_timestamp_delta: -1, ..BatchFacts::default() };
@@ -228,7 +228,7 @@ fn read_facts(batch: &RecordBatch, room: &mut usize) -> Result<(BatchFacts, bool
 
 /// Rebuilds a batch with consecutive offset deltas from 0.
 fn renumber(batch: &RecordBatch) -> Result<RecordBatch, RecordError> {
-    let mut builder = BatchBuilder::like(&batch.header);
+    let mut builder = BatchBuilder::from_header(&batch.header);
     for (index, record) in (0..).zip(&batch.records(DECOMPRESSED_LIMIT)?) {
         builder.push_record(index, batch.header.base_timestamp, &record?);
     }

@@ -20,7 +20,7 @@ pub fn magic_of(bytes: &[u8]) -> Option<i8> {
 }
 
 /// Returns the error for a message set whose magic is not 2.
-pub fn refuse(magic: i8) -> RecordError {
+pub fn unsupported_magic_error(magic: i8) -> RecordError {
     match magic {
         0 | 1 => RecordError::new(
             ErrorCode::UnsupportedForMessageFormat,

@@ -86,7 +86,7 @@ impl Records {
     /// Returns an iterator over the records. It ends after an error, and yields an error if bytes
     /// remain after the last record.
     pub fn iter(&self) -> RecordIter<'_> {
-        RecordIter { bytes: &self.bytes, left: self.count, checked_end: false }
+        RecordIter { bytes: &self.bytes, remaining: self.count, checked_end: false }
     }
 }
 
@@ -103,7 +103,7 @@ impl<'a> IntoIterator for &'a Records {
 #[derive(Debug, Clone)]
 pub struct RecordIter<'a> {
     bytes: &'a [u8],
-    left: i32,
+    remaining: i32,
     checked_end: bool,
 }
 
@@ -111,17 +111,17 @@ impl<'a> Iterator for RecordIter<'a> {
     type Item = Result<Record<'a>, RecordError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.left <= 0 {
+        if self.remaining <= 0 {
             let first_time = !std::mem::replace(&mut self.checked_end, true);
-            if first_time && (self.left < 0 || !self.bytes.is_empty()) {
-                return Some(Err(self.wrong_end()));
+            if first_time && (self.remaining < 0 || !self.bytes.is_empty()) {
+                return Some(Err(self.end_error()));
             }
             return None;
         }
-        self.left -= 1;
+        self.remaining -= 1;
         let record = read_record(&mut self.bytes);
         if record.is_err() {
-            self.left = 0;
+            self.remaining = 0;
             self.checked_end = true;
         }
         Some(record)
@@ -129,9 +129,9 @@ impl<'a> Iterator for RecordIter<'a> {
 }
 
 impl RecordIter<'_> {
-    fn wrong_end(&self) -> RecordError {
-        if self.left < 0 {
-            return RecordError::invalid(format!("found invalid record count {}", self.left));
+    fn end_error(&self) -> RecordError {
+        if self.remaining < 0 {
+            return RecordError::invalid(format!("found invalid record count {}", self.remaining));
         }
         RecordError::invalid(format!(
             "{} bytes are left after the last record of the batch",

@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read_back_and_has_the_length_foretold() {
+    fn varints_round_trip_with_predicted_length() {
         let mut values = vec![0i64, -1, 1, i64::MAX, i64::MIN, i64::from(i32::MAX), i64::from(i32::MIN)];
         for shift in 0..63 {
             values.extend([1i64 << shift, (1 << shift) - 1, -(1 << shift)]);
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn too_long_and_cut_off_are_refused() {
+    fn overlong_and_truncated_varints_are_rejected() {
         assert_eq!(read_unsigned(&mut &[0xff, 0xff, 0xff, 0xff, 0x0f][..]), Some(u32::MAX));
         assert_eq!(read_unsigned(&mut &[0xff, 0xff, 0xff, 0xff, 0x1f][..]), None);
         assert_eq!(read_unsigned(&mut &[0x80, 0x80, 0x80, 0x80, 0x80, 0x00][..]), None);

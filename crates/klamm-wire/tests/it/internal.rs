@@ -37,7 +37,7 @@ fn record(name: &str) -> MetadataRecord {
 }
 
 #[test]
-fn offsets_are_what_kafka_writes() {
+fn offset_records_match_kafka() {
     let key = OffsetCommitKey { group: text("g"), topic: text("orders"), partition: 3 };
     assert_eq!(GroupRecordKey::decode(&golden("offset-key")).unwrap(), key.clone().into());
     assert_eq!(GroupRecordKey::from(key).encode().unwrap(), golden("offset-key"));
@@ -51,7 +51,7 @@ fn offsets_are_what_kafka_writes() {
 }
 
 #[test]
-fn groups_are_what_kafka_writes() {
+fn group_records_match_kafka() {
     let key = GroupRecordKey::from(GroupMetadataKey { group: text("g") });
     assert_eq!(key.encode().unwrap(), golden("group-key"));
     let key = GroupRecordKey::from(ConsumerGroupMetadataKey { group_id: text("g") });
@@ -67,7 +67,7 @@ fn groups_are_what_kafka_writes() {
 }
 
 #[test]
-fn transactions_are_what_kafka_writes() {
+fn transaction_records_match_kafka() {
     let key = TransactionRecordKey::from(TransactionLogKey { transactional_id: text("pay") });
     assert_eq!(key.encode().unwrap(), golden("txn-key"));
     for version in 0..=1 {
@@ -78,7 +78,7 @@ fn transactions_are_what_kafka_writes() {
 }
 
 #[test]
-fn metadata_records_are_what_kafka_writes() {
+fn metadata_records_match_kafka() {
     let MetadataRecord::Topic(topic) = record("topic") else { panic!() };
     assert_eq!(topic.name, text("orders"));
     for version in 0..=2 {
@@ -98,7 +98,7 @@ fn metadata_records_are_what_kafka_writes() {
 }
 
 #[test]
-fn versions_and_fields_that_do_not_fit_are_refused() {
+fn unsupported_versions_and_fields_are_rejected() {
     let partition = PartitionRecord { eligible_leader_replicas: Some(vec![]), ..PartitionRecord::default() };
     assert_eq!(
         MetadataRecord::from(partition).encode(1),
@@ -124,7 +124,7 @@ fn unknown_tagged_fields_are_skipped() {
 
 proptest! {
     #[test]
-    fn random_bytes_are_refused_or_written_back(
+    fn random_bytes_are_rejected_or_round_trip(
         key in 0u8..30,
         version in 0u8..5,
         tail in prop::collection::vec(any::<u8>(), 0..200),

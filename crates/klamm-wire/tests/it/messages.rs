@@ -20,7 +20,7 @@ fn read<M: Decodable>(bytes: &Bytes, version: i16) -> Option<(M, usize)> {
     Some((message, rest.len()))
 }
 
-fn written(message: &impl Encodable, version: i16) -> Bytes {
+fn encode(message: &impl Encodable, version: i16) -> Bytes {
     let mut out = BytesMut::new();
     message.encode(&mut out, version).expect("a decoded message can be encoded");
     assert_eq!(message.compute_size(version).expect("a decoded message has a size"), out.len());
@@ -28,27 +28,27 @@ fn written(message: &impl Encodable, version: i16) -> Bytes {
 }
 
 /// Checks that klamm's message round-trips in a version.
-fn goes_there_and_back<M: Message + Decodable + Encodable + PartialEq + Debug>(bytes: &Bytes, version: i16) {
+fn assert_round_trips<M: Message + Decodable + Encodable + PartialEq + Debug>(bytes: &Bytes, version: i16) {
     let Some((message, _)) = read::<M>(bytes, version) else { return };
-    let bytes = written(&message, version);
+    let bytes = encode(&message, version);
     assert_eq!(read::<M>(&bytes, version), Some((message, 0)), "v{version}");
 }
 
 /// Checks that klamm's and `kafka-protocol`'s messages agree in a version that both have.
 /// `kafka-protocol` also accepts null in non-nullable fields, so only input that klamm accepts is
 /// compared.
-fn are_the_same<M, K>(bytes: &Bytes, version: i16)
+fn assert_same_encoding<M, K>(bytes: &Bytes, version: i16)
 where
     M: Message + Decodable + Encodable + HeaderVersion + PartialEq + Debug,
     K: Decodable + Encodable + HeaderVersion,
 {
     assert_eq!(M::header_version(version), K::header_version(version), "v{version}");
-    goes_there_and_back::<M>(bytes, version);
+    assert_round_trips::<M>(bytes, version);
     let Some((ours, left)) = read::<M>(bytes, version) else { return };
     let theirs = read::<K>(bytes, version).map(|(_, left)| left);
     assert_eq!(theirs, Some(left), "v{version}: {ours:?}");
-    let bytes = written(&ours, version);
-    let theirs = read::<K>(&bytes, version).map(|(theirs, left)| (written(&theirs, version), left));
+    let bytes = encode(&ours, version);
+    let theirs = read::<K>(&bytes, version).map(|(theirs, left)| (encode(&theirs, version), left));
     assert_eq!(theirs, Some((bytes, 0)), "v{version}: {ours:?}");
 }
 
@@ -59,8 +59,8 @@ where
 {
     for version in M::VERSIONS.min..=M::VERSIONS.max {
         match (K::VERSIONS.min..=K::VERSIONS.max).contains(&version) {
-            true => are_the_same::<M, K>(bytes, version),
-            false => goes_there_and_back::<M>(bytes, version),
+            true => assert_same_encoding::<M, K>(bytes, version),
+            false => assert_round_trips::<M>(bytes, version),
         }
     }
 }
@@ -91,8 +91,8 @@ macro_rules! messages_of_our_own {
                 type Ours = klamm_wire::messages::$request;
                 assert!(kafka_protocol::messages::ApiKey::try_from(Ours::KEY).is_err(), "kafka-protocol has this API");
                 for version in Ours::VERSIONS.min..=Ours::VERSIONS.max {
-                    goes_there_and_back::<Ours>(&bytes, version);
-                    goes_there_and_back::<<Ours as Request>::Response>(&bytes, version);
+                    assert_round_trips::<Ours>(&bytes, version);
+                    assert_round_trips::<<Ours as Request>::Response>(&bytes, version);
                 }
             })*
         }
@@ -130,7 +130,7 @@ messages! {
 
 /// Enough generated inputs must decode for the comparisons to be meaningful.
 #[test]
-fn plausible_bytes_are_messages() {
+fn generated_bytes_often_decode_as_messages() {
     use proptest::strategy::ValueTree;
     let mut runner = proptest::test_runner::TestRunner::deterministic();
     let (mut requests, mut responses) = (0, 0);

@@ -10,7 +10,7 @@ use klamm_wire::record::control::{ControlType, EndTxnMarker};
 use klamm_wire::record::inspect::{
     BatchFacts, InspectedBatch, inspect_batches, inspect_produce, inspect_produced,
 };
-use klamm_wire::record::recode::{Codec, recode};
+use klamm_wire::record::recompress::{Codec, recompress};
 use klamm_wire::record::varint::write_i32;
 use klamm_wire::{BatchBuilder, BatchHeader, BatchIter, Compression, ErrorCode, RecordBatch, RecordError};
 use lz4_flex::frame::{BlockMode, BlockSize, FrameEncoder, FrameInfo};
@@ -18,7 +18,7 @@ use proptest::prelude::*;
 
 use crate::golden::golden;
 
-fn only(bytes: &Bytes) -> RecordBatch {
+fn single_batch(bytes: &Bytes) -> RecordBatch {
     let mut batches = BatchIter::new(bytes.clone());
     let batch = batches.next().expect("a batch").expect("a valid batch");
     assert!(batches.next().is_none() && batches.rest().is_empty());
@@ -49,7 +49,7 @@ fn sample(codec: Compression) -> RecordBatch {
 }
 
 #[test]
-fn an_uncompressed_batch_is_what_kafka_writes() {
+fn uncompressed_batch_matches_kafka() {
     assert_eq!(sample(Compression::None).to_bytes(), golden("batch-none"));
     let mut batch = BatchBuilder::new().log_append_time(9999);
     append(&mut batch);
@@ -57,22 +57,22 @@ fn an_uncompressed_batch_is_what_kafka_writes() {
 }
 
 #[test]
-fn kafkas_batches_are_read_in_every_codec() {
+fn kafka_batches_are_read_in_every_codec() {
     let ours = sample(Compression::None);
     let plain = ours.records(10_000).unwrap();
     for codec in Compression::ALL {
-        let theirs = only(&golden(&format!("batch-{}", codec.name())));
+        let theirs = single_batch(&golden(&format!("batch-{}", codec.name())));
         assert!(theirs.crc_holds(), "{codec:?}");
         assert_eq!(theirs.header.compression(), Some(codec));
         assert_eq!(theirs.records(10_000).unwrap().bytes(), plain.bytes(), "{codec:?}");
         let recompressed =
-            recode(&theirs, Codec { compression: Compression::None, level: None }, 10_000).unwrap();
+            recompress(&theirs, Codec { compression: Compression::None, level: None }, 10_000).unwrap();
         assert_eq!(recompressed.to_bytes(), ours.to_bytes(), "{codec:?}");
     }
 }
 
 #[test]
-fn the_records_of_a_batch_are_read_in_order_with_all_their_headers() {
+fn records_are_read_in_order_with_all_headers() {
     let batch = sample(Compression::Gzip);
     let records = batch.records(10_000).unwrap();
     let records: Vec<_> = records.iter().map(Result::unwrap).collect();
@@ -87,12 +87,12 @@ fn the_records_of_a_batch_are_read_in_order_with_all_their_headers() {
 }
 
 #[test]
-fn transaction_markers_are_what_kafka_writes() {
+fn transaction_markers_match_kafka() {
     let commit = EndTxnMarker { committed: true, coordinator_epoch: 8 };
     assert_eq!(commit.batch(4000, 3, 777).stamped(12, 6).to_bytes(), golden("marker-commit"));
     let abort = EndTxnMarker { committed: false, coordinator_epoch: 0 };
     assert_eq!(abort.batch(4001, 0, 778).to_bytes(), golden("marker-abort"));
-    let records = only(&golden("marker-commit")).records(100).unwrap();
+    let records = single_batch(&golden("marker-commit")).records(100).unwrap();
     let record = records.iter().next().unwrap().unwrap();
     assert_eq!(ControlType::from_key(record.key.unwrap()), Some(ControlType::Commit));
     assert_eq!(EndTxnMarker::read(record.key.unwrap(), record.value.unwrap()), Some(commit));
@@ -109,16 +109,16 @@ fn produced(change: impl FnOnce(&mut BatchHeader)) -> Bytes {
     RecordBatch::seal(header, batch.body).to_bytes()
 }
 
-fn refused(records: &Bytes, version: i16) -> ErrorCode {
+fn error_code(records: &Bytes, version: i16) -> ErrorCode {
     inspect_produced(records, version).unwrap_err().code
 }
 
 #[test]
-fn a_good_batch_is_taken_and_its_facts_are_found() {
+fn valid_batch_is_accepted_with_its_statistics() {
     for codec in Compression::ALL {
         let batch = sample(codec).stamped(0, -1);
-        let InspectedBatch { batch: taken, facts, .. } = inspect_produced(&batch.to_bytes(), 9).unwrap();
-        assert_eq!(taken, batch);
+        let InspectedBatch { batch: accepted, facts, .. } = inspect_produced(&batch.to_bytes(), 9).unwrap();
+        assert_eq!(accepted, batch);
         let largest = batch.records(1 << 20).unwrap().iter().map(|record| record.unwrap().size).max();
         let expected = BatchFacts {
             max_timestamp: 3000,
@@ -142,7 +142,7 @@ fn in_lz4_frame(batch: &RecordBatch, mode: BlockMode) -> Bytes {
 }
 
 #[test]
-fn a_producer_sends_lz4_blocks_that_stand_alone() {
+fn produced_lz4_blocks_must_be_independent() {
     let mut builder = BatchBuilder::new();
     for n in 0..20_000 {
         builder.push(1_000, None, Some(format!("value {n}").as_bytes()), &[]);
@@ -158,39 +158,39 @@ fn a_producer_sends_lz4_blocks_that_stand_alone() {
 }
 
 #[test]
-fn kafkas_rules_for_producers_hold() {
-    assert_eq!(refused(&Bytes::new(), 9), ErrorCode::InvalidRecord);
+fn kafka_producer_rules_are_enforced() {
+    assert_eq!(error_code(&Bytes::new(), 9), ErrorCode::InvalidRecord);
     let good = produced(|_| ());
     inspect_produced(&good, 3).unwrap();
-    assert_eq!(refused(&[&good[..], &good[..]].concat().into(), 9), ErrorCode::InvalidRecord);
-    assert_eq!(refused(&produced(|h| h.base_offset = 1), 9), ErrorCode::InvalidRecord);
-    assert_eq!(refused(&produced(|h| h.last_offset_delta = 3), 9), ErrorCode::InvalidRecord);
-    assert_eq!(refused(&produced(|h| h.last_offset_delta = -1), 9), ErrorCode::InvalidRecord);
-    assert_eq!(refused(&produced(|h| h.records_count = 0), 9), ErrorCode::InvalidRecord);
-    assert_eq!(refused(&produced(|h| h.records_count = -1), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&[&good[..], &good[..]].concat().into(), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&produced(|h| h.base_offset = 1), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&produced(|h| h.last_offset_delta = 3), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&produced(|h| h.last_offset_delta = -1), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&produced(|h| h.records_count = 0), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&produced(|h| h.records_count = -1), 9), ErrorCode::InvalidRecord);
     let more = |count| produced(move |h| (h.records_count, h.last_offset_delta) = (count, count - 1));
-    assert_eq!(refused(&more(4), 9), ErrorCode::InvalidRecord);
-    assert_eq!(refused(&more(2), 9), ErrorCode::InvalidRecord);
-    assert_eq!(refused(&more(i32::MAX), 9), ErrorCode::InvalidRecord);
-    assert_eq!(refused(&produced(|h| h.attributes |= BatchHeader::CONTROL), 9), ErrorCode::InvalidRecord);
-    assert_eq!(refused(&produced(|h| h.base_sequence = -1), 9), ErrorCode::InvalidRecord);
-    assert_eq!(refused(&produced(|h| h.attributes |= 5), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&more(4), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&more(2), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&more(i32::MAX), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&produced(|h| h.attributes |= BatchHeader::CONTROL), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&produced(|h| h.base_sequence = -1), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&produced(|h| h.attributes |= 5), 9), ErrorCode::InvalidRecord);
     inspect_produced(&produced(|h| (h.producer_id, h.base_sequence) = (-1, -1)), 9).unwrap();
 
     let zstd = sample(Compression::Zstd).stamped(0, -1).to_bytes();
-    assert_eq!(refused(&zstd, 6), ErrorCode::UnsupportedCompressionType);
+    assert_eq!(error_code(&zstd, 6), ErrorCode::UnsupportedCompressionType);
     inspect_produced(&zstd, 7).unwrap();
-    let lied = produced(|h| h.attributes |= Compression::Zstd.id());
-    assert_eq!(refused(&lied, 9), ErrorCode::UnknownServerError);
+    let mislabeled = produced(|h| h.attributes |= Compression::Zstd.id());
+    assert_eq!(error_code(&mislabeled, 9), ErrorCode::UnknownServerError);
 }
 
 #[test]
-fn corrupt_and_cut_off_batches_are_refused() {
+fn corrupt_and_truncated_batches_are_rejected() {
     let good = produced(|_| ());
     for at in [HEADER_LEN, 21, 30, 60, good.len() - 1] {
         let mut bytes = good.to_vec();
         bytes[at] ^= 1;
-        assert_eq!(refused(&bytes.into(), 9), ErrorCode::CorruptMessage, "byte {at}");
+        assert_eq!(error_code(&bytes.into(), 9), ErrorCode::CorruptMessage, "byte {at}");
     }
     for len in 0..good.len() {
         inspect_produced(&good.slice(..len), 9).unwrap_err();
@@ -200,22 +200,22 @@ fn corrupt_and_cut_off_batches_are_refused() {
     for length in [-1, 0, 13, 48, i32::MIN] {
         let mut bytes = good.to_vec();
         bytes[8..12].copy_from_slice(&i32::to_be_bytes(length));
-        assert_eq!(refused(&bytes.into(), 9), ErrorCode::CorruptMessage, "length {length}");
+        assert_eq!(error_code(&bytes.into(), 9), ErrorCode::CorruptMessage, "length {length}");
     }
     for (magic, code) in [(0, ErrorCode::InvalidRecord), (1, ErrorCode::InvalidRecord)] {
         let mut bytes = good.to_vec();
         bytes[16] = magic;
-        assert_eq!(refused(&bytes.clone().into(), 9), code);
+        assert_eq!(error_code(&bytes.clone().into(), 9), code);
         let elsewhere = inspect_batches(&bytes.into()).unwrap_err();
         assert_eq!(elsewhere.code, ErrorCode::UnsupportedForMessageFormat);
     }
     let mut bytes = good.to_vec();
     bytes[16] = 3;
-    assert_eq!(refused(&bytes.into(), 9), ErrorCode::CorruptMessage);
+    assert_eq!(error_code(&bytes.into(), 9), ErrorCode::CorruptMessage);
 }
 
 #[test]
-fn records_whose_offsets_do_not_count_up_are_renumbered() {
+fn non_consecutive_offsets_are_renumbered() {
     for codec in [Compression::None, Compression::Lz4] {
         let mut batch = BatchBuilder::new().producer(1, 0, 0).compression(codec, None);
         for (delta, timestamp) in [(0, 5), (0, 7), (2, 6)] {
@@ -232,7 +232,7 @@ fn records_whose_offsets_do_not_count_up_are_renumbered() {
 }
 
 #[test]
-fn a_record_cannot_make_the_reader_run_away() {
+fn invalid_record_lengths_and_counts_are_rejected() {
     let batch_of = |body: &[u8]| {
         let header =
             BatchHeader { records_count: 1, last_offset_delta: 0, ..sample(Compression::None).header };
@@ -256,14 +256,14 @@ fn a_record_cannot_make_the_reader_run_away() {
         [0, 0, i32::MAX, -1, 0],
         [0, 0, -1, i32::MAX, 0],
     ] {
-        assert_eq!(refused(&batch_of(&record(&fields)), 9), ErrorCode::InvalidRecord, "{fields:?}");
+        assert_eq!(error_code(&batch_of(&record(&fields)), 9), ErrorCode::InvalidRecord, "{fields:?}");
     }
-    assert_eq!(refused(&batch_of(b"\xff\xff\xff\xff\x0f"), 9), ErrorCode::InvalidRecord);
-    assert_eq!(refused(&batch_of(b""), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&batch_of(b"\xff\xff\xff\xff\x0f"), 9), ErrorCode::InvalidRecord);
+    assert_eq!(error_code(&batch_of(b""), 9), ErrorCode::InvalidRecord);
 }
 
 #[test]
-fn each_partition_of_a_request_answers_for_itself() {
+fn each_partition_is_validated_independently() {
     let partition = |index, records| PartitionProduceData::default().with_index(index).with_records(records);
     let topic = |partitions| TopicProduceData::default().with_partition_data(partitions);
     let request = ProduceRequest::default().with_topic_data(vec![
@@ -277,7 +277,7 @@ fn each_partition_of_a_request_answers_for_itself() {
 }
 
 #[test]
-fn the_broker_may_set_the_timestamps_without_touching_records() {
+fn log_append_time_is_set_without_copying_records() {
     let batch = sample(Compression::Snappy);
     let stamped = batch.with_max_timestamp(true, 123_456);
     assert!(stamped.crc_holds() && stamped.header.is_log_append_time());
@@ -289,7 +289,7 @@ fn the_broker_may_set_the_timestamps_without_touching_records() {
 
 proptest! {
     #[test]
-    fn any_batch_survives_building_and_every_codec(
+    fn any_batch_round_trips_in_every_codec(
         records in prop::collection::vec(
             (
                 -1i64..i64::MAX / 2,
@@ -322,7 +322,7 @@ proptest! {
     }
 
     #[test]
-    fn damage_is_noticed_or_harmless(
+    fn corruption_is_detected_or_harmless(
         flips in prop::collection::vec((any::<prop::sample::Index>(), 1u8..), 1..8),
         codec in prop::sample::select(&Compression::ALL[..]),
         reseal: bool,

@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use klamm_node::{ConnectionId, NodeId, TopicPartition};
-use klamm_wire::subject::{TopicRef, is_about};
+use klamm_wire::request_topics::{TopicRef, any_topic_matches};
 use klamm_wire::{ApiKey, ErrorCode, Request, StrBytes, Uuid};
 
 /// A fault that applies an action to matching requests. If several faults match a request, the one
@@ -275,7 +275,7 @@ impl RequestMatch {
             });
             is_topic && (index.is_none() || self.partition.is_none_or(|wanted| index == Some(wanted)))
         };
-        !self.names_topics() || is_about(request, &mut is)
+        !self.names_topics() || any_topic_matches(request, &mut is)
     }
 
     /// Combines the filter with an action to form a fault.

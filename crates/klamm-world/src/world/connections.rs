@@ -16,7 +16,7 @@ use klamm_client::{self as client, ClientEvent};
 use klamm_metadata::Admission;
 use klamm_metadata::quotas::CONNECTION_CREATION_RATE;
 use klamm_node::{ConnectionId, Incoming, NodeId, Origin, Principal, ReplyTo, ClientAddress, TraceKind};
-use klamm_wire::record::recode::Codecs;
+use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{Request, Response, StrBytes};
 
 use super::World;

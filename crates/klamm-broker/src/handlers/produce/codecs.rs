@@ -5,7 +5,7 @@
 use klamm_node::TopicPartition;
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::InspectedProduce;
-use klamm_wire::record::recode::{Codec, Codecs};
+use klamm_wire::record::recompress::{Codec, Codecs};
 
 use crate::components::BrokerComponents;
 
@@ -27,7 +27,7 @@ pub(crate) fn codecs(
         let name = TopicPartition::new(name, topic.partition_data[at].index);
         let codec =
             broker.replica_manager.replicas.by_name(&name)?.log.config().codec_for(&batch.batch.header)?;
-        batch.recoded.is_none().then_some(codec)
+        batch.recompressed.is_none().then_some(codec)
     };
     let indexes = || request.topic_data.iter().map(|topic| 0..topic.partition_data.len()).enumerate();
     if !indexes().any(|(topic, mut partitions)| partitions.any(|at| codec(topic, at).is_some())) {

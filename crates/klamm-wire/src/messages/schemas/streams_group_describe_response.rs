@@ -115,7 +115,7 @@ pub struct DescribedGroup {
     pub group_id: GroupId,
     /// `GroupState`, versions 0–1.
     pub group_state: StrBytes,
-    /// `GroupEpoch`, versions 0–1.
+    /// `StreamsGroupMetadata`, versions 0–1.
     pub group_epoch: i32,
     /// `AssignmentEpoch`, versions 0–1.
     pub assignment_epoch: i32,

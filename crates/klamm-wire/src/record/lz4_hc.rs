@@ -18,13 +18,13 @@ const NONE: u32 = u32::MAX;
 
 /// The frame header: the magic number, the descriptor for version 1 with independent blocks of at
 /// most 64 KiB and no checksums, and the descriptor's checksum.
-const HEAD: [u8; 7] = [0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82];
+const FRAME_HEADER: [u8; 7] = [0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82];
 /// The flag for an uncompressed block.
 const STORED: u32 = 1 << 31;
 
 /// Compresses `bytes` into one frame.
 pub(super) fn frame(bytes: &[u8], level: i32) -> Vec<u8> {
-    let mut out = HEAD.to_vec();
+    let mut out = FRAME_HEADER.to_vec();
     for bytes in bytes.chunks(BLOCK) {
         let start = out.len();
         out.extend([0; 4]);
@@ -53,7 +53,7 @@ fn attempts(level: i32) -> usize {
 struct Chains<'a> {
     bytes: &'a [u8],
     heads: Vec<u32>,
-    before: Vec<u32>,
+    previous: Vec<u32>,
     /// The next position to insert.
     next: usize,
 }
@@ -67,7 +67,7 @@ struct Match {
 
 impl<'a> Chains<'a> {
     fn new(bytes: &'a [u8]) -> Self {
-        Self { bytes, heads: vec![NONE; 1 << HASH_BITS], before: vec![NONE; bytes.len()], next: 0 }
+        Self { bytes, heads: vec![NONE; 1 << HASH_BITS], previous: vec![NONE; bytes.len()], next: 0 }
     }
 
     fn hash(&self, at: usize) -> usize {
@@ -78,9 +78,9 @@ impl<'a> Chains<'a> {
 
     /// Returns the longest match for the bytes at position `at`.
     fn longest(&mut self, at: usize, attempts: usize) -> Option<Match> {
-        for place in self.next..at {
-            let hash = self.hash(place);
-            self.before[place] = std::mem::replace(&mut self.heads[hash], place as u32);
+        for position in self.next..at {
+            let hash = self.hash(position);
+            self.previous[position] = std::mem::replace(&mut self.heads[hash], position as u32);
         }
         self.next = self.next.max(at);
         let here = &self.bytes[at..self.bytes.len() - LAST_LITERALS];
@@ -98,7 +98,7 @@ impl<'a> Chains<'a> {
                     best = Match { from, len };
                 }
             }
-            candidate = self.before[from];
+            candidate = self.previous[from];
         }
         (best.len >= MIN_MATCH).then_some(best)
     }
@@ -138,9 +138,9 @@ fn sequence(out: &mut Vec<u8>, literals: &[u8], repeat: Option<(usize, usize)>) 
     out.push(((literals.len().min(15) << 4) | more.min(15)) as u8);
     length(out, literals.len());
     out.extend_from_slice(literals);
-    if let Some((back, _)) = repeat {
+    if let Some((distance, _)) = repeat {
         // The distance is within one block, so it is less than 64 KiB.
-        out.extend_from_slice(&(back as u16).to_le_bytes());
+        out.extend_from_slice(&(distance as u16).to_le_bytes());
         length(out, more);
     }
 }
@@ -161,7 +161,7 @@ mod tests {
     use proptest::prelude::*;
     use std::io::Read as _;
 
-    fn unpacked(frame: &[u8]) -> Vec<u8> {
+    fn decompress(frame: &[u8]) -> Vec<u8> {
         let mut out = Vec::new();
         lz4_flex::frame::FrameDecoder::new(frame).read_to_end(&mut out).unwrap();
         out
@@ -171,7 +171,7 @@ mod tests {
         /// Uses few distinct bytes so that there are many matches, and lengths near the format's
         /// boundaries.
         #[test]
-        fn what_was_packed_is_there_again(
+        fn compression_round_trips(
             bytes in prop_oneof![
                 proptest::collection::vec(0u8..3, 0..40),
                 proptest::collection::vec(0u8..5, 0..3_000),
@@ -181,14 +181,14 @@ mod tests {
             ],
             level in 1..=17i32,
         ) {
-            let packed = frame(&bytes, level);
-            prop_assert!(packed.len() <= bytes.len() + HEAD.len() + 4 * (2 + bytes.len() / BLOCK));
-            prop_assert_eq!(unpacked(&packed), bytes);
+            let compressed = frame(&bytes, level);
+            prop_assert!(compressed.len() <= bytes.len() + FRAME_HEADER.len() + 4 * (2 + bytes.len() / BLOCK));
+            prop_assert_eq!(decompress(&compressed), bytes);
         }
     }
 
     #[test]
-    fn a_higher_level_packs_tighter() {
+    fn higher_level_compresses_better() {
         let bytes = (0u32..100_000).scan(1u32, |state, _| {
             *state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
             Some((*state >> 24) as u8 & 7)

@@ -19,7 +19,7 @@ pub type Codecs = Vec<Vec<Option<Codec>>>;
 
 /// A batch that was recompressed in advance.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Recoded {
+pub struct Recompressed {
     /// The codec that was used. If the topic's codec has changed since, the batch must be
     /// recompressed again.
     pub codec: Codec,
@@ -33,7 +33,7 @@ pub struct Recoded {
 /// # Errors
 ///
 /// Returns an error if the records expand beyond `limit` bytes or the compressed data is invalid.
-pub fn recode(batch: &RecordBatch, codec: Codec, limit: usize) -> Result<RecordBatch, RecordError> {
+pub fn recompress(batch: &RecordBatch, codec: Codec, limit: usize) -> Result<RecordBatch, RecordError> {
     if batch.header.compression() == Some(codec.compression) {
         return Ok(batch.clone());
     }

@@ -215,7 +215,7 @@ fn a_console_and_a_consumer_with_a_rack_find_what_the_command_line_says() {
     assert!(!recorded.windows(11).any(|bytes| bytes == b"open-sesame"), "a password is in the recording");
 
     // Broker 0 leads the partition, and broker 1 is in rack b.
-    let mut inputs = RecordingReader::begin(BufReader::new(File::open(&recording).unwrap())).unwrap();
+    let mut inputs = RecordingReader::start(BufReader::new(File::open(&recording).unwrap())).unwrap();
     let mut brokers = BTreeMap::new();
     let mut fetched = Vec::new();
     while let Some((_, input)) = inputs.next_input().unwrap() {

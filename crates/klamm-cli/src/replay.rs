@@ -55,12 +55,12 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
 pub(crate) fn check_fidelity(file: &Path, fidelity: &Fidelity) -> anyhow::Result<()> {
     let name = file.display();
     match fidelity {
-        Fidelity::Same => Ok(()),
+        Fidelity::Matches => Ok(()),
         Fidelity::Unknown { .. } => {
             eprintln!("klamm: {name}: {fidelity}");
             Ok(())
         }
-        Fidelity::Departed { after, by, .. } => {
+        Fidelity::Diverged { after, by, .. } => {
             // Round up, because times are printed with microsecond precision.
             let to = Timestamp(by.0.next_multiple_of(1_000));
             let hint = format!(

@@ -104,7 +104,7 @@ fn content(path: &Path) -> Result<Result<Content, ScenarioErrors>, UsageError> {
                 "{name} is larger than {max_mib} MiB, too large for a browser; {hint}"
             )));
         }
-        let read = RecordingReader::begin(&*bytes);
+        let read = RecordingReader::start(&*bytes);
         read.map_err(|error| UsageError(format!("cannot show the recording {name}: {error}")))?;
         return Ok(Ok(Content::Recording(bytes)));
     }

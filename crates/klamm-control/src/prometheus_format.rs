@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use klamm_node::NodeId;
-use klamm_world::{ClientSeries, MetricValue, Series, Shape};
+use klamm_world::{ClientSeries, MetricValue, Series, MetricFormat};
 use prometheus::proto::{Counter, Gauge, LabelPair, Metric, MetricFamily, MetricType};
 use prometheus::{Encoder as _, TextEncoder};
 
@@ -34,7 +34,7 @@ impl Exposition {
                     self.push(name, kind, metric.doc, &labels, *number);
                 }
                 // A string value becomes a label, as in the exporter's rules.
-                MetricValue::Word(word) => {
+                MetricValue::Text(word) => {
                     let labels: Vec<_> = labels.into_iter().chain([("current_state", *word)]).collect();
                     self.push(name, MetricType::GAUGE, metric.doc, &labels, 1.0);
                 }
@@ -48,7 +48,7 @@ impl Exposition {
                     }
                 }
             }
-            debug_assert!(metric.shape != Shape::Word || matches!(value, MetricValue::Word(_)));
+            debug_assert!(metric.shape != MetricFormat::Text || matches!(value, MetricValue::Text(_)));
         }
     }
 

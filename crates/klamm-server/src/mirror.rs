@@ -40,7 +40,7 @@ pub(crate) struct InputPublisher {
 impl InputPublisher {
     pub(crate) fn new(sender: Sender<MirrorMessage>, settings: &WorldSettings) -> io::Result<Self> {
         let pipe = Pipe { bytes: Vec::new(), sender: sender.clone() };
-        let mut writer = RecordingWriter::begin(pipe, settings)?;
+        let mut writer = RecordingWriter::start(pipe, settings)?;
         writer.flush()?;
         Ok(Self { writer: Some(writer), sender })
     }
@@ -109,7 +109,7 @@ impl Mirror {
     ///
     /// Returns an error if they are not a valid recording header.
     pub fn new(first: Vec<u8>) -> Result<Self, RecordingError> {
-        let reader = RecordingReader::begin(Backlog(first.into()))?;
+        let reader = RecordingReader::start(Backlog(first.into()))?;
         let world = World::new(reader.settings().clone(), klamm_sorted::SortedMap::new());
         Ok(Self { reader, world, outputs: Vec::new() })
     }

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
 
-use klamm_world::{Flight, World};
+use klamm_world::{CapturedMessage, World};
 
 use crate::driver::Driver;
 
@@ -31,7 +31,7 @@ impl NetworkCapture {
     }
 
     /// Returns the messages sent since the last call, at most the latest 2,000.
-    pub fn take(&mut self) -> Vec<Flight> {
+    pub fn take(&mut self) -> Vec<CapturedMessage> {
         self.driver.inspect("watch", |state| state.watched.read_since(&mut state.world, &mut self.next))
     }
 }
@@ -45,7 +45,7 @@ impl Drop for NetworkCapture {
 /// The captured messages that not every subscriber has read yet.
 #[derive(Debug, Default)]
 pub(crate) struct CaptureBuffer {
-    messages: VecDeque<Flight>,
+    messages: VecDeque<CapturedMessage>,
     /// The number of messages dropped before `messages`.
     dropped: u64,
     subscribers: usize,
@@ -59,7 +59,7 @@ impl CaptureBuffer {
         self.collect(world)
     }
 
-    fn read_since(&mut self, world: &mut World, next: &mut u64) -> Vec<Flight> {
+    fn read_since(&mut self, world: &mut World, next: &mut u64) -> Vec<CapturedMessage> {
         let end = self.collect(world);
         let known = usize::try_from(next.saturating_sub(self.dropped)).unwrap_or(usize::MAX);
         *next = end;

@@ -31,7 +31,7 @@ pub(crate) struct Recorder<W> {
 impl<W: Write> Recorder<W> {
     /// Starts a recording. The world must be in its initial state, with trace digests enabled.
     pub(crate) fn new(out: W, settings: &WorldSettings) -> io::Result<Self> {
-        let writer = RecordingWriter::begin_digested(out, settings)?;
+        let writer = RecordingWriter::start_with_digests(out, settings)?;
         Ok(Self { writer: Some(writer), digested: 0, due: Timestamp::ZERO })
     }
 

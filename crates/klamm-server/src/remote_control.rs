@@ -170,7 +170,7 @@ fn serve_client(client: &TcpStream, state: &Arc<Mutex<State>>) -> io::Result<()>
     let send_error = |mut out: &TcpStream, reason: &str| write_frame(&mut out, ERROR, reason.as_bytes());
     // A silent client must not block others.
     client.set_read_timeout(Some(GREETING_TIMEOUT))?;
-    let opened = RecordingReader::begin(BufReader::new(client));
+    let opened = RecordingReader::start(BufReader::new(client));
     client.set_read_timeout(None)?;
     let mut reader = match opened {
         Ok(reader) => reader,
@@ -356,7 +356,7 @@ impl RemoteControlClient {
             }
         };
         std::thread::Builder::new().name("klamm remote client".to_owned()).spawn(listen).map_err(connection_error)?;
-        Ok(Self { writer: RecordingWriter::begin(stream, settings).map_err(connection_error)?, received })
+        Ok(Self { writer: RecordingWriter::start(stream, settings).map_err(connection_error)?, received })
     }
 
     /// Advances the clock to `at`, then applies `input`, which is a command or a tick.

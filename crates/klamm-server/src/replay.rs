@@ -77,22 +77,22 @@ pub fn replay_trace(
 
 /// Replays a recording, calling `observe` at the start and after each input.
 fn run(path: &Path, extent: Extent, mut observe: impl FnMut(&mut World)) -> Result<Replayed, RecordingError> {
-    let reader = RecordingReader::begin(BufReader::new(File::open(path)?))?;
-    let mut replay = Replay::begin(match extent {
+    let reader = RecordingReader::start(BufReader::new(File::open(path)?))?;
+    let mut replay = Replay::start(match extent {
         Extent::All => reader,
-        Extent::WhatIsWhole => reader.what_is_whole(),
+        Extent::WhatIsWhole => reader.allow_truncated(),
     });
     observe(replay.world_mut());
     while replay.step()? {
         observe(replay.world_mut());
     }
-    let (world, fidelity) = replay.end();
+    let (world, fidelity) = replay.finish();
     Ok(Replayed { world, fidelity })
 }
 
 /// Returns the world, and logs a warning if the replay diverged.
 fn warn_if_diverged(replayed: Replayed) -> World {
-    if matches!(replayed.fidelity, Fidelity::Departed { .. }) {
+    if matches!(replayed.fidelity, Fidelity::Diverged { .. }) {
         tracing::warn!("{}", replayed.fidelity);
     }
     replayed.world

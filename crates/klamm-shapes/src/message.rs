@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_node::{NodeId, Timestamp};
 use klamm_world::fault::Fate;
-use klamm_world::{Flight, Says};
+use klamm_world::{CapturedMessage, MessageSummary};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -49,11 +49,11 @@ enum Delivery {
 }
 
 /// Converts captured messages, with times relative to `start`.
-pub fn messages(flights: &[Flight], start: Timestamp) -> Vec<Message> {
+pub fn messages(flights: &[CapturedMessage], start: Timestamp) -> Vec<Message> {
     flights.iter().map(|flight| message(flight, start)).collect()
 }
 
-fn message(flight: &Flight, start: Timestamp) -> Message {
+fn message(flight: &CapturedMessage, start: Timestamp) -> Message {
     let ms = |time: Duration| time.as_secs_f64() * 1e3;
     Message {
         from: node_id(flight.from),
@@ -61,9 +61,9 @@ fn message(flight: &Flight, start: Timestamp) -> Message {
         client: flight.client.as_deref().map(str::to_owned),
         api: flight.api,
         says: match flight.says {
-            Says::Request => MessageKind::Request,
-            Says::Answer => MessageKind::Answer,
-            Says::Failure => MessageKind::Failure,
+            MessageSummary::Request => MessageKind::Request,
+            MessageSummary::Response => MessageKind::Answer,
+            MessageSummary::Failure => MessageKind::Failure,
         },
         sent_ms: ms(flight.sent.since(start)),
         arrives_ms: flight.arrives.ok().map(|at| ms(at.since(start))),

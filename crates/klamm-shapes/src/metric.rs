@@ -27,15 +27,15 @@ struct Value {
     value: f64,
 }
 
-impl From<klamm_world::Measured> for Measured {
-    fn from(measured: klamm_world::Measured) -> Self {
+impl From<klamm_world::MetricResult> for Measured {
+    fn from(measured: klamm_world::MetricResult) -> Self {
         let value = |(node, series): (Option<NodeId>, Series)| Value {
             node: node.map(|node| node.0),
             tags: series.tags.into_iter().collect(),
             value: match series.value {
                 MetricValue::Number(value) => value,
                 MetricValue::Times { mean, .. } => mean,
-                MetricValue::Word(_) => 1.0,
+                MetricValue::Text(_) => 1.0,
             },
         };
         Self { value: measured.value, series: measured.series.into_iter().map(value).collect() }
@@ -60,7 +60,7 @@ pub struct Metric {
 
 /// Returns every metric that currently has a value.
 pub fn metrics(world: &World) -> Vec<Metric> {
-    let metric = |(metric, measured): (&'static klamm_world::Metric, klamm_world::Measured)| Metric {
+    let metric = |(metric, measured): (&'static klamm_world::Metric, klamm_world::MetricResult)| Metric {
         name: metric.name,
         kind: metric.kind,
         doc: metric.doc,

@@ -346,7 +346,7 @@ impl<'a> Runner<'a> {
         };
         let controllers = self.world.settings().controllers.clone();
         for node in nodes.into_iter().filter(|node| controllers.contains(node)) {
-            self.checker.disturbed(node, is_start, alone, now);
+            self.checker.set_disturbed(node, is_start, alone, now);
         }
     }
 
@@ -399,7 +399,7 @@ impl<'a> Runner<'a> {
             }
             Action::Request(request_fault) => self.inject(planned, request_fault.fault().into()),
             Action::Breakpoint(node, at) => {
-                self.checker.held(*node, true);
+                self.checker.set_held(*node, true);
                 self.inject(planned, Breakpoint::at(*at).node(*node).into());
             }
             Action::Coordinator { transactions, partition, pause } => {
@@ -434,7 +434,7 @@ impl<'a> Runner<'a> {
             }
             Action::Breakpoint(node, _) => {
                 self.command(Command::Heal(FaultId(planned.id)));
-                self.checker.held(*node, false);
+                self.checker.set_held(*node, false);
             }
             Action::Slow { from, to, .. } => {
                 self.command(Command::SetLink { from: *from, to: *to, link: self.plan.options.link });
@@ -485,7 +485,7 @@ impl<'a> Runner<'a> {
 
     fn inject(&mut self, planned: &PlannedFault, fault: Fault) {
         if let Fault::Node { node, .. } = &fault {
-            self.checker.excuse_waiting(*node);
+            self.checker.exempt_pending_requests(*node);
         }
         self.command(Command::Inject { id: FaultId(planned.id), fault: Box::new(fault) });
     }

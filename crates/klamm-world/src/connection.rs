@@ -42,7 +42,7 @@ pub(crate) struct InFlight {
 
 impl Connection {
     /// Marks `request` as in flight and returns its ordinal.
-    pub(crate) fn begin(&mut self, request: &ClientRequest, now: Timestamp) -> u64 {
+    pub(crate) fn start_request(&mut self, request: &ClientRequest, now: Timestamp) -> u64 {
         let ordinal = self.next_ordinal;
         self.next_ordinal += 1;
         self.in_flight = Some(InFlight {
@@ -56,7 +56,7 @@ impl Connection {
     }
 
     /// Completes the request `ordinal`. Returns `None` if it is not the one in flight.
-    pub(crate) fn end(&mut self, ordinal: u64) -> Option<InFlight> {
+    pub(crate) fn finish_request(&mut self, ordinal: u64) -> Option<InFlight> {
         self.in_flight.take_if(|request| request.ordinal == ordinal)
     }
 }
@@ -109,7 +109,7 @@ impl Connections {
     }
 
     /// Returns the number of open connections to a broker.
-    pub(crate) fn of(&self, broker: NodeId) -> usize {
+    pub(crate) fn count_for(&self, broker: NodeId) -> usize {
         self.by_broker.get(&broker).map_or(0, SortedSet::len)
     }
 

@@ -10,7 +10,7 @@ use crate::input::{ClientRequest, Output};
 use crate::network::{Body, Message, OUTSIDE, client_of};
 
 /// The assumed size of a message without its records, in bytes. Used by bandwidth limits.
-const ENVELOPE: u64 = 128;
+const MESSAGE_OVERHEAD_BYTES: u64 = 128;
 
 /// A scheduled event.
 #[derive(Debug, Clone)]
@@ -30,18 +30,18 @@ pub(crate) enum Event {
     /// A node sends a response that has already passed the response faults.
     Reply { node: NodeId, to: ReplyTo, response: Response },
     /// A slow step ends, and its effects are applied.
-    CarryOut { node: NodeId, incarnation: u32, effects: Vec<Effect> },
+    ApplyEffects { node: NodeId, incarnation: u32, effects: Vec<Effect> },
     /// An external client's request arrives over a network with faults.
-    FromOutside { broker: NodeId, request: Box<ClientRequest> },
+    FromExternalClient { broker: NodeId, request: Box<ClientRequest> },
     /// An output for an external client is delivered over a network with faults.
-    ToOutside { broker: NodeId, output: Output },
+    ToExternalClient { broker: NodeId, output: Output },
     /// A broker is notified that a client's connection has closed.
     ConnectionClosed { broker: NodeId, connection: ConnectionId },
     /// A broker closes a connection that it rejected.
-    Refuse { broker: NodeId, connection: ConnectionId },
+    RejectConnection { broker: NodeId, connection: ConnectionId },
     /// A broker closes the connection of a client that failed authentication, after sending
     /// `response` if there is one.
-    Dismiss { broker: NodeId, to: ReplyTo, response: Option<Response> },
+    CloseUnauthenticated { broker: NodeId, to: ReplyTo, response: Option<Response> },
     /// An fsync requested by a node's disk completes.
     Flushed { node: NodeId, outcome: FlushOutcome },
     /// A node starts a graceful shutdown.
@@ -56,8 +56,8 @@ impl Event {
         match self {
             Self::Arrival(message) => Some((message.from, message.to)),
             Self::FromClient { broker, request, .. } => Some((client_of(request.connection), *broker)),
-            Self::FromOutside { broker, .. } => Some((OUTSIDE, *broker)),
-            Self::ToOutside { broker, .. } => Some((*broker, OUTSIDE)),
+            Self::FromExternalClient { broker, .. } => Some((OUTSIDE, *broker)),
+            Self::ToExternalClient { broker, .. } => Some((*broker, OUTSIDE)),
             _ => None,
         }
     }
@@ -65,38 +65,38 @@ impl Event {
     /// Returns the connection if the event notifies an external client that the broker closed it.
     pub(crate) const fn closes(&self) -> Option<ConnectionId> {
         match self {
-            Self::ToOutside { output: Output::Close { connection }, .. } => Some(*connection),
+            Self::ToExternalClient { output: Output::Close { connection }, .. } => Some(*connection),
             _ => None,
         }
     }
 
     /// Returns the approximate size of a message in bytes.
-    pub(crate) fn weight(&self) -> u64 {
+    pub(crate) fn approximate_size(&self) -> u64 {
         let records = match self {
             Self::Arrival(message) => match &message.body {
-                Body::Response { response, .. } => fetched(response),
+                Body::Response { response, .. } => fetched_bytes(response),
                 Body::Request { .. } | Body::Failure { .. } => 0,
             },
-            Self::FromClient { request, .. } | Self::FromOutside { request, .. } => {
-                produced(&request.request)
+            Self::FromClient { request, .. } | Self::FromExternalClient { request, .. } => {
+                produced_bytes(&request.request)
             }
             Self::ToClient(_, ClientEvent::Response { response, .. })
-            | Self::ToOutside { output: Output::Response { response, .. }, .. } => fetched(response),
+            | Self::ToExternalClient { output: Output::Response { response, .. }, .. } => fetched_bytes(response),
             _ => 0,
         };
-        records + ENVELOPE
+        records + MESSAGE_OVERHEAD_BYTES
     }
 }
 
 /// Returns the size of the records in a Fetch response, in bytes.
-fn fetched(response: &Response) -> u64 {
+fn fetched_bytes(response: &Response) -> u64 {
     let Response::Fetch(fetch) = response else { return 0 };
     let partitions = fetch.topics.iter().flat_map(|topic| &topic.partitions);
     partitions.map(|partition| partition.records_len() as u64).sum()
 }
 
 /// Returns the size of the records in a Produce request, in bytes.
-fn produced(request: &Request) -> u64 {
+fn produced_bytes(request: &Request) -> u64 {
     let Request::Produce(produce) = request else { return 0 };
     let partitions = produce.topic_data.iter().flat_map(|topic| &topic.partition_data);
     partitions.map(|partition| partition.records.as_ref().map_or(0, Bytes::len) as u64).sum()

@@ -9,7 +9,7 @@ use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
 use crate::fault::{Fault, FaultError, FaultId};
 use crate::settings::LinkSettings;
-use crate::stall::Stall;
+use crate::livelock::Stall;
 
 /// An external event that is passed to a world.
 #[derive(Debug, Clone, PartialEq)]
@@ -178,14 +178,14 @@ impl Damage {
     /// Applies the corruption to a frame. Returns `true` if the connection must be closed after
     /// sending it.
     pub fn apply(self, frame: &mut Vec<u8>) -> bool {
-        const HEAD: usize = 8;
+        const HEADER_LEN: usize = 8;
         match self {
             Self::Truncate { bytes } => {
                 frame.truncate(bytes as usize);
                 true
             }
             Self::Corrupt { byte, mask } => {
-                if let Some(body) = frame.get_mut(HEAD..).filter(|body| !body.is_empty()) {
+                if let Some(body) = frame.get_mut(HEADER_LEN..).filter(|body| !body.is_empty()) {
                     let at = byte as usize % body.len();
                     body[at] ^= mask;
                 }

@@ -18,10 +18,10 @@
 
 mod clocks;
 mod connection;
-mod door;
+mod inbox;
 mod event;
 pub mod fault;
-mod film;
+mod capture;
 mod input;
 #[cfg(feature = "invariants")]
 pub mod invariant;
@@ -30,22 +30,22 @@ mod network;
 mod node;
 mod quorum;
 pub mod recording;
-mod refused;
+mod rpc_errors;
 mod requests;
 mod schedule;
 mod settings;
 mod snapshot;
-mod stall;
+mod livelock;
 mod status;
 mod tap;
-mod why;
+mod explain;
 mod world;
 
 #[cfg(test)]
 mod probe;
 
 pub use fault::{Fault, FaultError, FaultId, FaultStatus};
-pub use film::{Flight, Says};
+pub use capture::{CapturedMessage, MessageSummary};
 pub use input::{ClientRequest, Command, Damage, Input, Output};
 pub use klamm_broker::partition_for_group as coordinator_partition;
 #[cfg(feature = "oauth")]
@@ -66,14 +66,14 @@ pub use klamm_client::{
     ProducerReport, ProducerSpec, SeenRecord, TransactionOutcome, TransactionalReport, TransactionalSpec,
     WatcherSpec,
 };
-pub use metrics::{ClientSeries, METRICS, Measured, Metric, MetricError, MetricValue, Series, Shape};
+pub use metrics::{ClientSeries, METRICS, MetricResult, Metric, MetricError, MetricValue, Series, MetricFormat};
 pub use quorum::QuorumView;
 pub use settings::{BrokerSpec, LinkSettings, WorldSettings};
 pub use snapshot::{BrokerSnapshot, PartitionSnapshot, Snapshot, SnapshotChange, SnapshotDiff};
-pub use stall::Stall;
+pub use livelock::Stall;
 pub use status::{
     ClusterStatus, GroupStatus, NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus,
 };
 pub use tap::{Tapped, Traffic};
-pub use why::{Explanation, Question, Reason};
+pub use explain::{Explanation, Question, Reason};
 pub use world::{CannotFork, World, cluster_id};

@@ -9,7 +9,7 @@ use klamm_sorted::SortedSet;
 use klamm_wire::{Request, Response};
 use rustc_hash::FxHashMap;
 
-use crate::requests::Asked;
+use crate::requests::ActiveRequest;
 use crate::settings::LinkSettings;
 
 /// A message in transit between two nodes.
@@ -31,7 +31,7 @@ pub(crate) enum Body {
         incarnation: Option<u32>,
         api_version: i16,
         /// The client on whose behalf the request is forwarded.
-        asker: Option<Box<ClientIdentity>>,
+        identity: Option<Box<ClientIdentity>>,
         request: Box<Request>,
     },
     /// A response to one of the receiver's calls.
@@ -57,9 +57,9 @@ pub(crate) fn client_of(connection: ConnectionId) -> NodeId {
 }
 
 /// Displays a network node id as a node or a client.
-pub(crate) struct Name(pub(crate) NodeId);
+pub(crate) struct PeerName(pub(crate) NodeId);
 
-impl fmt::Display for Name {
+impl fmt::Display for PeerName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             OUTSIDE => f.write_str("clients"),
@@ -176,7 +176,7 @@ struct Call {
     /// The trace event in which the call was sent. It becomes the cause of a timeout.
     cause: Option<EventId>,
     /// The receiver's state for the request metrics, once the request has arrived.
-    asked: Option<Asked>,
+    received: Option<ActiveRequest>,
 }
 
 impl Default for Calls {
@@ -188,7 +188,7 @@ impl Default for Calls {
 impl Calls {
     /// Registers a call.
     pub(crate) fn open(&mut self, call: CallId, to: NodeId, times_out: Timestamp, cause: Option<EventId>) {
-        let opened = Call { to, times_out, cause, asked: None };
+        let opened = Call { to, times_out, cause, received: None };
         match self.find(call) {
             Ok(at) => self.open[at].1 = opened,
             Err(at) => self.open.insert(at, (call, opened)),
@@ -202,9 +202,9 @@ impl Calls {
     }
 
     /// Returns the receiver's state for an open call.
-    pub(crate) fn asked(&mut self, call: CallId) -> Option<&mut Option<Asked>> {
+    pub(crate) fn received(&mut self, call: CallId) -> Option<&mut Option<ActiveRequest>> {
         let at = self.find(call).ok()?;
-        Some(&mut self.open.get_mut(at)?.1.asked)
+        Some(&mut self.open.get_mut(at)?.1.received)
     }
 
     fn find(&self, call: CallId) -> Result<usize, usize> {
@@ -218,8 +218,8 @@ impl Calls {
 
     /// Returns the earliest timeout of the calls not in `excluded`, or [`Timestamp::MAX`] if there
     /// is none.
-    pub(crate) fn earliest_timeout_but(&self, but: &SortedSet<CallId>) -> Timestamp {
-        let others = self.open.iter().filter(|(id, _)| !but.contains(id)).map(|(_, call)| call.times_out);
+    pub(crate) fn earliest_timeout_except(&self, excluded: &SortedSet<CallId>) -> Timestamp {
+        let others = self.open.iter().filter(|(id, _)| !excluded.contains(id)).map(|(_, call)| call.times_out);
         others.min().unwrap_or(Timestamp::MAX)
     }
 
@@ -253,14 +253,14 @@ impl Calls {
     }
 
     /// Moves all timeouts earlier, after the caller's clock jumped forward.
-    pub(crate) fn hasten(&mut self, by: Duration) {
-        let nearer =
+    pub(crate) fn advance_timeouts(&mut self, by: Duration) {
+        let earlier =
             |at: Timestamp| Timestamp(at.0.saturating_sub(u64::try_from(by.as_nanos()).unwrap_or(u64::MAX)));
         for (_, call) in &mut self.open {
-            call.times_out = nearer(call.times_out);
+            call.times_out = earlier(call.times_out);
         }
         if self.earliest != Timestamp::MAX {
-            self.earliest = nearer(self.earliest);
+            self.earliest = earlier(self.earliest);
         }
     }
 
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn what_each_message_takes_longer_does_not_add_up() {
+    fn extra_delays_do_not_accumulate() {
         let mut network = Network::new(7, LinkSettings::default());
         for i in 0..200 {
             let now = Timestamp::from_millis(i);
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn a_links_jitter_does_not_depend_on_other_links() {
+    fn link_jitter_is_independent_of_other_links() {
         let settings = LinkSettings { latency: millis(0), jitter: millis(50) };
         let arrivals = |noise: bool| {
             let mut network = Network::new(7, settings);
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn calls_expire_once_and_only_if_unanswered() {
+    fn calls_expire_once_and_only_without_response() {
         let mut calls = Calls::default();
         calls.open(CallId(1), NodeId(2), Timestamp(10), Some(EventId(7)));
         calls.open(CallId(2), NodeId(2), Timestamp(20), Some(EventId(7)));

@@ -13,10 +13,10 @@ use klamm_node::{
 use klamm_wire::{Response, StrBytes};
 
 use crate::clocks::Clocks;
-use crate::door::Door;
+use crate::inbox::Inbox;
 use crate::event::Event;
 use crate::network::Calls;
-use crate::requests::Requests;
+use crate::requests::RequestMetrics;
 
 /// A running node.
 #[derive(Debug, Clone)]
@@ -96,7 +96,7 @@ impl Node {
     }
 
     /// Starts a graceful shutdown. Returns `false` if the node has none and stops immediately.
-    pub(crate) fn begin_shutdown(&mut self, ctx: &mut Ctx<'_>) -> bool {
+    pub(crate) fn start_shutdown(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self {
             Self::Broker(node) => {
                 node.start_controlled_shutdown(ctx);
@@ -162,13 +162,13 @@ impl Node {
 
 /// The way in which a node's process exits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum End {
+pub(crate) enum ExitKind {
     Shutdown,
     Crash,
     PowerLoss,
 }
 
-impl End {
+impl ExitKind {
     /// Returns the name used in the trace.
     pub(crate) const fn cause(self) -> &'static str {
         match self {
@@ -194,11 +194,11 @@ pub(crate) struct Slot {
     pub(crate) clocks: Clocks,
     pub(crate) calls: Calls,
     /// Queues events while the node cannot step.
-    pub(crate) door: Door,
+    pub(crate) inbox: Inbox,
     /// Whether the node starts again after its graceful shutdown.
     pub(crate) restarts: bool,
     /// The request metrics since the process started.
-    pub(crate) requests: Requests,
+    pub(crate) requests: RequestMetrics,
     rng: Rng,
     next_call: u64,
 }
@@ -213,9 +213,9 @@ impl Slot {
             deadline: Timestamp::MAX,
             clocks,
             calls: Calls::default(),
-            door: Door::default(),
+            inbox: Inbox::default(),
             restarts: false,
-            requests: Requests::default(),
+            requests: RequestMetrics::default(),
             rng: Rng::stream(seed, &format!("node {id}")),
             next_call: 0,
         }
@@ -239,7 +239,7 @@ impl Slot {
             effects,
             next_call: &mut self.next_call,
         };
-        if !self.clocks.is_true() {
+        if !self.clocks.matches_world_time() {
             ctx.trace.set_clock(Some(now));
         }
         let result = step(node, &mut ctx);
@@ -263,35 +263,35 @@ impl Slot {
     /// Records the arrival of a request that must be queued. A paused process has not read it yet.
     /// Any other process has, and immediately does the work that needs no waiting.
     pub(crate) fn note_arrival(&mut self, now: Timestamp, incoming: &mut Incoming, cause: Option<EventId>) {
-        if self.door.paused.is_none() {
+        if self.inbox.paused.is_none() {
             note_arrival(&mut self.node, self.clocks.monotonic(now), incoming, cause);
         }
     }
 
     /// Resumes a paused process, which reads the requests that arrived in the meantime.
     pub(crate) fn resume(&mut self, now: Timestamp) {
-        self.door.paused = None;
-        for (incoming, cause) in self.door.requests_mut() {
+        self.inbox.paused = None;
+        for (incoming, cause) in self.inbox.requests_mut() {
             note_arrival(&mut self.node, self.clocks.monotonic(now), incoming, cause);
         }
     }
 
     /// Dequeues one event from the inbox, if possible. The caller must then call `Inbox::admitted`.
     pub(crate) fn admit(&mut self, now: Timestamp) -> Option<(Event, Option<EventId>)> {
-        let shown = self.clocks.monotonic(now);
+        let node_time = self.clocks.monotonic(now);
         let node = &self.node;
         let expired = |incoming: &Incoming| match node {
             Some(Node::Controller(controller)) => {
-                controller.deadline(incoming).filter(|deadline| *deadline <= shown)
+                controller.deadline(incoming).filter(|deadline| *deadline <= node_time)
             }
             _ => None,
         };
-        self.door.admit(now, self.deadline.min(self.calls.earliest_timeout()), expired)
+        self.inbox.admit(now, self.deadline.min(self.calls.earliest_timeout()), expired)
     }
 
     /// Returns the time at which the node next has work to do.
     pub(crate) fn next(&self) -> Timestamp {
-        self.door.opens_for(self.deadline.min(self.calls.earliest_timeout()))
+        self.inbox.next_step_time(self.deadline.min(self.calls.earliest_timeout()))
     }
 
     /// Starts the node's process by passing its disk to `boot`.
@@ -312,7 +312,7 @@ impl Slot {
             effects,
             next_call: &mut self.next_call,
         };
-        if !self.clocks.is_true() {
+        if !self.clocks.matches_world_time() {
             ctx.trace.set_clock(Some(now));
         }
         let booted = boot(disk, &mut ctx);
@@ -323,7 +323,7 @@ impl Slot {
         };
         node.stamp_timers(trace.effect());
         self.incarnation += 1;
-        self.requests = Requests::since(now);
+        self.requests = RequestMetrics::since(now);
         self.deadline = node.next_deadline().map_or(Timestamp::MAX, |at| self.clocks.to_world(at));
         self.node = Some(node);
         Some(Ok(()))

@@ -12,35 +12,35 @@ use crate::world::World;
 
 /// A probe's way of handling requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Order {
+pub(crate) enum Behavior {
     /// Responds immediately.
-    Answer,
+    Respond,
     /// Never responds.
     Ignore,
     /// Sends a request to the given node, and responds when that call completes or fails.
-    Ask(NodeId),
+    Call(NodeId),
     /// Sends a request to the given node and never responds. Two such probes livelock.
     Bounce(NodeId),
     /// Responds after this many milliseconds.
-    AnswerAfter(u64),
+    RespondAfter(u64),
 }
 
 #[derive(Debug, Clone)]
 pub(crate) struct Probe {
-    pub(crate) order: Order,
+    pub(crate) behavior: Behavior,
     /// The received events, as (time in milliseconds, description).
     pub(crate) seen: Vec<(i64, String)>,
-    asked_for: SortedMap<CallId, ReplyTo>,
-    later: Vec<(Timestamp, ReplyTo)>,
+    pending_calls: SortedMap<CallId, ReplyTo>,
+    delayed: Vec<(Timestamp, ReplyTo)>,
 }
 
 impl Probe {
-    pub(crate) const fn new(order: Order) -> Self {
-        Self { order, seen: Vec::new(), asked_for: SortedMap::new(), later: Vec::new() }
+    pub(crate) const fn new(behavior: Behavior) -> Self {
+        Self { behavior, seen: Vec::new(), pending_calls: SortedMap::new(), delayed: Vec::new() }
     }
 
-    fn note(&mut self, ctx: &Ctx<'_>, what: String) {
-        self.seen.push((ctx.now.as_millis(), what));
+    fn log(&mut self, ctx: &Ctx<'_>, detail: String) {
+        self.seen.push((ctx.now.as_millis(), detail));
     }
 
     pub(crate) fn on_request(&mut self, ctx: &mut Ctx<'_>, incoming: Incoming) {
@@ -49,19 +49,19 @@ impl Probe {
             Origin::Client { connection, .. } => format!("request from client {}", connection.0),
             Origin::Forwarded { by, .. } => format!("request forwarded by {by}"),
         };
-        self.note(ctx, from);
-        match self.order {
-            Order::Answer => ctx.reply(incoming.reply_to, answer()),
-            Order::Ignore => {}
-            Order::Ask(node) => {
-                let call = ctx.send(node, 0, question(), 100);
-                self.asked_for.insert(call, incoming.reply_to);
+        self.log(ctx, from);
+        match self.behavior {
+            Behavior::Respond => ctx.reply(incoming.reply_to, probe_response()),
+            Behavior::Ignore => {}
+            Behavior::Call(node) => {
+                let call = ctx.send(node, 0, probe_request(), 100);
+                self.pending_calls.insert(call, incoming.reply_to);
             }
-            Order::Bounce(node) => {
-                ctx.send(node, 0, question(), 100);
+            Behavior::Bounce(node) => {
+                ctx.send(node, 0, probe_request(), 100);
             }
-            Order::AnswerAfter(millis) => {
-                self.later.push((ctx.now + std::time::Duration::from_millis(millis), incoming.reply_to));
+            Behavior::RespondAfter(millis) => {
+                self.delayed.push((ctx.now + std::time::Duration::from_millis(millis), incoming.reply_to));
             }
         }
     }
@@ -72,38 +72,38 @@ impl Probe {
         call: CallId,
         result: Result<Response, SendError>,
     ) {
-        self.note(ctx, result.map_or_else(|error| error.to_string(), |_| "response".to_owned()));
-        if let Some(to) = self.asked_for.remove(&call) {
-            ctx.reply(to, answer());
+        self.log(ctx, result.map_or_else(|error| error.to_string(), |_| "response".to_owned()));
+        if let Some(to) = self.pending_calls.remove(&call) {
+            ctx.reply(to, probe_response());
         }
     }
 
     pub(crate) fn on_timer(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now;
-        for (_, to) in self.later.extract_if(.., |(at, _)| *at <= now) {
-            ctx.effects.push(Effect::Reply { to, response: answer() });
+        for (_, to) in self.delayed.extract_if(.., |(at, _)| *at <= now) {
+            ctx.effects.push(Effect::Reply { to, response: probe_response() });
         }
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
-        self.later.iter().map(|(at, _)| *at).min()
+        self.delayed.iter().map(|(at, _)| *at).min()
     }
 }
 
-pub(crate) fn question() -> Request {
+pub(crate) fn probe_request() -> Request {
     Request::ApiVersions(ApiVersionsRequest::default())
 }
 
-fn answer() -> Response {
+fn probe_response() -> Response {
     ResponseKind::ApiVersions(ApiVersionsResponse::default()).into()
 }
 
 impl World {
     /// Starts a probe in a node's slot.
-    pub(crate) fn install(&mut self, id: NodeId, order: Order, out: &mut Vec<Output>) {
+    pub(crate) fn install(&mut self, id: NodeId, behavior: Behavior, out: &mut Vec<Output>) {
         let (slot, now) = (self.slot(id).unwrap(), self.now());
         let booted = self.slots[slot].boot(now, &mut klamm_node::Trace::new(0), &mut Vec::new(), |_, _| {
-            Ok::<_, ()>(Node::Probe(Probe::new(order)))
+            Ok::<_, ()>(Node::Probe(Probe::new(behavior)))
         });
         assert_eq!(booted, Some(Ok(())));
         out.push(Output::NodeStarted { node: id });

@@ -12,7 +12,7 @@ use klamm_node::{EventId, Timestamp};
 pub(crate) struct Schedule<E> {
     later: BinaryHeap<Reverse<Entry>>,
     /// The events of `later`, indexed by `Entry::slot`.
-    places: Vec<Option<(Option<EventId>, E)>>,
+    slots: Vec<Option<(Option<EventId>, E)>>,
     free: Vec<usize>,
     present: VecDeque<(Option<EventId>, E)>,
     inserted: u64,
@@ -25,14 +25,14 @@ pub(crate) struct Schedule<E> {
 struct Entry {
     at: Timestamp,
     ordinal: u64,
-    place: usize,
+    slot: usize,
 }
 
 impl<E> Default for Schedule<E> {
     fn default() -> Self {
         Self {
             later: BinaryHeap::new(),
-            places: Vec::new(),
+            slots: Vec::new(),
             free: Vec::new(),
             present: VecDeque::new(),
             inserted: 0,
@@ -50,17 +50,17 @@ impl<E> Schedule<E> {
         }
         self.inserted += 1;
         let waiting = Some((self.cause, event));
-        let place = match self.free.pop() {
-            Some(place) => {
-                self.places[place] = waiting;
-                place
+        let slot = match self.free.pop() {
+            Some(slot) => {
+                self.slots[slot] = waiting;
+                slot
             }
             None => {
-                self.places.push(waiting);
-                self.places.len() - 1
+                self.slots.push(waiting);
+                self.slots.len() - 1
             }
         };
-        self.later.push(Reverse(Entry { at, ordinal: self.inserted, place }));
+        self.later.push(Reverse(Entry { at, ordinal: self.inserted, slot }));
     }
 
     /// Schedules an event before all other events of the current instant.
@@ -69,7 +69,7 @@ impl<E> Schedule<E> {
     }
 
     /// Sets the cause attached to events added from now on.
-    pub(crate) const fn follow(&mut self, cause: Option<EventId>) {
+    pub(crate) const fn set_cause(&mut self, cause: Option<EventId>) {
         self.cause = cause;
     }
 
@@ -86,8 +86,8 @@ impl<E> Schedule<E> {
         // `present`.
         if self.later.peek().is_some_and(|Reverse(entry)| entry.at <= now) {
             let Reverse(entry) = self.later.pop()?;
-            let (cause, event) = self.places[entry.place].take()?;
-            self.free.push(entry.place);
+            let (cause, event) = self.slots[entry.slot].take()?;
+            self.free.push(entry.slot);
             self.cause = cause;
             return Some(event);
         }
@@ -107,13 +107,13 @@ impl<E> Schedule<E> {
 
     /// Removes the events for which `keep` returns `false`.
     pub(crate) fn retain(&mut self, mut keep: impl FnMut(&E) -> bool) {
-        let (places, free) = (&mut self.places, &mut self.free);
+        let (slots, free) = (&mut self.slots, &mut self.free);
         self.later.retain(|Reverse(entry)| {
-            let place = &mut places[entry.place];
-            let kept = place.as_ref().is_some_and(|(_, event)| keep(event));
+            let slot = &mut slots[entry.slot];
+            let kept = slot.as_ref().is_some_and(|(_, event)| keep(event));
             if !kept {
-                *place = None;
-                free.push(entry.place);
+                *slot = None;
+                free.push(entry.slot);
             }
             kept
         });
@@ -128,7 +128,7 @@ impl<E> Schedule<E> {
     /// Removes all events.
     pub(crate) fn clear(&mut self) {
         self.later.clear();
-        self.places.clear();
+        self.slots.clear();
         self.free.clear();
         self.present.clear();
     }
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn events_come_by_time_and_then_by_insertion() {
+    fn events_are_ordered_by_time_then_insertion() {
         let mut schedule = Schedule::default();
         schedule.push(at(0), at(20), 'c');
         schedule.push(at(0), at(10), 'a');
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_forgotten_leaves_its_place_to_others() {
+    fn slots_of_removed_events_are_reused() {
         let mut schedule = Schedule::default();
         for (index, event) in "abcdef".chars().enumerate() {
             schedule.push(at(0), at(10 - index as u64), event);
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_planned_for_now_precedes_what_now_adds() {
+    fn previously_scheduled_events_precede_those_added_now() {
         let mut schedule = Schedule::default();
         schedule.push(at(0), at(5), "planned first");
         schedule.push(at(0), at(5), "planned second");

@@ -179,7 +179,7 @@ impl Slot {
     fn state(&self) -> NodeState {
         match &self.node {
             None => NodeState::Down,
-            Some(_) if self.door.paused.is_some() => NodeState::Paused,
+            Some(_) if self.inbox.paused.is_some() => NodeState::Paused,
             Some(Node::Broker(broker)) if broker.is_starting() => NodeState::Waiting,
             Some(_) if !self.is_ready() => NodeState::NotReady,
             Some(_) => NodeState::Up,
@@ -260,11 +260,11 @@ impl World {
     /// Returns the cluster's metadata from the active controller, or else from the most up-to-date
     /// one.
     pub fn metadata(&self) -> Option<&MetadataImage> {
-        let knows = |controller: &Controller| {
+        let recency = |controller: &Controller| {
             let epoch = if controller.is_active() { controller.epoch() } else { -1 };
             (epoch, controller.image().provenance.last_contained_offset)
         };
-        let most = self.controllers().max_by_key(|(_, controller)| knows(controller));
+        let most = self.controllers().max_by_key(|(_, controller)| recency(controller));
         most.map(|(_, controller)| controller.image())
     }
 

@@ -15,19 +15,19 @@ use crate::clocks::Clocks;
 use crate::connection::Connections;
 use crate::event::Event;
 use crate::fault::armed::{Faults, FaultyDisk};
-use crate::film::Film;
+use crate::capture::MessageCapture;
 use crate::input::{Command, Input, Output};
 use crate::network::Network;
-use crate::node::{End, Slot};
+use crate::node::{ExitKind, Slot};
 use crate::schedule::Schedule;
 use crate::settings::WorldSettings;
-use crate::stall::{Stall, StepBudget};
+use crate::livelock::{Stall, StepBudget};
 use crate::tap::Tapped;
 
-use self::at_once::AtOnce;
+use self::replication_fast_path::FastPath;
 
 /// The listener used by simulated clients that authenticate with SASL.
-const LOGINS: StrBytes = StrBytes::from_static_str("SASL_PLAINTEXT");
+const SASL_LISTENER: StrBytes = StrBytes::from_static_str("SASL_PLAINTEXT");
 
 /// A whole cluster: all brokers and controllers, their disks, and the network between them.
 ///
@@ -63,20 +63,20 @@ pub struct World {
     /// voter set.
     first_voters: Vec<NodeId>,
     /// The client request being handled and its `client.id`, tracked while steps take time.
-    asked: Option<(ReplyTo, StrBytes)>,
+    current_client_request: Option<(ReplyTo, StrBytes)>,
     /// The signing keys (JWKS) of OAuth issuers, by URL.
     keys: SortedMap<StrBytes, StrBytes>,
     /// See [`World::take_up`].
-    ended_before: i64,
+    previous_metadata_end: i64,
     /// The tapped requests and responses, while a tap is attached.
     pub(crate) tap: Option<Vec<Tapped>>,
     /// The captured messages, while capture is enabled.
-    pub(crate) film: Option<Box<Film>>,
+    pub(crate) capture: Option<Box<MessageCapture>>,
     /// The node that took the last step.
     pub(crate) stepped: Option<NodeId>,
     /// The request being handled in the current step.
     handling: Option<ReplyTo>,
-    at_once: AtOnce,
+    fast_path: FastPath,
 }
 
 impl World {
@@ -113,14 +113,14 @@ impl World {
             client_actions: Actions::default(),
             brokers: settings.brokers.iter().map(|broker| broker.node).collect(),
             first_voters: settings.controllers.clone(),
-            asked: None,
+            current_client_request: None,
             keys: SortedMap::new(),
-            ended_before: 0,
+            previous_metadata_end: 0,
             tap: None,
-            film: None,
+            capture: None,
             stepped: None,
             handling: None,
-            at_once: AtOnce::default(),
+            fast_path: FastPath::default(),
             settings,
         }
     }
@@ -131,7 +131,7 @@ impl World {
     /// Call this before starting any node. `metadata_end` is the end offset of the earlier run's
     /// metadata log.
     pub const fn take_up(&mut self, metadata_end: i64) {
-        self.ended_before = metadata_end;
+        self.previous_metadata_end = metadata_end;
     }
 
     /// Processes all events due by `now`, each at its own time, then processes `input` and all of
@@ -139,19 +139,19 @@ impl World {
     /// is used.
     pub fn handle(&mut self, now: Timestamp, input: Input, out: &mut Vec<Output>) {
         self.budget.reset();
-        self.at_once.is_whole = true;
+        self.fast_path.runs_to_completion = true;
         if let Input::Pass { from } = input {
             self.advance(from.min(now), out);
-            self.pass(now, out);
+            self.advance_skipping_idle(now, out);
         }
         self.advance(now, out);
         if self.stall.is_none() {
             self.trace.begin(None);
-            self.schedule.follow(None);
+            self.schedule.set_cause(None);
             self.handle_input(input, out);
-            self.settle(out);
+            self.run_due(out);
         }
-        self.at_once.is_whole = false;
+        self.fast_path.runs_to_completion = false;
     }
 
     /// Runs the world in virtual time until `end`, jumping from one event to the next. `observe` is
@@ -245,7 +245,7 @@ impl World {
                 self.now = next;
                 self.budget.reset();
             }
-            self.settle(out);
+            self.run_due(out);
         }
         self.now = self.now.max(now);
     }
@@ -257,7 +257,7 @@ impl World {
         self.budget.reset();
         if self.stall.is_none() {
             self.trace.begin(None);
-            self.schedule.follow(None);
+            self.schedule.set_cause(None);
             self.handle_input(input, out);
         }
     }
@@ -275,28 +275,28 @@ impl World {
             self.now = next;
             self.budget.reset();
         }
-        self.settle_one(out);
+        self.run_one_due(out);
         true
     }
 
     /// Processes events until none is due at the current instant.
-    fn settle(&mut self, out: &mut Vec<Output>) {
-        while self.stall.is_none() && self.settle_one(out) {}
+    fn run_due(&mut self, out: &mut Vec<Output>) {
+        while self.stall.is_none() && self.run_one_due(out) {}
     }
 
     /// Processes one event that is due at the current instant. Returns `false` if there is none.
     ///
     /// The priority order is: scheduled events, events queued in a node's inbox, node timers, call
     /// timeouts, client timers.
-    fn settle_one(&mut self, out: &mut Vec<Output>) -> bool {
+    fn run_one_due(&mut self, out: &mut Vec<Output>) -> bool {
         let due = self.schedule.pop_due(self.now);
         self.trace.begin(self.schedule.cause());
         if let Some(event) = due {
             self.handle_event(event, out);
-        } else if self.faults.doors && self.admit_one(out) {
+        } else if self.faults.inboxes && self.admit_one(out) {
             // An event from a node's inbox was processed.
         } else if let Some(slot) =
-            self.slots.iter().position(|slot| slot.deadline <= self.now && slot.door.can_step(self.now))
+            self.slots.iter().position(|slot| slot.deadline <= self.now && slot.inbox.can_step(self.now))
         {
             let node = self.slots[slot].id;
             if self.count_step(out, || format!("timer of node {node}")) {
@@ -305,7 +305,7 @@ impl World {
         } else if let Some(slot) = self
             .slots
             .iter()
-            .position(|slot| slot.calls.earliest_timeout() <= self.now && slot.door.can_step(self.now))
+            .position(|slot| slot.calls.earliest_timeout() <= self.now && slot.inbox.can_step(self.now))
         {
             for (call, cause) in self.slots[slot].calls.expire(self.now) {
                 self.trace.begin(cause);
@@ -325,15 +325,15 @@ impl World {
     fn handle_input(&mut self, input: Input, out: &mut Vec<Output>) {
         match input {
             Input::Tick | Input::Pass { .. } => {}
-            Input::Connect { connection, broker, host, login } => {
-                self.open_connection(connection, broker, host, login, out)
+            Input::Connect { connection, broker, host, login: sasl_listener } => {
+                self.open_connection(connection, broker, host, sasl_listener, out)
             }
             Input::Certificate { connection, listener, name } => {
-                self.take_certificate(connection, &listener, &name, out);
+                self.on_client_certificate(connection, &listener, &name, out);
             }
-            Input::WrongCertificate { fault } => self.show_wrong_certificate(fault),
-            Input::Disconnect { connection } => self.disconnect_from_outside(connection, out),
-            Input::Request(request) => self.request_from_outside(request, out),
+            Input::WrongCertificate { fault } => self.on_invalid_certificate_presented(fault),
+            Input::Disconnect { connection } => self.on_external_disconnect(connection, out),
+            Input::Request(request) => self.on_external_request(request, out),
             Input::Command(command) => self.handle_command(command, out),
             Input::Flushed { node, outcome } => self.report_flush(node, outcome, out),
         }
@@ -361,8 +361,8 @@ impl World {
         match command {
             Command::Start(node) => self.start(node, out),
             Command::Stop(node) => self.stop(node, out),
-            Command::Crash(node) => self.end(node, End::Crash, out),
-            Command::PowerLoss(node) => self.end(node, End::PowerLoss, out),
+            Command::Crash(node) => self.end(node, ExitKind::Crash, out),
+            Command::PowerLoss(node) => self.end(node, ExitKind::PowerLoss, out),
             Command::SetLink { from, to, link } => self.network.set(from, to, link),
             Command::SetWallSkew { node, millis } => {
                 if let Some(slot) = self.slot(node) {
@@ -372,7 +372,7 @@ impl World {
             Command::SetControllerAddress { node, address } => self.set_controller_address(node, address),
             Command::SetKeys { url, keys } => self.set_keys(url, keys),
             Command::AddClient(spec) => self.add_client(spec),
-            Command::Client { client, op } => self.ask_client(client, op),
+            Command::Client { client, op } => self.start_client_op(client, op),
             Command::StopClient(id) => self.stop_client(id),
             Command::Inject { id, fault } => self.inject_fault(id, *fault, out),
             Command::Heal(id) => self.heal_fault(id, out),
@@ -388,15 +388,15 @@ impl World {
                     && connection.in_flight.is_none()
                     && let Some(request) = connection.queue.pop_front()
                 {
-                    self.begin_request(request, out);
+                    self.start_request(request, out);
                 }
             }
             Event::FromClient { broker, opens, request } => {
                 if opens {
                     let host = StrBytes::from_static_str("simulated");
                     let client = klamm_client::owner(request.connection).and_then(|id| self.client(id));
-                    let login = client.filter(|client| client.uses_sasl()).map(|_| LOGINS);
-                    self.open_connection(request.connection, broker, host.into(), login, out);
+                    let sasl_listener = client.filter(|client| client.uses_sasl()).map(|_| SASL_LISTENER);
+                    self.open_connection(request.connection, broker, host.into(), sasl_listener, out);
                 }
                 self.queue_request(*request, out);
             }
@@ -409,35 +409,35 @@ impl World {
                 }
             }
             Event::Handle { node, incarnation, incoming } => {
-                let is_there = self.slot(node).is_some_and(|slot| {
+                let is_same_incarnation = self.slot(node).is_some_and(|slot| {
                     self.slots[slot].node.is_some() && self.slots[slot].incarnation == incarnation
                 });
-                if is_there {
+                if is_same_incarnation {
                     let now = self.now;
-                    self.note_timing(incoming.reply_to, |timing| timing.begin(now));
+                    self.update_timing(incoming.reply_to, |timing| timing.start_handling(now));
                     self.handle_request(node, *incoming, out);
                 }
             }
             Event::Reply { node, to, response } => self.reply(node, to, response, None, out),
-            Event::CarryOut { node, incarnation, mut effects } => {
+            Event::ApplyEffects { node, incarnation, mut effects } => {
                 if let Some(slot) = self.slot(node)
                     && self.slots[slot].node.is_some()
                     && self.slots[slot].incarnation == incarnation
                 {
-                    self.carry_out(slot, &mut effects, out);
+                    self.apply_effects(slot, &mut effects, out);
                 }
             }
-            Event::FromOutside { request, .. } => self.queue_request(*request, out),
-            Event::ToOutside { output, .. } => out.push(output),
-            Event::Refuse { broker, connection } => {
+            Event::FromExternalClient { request, .. } => self.queue_request(*request, out),
+            Event::ToExternalClient { output, .. } => out.push(output),
+            Event::RejectConnection { broker, connection } => {
                 if self.connections.is_open(connection) {
                     self.close_from_broker(broker, connection);
                     self.send_to_client(broker, Output::Close { connection }, out);
                 }
             }
-            Event::Dismiss { broker, to, response } => self.dismiss(broker, to, response, out),
+            Event::CloseUnauthenticated { broker, to, response } => self.close_unauthenticated(broker, to, response, out),
             Event::ConnectionClosed { broker, connection } => {
-                self.tell_closed_to_broker(broker, connection, out)
+                self.notify_connection_closed(broker, connection, out)
             }
             Event::Flushed { node, outcome } => self.report_flush(node, outcome, out),
             Event::Stop(node) => self.stop(node, out),
@@ -464,12 +464,12 @@ pub fn cluster_id(seed: u64) -> StrBytes {
     StrBytes::from(encode_uuid(Rng::stream(seed, "cluster id").uuid()))
 }
 
-mod at_once;
+mod replication_fast_path;
 #[cfg(feature = "invariants")]
-mod checked;
+mod checker_view;
 mod connections;
 mod fault;
-mod film;
+mod capture;
 mod fork;
 mod idle;
 mod inspect;

@@ -142,10 +142,10 @@ fn diverging_replay_reports_the_time_interval() {
 
     // Simulate a release that creates topics differently from the one that made the recording.
     let recording = std::fs::read(&file).unwrap();
-    let mut reader = RecordingReader::begin(&recording[..]).unwrap();
+    let mut reader = RecordingReader::start(&recording[..]).unwrap();
     let mut settings = reader.settings().clone();
     settings.config.insert("num.partitions".to_owned(), "5".to_owned());
-    let mut writer = RecordingWriter::begin_digested(Vec::new(), &settings).unwrap();
+    let mut writer = RecordingWriter::start_with_digests(Vec::new(), &settings).unwrap();
     while let Some((now, recorded)) = reader.next_recorded().unwrap() {
         match recorded {
             Recorded::Input(input) => writer.input(now, &input).unwrap(),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::PathBuf;
 
-use klamm_world::{METRICS, Shape};
+use klamm_world::{METRICS, MetricFormat};
 use serde_json::Value;
 
 use crate::lifecycle::{request_json, get, open};
@@ -126,13 +126,13 @@ fn metrics_reference_lists_every_series() {
         if metric.kind != last {
             last = metric.kind;
             let title = match metric.shape {
-                Shape::Exporter => "`kafka_exporter` metrics".to_owned(),
+                MetricFormat::Exporter => "`kafka_exporter` metrics".to_owned(),
                 _ => format!("`{}:type={}`", metric.domain, metric.kind),
             };
             let _ = write!(table, "\n### {title}\n\n| Name | Series | Description |\n|---|---|---|\n");
         }
         let labels = match metric.shape {
-            Shape::Times => "`, `…_count",
+            MetricFormat::Times => "`, `…_count",
             _ => "",
         };
         let _ = writeln!(table, "| `{}` | `{}{labels}` | {} |", metric.name, metric.exposed(), metric.doc);

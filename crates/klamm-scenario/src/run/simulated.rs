@@ -7,7 +7,7 @@ use klamm_node::{ConnectionId, NodeId, Timestamp, WallTime};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{
-    BrokerSpec, ClientRequest, Command, Flight, Input, LinkSettings, Output, World, WorldSettings,
+    BrokerSpec, ClientRequest, Command, CapturedMessage, Input, LinkSettings, Output, World, WorldSettings,
 };
 
 use crate::plan::{ClusterSpec, SASL_LISTENER};
@@ -94,7 +94,7 @@ impl SimulatedBackend {
 
     /// Takes the messages captured since the last call, or since
     /// [`Session::open`](crate::Session::open).
-    pub fn take_captured_messages(&mut self) -> Vec<Flight> {
+    pub fn take_captured_messages(&mut self) -> Vec<CapturedMessage> {
         self.world.take_flights()
     }
 

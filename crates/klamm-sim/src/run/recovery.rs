@@ -37,7 +37,7 @@ impl Runner<'_> {
     pub(super) fn heal(&mut self) {
         let healed = self.world.now();
         self.command(Command::HealAll);
-        self.checker.calm(healed);
+        self.checker.all_faults_healed(healed);
         self.keep_reading();
         let nodes: Vec<_> = self.world.nodes().iter().map(|node| node.node).collect();
         for from in &nodes {
@@ -63,7 +63,7 @@ impl Runner<'_> {
             return;
         }
         self.checker.checkpoint(&self.world);
-        self.checker.delivered(&self.world);
+        self.checker.check_delivery(&self.world);
         let (clients, members) = (self.plan.options.clients(), self.plan.options.members.len());
         for client in 0..clients - members {
             self.command(Command::StopClient(ClientId(client as u32)));
@@ -74,21 +74,21 @@ impl Runner<'_> {
                 if !self.should_continue() {
                     return;
                 }
-                if self.checker.has_settled(&self.world) {
+                if self.checker.are_groups_healthy(&self.world) {
                     break;
                 }
             }
-            self.checker.settled(&self.world);
+            self.checker.check_group_liveness(&self.world);
         }
         for client in clients - members..clients {
             self.command(Command::StopClient(ClientId(client as u32)));
         }
         self.run_until(self.world.now() + QUIESCENCE_TIMEOUT);
-        if self.should_continue() && !self.checker.is_well(&self.world) {
+        if self.should_continue() && !self.checker.is_healthy(&self.world) {
             self.run_until(self.world.now() + RECHECK_DELAY);
         }
         if self.should_continue() {
-            self.checker.healed(&self.world);
+            self.checker.check_liveness(&self.world);
         }
     }
 

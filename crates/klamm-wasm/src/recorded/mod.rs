@@ -50,7 +50,7 @@ impl Checkpoint {
     }
 
     fn step(&mut self, on_input: impl FnOnce(&Input)) -> Result<bool, RecordingError> {
-        let has_more = self.replay.moment(on_input)?;
+        let has_more = self.replay.step_instant(on_input)?;
         self.instants += u64::from(has_more);
         Ok(has_more)
     }
@@ -61,10 +61,10 @@ impl RecordedRun {
     /// text of the final timeline entry.
     pub(crate) fn replay(name: &str, file: &[u8], ends: &str) -> Result<(Self, ReplayResult), String> {
         let bytes = file::decompress(file)?;
-        let reader = RecordingReader::begin(Cursor::new(bytes)).map_err(|error| error.to_string())?;
+        let reader = RecordingReader::start(Cursor::new(bytes)).map_err(|error| error.to_string())?;
         let settings = reader.settings();
         let (seed, version) = (settings.seed, settings.kafka_version.to_string());
-        let mut current = Checkpoint { replay: Replay::begin(reader), instants: 0 };
+        let mut current = Checkpoint { replay: Replay::start(reader), instants: 0 };
         let mut checkpoints = vec![current.fork().map_err(|error| error.to_string())?];
         current.replay.world_mut().listen_to_trace(true);
 
@@ -147,14 +147,14 @@ impl RecordedRun {
                 break;
             }
         }
-        Ok(checkpoint.replay.end().0)
+        Ok(checkpoint.replay.finish().0)
     }
 }
 
 /// Returns a note if the replay may differ from the recorded run.
 fn note(fidelity: &Fidelity) -> Option<String> {
     let mut note = match fidelity {
-        Fidelity::Same => return None,
+        Fidelity::Matches => return None,
         other => other.to_string(),
     };
     if let Some(first) = note.get_mut(..1) {

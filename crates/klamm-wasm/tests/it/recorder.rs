@@ -34,7 +34,7 @@ impl Recorder {
             WorldSettings { seed: 7, brokers: (1..=3).map(broker).collect(), ..Default::default() };
         let mut world = World::new(settings.clone(), SortedMap::new());
         world.digest_trace(|_| true);
-        let writer = RecordingWriter::begin_digested(Vec::new(), &settings).unwrap();
+        let writer = RecordingWriter::start_with_digests(Vec::new(), &settings).unwrap();
         let mut recorder = Self { world, writer, now: Timestamp::ZERO, requests: 0 };
         for node in [100, 1, 2, 3] {
             recorder.command(Command::Start(NodeId(node)));

@@ -157,15 +157,15 @@ impl fmt::Display for NetworkFault {
             Fate::Lost => ", messages are lost",
         };
         match self {
-            Self::Cut { link, messages, fate: f8 } => {
-                let what = match messages {
+            Self::Cut { link, messages, fate: message_fate } => {
+                let detail = match messages {
                     Messages::All => "",
                     Messages::Requests => " for requests",
                     Messages::Answers => " for answers",
                 };
-                write!(f, "cut {link}{what}{}", fate(f8))
+                write!(f, "cut {link}{detail}{}", fate(message_fate))
             }
-            Self::Partition { groups, fate: f8 } => {
+            Self::Partition { groups, fate: message_fate } => {
                 f.write_str("partition ")?;
                 for (i, group) in groups.iter().enumerate() {
                     if i > 0 {
@@ -175,7 +175,7 @@ impl fmt::Display for NetworkFault {
                         write!(f, "{}{peer}", if i > 0 { ", " } else { "" })?;
                     }
                 }
-                f.write_str(fate(f8))
+                f.write_str(fate(message_fate))
             }
             Self::Latency { link, by } => write!(f, "latency {link} +{by:?}"),
             Self::Jitter { link, up_to } => write!(f, "jitter {link} up to {up_to:?}"),

@@ -246,18 +246,18 @@ impl RequestMatch {
     }
 
     /// Returns `true` if a request matches all filters other than topic and partition.
-    pub fn fits(&self, asked: &Asked<'_>) -> bool {
-        let from_there = match self.from {
+    pub fn fits(&self, request: &Asked<'_>) -> bool {
+        let origin_matches = match self.from {
             None => true,
-            Some(RequestOrigin::Clients) => asked.from.is_none(),
-            Some(RequestOrigin::Nodes) => asked.from.is_some(),
-            Some(RequestOrigin::Node(node)) => asked.from == Some(node),
+            Some(RequestOrigin::Clients) => request.from.is_none(),
+            Some(RequestOrigin::Nodes) => request.from.is_some(),
+            Some(RequestOrigin::Node(node)) => request.from == Some(node),
         };
-        from_there
-            && self.api.is_none_or(|api| asked.api == Some(api))
-            && self.to.is_none_or(|to| to == asked.to)
-            && self.client_id.as_ref().is_none_or(|id| asked.client_id == Some(id))
-            && self.connection.is_none_or(|connection| asked.connection == Some(connection))
+        origin_matches
+            && self.api.is_none_or(|api| request.api == Some(api))
+            && self.to.is_none_or(|to| to == request.to)
+            && self.client_id.as_ref().is_none_or(|id| request.client_id == Some(id))
+            && self.connection.is_none_or(|connection| request.connection == Some(connection))
     }
 
     /// Returns `true` if the filter has a topic or a partition.
@@ -268,14 +268,14 @@ impl RequestMatch {
     /// Returns `true` if a request matches the topic and partition filters. `id_of` resolves a
     /// topic name to its id.
     pub fn is_about(&self, request: &Request, id_of: impl Fn(&StrBytes) -> Option<Uuid>) -> bool {
-        let mut is = |named: TopicRef<'_>, index: Option<i32>| {
+        let mut matches = |named: TopicRef<'_>, index: Option<i32>| {
             let is_topic = self.topic.as_ref().is_none_or(|topic| match named {
                 TopicRef::Name(name) => name == topic,
                 TopicRef::Id(id) => id_of(topic) == Some(id),
             });
             is_topic && (index.is_none() || self.partition.is_none_or(|wanted| index == Some(wanted)))
         };
-        !self.names_topics() || any_topic_matches(request, &mut is)
+        !self.names_topics() || any_topic_matches(request, &mut matches)
     }
 
     /// Combines the filter with an action to form a fault.

@@ -9,7 +9,7 @@ use klamm_node::{NodeId, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_wire::Uuid;
 
-use super::ghost::{Entry, EpochPast, Mirror, Partition, Replica};
+use super::model::{Entry, EpochHistory, LogModel, Partition, Replica};
 use super::report::Report;
 
 pub(crate) const LEADER: NodeId = NodeId(1);
@@ -34,8 +34,8 @@ pub(crate) fn entry(base: i64, last: i64, epoch: i32) -> Entry {
 }
 
 /// Builds a log from (base offset, last offset, leader epoch) triples.
-pub(crate) fn log(batches: &[(i64, i64, i32)]) -> Mirror {
-    let mut log = Mirror::default();
+pub(crate) fn log(batches: &[(i64, i64, i32)]) -> LogModel {
+    let mut log = LogModel::default();
     for (base, last, epoch) in batches {
         log.push(entry(*base, *last, *epoch));
     }
@@ -71,11 +71,11 @@ fn replica(leading: bool) -> Replica {
         log: log(&[(0, 4, 0), (5, 9, 0)]),
         matches_to: 10,
         after_loss: false,
-        epochs: EpochPast::default(),
+        epochs: EpochHistory::default(),
         reloaded: None,
         known: SortedSet::new(),
         early_writes: Vec::new(),
-        kept_in_hole: Vec::new(),
+        kept_in_gap: Vec::new(),
         forgotten_members: Vec::new(),
     }
 }
@@ -107,7 +107,7 @@ pub(crate) fn healthy() -> Partition {
 }
 
 /// Returns a replica of the fixture.
-pub(crate) fn of(partition: &mut Partition, node: NodeId) -> &mut Replica {
+pub(crate) fn replica_mut(partition: &mut Partition, node: NodeId) -> &mut Replica {
     partition.replicas.get_mut(&node).expect("the fixture has this replica")
 }
 
@@ -117,7 +117,7 @@ pub(crate) fn registration(partition: &mut Partition) -> &mut PartitionRegistrat
 }
 
 /// Runs a check and returns the ids of the violated invariants.
-pub(crate) fn found(check: impl FnOnce(&mut Report)) -> Vec<&'static str> {
+pub(crate) fn violations(check: impl FnOnce(&mut Report)) -> Vec<&'static str> {
     let mut report = Report::default();
     check(&mut report);
     report.violations.iter().map(|violation| violation.invariant.id).collect()

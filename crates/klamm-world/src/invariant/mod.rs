@@ -11,7 +11,7 @@
 mod checker;
 #[cfg(test)]
 mod fixture;
-mod ghost;
+mod model;
 mod report;
 mod rules;
 

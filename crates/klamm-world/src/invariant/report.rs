@@ -37,7 +37,7 @@ pub struct Violation {
     /// The affected partition, node or group.
     pub subject: String,
     /// A description of what was observed.
-    pub what: String,
+    pub detail: String,
 }
 
 /// A data loss that Kafka's guarantees allow.
@@ -48,9 +48,9 @@ pub struct ExpectedLoss {
     /// The affected partition, node or group.
     pub subject: String,
     /// A description of the lost data.
-    pub what: String,
+    pub detail: String,
     /// The reason why Kafka's guarantees did not apply.
-    pub excuse: String,
+    pub cause: String,
 }
 
 impl fmt::Display for Violation {
@@ -59,14 +59,14 @@ impl fmt::Display for Violation {
         write!(
             f,
             "{id} {name} violated at {} for {}: {}\n  {id}: {statement}",
-            self.at, self.subject, self.what
+            self.at, self.subject, self.detail
         )
     }
 }
 
 impl fmt::Display for ExpectedLoss {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} expected loss in {}: {} ({})", self.at, self.subject, self.what, self.excuse)
+        write!(f, "{} expected loss in {}: {} ({})", self.at, self.subject, self.detail, self.cause)
     }
 }
 
@@ -81,38 +81,38 @@ pub(crate) struct Report {
 
 impl Report {
     /// Reports a violation.
-    pub(crate) fn violation(&mut self, invariant: Invariant, subject: &dyn fmt::Display, what: String) {
+    pub(crate) fn violation(&mut self, invariant: Invariant, subject: &dyn fmt::Display, detail: String) {
         let subject = subject.to_string();
         if self.seen.insert((invariant.id, subject.clone())) {
-            self.violations.push(Violation { invariant, at: self.at, subject, what });
+            self.violations.push(Violation { invariant, at: self.at, subject, detail });
         }
     }
 
     /// Adds the violations of another report, with the current time.
     pub(crate) fn add(&mut self, other: Self) {
-        for Violation { invariant, subject, what, .. } in other.violations {
-            self.violation(invariant, &subject, what);
+        for Violation { invariant, subject, detail, .. } in other.violations {
+            self.violation(invariant, &subject, detail);
         }
     }
 
     /// Reports an expected loss.
-    pub(crate) fn loss(&mut self, subject: &dyn fmt::Display, what: String, excuse: String) {
-        self.losses.push(ExpectedLoss { at: self.at, subject: subject.to_string(), what, excuse });
+    pub(crate) fn loss(&mut self, subject: &dyn fmt::Display, detail: String, cause: String) {
+        self.losses.push(ExpectedLoss { at: self.at, subject: subject.to_string(), detail, cause });
     }
 
     /// Reports an expected loss if there is a `cause` for one, and a violation otherwise.
     pub(crate) fn violation_unless(
         &mut self,
-        excuse: Option<String>,
+        cause: Option<String>,
         invariant: Invariant,
         subject: &dyn fmt::Display,
-        what: String,
+        detail: String,
     ) {
-        match excuse {
-            None => self.violation(invariant, subject, what),
-            Some(excuse) => {
-                if self.seen.insert((invariant.id, format!("{subject} {what}"))) {
-                    self.loss(subject, format!("{} {what}", invariant.id), excuse);
+        match cause {
+            None => self.violation(invariant, subject, detail),
+            Some(cause) => {
+                if self.seen.insert((invariant.id, format!("{subject} {detail}"))) {
+                    self.loss(subject, format!("{} {detail}", invariant.id), cause);
                 }
             }
         }

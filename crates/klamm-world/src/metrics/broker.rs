@@ -4,14 +4,14 @@ use klamm_broker::{Broker, TopicMetrics};
 use klamm_node::NodeId;
 
 use super::table::*;
-use super::{Gathered, MetricValue, Series};
+use super::{Collector, MetricValue, Series};
 use crate::world::World;
 
 /// The name of the listener that clients use.
 const LISTENER: &str = "PLAINTEXT";
 
 impl World {
-    pub(super) fn broker_metrics(&self, id: NodeId, broker: &Broker, now_ms: i64, to: &mut Gathered) {
+    pub(super) fn broker_metrics(&self, id: NodeId, broker: &Broker, now_ms: i64, to: &mut Collector) {
         let all = broker.counts();
         topic(to, &all, &[]);
         to.add(&REPLICATION_BYTES_IN, &[], all.replication_bytes_in);
@@ -42,14 +42,14 @@ impl World {
         };
         to.add(&BROKER_STATE, &[], state);
         let listener = [("listener", &LISTENER as &dyn ToString), ("networkProcessor", &0)];
-        to.add(&CONNECTION_COUNT, &listener, self.connections.of(id));
+        to.add(&CONNECTION_COUNT, &listener, self.connections.count_for(id));
         if let Some(slot) = self.slot(id) {
             to.add(&CONNECTION_CREATION_TOTAL, &listener, self.slots[slot].requests.connections);
         }
 
         let metadata = broker.metadata_position();
         to.add(&LAST_APPLIED_RECORD_OFFSET, &[], broker.applied_metadata() - 1);
-        to.0.push(Series { metric: &CURRENT_STATE, tags: Vec::new(), value: MetricValue::Word("observer") });
+        to.0.push(Series { metric: &CURRENT_STATE, tags: Vec::new(), value: MetricValue::Text("observer") });
         to.add(&CURRENT_LEADER, &[], metadata.leader);
         to.add(&CURRENT_VOTE, &[], -1);
         to.add(&CURRENT_EPOCH, &[], metadata.epoch);
@@ -62,7 +62,7 @@ impl World {
 }
 
 /// Adds the `BrokerTopicMetrics` of one topic, or the totals if `tags` is empty.
-fn topic(to: &mut Gathered, counts: &TopicMetrics, tags: &[(&'static str, &dyn ToString)]) {
+fn topic(to: &mut Collector, counts: &TopicMetrics, tags: &[(&'static str, &dyn ToString)]) {
     to.add(&MESSAGES_IN, tags, counts.messages_in);
     to.add(&BYTES_IN, tags, counts.bytes_in);
     to.add(&BYTES_OUT, tags, counts.bytes_out);
@@ -73,7 +73,7 @@ fn topic(to: &mut Gathered, counts: &TopicMetrics, tags: &[(&'static str, &dyn T
     to.add(&FAILED_FETCH_REQUESTS, tags, counts.failed_fetch_requests);
 }
 
-fn replicas(to: &mut Gathered, broker: &Broker, now_ms: i64) {
+fn replicas(to: &mut Collector, broker: &Broker, now_ms: i64) {
     let mut replicas: Vec<_> = broker
         .inspect()
         .map(|replica| (replica.name().clone(), broker.replica_state(&replica, now_ms)))
@@ -107,7 +107,7 @@ fn replicas(to: &mut Gathered, broker: &Broker, now_ms: i64) {
     }
 }
 
-fn delayed(to: &mut Gathered, broker: &Broker) {
+fn delayed(to: &mut Collector, broker: &Broker) {
     for delayed in broker.purgatory_metrics() {
         let tags = [("delayedOperation", &delayed.kind as &dyn ToString)];
         to.add(&PURGATORY_SIZE, &tags, delayed.watched);
@@ -117,7 +117,7 @@ fn delayed(to: &mut Gathered, broker: &Broker) {
 }
 
 /// Adds the per-client quota metrics, which exist only while quotas are configured.
-fn clients(to: &mut Gathered, broker: &Broker, now_ms: i64) {
+fn clients(to: &mut Collector, broker: &Broker, now_ms: i64) {
     for client in broker.client_quota_usage(now_ms) {
         let (rate, throttle_time) = match client.quota {
             "Produce" => (&PRODUCE_BYTE_RATE, &PRODUCE_THROTTLE_TIME),
@@ -136,17 +136,17 @@ fn clients(to: &mut Gathered, broker: &Broker, now_ms: i64) {
     }
 }
 
-fn transactions(to: &mut Gathered, broker: &Broker, now_ms: i64) {
+fn transactions(to: &mut Collector, broker: &Broker, now_ms: i64) {
     let counts = broker.transaction_counts(now_ms);
     to.add(&UNKNOWN_DESTINATION_QUEUE_SIZE, &[], counts.markers_without_leader);
     to.add(&LOG_APPEND_RETRY_QUEUE_SIZE, &[], counts.completions_to_retry);
     // As in Kafka, the value is NaN if nothing was loaded recently.
-    let (average, greatest) = counts.load_times.unwrap_or((f64::NAN, f64::NAN));
+    let (average, max) = counts.load_times.unwrap_or((f64::NAN, f64::NAN));
     to.add(&PARTITION_LOAD_TIME_AVG, &[], average);
-    to.add(&PARTITION_LOAD_TIME_MAX, &[], greatest);
+    to.add(&PARTITION_LOAD_TIME_MAX, &[], max);
 }
 
-fn groups(to: &mut Gathered, broker: &Broker) {
+fn groups(to: &mut Collector, broker: &Broker) {
     let groups = broker.groups();
     let classic = |state: &str| {
         groups

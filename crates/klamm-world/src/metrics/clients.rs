@@ -25,24 +25,24 @@ impl World {
     /// if the node is not a running broker.
     pub fn client_metrics(&self, node: NodeId) -> Option<Vec<ClientSeries>> {
         let slot = &self.slots[self.slot(node)?];
-        let Some(Node::Broker(broker)) = slot.node.as_ref().filter(|_| slot.door.paused.is_none()) else {
+        let Some(Node::Broker(broker)) = slot.node.as_ref().filter(|_| slot.inbox.paused.is_none()) else {
             return None;
         };
         let mut all = Vec::new();
         for (instance, client) in broker.client_metrics(slot.clocks.wall(self.now()).millis()) {
-            let whose = [
+            let client_labels = [
                 ("client_id", &*client.client_id),
                 ("client_instance_id", &instance),
                 ("client_software_name", &client.software_name),
                 ("client_software_version", &client.software_version),
             ];
-            let whose = whose.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
-            all.extend(client.series.iter().map(|((name, labels), (value, counts))| ClientSeries {
+            let client_labels = client_labels.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
+            all.extend(client.series.iter().map(|((name, labels), (value, is_counter))| ClientSeries {
                 name: name.clone(),
-                whose: whose.clone(),
+                whose: client_labels.clone(),
                 labels: labels.clone(),
                 value: *value,
-                counts: *counts,
+                counts: *is_counter,
             }));
         }
         Some(all)

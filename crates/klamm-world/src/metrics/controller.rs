@@ -3,11 +3,11 @@
 use klamm_controller::Controller;
 
 use super::table::*;
-use super::{Gathered, MetricValue, Series};
+use super::{Collector, MetricValue, Series};
 use crate::world::World;
 
 impl World {
-    pub(super) fn controller_metrics(&self, controller: &Controller, now_ms: i64, to: &mut Gathered) {
+    pub(super) fn controller_metrics(&self, controller: &Controller, now_ms: i64, to: &mut Collector) {
         let (counts, image) = (controller.metrics(now_ms), controller.image());
         let brokers = |is: fn(&klamm_metadata::BrokerRegistration) -> bool| {
             image.cluster.brokers().filter(|broker| is(broker)).count()
@@ -39,7 +39,7 @@ impl World {
             _ if quorum.voted_for.is_some() => "unattached-voted",
             _ => "unattached",
         };
-        to.0.push(Series { metric: &CURRENT_STATE, tags: Vec::new(), value: MetricValue::Word(state) });
+        to.0.push(Series { metric: &CURRENT_STATE, tags: Vec::new(), value: MetricValue::Text(state) });
         to.add(&CURRENT_LEADER, &[], quorum.leader.0);
         to.add(&CURRENT_VOTE, &[], quorum.voted_for.map_or(-1, |id| id.0));
         to.add(&CURRENT_EPOCH, &[], quorum.epoch);
@@ -49,8 +49,8 @@ impl World {
         to.add(&APPEND_RECORDS_RATE, &[], counts.append_rate);
         to.add(&FETCH_RECORDS_RATE, &[], counts.fetch_rate);
         // As in Kafka, the value is NaN if nothing was committed recently.
-        let (average, greatest) = counts.commit_latency.unwrap_or((f64::NAN, f64::NAN));
+        let (average, max) = counts.commit_latency.unwrap_or((f64::NAN, f64::NAN));
         to.add(&COMMIT_LATENCY_AVG, &[], average);
-        to.add(&COMMIT_LATENCY_MAX, &[], greatest);
+        to.add(&COMMIT_LATENCY_MAX, &[], max);
     }
 }

@@ -4,11 +4,11 @@
 use klamm_node::TopicPartition;
 use klamm_sorted::SortedMap;
 
-use super::Gathered;
+use super::Collector;
 use super::table::*;
 use crate::world::World;
 
-pub(super) fn gather(world: &World, to: &mut Gathered) {
+pub(super) fn gather(world: &World, to: &mut Collector) {
     let brokers = world
         .metadata()
         .map_or(0, |metadata| metadata.cluster.brokers().filter(|broker| !broker.fenced).count());
@@ -42,16 +42,16 @@ pub(super) fn gather(world: &World, to: &mut Gathered) {
     for (id, status) in world.groups() {
         to.add(&GROUP_MEMBERS, &[("consumergroup", &id)], status.group.members.len());
         let mut sums: SortedMap<_, (i64, i64)> = SortedMap::new();
-        for (place, offset) in &status.group.offsets {
+        for (topic_partition, offset) in &status.group.offsets {
             let tags = [
                 ("consumergroup", &id as &dyn ToString),
-                ("partition", &place.partition),
-                ("topic", &place.topic),
+                ("partition", &topic_partition.partition),
+                ("topic", &topic_partition.topic),
             ];
             to.add(&GROUP_CURRENT_OFFSET, &tags, *offset);
-            let sum = sums.entry(&place.topic).or_default();
+            let sum = sums.entry(&topic_partition.topic).or_default();
             sum.0 += offset;
-            if let Some(end) = ends.get(place) {
+            if let Some(end) = ends.get(topic_partition) {
                 let lag = (end - offset).max(0);
                 to.add(&GROUP_LAG, &tags, lag);
                 sum.1 += lag;

@@ -1,7 +1,7 @@
 //! A world's metrics, under Kafka's names. Nodes keep their own counters, and all other metrics are
 //! computed from the current state.
 
-mod ask;
+mod query;
 mod broker;
 mod clients;
 mod controller;
@@ -12,9 +12,9 @@ mod table;
 use klamm_metadata::MetadataImage;
 use klamm_node::NodeId;
 
-pub use self::ask::{Measured, MetricError};
+pub use self::query::{MetricResult, MetricError};
 pub use self::clients::ClientSeries;
-pub use self::table::{METRICS, Metric, Shape};
+pub use self::table::{METRICS, Metric, MetricFormat};
 use crate::node::Node;
 use crate::world::World;
 
@@ -32,7 +32,7 @@ pub struct Series {
 pub enum MetricValue {
     Number(f64),
     /// A string, such as a Raft state.
-    Word(&'static str),
+    Text(&'static str),
     /// A histogram of durations in milliseconds.
     Times {
         /// The number of samples.
@@ -46,9 +46,9 @@ pub enum MetricValue {
 
 /// A buffer that collects series.
 #[derive(Debug, Default)]
-struct Gathered(Vec<Series>);
+struct Collector(Vec<Series>);
 
-impl Gathered {
+impl Collector {
     fn add(
         &mut self,
         metric: &'static Metric,
@@ -81,19 +81,19 @@ impl World {
     /// scraped.
     pub fn metrics(&self, node: NodeId) -> Option<Vec<Series>> {
         let slot = &self.slots[self.slot(node)?];
-        if slot.door.paused.is_some() {
+        if slot.inbox.paused.is_some() {
             return None;
         }
-        let mut gathered = Gathered::default();
+        let mut collector = Collector::default();
         let now_ms = slot.clocks.wall(self.now()).millis();
         match slot.node.as_ref()? {
-            Node::Broker(broker) => self.broker_metrics(node, broker, now_ms, &mut gathered),
-            Node::Controller(controller) => self.controller_metrics(controller, now_ms, &mut gathered),
+            Node::Broker(broker) => self.broker_metrics(node, broker, now_ms, &mut collector),
+            Node::Controller(controller) => self.controller_metrics(controller, now_ms, &mut collector),
             #[cfg(test)]
             Node::Probe(_) => {}
         }
-        requests::gather(&slot.requests, self.now(), &mut gathered);
-        Some(gathered.0)
+        requests::gather(&slot.requests, self.now(), &mut collector);
+        Some(collector.0)
     }
 
     /// Returns the number of voters in the metadata quorum, according to `image`.
@@ -107,8 +107,8 @@ impl World {
     /// Returns the metrics that `kafka_exporter` reports: topics, partitions and groups, as a
     /// client sees them.
     pub fn exporter_metrics(&self) -> Vec<Series> {
-        let mut gathered = Gathered::default();
-        exporter::gather(self, &mut gathered);
-        gathered.0
+        let mut collector = Collector::default();
+        exporter::gather(self, &mut collector);
+        collector.0
     }
 }

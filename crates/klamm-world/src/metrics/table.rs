@@ -3,14 +3,14 @@
 
 /// The type of a metric's value, which determines how it is exposed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Shape {
+pub enum MetricFormat {
     /// A counter since the node's process started. Most names end in `PerSec`, like Kafka's meters,
     /// but the reported value is the count.
     Count,
     /// A gauge.
     Gauge,
     /// A gauge between 0 and 1. Its name contains `Percent`.
-    Share,
+    Ratio,
     /// A histogram of durations in milliseconds, with a count and quantiles.
     Times,
     /// A gauge attribute of one of Kafka's newer metrics.
@@ -18,7 +18,7 @@ pub enum Shape {
     /// A counter attribute of one of Kafka's newer metrics.
     Total,
     /// A string attribute of one of Kafka's newer metrics.
-    Word,
+    Text,
     /// A `kafka_exporter` series, under its own name.
     Exporter,
 }
@@ -32,7 +32,7 @@ pub struct Metric {
     pub kind: &'static str,
     /// The metric's name, such as `UnderReplicatedPartitions`.
     pub name: &'static str,
-    pub shape: Shape,
+    pub shape: MetricFormat,
     /// The help text.
     pub doc: &'static str,
 }
@@ -40,7 +40,7 @@ pub struct Metric {
 macro_rules! metrics {
     ($($domain:literal $kind:literal { $($id:ident $shape:ident $name:literal $doc:literal)* })*) => {
         $($(pub(super) static $id: Metric =
-            Metric { domain: $domain, kind: $kind, name: $name, shape: Shape::$shape, doc: $doc };)*)*
+            Metric { domain: $domain, kind: $kind, name: $name, shape: MetricFormat::$shape, doc: $doc };)*)*
         /// All metrics, in the order of the documentation.
         pub static METRICS: &[&Metric] = &[$($(&$id,)*)*];
     };
@@ -118,10 +118,10 @@ metrics! {
         BROKER_STATE Gauge "BrokerState" "State of the broker: 1 starting, 3 running, 6 shutting down."
     }
     "kafka.server" "KafkaRequestHandlerPool" {
-        HANDLER_IDLE Share "RequestHandlerAvgIdlePercent" "Fraction of time the node was idle. Only slow-node and slow-disk faults make a node busy."
+        HANDLER_IDLE Ratio "RequestHandlerAvgIdlePercent" "Fraction of time the node was idle. Only slow-node and slow-disk faults make a node busy."
     }
     "kafka.network" "SocketServer" {
-        NETWORK_IDLE Share "NetworkProcessorAvgIdlePercent" "Always 1, because network I/O takes no simulated time."
+        NETWORK_IDLE Ratio "NetworkProcessorAvgIdlePercent" "Always 1, because network I/O takes no simulated time."
     }
     "kafka.network" "RequestMetrics" {
         REQUESTS Count "RequestsPerSec" "Completed requests."
@@ -171,7 +171,7 @@ metrics! {
         ELECTIONS_FROM_ELR Count "ElectionFromEligibleLeaderReplicasPerSec" "Elections of a leader from the eligible leader replicas (ELR)."
     }
     "kafka.server" "raft-metrics" {
-        CURRENT_STATE Word "current-state" "The node's role in the metadata quorum. Brokers are observers."
+        CURRENT_STATE Text "current-state" "The node's role in the metadata quorum. Brokers are observers."
         CURRENT_LEADER Attribute "current-leader" "Node id of the quorum's leader, or -1 if there is none."
         CURRENT_VOTE Attribute "current-vote" "Node id of the candidate that the node voted for, or -1 if it has not voted."
         CURRENT_EPOCH Attribute "current-epoch" "Current epoch of the metadata quorum."
@@ -209,33 +209,33 @@ metrics! {
 }
 
 /// The types of newer metrics whose names Strimzi's rules write without hyphens.
-const RULED: [&str; 3] = ["raft-metrics", "raft-channel-metrics", "broker-metadata-metrics"];
+const TYPES_WITH_STRIMZI_RULE: [&str; 3] = ["raft-metrics", "raft-channel-metrics", "broker-metadata-metrics"];
 
 /// The function that combines the nodes' values into one value for the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fold {
+pub(super) enum Aggregation {
     Sum,
     Average,
-    Greatest,
+    Max,
 }
 
 impl Metric {
     /// Returns the function that combines the values of several nodes.
-    pub(super) fn fold(&self) -> Fold {
+    pub(super) fn aggregation(&self) -> Aggregation {
         let name = self.name;
-        if matches!(self.shape, Shape::Share | Shape::Times)
+        if matches!(self.shape, MetricFormat::Ratio | MetricFormat::Times)
             || name.ends_with("-avg")
             || name == "throttle-time"
         {
-            return Fold::Average;
+            return Aggregation::Average;
         }
-        let is_place_in_quorum = self.kind == "raft-metrics" && !name.ends_with("-rate");
-        let is_longest = name.starts_with("Max") || name.ends_with("-max");
-        if is_longest || is_place_in_quorum || self.is_of_cluster() { Fold::Greatest } else { Fold::Sum }
+        let is_quorum_state = self.kind == "raft-metrics" && !name.ends_with("-rate");
+        let is_max = name.starts_with("Max") || name.ends_with("-max");
+        if is_max || is_quorum_state || self.is_cluster_wide() { Aggregation::Max } else { Aggregation::Sum }
     }
 
     /// Returns `true` if every controller reports this metric for the whole cluster.
-    pub(super) fn is_of_cluster(&self) -> bool {
+    pub(super) fn is_cluster_wide(&self) -> bool {
         matches!(self.kind, "KafkaController" | "ControllerStats") && self.name != "ActiveControllerCount"
     }
 
@@ -244,23 +244,23 @@ impl Metric {
     pub fn exposed(&self) -> String {
         let (kind, name) = (self.kind, self.name);
         let (kind, name) = match self.shape {
-            Shape::Exporter => return name.to_owned(),
-            Shape::Count if !name.ends_with("PerSec") => (kind.to_owned(), format!("{name}_count")),
-            Shape::Count => (kind.to_owned(), name.replace("PerSec", "_total")),
-            Shape::Share => (kind.to_owned(), name.replace("Percent", "_percent")),
-            Shape::Gauge | Shape::Times => (kind.to_owned(), name.to_owned()),
+            MetricFormat::Exporter => return name.to_owned(),
+            MetricFormat::Count if !name.ends_with("PerSec") => (kind.to_owned(), format!("{name}_count")),
+            MetricFormat::Count => (kind.to_owned(), name.replace("PerSec", "_total")),
+            MetricFormat::Ratio => (kind.to_owned(), name.replace("Percent", "_percent")),
+            MetricFormat::Gauge | MetricFormat::Times => (kind.to_owned(), name.to_owned()),
             // These types each have their own rule. The others get the exporter's default name.
-            Shape::Attribute | Shape::Total | Shape::Word if RULED.contains(&kind) => {
+            MetricFormat::Attribute | MetricFormat::Total | MetricFormat::Text if TYPES_WITH_STRIMZI_RULE.contains(&kind) => {
                 (kind.replace('-', ""), name.to_owned())
             }
-            Shape::Attribute | Shape::Total | Shape::Word => (kind.to_owned(), name.to_owned()),
+            MetricFormat::Attribute | MetricFormat::Total | MetricFormat::Text => (kind.to_owned(), name.to_owned()),
         };
         format!("{}_{kind}_{name}", self.domain).replace(['.', '-'], "_").to_ascii_lowercase()
     }
 
     /// Returns `true` if the metric only increases while the node's process runs.
     pub const fn counts(&self) -> bool {
-        matches!(self.shape, Shape::Count | Shape::Total)
+        matches!(self.shape, MetricFormat::Count | MetricFormat::Total)
     }
 }
 
@@ -269,24 +269,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_of_several_nodes_become_one_by_what_they_mean() {
-        for (metric, fold) in [
-            (&MESSAGES_IN, Fold::Sum),
-            (&ACTIVE_CONTROLLER_COUNT, Fold::Sum),
-            (&FETCH_RECORDS_RATE, Fold::Sum),
-            (&OFFLINE_PARTITIONS_COUNT, Fold::Greatest),
-            (&HIGH_WATERMARK, Fold::Greatest),
-            (&COMMIT_LATENCY_MAX, Fold::Greatest),
-            (&MAX_LAG, Fold::Greatest),
-            (&COMMIT_LATENCY_AVG, Fold::Average),
-            (&HANDLER_IDLE, Fold::Average),
+    fn aggregation_depends_on_metric_meaning() {
+        for (metric, aggregation) in [
+            (&MESSAGES_IN, Aggregation::Sum),
+            (&ACTIVE_CONTROLLER_COUNT, Aggregation::Sum),
+            (&FETCH_RECORDS_RATE, Aggregation::Sum),
+            (&OFFLINE_PARTITIONS_COUNT, Aggregation::Max),
+            (&HIGH_WATERMARK, Aggregation::Max),
+            (&COMMIT_LATENCY_MAX, Aggregation::Max),
+            (&MAX_LAG, Aggregation::Max),
+            (&COMMIT_LATENCY_AVG, Aggregation::Average),
+            (&HANDLER_IDLE, Aggregation::Average),
         ] {
-            assert_eq!(metric.fold(), fold, "{}", metric.name);
+            assert_eq!(metric.aggregation(), aggregation, "{}", metric.name);
         }
     }
 
     #[test]
-    fn names_are_those_of_the_jmx_exporter() {
+    fn prometheus_names_match_jmx_exporter() {
         for (metric, name) in [
             (&MESSAGES_IN, "kafka_server_brokertopicmetrics_messagesin_total"),
             (&UNDER_REPLICATED_PARTITIONS, "kafka_server_replicamanager_underreplicatedpartitions"),

@@ -8,7 +8,7 @@ use klamm_client::scripted::{
 };
 use klamm_wire::{Api, ApiKey, KafkaVersion, Request};
 
-use super::codec::{Decoded, Decoder, Encoder, nonsense};
+use super::codec::{Decoded, Decoder, Encoder, invalid};
 use super::value::{Value, fields, variants};
 
 impl<T: Value> Value for Box<T> {
@@ -93,7 +93,7 @@ impl Value for Mechanism {
 
     fn take(from: &mut Decoder) -> Decoded<Self> {
         let name = from.text()?;
-        Self::of(&name).map_or_else(|| nonsense(format!("unknown SASL mechanism {name}")), Ok)
+        Self::of(&name).map_or_else(|| invalid(format!("unknown SASL mechanism {name}")), Ok)
     }
 }
 
@@ -188,7 +188,7 @@ impl Decoder {
             2 => ClientOp::Send(Value::take(self)?),
             3 => ClientOp::Flush,
             4 => ClientOp::Consumer(Value::take(self)?),
-            other => return nonsense(format!("unknown client operation {other}")),
+            other => return invalid(format!("unknown client operation {other}")),
         })
     }
 
@@ -198,7 +198,7 @@ impl Decoder {
         let mut body = self.blob()?;
         let version = api_version.unwrap_or_else(|| body_version(api_key));
         let request = Request::decode(api_key, &mut body, version)
-            .or_else(|error| nonsense(format!("{api_key:?} v{version}: {error}")))?;
+            .or_else(|error| invalid(format!("{api_key:?} v{version}: {error}")))?;
         Ok(RequestOp { to, api_key, api_version, request: Box::new(request), timeout })
     }
 }

@@ -36,7 +36,7 @@ impl Encoder {
         &self.entry
     }
 
-    fn begin(&mut self) -> &mut BytesMut {
+    fn buffer(&mut self) -> &mut BytesMut {
         if std::mem::take(&mut self.taken) {
             self.entry.clear();
         }
@@ -44,7 +44,7 @@ impl Encoder {
     }
 
     pub(super) fn varint(&mut self, mut value: u64) {
-        let out = self.begin();
+        let out = self.buffer();
         while value >= 0x80 {
             out.put_u8((value & 0x7f) as u8 | 0x80);
             value >>= 7;
@@ -145,9 +145,9 @@ impl Encoder {
         }
         if !listeners.is_empty() || *own_certificates {
             self.varint(listeners.len() as u64);
-            for (broker, shown) in listeners {
+            for (broker, advertised) in listeners {
                 self.node(*broker);
-                self.bytes(shown.as_bytes());
+                self.bytes(advertised.as_bytes());
             }
         }
         if *own_certificates {
@@ -158,15 +158,15 @@ impl Encoder {
     pub(super) fn input(&mut self, input: &Input) -> Result<(), String> {
         match input {
             Input::Tick => self.varint(0),
-            Input::Connect { connection, broker, host, login } => {
+            Input::Connect { connection, broker, host, login: sasl } => {
                 self.varint(1);
                 self.varint(connection.0);
                 self.node(*broker);
                 self.bytes(host.host.as_bytes());
                 // Entries written by earlier releases end here or after the listener name. The name
                 // is empty if the listener needs no authentication.
-                if login.is_some() || host.port.is_some() {
-                    self.bytes(login.as_deref().unwrap_or_default().as_bytes());
+                if sasl.is_some() || host.port.is_some() {
+                    self.bytes(sasl.as_deref().unwrap_or_default().as_bytes());
                 }
                 if let Some(port) = host.port {
                     self.varint(port.into());
@@ -333,8 +333,8 @@ impl Encoder {
                 spec.put(self);
             }
         }
-        if let Some(login) = spec.settings().and_then(|settings| settings.login.as_ref()) {
-            login.put(self);
+        if let Some(sasl) = spec.settings().and_then(|settings| settings.login.as_ref()) {
+            sasl.put(self);
         }
     }
 
@@ -346,12 +346,12 @@ impl Encoder {
 
 /// An error while decoding an entry.
 #[derive(Debug)]
-pub(super) struct Nonsense(pub(super) String);
+pub(super) struct DecodeError(pub(super) String);
 
-pub(super) type Decoded<T> = Result<T, Nonsense>;
+pub(super) type Decoded<T> = Result<T, DecodeError>;
 
-pub(super) fn nonsense<T>(what: impl Into<String>) -> Decoded<T> {
-    Err(Nonsense(what.into()))
+pub(super) fn invalid<T>(message: impl Into<String>) -> Decoded<T> {
+    Err(DecodeError(message.into()))
 }
 
 /// A decoder for one entry.
@@ -368,25 +368,25 @@ impl Decoder {
     pub(super) fn varint(&mut self) -> Decoded<u64> {
         let mut value = 0_u64;
         for shift in (0..64).step_by(7) {
-            let Ok(byte) = self.entry.try_get_u8() else { return nonsense("unexpected end of entry") };
+            let Ok(byte) = self.entry.try_get_u8() else { return invalid("unexpected end of entry") };
             value |= u64::from(byte & 0x7f) << shift;
             if byte & 0x80 == 0 {
                 return Ok(value);
             }
         }
-        nonsense("varint is too long")
+        invalid("varint is too long")
     }
 
     pub(super) fn signed<T: TryFrom<i64>>(&mut self) -> Decoded<T> {
         let value = self.varint()?;
         let value = (value >> 1) as i64 ^ -((value & 1) as i64);
-        T::try_from(value).or_else(|_| nonsense(format!("{value} is out of range")))
+        T::try_from(value).or_else(|_| invalid(format!("{value} is out of range")))
     }
 
     pub(super) fn blob(&mut self) -> Decoded<Bytes> {
         let len = usize::try_from(self.varint()?).unwrap_or(usize::MAX);
         if len > self.entry.len() {
-            return nonsense("byte array is truncated");
+            return invalid("byte array is truncated");
         }
         Ok(self.entry.split_to(len))
     }
@@ -394,16 +394,16 @@ impl Decoder {
     pub(super) fn text(&mut self) -> Decoded<StrBytes> {
         let len = usize::try_from(self.varint()?).unwrap_or(usize::MAX);
         if len > self.entry.len() {
-            return nonsense("string is truncated");
+            return invalid("string is truncated");
         }
-        StrBytes::from_utf8(self.entry.split_to(len)).or_else(|_| nonsense("string is not valid UTF-8"))
+        StrBytes::from_utf8(self.entry.split_to(len)).or_else(|_| invalid("string is not valid UTF-8"))
     }
 
     fn optional(&mut self) -> Decoded<Option<StrBytes>> {
         match self.varint()? {
             0 => Ok(None),
             1 => self.text().map(Some),
-            other => nonsense(format!("invalid option tag {other}")),
+            other => invalid(format!("invalid option tag {other}")),
         }
     }
 
@@ -446,14 +446,14 @@ impl Decoder {
             kafka_version: self
                 .text()?
                 .parse()
-                .or_else(|error: UnknownRelease| nonsense(error.to_string()))?,
+                .or_else(|error: UnknownRelease| invalid(error.to_string()))?,
             eras: self.eras()?,
             link: self.link()?,
             wall_epoch: WallTime(self.signed()?),
             trace_capacity: usize::try_from(self.varint()?)
-                .or_else(|_| nonsense("trace capacity is out of range"))?,
+                .or_else(|_| invalid("trace capacity is out of range"))?,
             client_history: usize::try_from(self.varint()?)
-                .or_else(|_| nonsense("client history capacity is out of range"))?,
+                .or_else(|_| invalid("client history capacity is out of range"))?,
             deferred_flush: self.varint()? != 0,
             step_budget: self.varint()?,
         };
@@ -462,8 +462,8 @@ impl Decoder {
             settings.controller_addresses = self.list(address)?.into_iter().collect();
         }
         if !self.entry.is_empty() {
-            let shown = |decoder: &mut Self| Ok((decoder.node()?, decoder.text()?));
-            settings.listeners = self.list(shown)?.into_iter().collect();
+            let advertised = |decoder: &mut Self| Ok((decoder.node()?, decoder.text()?));
+            settings.listeners = self.list(advertised)?.into_iter().collect();
         }
         settings.own_certificates = !self.entry.is_empty() && self.varint()? != 0;
         Ok(settings)
@@ -474,13 +474,13 @@ impl Decoder {
     }
 
     fn port(&mut self) -> Decoded<u16> {
-        u16::try_from(self.varint()?).or_else(|_| nonsense("port is out of range"))
+        u16::try_from(self.varint()?).or_else(|_| invalid("port is out of range"))
     }
 
     fn eras(&mut self) -> Decoded<Eras> {
         let mut eras = Eras::NEWEST;
         for text in self.list(Self::text)? {
-            eras.set(&text).or_else(|error| nonsense(error.to_string()))?;
+            eras.set(&text).or_else(|error| invalid(error.to_string()))?;
         }
         Ok(eras)
     }
@@ -489,7 +489,7 @@ impl Decoder {
         match self.varint()? {
             DIGEST => match self.entry.try_get_u64_le() {
                 Ok(digest) => Ok(Recorded::Digest(digest)),
-                Err(_) => nonsense("digest is truncated"),
+                Err(_) => invalid("digest is truncated"),
             },
             tag => self.input(tag).map(Recorded::Input),
         }
@@ -501,11 +501,11 @@ impl Decoder {
             1 => {
                 let (connection, broker) = (ConnectionId(self.varint()?), self.node()?);
                 let mut host = ClientAddress::from(self.text()?);
-                let login = if self.entry.is_empty() { None } else { Some(self.text()?) };
+                let sasl = if self.entry.is_empty() { None } else { Some(self.text()?) };
                 if !self.entry.is_empty() {
                     host.port = Some(self.port()?);
                 }
-                Input::Connect { connection, broker, host, login: login.filter(|name| !name.is_empty()) }
+                Input::Connect { connection, broker, host, login: sasl.filter(|name| !name.is_empty()) }
             }
             2 => Input::Disconnect { connection: ConnectionId(self.varint()?) },
             3 => Input::Request(self.request()?),
@@ -518,7 +518,7 @@ impl Decoder {
                 name: self.text()?,
             },
             9 => Input::WrongCertificate { fault: Value::take(self)? },
-            other => return nonsense(format!("unknown input tag {other}")),
+            other => return invalid(format!("unknown input tag {other}")),
         })
     }
 
@@ -528,7 +528,7 @@ impl Decoder {
             0 => Ok(()),
             kind => {
                 let kind = usize::try_from(kind - 1).ok().and_then(|kind| DISK_ERRORS.get(kind));
-                let Some(kind) = kind else { return nonsense("unknown disk error tag") };
+                let Some(kind) = kind else { return invalid("unknown disk error tag") };
                 Err(DiskError::new(*kind, &*self.text()?, &*self.text()?))
             }
         };
@@ -539,11 +539,11 @@ impl Decoder {
         let connection = ConnectionId(self.varint()?);
         let correlation_id = self.signed()?;
         let key: i16 = self.signed()?;
-        let Ok(api_key) = ApiKey::try_from(key) else { return nonsense(format!("unknown API key {key}")) };
+        let Ok(api_key) = ApiKey::try_from(key) else { return invalid(format!("unknown API key {key}")) };
         let api_version = self.signed()?;
         let client_id = self.optional()?;
         let request = Request::decode(api_key, &mut self.entry, api_version)
-            .or_else(|error| nonsense(format!("{api_key:?} v{api_version}: {error}")))?;
+            .or_else(|error| invalid(format!("{api_key:?} v{api_version}: {error}")))?;
         Ok(ClientRequest {
             connection,
             correlation_id,
@@ -571,7 +571,7 @@ impl Decoder {
             11 => Command::Client { client: Value::take(self)?, op: Box::new(self.client_op()?) },
             12 => Command::SetControllerAddress { node: self.node()?, address: self.address()? },
             13 => Command::SetKeys { url: self.text()?, keys: self.text()? },
-            other => return nonsense(format!("unknown command tag {other}")),
+            other => return invalid(format!("unknown command tag {other}")),
         })
     }
 
@@ -599,7 +599,7 @@ impl Decoder {
                 interval: Duration::from_nanos(self.varint()?),
             }),
             6 => ClientSpec::Transactional(Value::take(self)?),
-            other => return nonsense(format!("unknown client tag {other}")),
+            other => return invalid(format!("unknown client tag {other}")),
         };
         if !self.entry.is_empty()
             && let Some(settings) = spec.settings_mut()
@@ -611,6 +611,6 @@ impl Decoder {
 
     pub(super) fn number<T: TryFrom<u64>>(&mut self) -> Decoded<T> {
         let value = self.varint()?;
-        T::try_from(value).or_else(|_| nonsense(format!("{value} is out of range")))
+        T::try_from(value).or_else(|_| invalid(format!("{value} is out of range")))
     }
 }

@@ -15,11 +15,11 @@
 
 mod client;
 mod codec;
-mod maker;
+mod origin;
 mod replay;
 mod value;
 
-pub use maker::Maker;
+pub use origin::RecordingOrigin;
 pub use replay::{Fidelity, Replay, replay};
 
 use std::fmt;
@@ -79,7 +79,7 @@ pub enum RecordingError {
 }
 
 /// Returns the running checksum after `entry`, given the checksum `sum` of the earlier entries.
-fn summed(sum: u32, entry: &[u8]) -> u32 {
+fn update_checksum(sum: u32, entry: &[u8]) -> u32 {
     crc32c_of_two(&sum.to_le_bytes(), entry)
 }
 
@@ -105,8 +105,8 @@ impl<W: Write> RecordingWriter<W> {
     /// # Errors
     ///
     /// Returns an error if writing to `out` fails.
-    pub fn begin(out: W, settings: &WorldSettings) -> io::Result<Self> {
-        Self::begin_by(None, out, settings)
+    pub fn start(out: W, settings: &WorldSettings) -> io::Result<Self> {
+        Self::start_with_origin(None, out, settings)
     }
 
     /// Starts a recording with digests. The caller should call [`RecordingWriter::digest`]
@@ -115,17 +115,17 @@ impl<W: Write> RecordingWriter<W> {
     /// # Errors
     ///
     /// Returns an error if writing to `out` fails.
-    pub fn begin_digested(out: W, settings: &WorldSettings) -> io::Result<Self> {
-        Self::begin_by(Some(Maker::this()), out, settings)
+    pub fn start_with_digests(out: W, settings: &WorldSettings) -> io::Result<Self> {
+        Self::start_with_origin(Some(RecordingOrigin::current()), out, settings)
     }
 
-    fn begin_by(maker: Option<Maker>, mut out: W, settings: &WorldSettings) -> io::Result<Self> {
-        let (format, sum) = if maker.is_some() { (DIGESTED, Some(0)) } else { (PLAIN, None) };
+    fn start_with_origin(origin: Option<RecordingOrigin>, mut out: W, settings: &WorldSettings) -> io::Result<Self> {
+        let (format, sum) = if origin.is_some() { (DIGESTED, Some(0)) } else { (PLAIN, None) };
         out.write_all(MAGIC)?;
         out.write_all(&format.to_le_bytes())?;
         let mut writer = Self { out, encoder: Encoder::default(), last: Timestamp::ZERO, sum };
-        if let Some(maker) = maker {
-            maker.put(&mut writer.encoder);
+        if let Some(origin) = origin {
+            origin.put(&mut writer.encoder);
             writer.entry()?;
         }
         writer.encoder.settings(settings);
@@ -140,7 +140,7 @@ impl<W: Write> RecordingWriter<W> {
     ///
     /// Returns an error if the write fails, or if a request cannot be encoded in its API version.
     pub fn input(&mut self, now: Timestamp, input: &Input) -> io::Result<()> {
-        self.pass_until(now);
+        self.encode_elapsed(now);
         self.encoder.input(input).map_err(io::Error::other)?;
         self.entry()
     }
@@ -152,16 +152,16 @@ impl<W: Write> RecordingWriter<W> {
     ///
     /// Returns an error if the write fails.
     pub fn digest(&mut self, now: Timestamp, digest: u64) -> io::Result<()> {
-        self.pass_until(now);
+        self.encode_elapsed(now);
         self.encoder.digest(digest);
         if let Some(sum) = self.sum {
-            let sum = summed(sum, &self.encoder.entry);
+            let sum = update_checksum(sum, &self.encoder.entry);
             self.encoder.entry.put_u32_le(sum);
         }
         self.entry()
     }
 
-    fn pass_until(&mut self, now: Timestamp) {
+    fn encode_elapsed(&mut self, now: Timestamp) {
         self.encoder.varint(now.0.saturating_sub(self.last.0));
         self.last = self.last.max(now);
     }
@@ -184,7 +184,7 @@ impl<W: Write> RecordingWriter<W> {
         let entry = self.encoder.take();
         let len = u32::try_from(entry.len()).ok().filter(|len| *len <= MAX_ENTRY);
         let len = len.ok_or_else(|| io::Error::other("recording entry is larger than 1 GiB"))?;
-        self.sum = self.sum.map(|sum| summed(sum, entry));
+        self.sum = self.sum.map(|sum| update_checksum(sum, entry));
         self.out.write_all(&len.to_le_bytes())?;
         self.out.write_all(entry)
     }
@@ -204,7 +204,7 @@ pub enum Recorded {
 #[derive(Debug, Clone)]
 pub struct RecordingReader<R> {
     source: R,
-    maker: Option<Maker>,
+    origin: Option<RecordingOrigin>,
     settings: WorldSettings,
     now: Timestamp,
     entry: u64,
@@ -213,7 +213,7 @@ pub struct RecordingReader<R> {
     /// The running checksum, or `None` in the format without digests.
     sum: Option<u32>,
     /// Whether a truncated recording is read up to its last complete entry.
-    what_is_whole: bool,
+    allow_truncated: bool,
 }
 
 impl<R: Read> RecordingReader<R> {
@@ -222,7 +222,7 @@ impl<R: Read> RecordingReader<R> {
     /// # Errors
     ///
     /// Returns an error if the source is not a recording, has an unsupported format, or is corrupt.
-    pub fn begin(mut source: R) -> Result<Self, RecordingError> {
+    pub fn start(mut source: R) -> Result<Self, RecordingError> {
         let mut head = [0_u8; 12];
         source.read_exact(&mut head).map_err(|error| match error.kind() {
             io::ErrorKind::UnexpectedEof => RecordingError::NotARecording,
@@ -238,39 +238,39 @@ impl<R: Read> RecordingReader<R> {
         }
         let mut reader = Self {
             source,
-            maker: None,
+            origin: None,
             settings: WorldSettings::default(),
             now: Timestamp::ZERO,
             entry: 0,
             bytes: 12,
             sum: (found == DIGESTED).then_some(0),
-            what_is_whole: false,
+            allow_truncated: false,
         };
         if found == DIGESTED {
             let mut head = reader.head("the header is missing")?;
-            reader.maker = Some(Maker::take(&mut head).map_err(|error| reader.damaged(error.0))?);
+            reader.origin = Some(RecordingOrigin::take(&mut head).map_err(|error| reader.corrupt(error.0))?);
         }
         let mut head = reader.head("the settings are missing")?;
-        reader.settings = head.settings().map_err(|error| reader.damaged(error.0))?;
+        reader.settings = head.settings().map_err(|error| reader.corrupt(error.0))?;
         reader.entry = 1;
         Ok(reader)
     }
 
     /// Reads a required entry. `missing` is the error message if there is none.
     fn head(&mut self, missing: &str) -> Result<Decoder, RecordingError> {
-        self.next_entry()?.map(Decoder::new).ok_or_else(|| self.damaged(missing))
+        self.next_entry()?.map(Decoder::new).ok_or_else(|| self.corrupt(missing))
     }
 
     /// Allows a truncated recording to be read up to its last complete entry.
     #[must_use]
-    pub const fn what_is_whole(mut self) -> Self {
-        self.what_is_whole = true;
+    pub const fn allow_truncated(mut self) -> Self {
+        self.allow_truncated = true;
         self
     }
 
     /// Returns the release that wrote the recording, or `None` in the format without digests.
-    pub const fn maker(&self) -> Option<&Maker> {
-        self.maker.as_ref()
+    pub const fn origin(&self) -> Option<&RecordingOrigin> {
+        self.origin.as_ref()
     }
 
     /// Returns the settings of the recorded world.
@@ -307,18 +307,18 @@ impl<R: Read> RecordingReader<R> {
         let before = self.sum;
         let Some(entry) = self.next_entry()?.map(Bytes::from) else { return Ok(None) };
         let mut decoder = Decoder { entry: entry.clone() };
-        let (passed, recorded) = decoder
+        let (elapsed, recorded) = decoder
             .varint()
-            .and_then(|passed| Ok((passed, decoder.recorded()?)))
-            .map_err(|error| self.damaged(error.0))?;
+            .and_then(|elapsed| Ok((elapsed, decoder.recorded()?)))
+            .map_err(|error| self.corrupt(error.0))?;
         if let (Recorded::Digest(_), Some(before)) = (&recorded, before) {
             let decoded = &entry[..entry.len() - decoder.entry.len()];
-            if decoder.entry.try_get_u32_le().is_ok_and(|sum| sum != summed(before, decoded)) {
-                return Err(self.damaged("its checksum does not match the preceding entries"));
+            if decoder.entry.try_get_u32_le().is_ok_and(|sum| sum != update_checksum(before, decoded)) {
+                return Err(self.corrupt("its checksum does not match the preceding entries"));
             }
         }
         self.entry += 1;
-        self.now = Timestamp(self.now.0.saturating_add(passed));
+        self.now = Timestamp(self.now.0.saturating_add(elapsed));
         Ok(Some((self.now, recorded)))
     }
 
@@ -326,18 +326,18 @@ impl<R: Read> RecordingReader<R> {
         let mut len = Vec::new();
         self.fill(&mut len, 4)?;
         let Ok(len) = <[u8; 4]>::try_from(&*len) else {
-            return if len.is_empty() { Ok(None) } else { self.cut_short() };
+            return if len.is_empty() { Ok(None) } else { self.truncated() };
         };
         let len = u32::from_le_bytes(len);
         if len > MAX_ENTRY {
-            return Err(self.damaged(format!("its length of {len} bytes exceeds the maximum")));
+            return Err(self.corrupt(format!("its length of {len} bytes exceeds the maximum")));
         }
         let mut entry = Vec::new();
         self.fill(&mut entry, len.into())?;
         if entry.len() < len as usize {
-            return self.cut_short();
+            return self.truncated();
         }
-        self.sum = self.sum.map(|sum| summed(sum, &entry));
+        self.sum = self.sum.map(|sum| update_checksum(sum, &entry));
         Ok(Some(entry))
     }
 
@@ -348,14 +348,14 @@ impl<R: Read> RecordingReader<R> {
         Ok(())
     }
 
-    fn cut_short(&self) -> Result<Option<Vec<u8>>, RecordingError> {
-        if self.what_is_whole && self.entry > 0 {
+    fn truncated(&self) -> Result<Option<Vec<u8>>, RecordingError> {
+        if self.allow_truncated && self.entry > 0 {
             return Ok(None);
         }
         Err(RecordingError::CutShort { entry: self.entry, bytes: self.bytes })
     }
 
-    fn damaged(&self, reason: impl Into<String>) -> RecordingError {
+    fn corrupt(&self, reason: impl Into<String>) -> RecordingError {
         RecordingError::Damaged { entry: self.entry, reason: reason.into() }
     }
 }

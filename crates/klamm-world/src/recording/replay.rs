@@ -6,7 +6,7 @@ use std::io::Read;
 use klamm_node::Timestamp;
 use klamm_sorted::SortedMap;
 
-use super::{Maker, Recorded, RecordingError, RecordingReader};
+use super::{RecordingOrigin, Recorded, RecordingError, RecordingReader};
 use crate::input::{Input, Output};
 use crate::world::{CannotFork, World};
 
@@ -14,9 +14,9 @@ use crate::world::{CannotFork, World};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fidelity {
     /// All digests so far match the recording.
-    Same,
+    Matches,
     /// A digest did not match. From then on, the replay has a different history.
-    Departed {
+    Diverged {
         /// The time of the last matching digest.
         after: Timestamp,
         /// The time of the first digest that did not match.
@@ -27,7 +27,7 @@ pub enum Fidelity {
     /// The recording has no digests that this build can compute.
     Unknown {
         /// A human-readable reason.
-        why: String,
+        reason: String,
     },
 }
 
@@ -35,15 +35,15 @@ pub enum Fidelity {
 impl fmt::Display for Fidelity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Same => f.write_str("the replay matches the recorded run"),
-            Self::Departed { after, by, release } => write!(
+            Self::Matches => f.write_str("the replay matches the recorded run"),
+            Self::Diverged { after, by, release } => write!(
                 f,
                 "the replay diverges from the recorded run between {after} and {by} (recorded with \
                  klamm {release}, replayed with klamm {})",
-                Maker::this().release
+                RecordingOrigin::current().release
             ),
-            Self::Unknown { why } => {
-                write!(f, "the replay cannot be verified against the recorded run: {why}")
+            Self::Unknown { reason } => {
+                write!(f, "the replay cannot be verified against the recorded run: {reason}")
             }
         }
     }
@@ -59,31 +59,31 @@ pub struct Replay<R> {
     outputs: Vec<Output>,
     fidelity: Fidelity,
     /// The time of the last matching digest.
-    held: Timestamp,
+    last_match: Timestamp,
 }
 
 impl<R: Read> Replay<R> {
     /// Starts a replay with the world in its initial state.
-    pub fn begin(reader: RecordingReader<R>) -> Self {
+    pub fn start(reader: RecordingReader<R>) -> Self {
         let mut world = World::new(reader.settings().clone(), SortedMap::new());
-        let unknown = |why| Fidelity::Unknown { why };
-        let fidelity = match reader.maker() {
+        let unknown = |reason| Fidelity::Unknown { reason };
+        let fidelity = match reader.origin() {
             None => {
                 unknown("the recording was written by a version of klamm without trace digests".to_owned())
             }
-            Some(maker) => match maker.unknown_kind() {
+            Some(origin) => match origin.unknown_kind() {
                 Some(kind) => unknown(format!(
                     "the recording was written by klamm {}, whose `{kind}` events this version does \
                      not have",
-                    maker.release
+                    origin.release
                 )),
                 None => {
-                    world.digest_trace(|name| maker.kinds.iter().any(|kind| kind == name));
-                    Fidelity::Same
+                    world.digest_trace(|name| origin.kinds.iter().any(|kind| kind == name));
+                    Fidelity::Matches
                 }
             },
         };
-        Self { reader, next: None, world, outputs: Vec::new(), fidelity, held: Timestamp::ZERO }
+        Self { reader, next: None, world, outputs: Vec::new(), fidelity, last_match: Timestamp::ZERO }
     }
 
     /// Replays the next entry. Returns `false` at the end of the recording.
@@ -94,7 +94,7 @@ impl<R: Read> Replay<R> {
     pub fn step(&mut self) -> Result<bool, RecordingError> {
         let Some((now, recorded)) = self.take_next()? else { return Ok(false) };
         self.outputs.clear();
-        self.play(now, recorded);
+        self.apply(now, recorded);
         Ok(true)
     }
 
@@ -105,7 +105,7 @@ impl<R: Read> Replay<R> {
     /// # Errors
     ///
     /// Same as [`Replay::step`].
-    pub fn moment(&mut self, see: impl FnOnce(&Input)) -> Result<bool, RecordingError> {
+    pub fn step_instant(&mut self, on_input: impl FnOnce(&Input)) -> Result<bool, RecordingError> {
         let Some((now, recorded)) = self.take_next()? else { return Ok(false) };
         self.outputs.clear();
         let until = match &recorded {
@@ -119,9 +119,9 @@ impl<R: Read> Replay<R> {
             return Ok(true);
         }
         if let Recorded::Input(input) = &recorded {
-            see(input);
+            on_input(input);
         }
-        self.play(now, recorded);
+        self.apply(now, recorded);
         Ok(true)
     }
 
@@ -132,7 +132,7 @@ impl<R: Read> Replay<R> {
         }
     }
 
-    fn play(&mut self, now: Timestamp, recorded: Recorded) {
+    fn apply(&mut self, now: Timestamp, recorded: Recorded) {
         match recorded {
             Recorded::Input(input) => self.world.handle(now, input, &mut self.outputs),
             Recorded::Digest(digest) => {
@@ -162,19 +162,19 @@ impl<R: Read> Replay<R> {
             world: self.world.fork()?,
             outputs: Vec::new(),
             fidelity: self.fidelity.clone(),
-            held: self.held,
+            last_match: self.last_match,
         })
     }
 
     fn compare(&mut self, now: Timestamp, digest: u64) {
-        if self.fidelity != Fidelity::Same {
+        if self.fidelity != Fidelity::Matches {
             return;
         }
         if self.world.trace().digest() == digest {
-            self.held = now;
+            self.last_match = now;
         } else {
-            let release = self.reader.maker().map(|maker| maker.release.clone()).unwrap_or_default();
-            self.fidelity = Fidelity::Departed { after: self.held, by: now, release };
+            let release = self.reader.origin().map(|origin| origin.release.clone()).unwrap_or_default();
+            self.fidelity = Fidelity::Diverged { after: self.last_match, by: now, release };
         }
     }
 
@@ -194,7 +194,7 @@ impl<R: Read> Replay<R> {
     }
 
     /// Ends the replay and returns the world and its fidelity.
-    pub fn end(self) -> (World, Fidelity) {
+    pub fn finish(self) -> (World, Fidelity) {
         (self.world, self.fidelity)
     }
 }
@@ -206,7 +206,7 @@ impl<R: Read> Replay<R> {
 ///
 /// Returns an error if the recording cannot be read.
 pub fn replay(reader: RecordingReader<impl Read>) -> Result<World, RecordingError> {
-    let mut replay = Replay::begin(reader);
+    let mut replay = Replay::start(reader);
     while replay.step()? {}
-    Ok(replay.end().0)
+    Ok(replay.finish().0)
 }

@@ -290,14 +290,14 @@ fn inputs() -> Vec<(Timestamp, Input)> {
     inputs.enumerate().map(|(i, input)| (Timestamp(i as u64 * 1_000_003), input)).collect()
 }
 
-fn connect(login: Option<&'static str>, port: Option<u16>) -> Input {
+fn connect(sasl_listener: Option<&'static str>, port: Option<u16>) -> Input {
     let host = ClientAddress { host: "::1".into(), port };
-    Input::Connect { connection: ConnectionId(8), broker: NodeId(1), host, login: login.map(Into::into) }
+    Input::Connect { connection: ConnectionId(8), broker: NodeId(1), host, login: sasl_listener.map(Into::into) }
 }
 
 fn recorded() -> Vec<u8> {
     let mut file = Vec::new();
-    let mut writer = RecordingWriter::begin(&mut file, &settings()).unwrap();
+    let mut writer = RecordingWriter::start(&mut file, &settings()).unwrap();
     for (now, input) in &inputs() {
         writer.input(*now, input).unwrap();
     }
@@ -305,9 +305,9 @@ fn recorded() -> Vec<u8> {
 }
 
 #[test]
-fn what_was_written_is_read() {
+fn settings_and_inputs_round_trip() {
     let file = recorded();
-    let mut reader = RecordingReader::begin(&file[..]).unwrap();
+    let mut reader = RecordingReader::start(&file[..]).unwrap();
     assert_eq!(*reader.settings(), settings());
     for expected in inputs() {
         assert_eq!(reader.next_input().unwrap(), Some(expected));
@@ -316,18 +316,18 @@ fn what_was_written_is_read() {
 }
 
 #[test]
-fn a_recording_that_was_cut_off_says_where_or_ends_at_its_last_whole_entry() {
+fn truncated_recording_is_rejected_or_read_to_last_complete_entry() {
     let file = recorded();
-    let (mut counts, mut refused) = (Vec::new(), 0);
+    let (mut counts, mut rejected) = (Vec::new(), 0);
     for len in 12..=file.len() {
-        let Ok(reader) = RecordingReader::begin(&file[..len]) else { continue };
-        let mut reader = reader.what_is_whole();
+        let Ok(reader) = RecordingReader::start(&file[..len]) else { continue };
+        let mut reader = reader.allow_truncated();
         let mut count = 0;
         while reader.next_input().unwrap().is_some() {
             count += 1;
         }
         counts.push(count);
-        let mut strict = RecordingReader::begin(&file[..len]).unwrap();
+        let mut strict = RecordingReader::start(&file[..len]).unwrap();
         let end = loop {
             match strict.next_input() {
                 Ok(Some(_)) => {}
@@ -337,39 +337,39 @@ fn a_recording_that_was_cut_off_says_where_or_ends_at_its_last_whole_entry() {
             }
         };
         if let Some((entry, bytes)) = end {
-            refused += 1;
+            rejected += 1;
             assert_eq!((entry, bytes), (count as u64 + 1, len as u64));
         }
     }
     assert!(counts.is_sorted());
     assert_eq!((counts[0], counts[counts.len() - 1]), (0, inputs().len()));
     // Truncation is undetectable only at an entry boundary.
-    assert_eq!(counts.len() - refused, inputs().len() + 1);
-    let settings = RecordingReader::begin(&file[..20]);
+    assert_eq!(counts.len() - rejected, inputs().len() + 1);
+    let settings = RecordingReader::start(&file[..20]);
     assert!(matches!(settings, Err(RecordingError::CutShort { entry: 0, bytes: 20 })), "{settings:?}");
 }
 
 #[test]
-fn a_damaged_recording_is_refused_and_never_panics() {
+fn corrupt_recording_is_rejected_without_panicking() {
     let file = recorded();
     for at in 0..file.len() {
         for flip in [0x01, 0x80, 0xff] {
-            let mut damaged = file.clone();
-            damaged[at] ^= flip;
-            let Ok(mut reader) = RecordingReader::begin(&damaged[..]) else { continue };
+            let mut corrupt = file.clone();
+            corrupt[at] ^= flip;
+            let Ok(mut reader) = RecordingReader::start(&corrupt[..]) else { continue };
             while let Ok(Some(_)) = reader.next_input() {}
         }
     }
-    assert!(matches!(RecordingReader::begin(&b"some other file"[..]), Err(RecordingError::NotARecording)));
+    assert!(matches!(RecordingReader::start(&b"some other file"[..]), Err(RecordingError::NotARecording)));
     let mut newer = file;
     newer[8] = 9;
-    assert!(matches!(RecordingReader::begin(&newer[..]), Err(RecordingError::Version { found: 9 })));
+    assert!(matches!(RecordingReader::start(&newer[..]), Err(RecordingError::Version { found: 9 })));
 }
 
 /// `format-4.rec` is the output of [`recorded`] in the first release with stable formats, 77211cb.
 #[test]
-fn what_the_first_release_recorded_is_read() {
-    let mut reader = RecordingReader::begin(&include_bytes!("format-4.rec")[..]).unwrap();
+fn recording_from_first_release_is_readable() {
+    let mut reader = RecordingReader::start(&include_bytes!("format-4.rec")[..]).unwrap();
     // Controllers had no addresses in that release.
     let settings = WorldSettings {
         controller_addresses: [].into(),
@@ -377,7 +377,7 @@ fn what_the_first_release_recorded_is_read() {
         own_certificates: false,
         ..settings()
     };
-    assert_eq!((reader.settings(), reader.maker()), (&settings, None));
+    assert_eq!((reader.settings(), reader.origin()), (&settings, None));
     // Inputs added since then have shifted the positions and fault ids.
     let known: Vec<Input> = inputs().into_iter().map(|(_, input)| without_id(input)).collect();
     let mut count = 0;
@@ -401,14 +401,14 @@ fn without_id(input: Input) -> Input {
 /// Records 30 seconds of a cluster whose broker 1 crashes after 10 seconds, with a digest every
 /// second. The file's settings entry is `claimed`.
 fn digested(claimed: &WorldSettings) -> Vec<u8> {
-    digested_by(Maker::this(), claimed)
+    digested_by(RecordingOrigin::current(), claimed)
 }
 
-fn digested_by(maker: Maker, claimed: &WorldSettings) -> Vec<u8> {
+fn digested_by(origin: RecordingOrigin, claimed: &WorldSettings) -> Vec<u8> {
     let mut world = World::new(cluster("9000"), klamm_sorted::SortedMap::new());
     world.digest_trace(|_| true);
     let mut file = Vec::new();
-    let mut writer = RecordingWriter::begin_by(Some(maker), &mut file, claimed).unwrap();
+    let mut writer = RecordingWriter::start_with_origin(Some(origin), &mut file, claimed).unwrap();
     let starts = [100, 1, 2].map(|node| (0, Input::Command(Command::Start(NodeId(node)))));
     let crash = (10, Input::Command(Command::Crash(NodeId(1))));
     let seconds = (1..=30).map(|second| if second == 10 { crash.clone() } else { (second, Input::Tick) });
@@ -433,39 +433,39 @@ fn cluster(session_timeout_ms: &str) -> WorldSettings {
 }
 
 fn fidelity(file: &[u8]) -> Fidelity {
-    let mut replay = Replay::begin(RecordingReader::begin(file).unwrap());
+    let mut replay = Replay::start(RecordingReader::start(file).unwrap());
     while replay.step().unwrap() {}
     assert_eq!(replay.world().now(), Timestamp::from_millis(30_000));
-    replay.end().1
+    replay.finish().1
 }
 
 #[test]
-fn a_replay_knows_whether_it_is_the_same_run() {
+fn replay_detects_divergence() {
     let same = digested(&cluster("9000"));
-    assert_eq!(fidelity(&same), Fidelity::Same);
+    assert_eq!(fidelity(&same), Fidelity::Matches);
 
     // With a different session timeout, the runs match until it matters: the crashed broker is
     // fenced later.
-    let Fidelity::Departed { after, by, release } = fidelity(&digested(&cluster("15000"))) else { panic!() };
+    let Fidelity::Diverged { after, by, release } = fidelity(&digested(&cluster("15000"))) else { panic!() };
     let second = Timestamp::from_millis;
     assert!(second(17_000) <= after && by <= second(20_000), "{after} {by}");
     assert_eq!(by.since(after), Duration::from_secs(1));
     assert_eq!(release, env!("CARGO_PKG_VERSION"));
 
     // Digests that cover unknown event kinds cannot be computed.
-    let mut newer = Maker::this();
+    let mut newer = RecordingOrigin::current();
     newer.kinds.push("BrokerPraised".to_owned());
     let newer = digested_by(newer, &cluster("9000"));
     assert!(
-        matches!(fidelity(&newer), Fidelity::Unknown { why } if why.contains("`BrokerPraised`")),
+        matches!(fidelity(&newer), Fidelity::Unknown { reason } if reason.contains("`BrokerPraised`")),
         "the recording is still replayed"
     );
 }
 
 #[test]
-fn one_wrong_bit_is_found() {
+fn single_bit_flip_is_detected() {
     let read = |file: &[u8]| {
-        let mut reader = RecordingReader::begin(file)?;
+        let mut reader = RecordingReader::start(file)?;
         while reader.next_recorded()?.is_some() {}
         Ok::<_, RecordingError>(())
     };
@@ -474,19 +474,19 @@ fn one_wrong_bit_is_found() {
     // If the last digest's tag is corrupted into an input's, no later checksum can detect it.
     let last = file.len() - 13;
     for at in (0..file.len()).filter(|at| *at != last) {
-        let mut damaged = file.clone();
-        damaged[at] ^= 1 << (at % 8);
-        assert!(read(&damaged).is_err(), "byte {at} of {}", file.len());
+        let mut corrupt = file.clone();
+        corrupt[at] ^= 1 << (at % 8);
+        assert!(read(&corrupt).is_err(), "byte {at} of {}", file.len());
     }
 }
 
 #[test]
-fn digests_without_checksums_are_read() {
+fn digests_without_checksums_are_readable() {
     let mut file = Vec::new();
-    let mut writer = RecordingWriter::begin_digested(&mut file, &settings()).unwrap();
+    let mut writer = RecordingWriter::start_with_digests(&mut file, &settings()).unwrap();
     writer.sum = None;
     writer.digest(Timestamp(1), 2).unwrap();
-    let mut reader = RecordingReader::begin(&file[..]).unwrap();
+    let mut reader = RecordingReader::start(&file[..]).unwrap();
     assert_eq!(reader.next_recorded().unwrap(), Some((Timestamp(1), Recorded::Digest(2))));
     assert_eq!(reader.next_recorded().unwrap(), None);
 }

@@ -9,7 +9,7 @@ use klamm_node::breakpoint::PausePoint;
 use klamm_node::{ConnectionId, NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
-use super::codec::{Decoded, Decoder, Encoder, nonsense};
+use super::codec::{Decoded, Decoder, Encoder, invalid};
 use crate::fault::{
     Breakpoint, Chance, ClusterFault, DiskFault, DiskOperation, DiskScope, Fate, Fault, FaultId, Keep, Link,
     LogWork, Messages, NetworkFault, NodeFault, Peer, Place, RequestAction, RequestFault, RequestMatch,
@@ -115,7 +115,7 @@ impl<T: Value> Value for Option<T> {
         match from.varint()? {
             0 => Ok(None),
             1 => T::take(from).map(Some),
-            other => nonsense(format!("invalid option tag {other}")),
+            other => invalid(format!("invalid option tag {other}")),
         }
     }
 }
@@ -140,7 +140,7 @@ impl Value for ApiKey {
 
     fn take(from: &mut Decoder) -> Decoded<Self> {
         let key = i16::take(from)?;
-        Self::try_from(key).or_else(|_| nonsense(format!("unknown API key {key}")))
+        Self::try_from(key).or_else(|_| invalid(format!("unknown API key {key}")))
     }
 }
 
@@ -151,7 +151,7 @@ impl Value for ErrorCode {
 
     fn take(from: &mut Decoder) -> Decoded<Self> {
         let code = i16::take(from)?;
-        Self::from_code(code).map_or_else(|| nonsense(format!("unknown error code {code}")), Ok)
+        Self::from_code(code).map_or_else(|| invalid(format!("unknown error code {code}")), Ok)
     }
 }
 
@@ -161,7 +161,7 @@ impl Value for PausePoint {
     }
 
     fn take(from: &mut Decoder) -> Decoded<Self> {
-        from.text()?.parse().or_else(|error| nonsense(format!("{error}")))
+        from.text()?.parse().or_else(|error| invalid(format!("{error}")))
     }
 }
 
@@ -219,7 +219,7 @@ macro_rules! variants {
             fn take(from: &mut Decoder) -> Decoded<Self> {
                 Ok(match from.varint()? {
                     $($tag => Self::$variant { $($field: Value::take(from)?),* },)*
-                    other => return nonsense(format!(concat!("unknown ", stringify!($type), " tag {}"), other)),
+                    other => return invalid(format!(concat!("unknown ", stringify!($type), " tag {}"), other)),
                 })
             }
         }

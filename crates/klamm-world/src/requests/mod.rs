@@ -1,14 +1,14 @@
 //! Per-node request counts and latencies in simulated time (`RequestMetrics`). The world keeps them
 //! because it reads the requests and sends the responses.
 
-pub(crate) mod times;
+pub(crate) mod histogram;
 
 use std::time::Duration;
 
 use klamm_node::Timestamp;
 use klamm_wire::ApiKey;
 
-use self::times::Times;
+use self::histogram::Histogram;
 
 /// The timestamps of a request's processing stages.
 #[derive(Debug, Clone, Copy)]
@@ -29,7 +29,7 @@ impl Timing {
     }
 
     /// Records that the node starts handling the request only now.
-    pub(crate) const fn begin(&mut self, now: Timestamp) {
+    pub(crate) const fn start_handling(&mut self, now: Timestamp) {
         self.handled = now;
         self.done = now;
     }
@@ -37,7 +37,7 @@ impl Timing {
 
 /// A request that a node is handling.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Asked {
+pub(crate) struct ActiveRequest {
     pub(crate) key: ApiKey,
     pub(crate) version: i16,
     pub(crate) timing: Timing,
@@ -45,22 +45,22 @@ pub(crate) struct Asked {
 
 /// The statistics of a node's completed requests of one API.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Answered {
+pub(crate) struct RequestStats {
     /// The number of requests per API version.
     pub(crate) versions: Vec<(i16, u64)>,
     /// The time spent waiting in the node's queue.
-    pub(crate) queue: Times,
+    pub(crate) queue: Histogram,
     /// The time spent in local processing.
-    pub(crate) local: Times,
+    pub(crate) local: Histogram,
     /// The time spent waiting for other nodes or for a condition.
-    pub(crate) remote: Times,
+    pub(crate) remote: Histogram,
     /// The throttle time imposed on the clients.
-    pub(crate) throttle: Times,
+    pub(crate) throttle: Histogram,
     /// The total time, excluding throttling.
-    pub(crate) total: Times,
+    pub(crate) total: Histogram,
 }
 
-impl Answered {
+impl RequestStats {
     /// Merges `other` into these statistics.
     pub(crate) fn add(&mut self, other: &Self) {
         for (version, times) in &other.versions {
@@ -109,7 +109,7 @@ impl RaftChannel {
 
 /// The request metrics of a node since its process started.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Requests {
+pub(crate) struct RequestMetrics {
     /// The time at which the process started.
     pub(crate) since: Timestamp,
     /// The total time for which the process was busy.
@@ -118,56 +118,56 @@ pub(crate) struct Requests {
     pub(crate) connections: u64,
     pub(crate) raft: RaftChannel,
     /// Indexed by API key, then by whether the sender was a node.
-    answered: Vec<[Option<Box<Answered>>; 2]>,
+    completed: Vec<[Option<Box<RequestStats>>; 2]>,
 }
 
-impl Requests {
+impl RequestMetrics {
     /// Creates the metrics of a process that starts at `now`.
     pub(crate) fn since(now: Timestamp) -> Self {
         Self { since: now, ..Self::default() }
     }
 
-    fn of(&mut self, key: ApiKey, by_node: bool) -> &mut Answered {
+    fn stats_mut(&mut self, key: ApiKey, by_node: bool) -> &mut RequestStats {
         let at = key as usize;
-        if at >= self.answered.len() {
-            self.answered.resize_with(at + 1, Default::default);
+        if at >= self.completed.len() {
+            self.completed.resize_with(at + 1, Default::default);
         }
-        self.answered[at][usize::from(by_node)].get_or_insert_default()
+        self.completed[at][usize::from(by_node)].get_or_insert_default()
     }
 
     /// Records a completed request.
-    pub(crate) fn answered(&mut self, now: Timestamp, asked: &Asked, by_node: bool) {
-        let Timing { arrived, handled, done, throttled } = asked.timing;
+    pub(crate) fn completed(&mut self, now: Timestamp, request: &ActiveRequest, by_node: bool) {
+        let Timing { arrived, handled, done, throttled } = request.timing;
         let done = done.min(now);
-        let answered = self.of(asked.key, by_node);
-        count(&mut answered.versions, asked.version, 1);
+        let stats = self.stats_mut(request.key, by_node);
+        count(&mut stats.versions, request.version, 1);
         let nanos = |from: Timestamp, to: Timestamp| to.0.saturating_sub(from.0);
-        answered.queue.record(now, nanos(arrived, handled), 1);
-        answered.local.record(now, nanos(handled, done), 1);
-        answered.remote.record(now, nanos(done, now), 1);
-        answered.throttle.record(now, nanos_of(throttled), 1);
-        answered.total.record(now, nanos(arrived, now), 1);
+        stats.queue.record(now, nanos(arrived, handled), 1);
+        stats.local.record(now, nanos(handled, done), 1);
+        stats.remote.record(now, nanos(done, now), 1);
+        stats.throttle.record(now, nanos_of(throttled), 1);
+        stats.total.record(now, nanos(arrived, now), 1);
     }
 
     /// Records `times` requests that were skipped as idle traffic, each of which waited for `rest`.
-    pub(crate) fn passed(&mut self, until: Timestamp, key: ApiKey, version: i16, rest: Duration, times: u64) {
-        let answered = self.of(key, true);
-        count(&mut answered.versions, version, times);
-        for at_once in [&mut answered.queue, &mut answered.local, &mut answered.throttle] {
-            at_once.record(until, 0, times);
+    pub(crate) fn record_skipped(&mut self, until: Timestamp, key: ApiKey, version: i16, rest: Duration, times: u64) {
+        let stats = self.stats_mut(key, true);
+        count(&mut stats.versions, version, times);
+        for zero_time in [&mut stats.queue, &mut stats.local, &mut stats.throttle] {
+            zero_time.record(until, 0, times);
         }
-        answered.remote.record(until, nanos_of(rest), times);
-        answered.total.record(until, nanos_of(rest), times);
+        stats.remote.record(until, nanos_of(rest), times);
+        stats.total.record(until, nanos_of(rest), times);
     }
 
     /// Returns the highest version of an API that another node has used.
     pub(crate) fn version(&self, key: ApiKey) -> Option<i16> {
-        self.answered.get(key as usize)?[1].as_ref()?.versions.last().map(|(version, _)| *version)
+        self.completed.get(key as usize)?[1].as_ref()?.versions.last().map(|(version, _)| *version)
     }
 
     /// Iterates over the statistics by API key, for clients and for nodes.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (i16, [Option<&Answered>; 2])> {
-        (0..).zip(&self.answered).map(|(key, [clients, nodes])| (key, [clients.as_deref(), nodes.as_deref()]))
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (i16, [Option<&RequestStats>; 2])> {
+        (0..).zip(&self.completed).map(|(key, [clients, nodes])| (key, [clients.as_deref(), nodes.as_deref()]))
     }
 }
 

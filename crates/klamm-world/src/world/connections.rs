@@ -26,7 +26,7 @@ use crate::fault::Messages;
 use crate::input::{ClientRequest, Damage, Output};
 use crate::network::OUTSIDE;
 use crate::node::Node;
-use crate::requests::Asked;
+use crate::requests::ActiveRequest;
 
 impl World {
     /// Opens a client's connection to a broker. If the broker is down, the connection is closed
@@ -36,7 +36,7 @@ impl World {
         id: ConnectionId,
         broker: NodeId,
         source: ClientAddress,
-        login: Option<StrBytes>,
+        sasl_listener: Option<StrBytes>,
         out: &mut Vec<Output>,
     ) {
         let slot = self.slot(broker).filter(|slot| self.slots[*slot].node.is_some());
@@ -48,15 +48,15 @@ impl World {
         self.connections.open(id, broker, source);
         let now = self.slots[slot].clocks.monotonic(self.now);
         let Some(node) = &mut self.slots[slot].node else { return };
-        if let (Node::Broker(node), Some(listener)) = (&mut *node, login) {
+        if let (Node::Broker(node), Some(listener)) = (&mut *node, sasl_listener) {
             node.require_sasl(id, listener);
         }
         let by = match node.admit(now, &host) {
             Admission::Accepted(by) if by.is_zero() => return,
             Admission::Accepted(by) => by,
             Admission::Rejected(by) => {
-                let refuse = Event::Refuse { broker, connection: id };
-                self.schedule.push(self.now, self.now + by, refuse);
+                let reject = Event::RejectConnection { broker, connection: id };
+                self.schedule.push(self.now, self.now + by, reject);
                 by
             }
         };
@@ -69,7 +69,7 @@ impl World {
 
     /// Passes a client certificate's distinguished name to the broker. The connection is closed if
     /// none of the broker's principal mapping rules matches.
-    pub(super) fn take_certificate(
+    pub(super) fn on_client_certificate(
         &mut self,
         id: ConnectionId,
         listener: &str,
@@ -86,8 +86,8 @@ impl World {
                 self.trace.record(self.now, Some(broker), kind);
             }
             Err(cause) => {
-                let refused = TraceKind::LoginRefused { host: client.host.clone(), cause: cause.clone() };
-                self.trace.record(self.now, Some(broker), refused);
+                let rejected = TraceKind::LoginRefused { host: client.host.clone(), cause: cause.clone() };
+                self.trace.record(self.now, Some(broker), rejected);
                 out.push(Output::LoginRefused { client, cause: Some(cause) });
                 self.send_to_client(broker, Output::Close { connection: id }, out);
                 self.close_connection(id, out);
@@ -120,7 +120,7 @@ impl World {
 
     /// Sends the response, if any, to a client that failed authentication, and closes its
     /// connection.
-    pub(super) fn dismiss(
+    pub(super) fn close_unauthenticated(
         &mut self,
         broker: NodeId,
         to: ReplyTo,
@@ -138,11 +138,11 @@ impl World {
     }
 
     /// Handles an external client's disconnect, which reaches the broker over the network.
-    pub(super) fn disconnect_from_outside(&mut self, id: ConnectionId, out: &mut Vec<Output>) {
+    pub(super) fn on_external_disconnect(&mut self, id: ConnectionId, out: &mut Vec<Output>) {
         if self.faults.network.is_armed()
             && let Some(broker) = self.connections.get(id).map(|connection| connection.broker)
         {
-            self.transmit_past_faults(OUTSIDE, broker, Messages::Requests, Event::ClosedByClient(id));
+            self.transmit_with_faults(OUTSIDE, broker, Messages::Requests, Event::ClosedByClient(id));
         } else {
             self.close_connection(id, out);
         }
@@ -151,12 +151,12 @@ impl World {
     /// Removes a connection and notifies its broker.
     pub(crate) fn close_connection(&mut self, id: ConnectionId, out: &mut Vec<Output>) {
         if let Some(connection) = self.connections.close(id) {
-            if !self.faults.answers.is_empty() {
-                self.forget_struck(
+            if !self.faults.responses.is_empty() {
+                self.discard_response_faults(
                     |_, to| matches!(to, ReplyTo::Client { connection, .. } if *connection == id),
                 );
             }
-            self.tell_closed_to_broker(connection.broker, id, out);
+            self.notify_connection_closed(connection.broker, id, out);
         }
     }
 
@@ -170,32 +170,32 @@ impl World {
     }
 
     /// Notifies a broker that a client's connection is closed, as soon as the broker can step.
-    pub(super) fn tell_closed_to_broker(
+    pub(super) fn notify_connection_closed(
         &mut self,
         broker: NodeId,
         connection: ConnectionId,
         out: &mut Vec<Output>,
     ) {
         let Some(slot) = self.slot(broker) else { return };
-        if self.slots[slot].door.is_shut(self.now) {
-            self.slots[slot].door.wait(Event::ConnectionClosed { broker, connection }, self.trace.effect());
+        if self.slots[slot].inbox.is_blocked(self.now) {
+            self.slots[slot].inbox.enqueue(Event::ConnectionClosed { broker, connection }, self.trace.effect());
         } else {
             self.run_step(slot, out, |node, ctx| node.on_disconnect(ctx, connection));
         }
     }
 
     /// Handles a request from an external client.
-    pub(super) fn request_from_outside(&mut self, request: ClientRequest, out: &mut Vec<Output>) {
+    pub(super) fn on_external_request(&mut self, request: ClientRequest, out: &mut Vec<Output>) {
         if self.faults.network.is_armed()
             && let Some(broker) = self.connections.get(request.connection).map(|connection| connection.broker)
         {
-            let event = Event::FromOutside { broker, request: Box::new(request) };
-            self.transmit_past_faults(OUTSIDE, broker, Messages::Requests, event);
+            let event = Event::FromExternalClient { broker, request: Box::new(request) };
+            self.transmit_with_faults(OUTSIDE, broker, Messages::Requests, event);
         } else {
-            if let Some(film) = &mut self.film
+            if let Some(capture) = &mut self.capture
                 && let Some(connection) = self.connections.get(request.connection)
             {
-                film.see_request(self.now, (OUTSIDE, connection.broker), &request);
+                capture.capture_request(self.now, (OUTSIDE, connection.broker), &request);
             }
             self.queue_request(request, out);
         }
@@ -210,7 +210,7 @@ impl World {
         if connection.in_flight.is_none() && connection.queue.is_empty() {
             let muted_until = connection.muted_until;
             if muted_until <= self.now {
-                return self.begin_request(request, out);
+                return self.start_request(request, out);
             }
             connection.queue.push_back(request);
             self.schedule.push(self.now, muted_until, Event::NextRequest(id));
@@ -236,10 +236,10 @@ impl World {
     }
 
     /// Passes a client's request to the connection's broker.
-    pub(super) fn begin_request(&mut self, request: ClientRequest, out: &mut Vec<Output>) {
+    pub(super) fn start_request(&mut self, request: ClientRequest, out: &mut Vec<Output>) {
         let now = self.now;
         let Some(connection) = self.connections.get(request.connection) else { return };
-        let ordinal = connection.begin(&request, now);
+        let ordinal = connection.start_request(&request, now);
         let broker = connection.broker;
         let incoming = Incoming {
             reply_to: ReplyTo::Client { connection: request.connection, ordinal },
@@ -270,14 +270,14 @@ impl World {
         out: &mut Vec<Output>,
     ) {
         let Some(open) = self.connections.get(connection) else { return };
-        let Some(request) = open.end(ordinal) else { return };
+        let Some(request) = open.finish_request(ordinal) else { return };
         if !open.queue.is_empty() {
             self.schedule.push(self.now, open.muted_until, Event::NextRequest(connection));
         }
         let (broker, correlation_id) = (open.broker, request.correlation_id);
         if let Some(slot) = self.slot(broker) {
-            let asked = Asked { key: request.api_key, version: request.api_version, timing: request.timing };
-            self.slots[slot].requests.answered(self.now, &asked, false);
+            let completed = ActiveRequest { key: request.api_key, version: request.api_version, timing: request.timing };
+            self.slots[slot].requests.completed(self.now, &completed, false);
         }
         if let Some(Damage::Truncate { .. }) = damage {
             self.close_from_broker(broker, connection);
@@ -317,17 +317,17 @@ impl World {
                 (client::owner(connection), ClientEvent::Disconnected(connection))
             }
             output if self.faults.network.is_armed() => {
-                self.transmit_past_faults(
+                self.transmit_with_faults(
                     broker,
                     OUTSIDE,
                     Messages::Answers,
-                    Event::ToOutside { broker, output },
+                    Event::ToExternalClient { broker, output },
                 );
                 return;
             }
             output => {
-                if let Some(film) = &mut self.film {
-                    film.see_answer(self.now, (broker, OUTSIDE), &output);
+                if let Some(capture) = &mut self.capture {
+                    capture.capture_response(self.now, (broker, OUTSIDE), &output);
                 }
                 out.push(output);
                 return;

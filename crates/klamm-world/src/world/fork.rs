@@ -5,7 +5,7 @@ use klamm_log::Disk;
 use klamm_node::NodeId;
 
 use super::World;
-use super::at_once::AtOnce;
+use super::replication_fast_path::FastPath;
 use crate::node::{Node, Slot};
 
 /// The error returned when a world cannot be forked because a node stores its log in files, which
@@ -59,14 +59,14 @@ impl World {
             client_actions: _,
             brokers,
             first_voters,
-            asked: _,
+            current_client_request: _,
             keys,
-            ended_before,
+            previous_metadata_end,
             tap: _,
-            film: _,
+            capture: _,
             stepped,
             handling: _,
-            at_once: _,
+            fast_path: _,
         } = self;
         let mut trace = trace.clone();
         trace.listen(false);
@@ -88,14 +88,14 @@ impl World {
             client_actions: Actions::default(),
             brokers: brokers.clone(),
             first_voters: first_voters.clone(),
-            asked: None,
+            current_client_request: None,
             keys: keys.clone(),
-            ended_before: *ended_before,
+            previous_metadata_end: *previous_metadata_end,
             tap: None,
-            film: None,
+            capture: None,
             stepped: *stepped,
             handling: None,
-            at_once: AtOnce::default(),
+            fast_path: FastPath::default(),
         })
     }
 }

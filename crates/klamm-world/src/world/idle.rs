@@ -20,18 +20,18 @@ use crate::node::Node;
 use crate::requests::Timing;
 
 /// The shortest idle period that is skipped.
-const LEAST: Duration = Duration::from_secs(1);
+const MIN_SKIP: Duration = Duration::from_secs(1);
 /// The time to wait before checking for an idle period again after none was found.
-const PATIENCE: Duration = Duration::from_millis(100);
+const RECHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A periodic exchange between two nodes.
 #[derive(Debug)]
-struct Lap {
+struct Cycle {
     kind: Kind,
     /// The time of its next message.
     next: Timestamp,
     /// The time for which it waits before that message.
-    rest: Duration,
+    wait: Duration,
     /// The length of one cycle.
     period: Duration,
 }
@@ -44,17 +44,17 @@ enum Kind {
     Heartbeat { broker: NodeId, heartbeat: IdleHeartbeat },
 }
 
-impl Lap {
+impl Cycle {
     /// Returns the time of the next message after all cycles before `until` are skipped.
     fn next_from(&self, until: Timestamp) -> Timestamp {
         next_occurrence(self.next, self.period, until)
     }
 
     /// Returns the latest time up to `until` at which no message of this cycle is in transit.
-    fn rests_before(&self, until: Timestamp) -> Timestamp {
+    fn last_quiet_time(&self, until: Timestamp) -> Timestamp {
         let next = self.next_from(until);
-        let begins = Timestamp(next.0.saturating_sub(nanos(self.rest)));
-        if next == self.next || begins <= until {
+        let wait_start = Timestamp(next.0.saturating_sub(nanos(self.wait)));
+        if next == self.next || wait_start <= until {
             until
         } else {
             Timestamp(next.0.saturating_sub(nanos(self.period)))
@@ -78,12 +78,12 @@ impl World {
     /// trace. Returns `true` if time advanced. Events due at the new time have not been processed
     /// yet.
     pub fn skip_idle(&mut self, end: Timestamp) -> bool {
-        let Some((until, laps)) = self.find_idle(end).filter(|(until, _)| *until >= self.now + LEAST) else {
+        let Some((until, cycles)) = self.find_idle(end).filter(|(until, _)| *until >= self.now + MIN_SKIP) else {
             return false;
         };
         self.trace.begin(None);
         self.trace.record(self.now, None, TraceKind::IdleTimeSkipped { until });
-        self.skip_laps(until, laps);
+        self.skip_cycles(until, cycles);
         for slot in &mut self.slots {
             let clock = slot.idle_clock(self.now);
             match &mut slot.node {
@@ -99,11 +99,11 @@ impl World {
     }
 
     /// Processes all events due by `end`, skipping idle periods.
-    pub(super) fn pass(&mut self, end: Timestamp, out: &mut Vec<Output>) {
-        let mut look_at = self.now;
+    pub(super) fn advance_skipping_idle(&mut self, end: Timestamp, out: &mut Vec<Output>) {
+        let mut next_check = self.now;
         while self.stall.is_none() {
-            if self.now >= look_at && !self.skip_idle(end) {
-                look_at = self.now + PATIENCE;
+            if self.now >= next_check && !self.skip_idle(end) {
+                next_check = self.now + RECHECK_INTERVAL;
             }
             let next = self.next_event();
             if next > end {
@@ -113,19 +113,19 @@ impl World {
                 self.now = next;
                 self.budget.reset();
             }
-            self.settle(out);
+            self.run_due(out);
         }
         self.now = self.now.max(end);
     }
 
     /// Returns the end of the idle period that starts now, and its cycles.
-    fn find_idle(&self, end: Timestamp) -> Option<(Timestamp, Vec<Lap>)> {
+    fn find_idle(&self, end: Timestamp) -> Option<(Timestamp, Vec<Cycle>)> {
         let undisturbed = self.stall.is_none()
             && self.faults.registry.armed().next().is_none()
-            && self.slots.iter().all(|slot| slot.clocks.is_true() && !slot.door.is_shut(self.now));
+            && self.slots.iter().all(|slot| slot.clocks.matches_world_time() && !slot.inbox.is_blocked(self.now));
         let clients = self.clients.iter().map(Client::deadline).min();
-        let outside = self.schedule.next().min(clients.unwrap_or(Timestamp::MAX)).min(end);
-        if !undisturbed || outside <= self.now {
+        let next_other_event = self.schedule.next().min(clients.unwrap_or(Timestamp::MAX)).min(end);
+        if !undisturbed || next_other_event <= self.now {
             return None;
         }
         let traffic: SortedMap<NodeId, IdleTraffic> = self
@@ -134,41 +134,41 @@ impl World {
             .filter_map(|slot| Some((slot.id, slot.node.as_ref()?.idle_traffic())))
             .collect();
         let mut peers: SortedMap<NodeId, IdlePeers> = SortedMap::new();
-        let mut laps = self.fetch_laps(&traffic, &mut peers)?;
-        laps.extend(self.heartbeat_laps(&traffic, &mut peers)?);
+        let mut cycles = self.fetch_cycles(&traffic, &mut peers)?;
+        cycles.extend(self.heartbeat_cycles(&traffic, &mut peers)?);
 
-        let mut until = outside;
+        let mut until = next_other_event;
         let none = IdlePeers::default();
         for slot in &self.slots {
             let Some(node) = &slot.node else { continue };
             let peers = peers.get(&slot.id).unwrap_or(&none);
             until = until.min(node.idle_until(slot.idle_clock(self.now), peers));
-            until = until.min(slot.calls.earliest_timeout_but(&peers.fetches));
+            until = until.min(slot.calls.earliest_timeout_except(&peers.fetches));
             if until <= self.now {
                 return None;
             }
         }
         // The period must end at an instant when no message is in transit.
-        for _ in 0..2 * laps.len() {
-            let rests = laps.iter().map(|lap| lap.rests_before(until)).min().unwrap_or(until);
-            if rests >= until {
-                return Some((until, laps));
+        for _ in 0..2 * cycles.len() {
+            let quiet_at = cycles.iter().map(|cycle| cycle.last_quiet_time(until)).min().unwrap_or(until);
+            if quiet_at >= until {
+                return Some((until, cycles));
             }
-            until = rests;
+            until = quiet_at;
             if until <= self.now {
                 return None;
             }
         }
-        laps.is_empty().then_some((until, laps))
+        cycles.is_empty().then_some((until, cycles))
     }
 
     /// Returns the fetch cycles that are idle at both ends, or `None` if a link has jitter.
-    fn fetch_laps(
+    fn fetch_cycles(
         &self,
         traffic: &SortedMap<NodeId, IdleTraffic>,
         peers: &mut SortedMap<NodeId, IdlePeers>,
-    ) -> Option<Vec<Lap>> {
-        let mut laps = Vec::new();
+    ) -> Option<Vec<Cycle>> {
+        let mut cycles = Vec::new();
         for (from, fetch) in
             traffic.iter().flat_map(|(from, at)| at.fetches.iter().map(|fetch| (*from, *fetch)))
         {
@@ -179,17 +179,17 @@ impl World {
             peers.entry(from).or_default().fetches.insert(fetch.call);
             peers.entry(fetch.to).or_default().parked.insert((from, fetch.call));
             let kind = Kind::Fetch { from, to: fetch.to, call: fetch.call };
-            laps.push(Lap { kind, next: parked.until, rest: fetch.wait, period });
+            cycles.push(Cycle { kind, next: parked.until, wait: fetch.wait, period });
         }
-        Some(laps)
+        Some(cycles)
     }
 
-    fn heartbeat_laps(
+    fn heartbeat_cycles(
         &self,
         traffic: &SortedMap<NodeId, IdleTraffic>,
         peers: &mut SortedMap<NodeId, IdlePeers>,
-    ) -> Option<Vec<Lap>> {
-        let mut laps = Vec::new();
+    ) -> Option<Vec<Cycle>> {
+        let mut cycles = Vec::new();
         for (broker, heartbeat) in traffic.iter().filter_map(|(id, at)| Some((*id, at.heartbeat?))) {
             let controller = self.slot(heartbeat.controller).and_then(|slot| self.slots[slot].node.as_ref());
             let Some(Node::Controller(controller)) = controller else { continue };
@@ -200,33 +200,33 @@ impl World {
             peers.entry(broker).or_default().heartbeat = true;
             peers.entry(heartbeat.controller).or_default().sessions.insert((broker, heartbeat.epoch));
             let kind = Kind::Heartbeat { broker, heartbeat };
-            laps.push(Lap { kind, next: heartbeat.at, rest: heartbeat.interval, period });
+            cycles.push(Cycle { kind, next: heartbeat.at, wait: heartbeat.interval, period });
         }
-        Some(laps)
+        Some(cycles)
     }
 
     /// Advances each cycle by the number of its periods before `until`.
-    fn skip_laps(&mut self, until: Timestamp, mut laps: Vec<Lap>) {
-        laps.retain(|lap| lap.next < until);
+    fn skip_cycles(&mut self, until: Timestamp, mut cycles: Vec<Cycle>) {
+        cycles.retain(|cycle| cycle.next < until);
         // Controllers track the order of contacts, so advance the cycles in the order of their last
         // message.
-        laps.sort_by_key(|lap| Timestamp(lap.next_from(until).0.saturating_sub(nanos(lap.rest))));
-        for lap in laps {
-            let next = lap.next_from(until);
-            let by = next.since(lap.next);
-            let laps = nanos(by) / nanos(lap.period).max(1);
-            match lap.kind {
+        cycles.sort_by_key(|cycle| Timestamp(cycle.next_from(until).0.saturating_sub(nanos(cycle.wait))));
+        for cycle in cycles {
+            let next = cycle.next_from(until);
+            let by = next.since(cycle.next);
+            let cycles = nanos(by) / nanos(cycle.period).max(1);
+            match cycle.kind {
                 Kind::Fetch { from, to, call } => {
-                    let asked = Timestamp(next.0.saturating_sub(nanos(lap.rest)));
+                    let arrived = Timestamp(next.0.saturating_sub(nanos(cycle.wait)));
                     let mut version = None;
                     if let Some(slot) = self.slot(from) {
                         self.slots[slot].calls.delay(call, by);
-                        if let Some(Some(fetch)) = self.slots[slot].calls.asked(call) {
-                            fetch.timing = Timing::new(asked);
+                        if let Some(Some(fetch)) = self.slots[slot].calls.received(call) {
+                            fetch.timing = Timing::new(arrived);
                             version = Some(fetch.version);
                         }
                         if self.settings.controllers.contains(&to) {
-                            self.slots[slot].requests.raft.repeat(laps);
+                            self.slots[slot].requests.raft.repeat(cycles);
                         }
                         if let Some(Node::Controller(node)) = &mut self.slots[slot].node {
                             node.skip_fetches(by);
@@ -234,12 +234,12 @@ impl World {
                     }
                     let Some(slot) = self.slot(to) else { continue };
                     if let Some(version) = version {
-                        self.slots[slot].requests.passed(asked, ApiKey::Fetch, version, lap.rest, laps);
+                        self.slots[slot].requests.record_skipped(arrived, ApiKey::Fetch, version, cycle.wait, cycles);
                     }
                     let clock = self.slots[slot].idle_clock(self.now);
                     match &mut self.slots[slot].node {
-                        Some(Node::Broker(node)) => node.skip_parked(clock, from, call, next, asked, laps),
-                        Some(Node::Controller(node)) => node.skip_parked(clock, from, call, next, asked),
+                        Some(Node::Broker(node)) => node.skip_parked(clock, from, call, next, arrived, cycles),
+                        Some(Node::Controller(node)) => node.skip_parked(clock, from, call, next, arrived),
                         _ => {}
                     }
                 }
@@ -250,12 +250,12 @@ impl World {
                         node.skip_heartbeats(next);
                     }
                     // The last heartbeat took as long to arrive as this one will.
-                    let there = self.network.latency(broker, heartbeat.controller).unwrap_or_default();
-                    let last = Timestamp(next.0.saturating_sub(nanos(lap.period))) + there;
+                    let latency = self.network.latency(broker, heartbeat.controller).unwrap_or_default();
+                    let last = Timestamp(next.0.saturating_sub(nanos(cycle.period))) + latency;
                     if let Some(slot) = self.slot(heartbeat.controller) {
                         let requests = &mut self.slots[slot].requests;
                         if let Some(version) = requests.version(ApiKey::BrokerHeartbeat) {
-                            requests.passed(last, ApiKey::BrokerHeartbeat, version, Duration::ZERO, laps);
+                            requests.record_skipped(last, ApiKey::BrokerHeartbeat, version, Duration::ZERO, cycles);
                         }
                     }
                     if let Some(slot) = self.slot(heartbeat.controller)

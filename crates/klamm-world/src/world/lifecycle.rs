@@ -12,7 +12,7 @@ use crate::fault::FaultError;
 use crate::fault::armed::FaultyDisk;
 use crate::input::Output;
 use crate::network::Body;
-use crate::node::{End, Node, Slot};
+use crate::node::{ExitKind, Node, Slot};
 
 impl World {
     pub(crate) fn start(&mut self, id: NodeId, out: &mut Vec<Output>) {
@@ -45,8 +45,8 @@ impl World {
         };
         if !self.faults.registry.is_empty() {
             self.arm_breakpoints_of(slot, out);
-            self.check_checksums(slot);
-            self.note_disk(slot);
+            self.update_crc_validation(slot);
+            self.collect_disk_faults(slot);
         }
         match booted {
             Some(Ok(())) => out.push(Output::NodeStarted { node: id }),
@@ -62,14 +62,14 @@ impl World {
                 message: "its disk is unavailable because an earlier start failed".to_owned(),
             }),
         }
-        self.schedule.follow(self.trace.effect());
-        self.carry_out(slot, &mut effects, out);
+        self.schedule.set_cause(self.trace.effect());
+        self.apply_effects(slot, &mut effects, out);
         self.effects = effects;
     }
 
     /// Checks that a controller with this id can be added.
     pub(crate) fn check_new_controller(&self, id: NodeId) -> Result<(), FaultError> {
-        let why = if id.0 < 0 {
+        let reason = if id.0 < 0 {
             format!("invalid node id {id}: it must not be negative")
         } else if self.slot(id).is_some() {
             format!("node {id} already exists; a new controller needs an unused id")
@@ -80,7 +80,7 @@ impl World {
         } else {
             return Ok(());
         };
-        Err(FaultError::Senseless(why))
+        Err(FaultError::Senseless(reason))
     }
 
     /// Adds a slot for a new controller and starts it.
@@ -120,30 +120,30 @@ impl World {
 
     pub(crate) fn stop(&mut self, id: NodeId, out: &mut Vec<Output>) {
         let Some(slot) = self.slot(id) else { return };
-        if self.slots[slot].door.is_shut(self.now) {
-            self.slots[slot].door.wait(Event::Stop(id), self.trace.effect());
+        if self.slots[slot].inbox.is_blocked(self.now) {
+            self.slots[slot].inbox.enqueue(Event::Stop(id), self.trace.effect());
             return;
         }
-        let mut in_order = true;
-        self.run_step(slot, out, |node, ctx| in_order = node.begin_shutdown(ctx));
-        if !in_order {
-            self.end(id, End::Shutdown, out);
+        let mut is_graceful = true;
+        self.run_step(slot, out, |node, ctx| is_graceful = node.start_shutdown(ctx));
+        if !is_graceful {
+            self.end(id, ExitKind::Shutdown, out);
         }
     }
 
-    pub(crate) fn end(&mut self, id: NodeId, how: End, out: &mut Vec<Output>) {
+    pub(crate) fn end(&mut self, id: NodeId, exit: ExitKind, out: &mut Vec<Output>) {
         let Some(slot) = self.slot(id) else { return };
         let Some(disk) = self.slots[slot].end() else { return };
-        if how == End::PowerLoss {
+        if exit == ExitKind::PowerLoss {
             let mut torn = Rng::stream(self.settings.seed, &format!("power loss of {id} at {}", self.now.0));
             disk.power_loss(&mut |_, unflushed| torn.below(unflushed.saturating_add(1)));
         } else {
             disk.crash();
         }
-        self.trace.record(self.now, Some(id), TraceKind::NodeStopped { cause: how.cause() });
-        self.schedule.follow(self.trace.effect());
+        self.trace.record(self.now, Some(id), TraceKind::NodeStopped { cause: exit.cause() });
+        self.schedule.set_cause(self.trace.effect());
         if self.faults.disks {
-            self.note_disk(slot);
+            self.collect_disk_faults(slot);
         }
         for connection in self.connections.close_all(id) {
             self.send_to_client(id, Output::Close { connection }, out);
@@ -156,13 +156,13 @@ impl World {
                 self.send(id, caller, Body::Failure { call, error: SendError::Disconnected });
             }
         }
-        out.push(Output::NodeStopped { node: id, cause: how.cause() });
-        if let Some(pause) = self.slots[slot].door.reset() {
+        out.push(Output::NodeStopped { node: id, cause: exit.cause() });
+        if let Some(pause) = self.slots[slot].inbox.reset() {
             self.faults.registry.disarm(pause);
         }
-        self.forget_struck(|node, _| node == id);
-        self.faults.quiet.forget(id);
-        if std::mem::take(&mut self.slots[slot].restarts) && how == End::Shutdown {
+        self.discard_response_faults(|node, _| node == id);
+        self.faults.throttled.remove_node(id);
+        if std::mem::take(&mut self.slots[slot].restarts) && exit == ExitKind::Shutdown {
             self.schedule.push(self.now, self.now, Event::Restart(id));
         }
     }
@@ -190,7 +190,7 @@ impl World {
         settings.bootstrap_controllers.clone_from(&self.settings.controllers);
         settings.addresses.clone_from(&self.settings.controller_addresses);
         settings.config.clone_from(&self.settings.config);
-        settings.stopped_before_offset = self.ended_before;
+        settings.stopped_before_offset = self.previous_metadata_end;
         settings.with_release(self.settings.kafka_version, self.settings.eras)
     }
 }

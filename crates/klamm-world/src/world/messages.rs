@@ -28,7 +28,7 @@ use crate::event::Event;
 use crate::fault::Messages;
 use crate::input::{Damage, Output};
 use crate::network::{Body, Message};
-use crate::requests::{Asked, Timing};
+use crate::requests::{ActiveRequest, Timing};
 use crate::tap::Traffic;
 
 impl World {
@@ -42,11 +42,11 @@ impl World {
     /// this too.
     pub(super) fn transmit(&mut self, from: NodeId, to: NodeId, kind: Messages, event: Event) {
         if self.faults.network.is_armed() {
-            self.transmit_past_faults(from, to, kind, event);
+            self.transmit_with_faults(from, to, kind, event);
             return;
         }
         let at = self.network.arrival(self.now, from, to);
-        self.see(from, to, &event, Ok(at));
+        self.capture_message(from, to, &event, Ok(at));
         self.schedule.push(self.now, at, event);
     }
 
@@ -54,7 +54,7 @@ impl World {
     pub(super) fn deliver(&mut self, message: Message, out: &mut Vec<Output>) {
         let Message { from, to, body } = message;
         match body {
-            Body::Request { call, incarnation, api_version, asker, request } => {
+            Body::Request { call, incarnation, api_version, identity, request } => {
                 let slot = self.slot(to).filter(|slot| {
                     let slot = &self.slots[*slot];
                     slot.node.is_some() && incarnation.is_none_or(|sent_to| sent_to == slot.incarnation)
@@ -63,12 +63,12 @@ impl World {
                     self.send(to, from, Body::Failure { call, error: SendError::Disconnected });
                     return;
                 }
-                let client_id = asker.as_ref().and_then(|asker| asker.client_id.clone());
+                let client_id = identity.as_ref().and_then(|identity| identity.client_id.clone());
                 if let Some(caller) = self.slot(from)
-                    && let Some(asked) = self.slots[caller].calls.asked(call)
+                    && let Some(received) = self.slots[caller].calls.received(call)
                 {
                     let key = api_of(&request).key;
-                    *asked = Some(Asked { key, version: api_version, timing: Timing::new(self.now) });
+                    *received = Some(ActiveRequest { key, version: api_version, timing: Timing::new(self.now) });
                     if self.settings.controllers.contains(&to)
                         && let Some(size) = quorum_request_size(&request, api_version, client_id.as_ref())
                     {
@@ -77,8 +77,8 @@ impl World {
                 }
                 let incoming = Incoming {
                     reply_to: ReplyTo::Node { node: from, call },
-                    origin: match asker {
-                        Some(asker) => Origin::Forwarded { by: from, client: asker },
+                    origin: match identity {
+                        Some(identity) => Origin::Forwarded { by: from, client: identity },
                         None => Origin::Node(from),
                     },
                     api_version,
@@ -89,30 +89,30 @@ impl World {
                 };
                 self.receive_request(to, incoming, out);
             }
-            body @ (Body::Response { .. } | Body::Failure { .. }) if self.is_shut(to) => {
+            body @ (Body::Response { .. } | Body::Failure { .. }) if self.is_inbox_blocked(to) => {
                 if let Some(slot) = self.slot(to) {
                     self.slots[slot]
-                        .door
-                        .wait(Event::Arrival(Message { from, to, body }), self.trace.effect());
+                        .inbox
+                        .enqueue(Event::Arrival(Message { from, to, body }), self.trace.effect());
                 }
             }
             Body::Response { call, response } => {
-                self.note_refusal(from, to, call, &response);
+                self.trace_error_response(from, to, call, &response);
                 self.end_call(to, call, Ok(response), out);
             }
             Body::Failure { call, error } => self.end_call(to, call, Err(error), out),
         }
     }
 
-    fn is_shut(&self, node: NodeId) -> bool {
-        self.slot(node).is_some_and(|slot| self.slots[slot].door.is_shut(self.now))
+    fn is_inbox_blocked(&self, node: NodeId) -> bool {
+        self.slot(node).is_some_and(|slot| self.slots[slot].inbox.is_blocked(self.now))
     }
 
     /// Receives a request at a node and applies request faults before it is handled.
     pub(super) fn receive_request(&mut self, node: NodeId, incoming: Incoming, out: &mut Vec<Output>) {
         if self.faults.requests.is_empty() {
             self.handle_request(node, incoming, out);
-        } else if let Some(incoming) = self.strike_request(node, Box::new(incoming), out) {
+        } else if let Some(incoming) = self.apply_request_faults(node, Box::new(incoming), out) {
             self.handle_request(node, *incoming, out);
         }
     }
@@ -120,11 +120,11 @@ impl World {
     /// Passes a request to a node, now or as soon as the node can step.
     pub(super) fn handle_request(&mut self, node: NodeId, mut incoming: Incoming, out: &mut Vec<Output>) {
         let Some(slot) = self.slot(node) else { return };
-        if self.slots[slot].door.is_shut(self.now) {
+        if self.slots[slot].inbox.is_blocked(self.now) {
             self.slots[slot].note_arrival(self.now, &mut incoming, self.trace.effect());
             let incarnation = self.slots[slot].incarnation;
             let event = Event::Handle { node, incarnation, incoming: Box::new(incoming) };
-            self.slots[slot].door.wait(event, self.trace.effect());
+            self.slots[slot].inbox.enqueue(event, self.trace.effect());
             return;
         }
         let step = || match &incoming.origin {
@@ -136,18 +136,18 @@ impl World {
         if !self.count_step(out, step) {
             return;
         }
-        self.listen(node, incoming.reply_to, || Traffic::Request {
+        self.tap_message(node, incoming.reply_to, || Traffic::Request {
             api_version: incoming.api_version,
             request: (*incoming.request).clone(),
         });
         // Steps take time only while a fault slows them down.
-        if self.faults.doors && matches!(incoming.origin, Origin::Client { .. }) {
-            self.asked = Some((incoming.reply_to, incoming.client_id.clone().unwrap_or_default()));
+        if self.faults.inboxes && matches!(incoming.origin, Origin::Client { .. }) {
+            self.current_client_request = Some((incoming.reply_to, incoming.client_id.clone().unwrap_or_default()));
         }
         self.handling = Some(incoming.reply_to);
         self.run_step(slot, out, |node, ctx| node.on_request(ctx, incoming));
         self.handling = None;
-        self.asked = None;
+        self.current_client_request = None;
     }
 
     /// Sends a node's response to the requester. `damage` applies only to external clients.
@@ -161,7 +161,7 @@ impl World {
     ) {
         match to {
             ReplyTo::Node { node: caller, call } => {
-                self.count_answer(node, caller, call, &response);
+                self.record_response_metrics(node, caller, call, &response);
                 self.send(node, caller, Body::Response { call, response });
             }
             ReplyTo::Client { connection, ordinal } => {
@@ -171,31 +171,31 @@ impl World {
     }
 
     /// Records a node's response to another node in the request metrics.
-    pub(super) fn count_answer(&mut self, node: NodeId, caller: NodeId, call: CallId, response: &Response) {
+    pub(super) fn record_response_metrics(&mut self, node: NodeId, caller: NodeId, call: CallId, response: &Response) {
         let (Some(slot), Some(caller)) = (self.slot(node), self.slot(caller)) else { return };
-        let Some(Some(asked)) = self.slots[caller].calls.asked(call).copied() else { return };
-        self.slots[slot].requests.answered(self.now, &asked, true);
+        let Some(Some(received)) = self.slots[caller].calls.received(call).copied() else { return };
+        self.slots[slot].requests.completed(self.now, &received, true);
         if self.settings.controllers.contains(&node)
-            && let Some(size) = quorum_response_size(response, asked.version)
+            && let Some(size) = quorum_response_size(response, received.version)
         {
             self.slots[caller].requests.raft.received(size);
         }
     }
 
     /// Updates the timing of a request that was queued or whose step takes time.
-    pub(super) fn note_timing(&mut self, to: ReplyTo, note: impl FnOnce(&mut Timing)) {
+    pub(super) fn update_timing(&mut self, to: ReplyTo, update: impl FnOnce(&mut Timing)) {
         match to {
             ReplyTo::Client { connection, ordinal } => {
                 let open = self.connections.get(connection).and_then(|open| open.in_flight.as_mut());
                 if let Some(request) = open.filter(|request| request.ordinal == ordinal) {
-                    note(&mut request.timing);
+                    update(&mut request.timing);
                 }
             }
             ReplyTo::Node { node: caller, call } => {
                 if let Some(caller) = self.slot(caller)
-                    && let Some(Some(asked)) = self.slots[caller].calls.asked(call)
+                    && let Some(Some(received)) = self.slots[caller].calls.received(call)
                 {
-                    note(&mut asked.timing);
+                    update(&mut received.timing);
                 }
             }
         }
@@ -208,7 +208,7 @@ impl World {
                 self.send(node, caller, Body::Failure { call, error: SendError::Disconnected });
             }
             ReplyTo::Client { connection, ordinal } => {
-                if self.connections.get(connection).is_some_and(|open| open.end(ordinal).is_some()) {
+                if self.connections.get(connection).is_some_and(|open| open.finish_request(ordinal).is_some()) {
                     self.close_from_broker(node, connection);
                     self.send_to_client(node, Output::Close { connection }, out);
                 }

@@ -22,7 +22,7 @@ impl World {
     }
 
     /// Starts an operation on a client.
-    pub(super) fn ask_client(&mut self, client: ClientId, op: Box<ClientOp>) {
+    pub(super) fn start_client_op(&mut self, client: ClientId, op: Box<ClientOp>) {
         let Some(index) = self.clients.iter().position(|other| other.id() == client) else { return };
         let id = self.clients[index].begin_op(self.now, self.settings.client_history);
         self.client_step(index, ClientEvent::Op(id, op));
@@ -43,14 +43,14 @@ impl World {
         let wall = WallTime(self.settings.wall_epoch.millis() + self.now.as_millis());
         let mut actions = std::mem::take(&mut self.client_actions);
         let client = &mut self.clients[index];
-        let is_made = |connection| self.connections.is_open(connection);
-        client.step((self.now, wall), &self.brokers, event, is_made, &mut actions);
+        let is_connected = |connection| self.connections.is_open(connection);
+        client.step((self.now, wall), &self.brokers, event, is_connected, &mut actions);
         let (id, from) = (client.id(), client.node());
         for entry in actions.history.drain(..) {
             self.trace_client_event(index, &entry.event);
             self.client_history.record(entry);
         }
-        self.schedule.follow(self.trace.effect());
+        self.schedule.set_cause(self.trace.effect());
         if self.trace.is_enabled() {
             self.clients[index].stamp_timers(self.trace.effect());
         }

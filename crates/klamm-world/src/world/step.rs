@@ -16,7 +16,7 @@ use super::World;
 use crate::event::Event;
 use crate::input::Output;
 use crate::network::Body;
-use crate::node::{End, Node};
+use crate::node::{ExitKind, Node};
 
 impl World {
     /// Runs one step of a node, then applies its effects.
@@ -28,44 +28,44 @@ impl World {
     ) {
         let mut effects = std::mem::take(&mut self.effects);
         self.stepped = Some(self.slots[slot].id);
-        let is_at_once = self.is_at_once();
-        if is_at_once {
-            self.tell_at_once(slot, true);
+        let use_fast_path = self.can_use_fast_path();
+        if use_fast_path {
+            self.set_fast_path(slot, true);
         }
         self.slots[slot].step(self.now, &mut self.trace, &mut effects, step);
-        if is_at_once {
-            self.tell_at_once(slot, false);
+        if use_fast_path {
+            self.set_fast_path(slot, false);
         }
         let (turns, last) = (self.trace.take_turns(), self.trace.effect());
-        self.schedule.follow(last);
-        if self.faults.doors
+        self.schedule.set_cause(last);
+        if self.faults.inboxes
             && let Some((done, took)) = self.slow_down(slot)
         {
             self.charge_time(slot, took, &mut effects);
             let (node, incarnation) = (self.slots[slot].id, self.slots[slot].incarnation);
             if let Some(request) = self.handling {
-                self.note_timing(request, |timing| timing.done = done);
+                self.update_timing(request, |timing| timing.done = done);
             }
-            for (mut effects, cause) in parts(&mut effects, turns, last) {
-                self.schedule.follow(cause);
+            for (mut effects, cause) in split_by_cause(&mut effects, turns, last) {
+                self.schedule.set_cause(cause);
                 let effects = std::mem::take(&mut effects);
-                self.schedule.push(self.now, done, Event::CarryOut { node, incarnation, effects });
+                self.schedule.push(self.now, done, Event::ApplyEffects { node, incarnation, effects });
             }
         } else if turns.is_empty() {
-            self.carry_out(slot, &mut effects, out);
+            self.apply_effects(slot, &mut effects, out);
         } else {
-            for (mut effects, cause) in parts(&mut effects, turns, last) {
-                self.schedule.follow(cause);
-                self.carry_out(slot, &mut effects, out);
+            for (mut effects, cause) in split_by_cause(&mut effects, turns, last) {
+                self.schedule.set_cause(cause);
+                self.apply_effects(slot, &mut effects, out);
             }
         }
         self.effects = effects;
-        self.hand_over(out);
+        self.run_fast_path(out);
     }
 
     /// Charges a step's duration to the request quota of the client whose request it handled.
     fn charge_time(&mut self, slot: usize, took: Duration, effects: &mut Vec<Effect>) {
-        let Some((to, client_id)) = self.asked.take() else { return };
+        let Some((to, client_id)) = self.current_client_request.take() else { return };
         let wall = self.slots[slot].clocks.wall(self.now);
         let Some(Node::Broker(broker)) = &mut self.slots[slot].node else { return };
         let by = broker.record_request_time(wall, to, &client_id, took);
@@ -74,8 +74,8 @@ impl World {
         }
         let by_ms = i32::try_from(by.as_millis()).unwrap_or(i32::MAX);
         for effect in effects.iter_mut() {
-            if let Effect::Reply { to: answered, response } = effect
-                && *answered == to
+            if let Effect::Reply { to: reply_to, response } = effect
+                && *reply_to == to
             {
                 set_throttle_time(response, throttle_time(response).max(by_ms));
             }
@@ -90,27 +90,27 @@ impl World {
     }
 
     /// Applies the effects of a node's step.
-    pub(super) fn carry_out(&mut self, slot: usize, effects: &mut Vec<Effect>, out: &mut Vec<Output>) {
+    pub(super) fn apply_effects(&mut self, slot: usize, effects: &mut Vec<Effect>, out: &mut Vec<Output>) {
         let node = self.slots[slot].id;
         for effect in effects.drain(..) {
-            if let Some(until) = self.quiet_until(node, &effect) {
+            if let Some(until) = self.throttled_until(node, &effect) {
                 let incarnation = self.slots[slot].incarnation;
-                let later = Event::CarryOut { node, incarnation, effects: vec![effect] };
+                let later = Event::ApplyEffects { node, incarnation, effects: vec![effect] };
                 self.schedule.push(self.now, until, later);
                 continue;
             }
-            self.listen_to_effect(node, &effect);
+            self.tap_effect(node, &effect);
             match effect {
-                Effect::Send { to, call, api_version, request, timeout_ms, client: asker } => {
+                Effect::Send { to, call, api_version, request, timeout_ms, client: identity } => {
                     self.open_call(slot, to, call, timeout_ms);
                     let incarnation = self.incarnation(to);
-                    let body = Body::Request { call, incarnation, api_version, asker, request };
+                    let body = Body::Request { call, incarnation, api_version, identity, request };
                     self.send(node, to, body);
                 }
-                Effect::Reply { to, response } if !self.faults.hit_answers() => {
+                Effect::Reply { to, response } if !self.faults.intercepts_responses() => {
                     let response = match to {
                         ReplyTo::Node { node: caller, call } => {
-                            self.keep_answer(slot, caller, call, response)
+                            self.try_queue_fast_response(slot, caller, call, response)
                         }
                         ReplyTo::Client { .. } => Some(response),
                     };
@@ -119,34 +119,34 @@ impl World {
                     }
                 }
                 Effect::Reply { to, response } => {
-                    if let Some(response) = self.strike_answer(node, to, response, out) {
+                    if let Some(response) = self.apply_response_faults(node, to, response, out) {
                         self.reply(node, to, response, None, out);
                     }
                 }
                 Effect::Throttle { to, by } => self.mute(to, by),
                 Effect::NoReply { to } => {
-                    if !self.faults.answers.is_empty() && self.strike_no_answer(to) {
+                    if !self.faults.responses.is_empty() && self.closes_without_response(to) {
                         self.disconnect_caller(node, to, out);
                     } else if let ReplyTo::Client { connection, ordinal } = to {
                         self.finish_request(connection, ordinal, None, None, out);
                     }
                 }
                 Effect::Close { to } => {
-                    self.faults.answers.remove(&to);
+                    self.faults.responses.remove(&to);
                     self.disconnect_caller(node, to, out);
                 }
                 Effect::FailAuthentication { to, response, after, cause } => {
-                    self.faults.answers.remove(&to);
-                    self.tell_refusal(to, cause, out);
-                    let dismiss = Event::Dismiss { broker: node, to, response };
-                    self.schedule.push(self.now, self.now + after, dismiss);
+                    self.faults.responses.remove(&to);
+                    self.report_authentication_failure(to, cause, out);
+                    let close = Event::CloseUnauthenticated { broker: node, to, response };
+                    self.schedule.push(self.now, self.now + after, close);
                 }
-                Effect::TokenRejected { to, cause, unknown_key: missing } => {
-                    self.tell_refusal(to, Some(cause), out);
-                    out.extend(missing.map(|(url, key)| Output::KeyMissing { url, key }));
+                Effect::TokenRejected { to, cause, unknown_key } => {
+                    self.report_authentication_failure(to, Some(cause), out);
+                    out.extend(unknown_key.map(|(url, key)| Output::KeyMissing { url, key }));
                 }
-                Effect::BreakpointReached { fault, at, partition } => self.reached(node, fault, at, &partition),
-                Effect::Halt => self.end(node, End::Shutdown, out),
+                Effect::BreakpointReached { fault, at, partition } => self.on_breakpoint_reached(node, fault, at, &partition),
+                Effect::Halt => self.end(node, ExitKind::Shutdown, out),
             }
         }
     }
@@ -164,7 +164,7 @@ impl World {
     }
 
     /// Reports a client's failed authentication to the driver.
-    fn tell_refusal(&mut self, to: ReplyTo, cause: Option<String>, out: &mut Vec<Output>) {
+    fn report_authentication_failure(&mut self, to: ReplyTo, cause: Option<String>, out: &mut Vec<Output>) {
         if let ReplyTo::Client { connection, .. } = to
             && let Some(connection) = self.connections.get(connection)
         {
@@ -173,16 +173,16 @@ impl World {
     }
 
     /// Returns the time until which a request must wait because its connection is throttled.
-    fn quiet_until(&mut self, node: NodeId, effect: &Effect) -> Option<Timestamp> {
+    fn throttled_until(&mut self, node: NodeId, effect: &Effect) -> Option<Timestamp> {
         let Effect::Send { to, request, .. } = effect else { return None };
-        self.faults.quiet.until(node, *to, || api_of(request).key, self.now)
+        self.faults.throttled.until(node, *to, || api_of(request).key, self.now)
     }
 
     /// Notifies a node that an fsync has completed.
     pub(super) fn report_flush(&mut self, node: NodeId, outcome: FlushOutcome, out: &mut Vec<Output>) {
         let Some(slot) = self.slot(node) else { return };
-        if self.slots[slot].door.is_shut(self.now) {
-            self.slots[slot].door.wait(Event::Flushed { node, outcome }, self.trace.effect());
+        if self.slots[slot].inbox.is_blocked(self.now) {
+            self.slots[slot].inbox.enqueue(Event::Flushed { node, outcome }, self.trace.effect());
         } else {
             self.run_step(slot, out, |node, ctx| node.on_flushed(ctx, &outcome));
         }
@@ -193,9 +193,9 @@ impl World {
         for slot in 0..self.slots.len() {
             if let Some((event, cause)) = self.slots[slot].admit(self.now) {
                 self.trace.begin(cause);
-                self.schedule.follow(cause);
+                self.schedule.set_cause(cause);
                 self.handle_event(event, out);
-                self.slots[slot].door.admitted();
+                self.slots[slot].inbox.admitted();
                 return true;
             }
         }
@@ -219,19 +219,19 @@ impl World {
 
 /// Splits a step's effects into groups with the same cause: one group up to each of `turns`, and
 /// one for the rest.
-fn parts(
+fn split_by_cause(
     effects: &mut Vec<Effect>,
     turns: Vec<(usize, Option<EventId>)>,
     last: Option<EventId>,
 ) -> Vec<(Vec<Effect>, Option<EventId>)> {
     let mut done = 0;
-    let mut parts = Vec::with_capacity(turns.len() + 1);
+    let mut split_by_cause = Vec::with_capacity(turns.len() + 1);
     for (end, cause) in turns {
         // A controller may have deferred some of its effects.
         let count = end.saturating_sub(done).min(effects.len());
-        parts.push((effects.drain(..count).collect(), cause));
+        split_by_cause.push((effects.drain(..count).collect(), cause));
         done += count;
     }
-    parts.push((std::mem::take(effects), last));
-    parts
+    split_by_cause.push((std::mem::take(effects), last));
+    split_by_cause
 }

@@ -14,10 +14,10 @@ impl World {
 
     /// Replaces the contents of the buffer with the messages tapped since the last call. There are
     /// none unless [`World::attach_tap`] was called.
-    pub fn take_tapped(&mut self, heard: &mut Vec<Tapped>) {
-        heard.clear();
+    pub fn take_tapped(&mut self, buffer: &mut Vec<Tapped>) {
+        buffer.clear();
         if let Some(tap) = &mut self.tap {
-            std::mem::swap(tap, heard);
+            std::mem::swap(tap, buffer);
         }
     }
 
@@ -27,29 +27,29 @@ impl World {
         self.stepped
     }
 
-    pub(crate) fn listen(&mut self, node: NodeId, peer: ReplyTo, traffic: impl FnOnce() -> Traffic) {
+    pub(crate) fn tap_message(&mut self, node: NodeId, peer: ReplyTo, traffic: impl FnOnce() -> Traffic) {
         let at = self.now();
         if let Some(tap) = &mut self.tap {
             tap.push(Tapped { at, node, peer, traffic: traffic() });
         }
     }
 
-    pub(crate) fn listen_to_effect(&mut self, node: NodeId, effect: &Effect) {
+    pub(crate) fn tap_effect(&mut self, node: NodeId, effect: &Effect) {
         if self.tap.is_none() {
             return;
         }
         match effect {
             // The replicated records are visible in the logs, so they are not copied.
             Effect::Reply { to: to @ ReplyTo::Node { .. }, response: Response::Fetch(_) } => {
-                self.listen(node, *to, || Traffic::Response(FetchResponse::default().into()));
+                self.tap_message(node, *to, || Traffic::Response(FetchResponse::default().into()));
             }
-            Effect::Reply { to, response } => self.listen(node, *to, || Traffic::Response(response.clone())),
-            Effect::NoReply { to } => self.listen(node, *to, || Traffic::NoResponse),
+            Effect::Reply { to, response } => self.tap_message(node, *to, || Traffic::Response(response.clone())),
+            Effect::NoReply { to } => self.tap_message(node, *to, || Traffic::NoResponse),
             Effect::FailAuthentication { to, response: Some(response), .. } => {
-                self.listen(node, *to, || Traffic::Response(response.clone()));
+                self.tap_message(node, *to, || Traffic::Response(response.clone()));
             }
             Effect::FailAuthentication { to, response: None, .. } | Effect::Close { to } => {
-                self.listen(node, *to, || Traffic::Closed)
+                self.tap_message(node, *to, || Traffic::Closed)
             }
             _ => {}
         }

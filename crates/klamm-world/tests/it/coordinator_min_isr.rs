@@ -42,9 +42,9 @@ fn start(strict: bool) -> Cluster {
 fn code(response: Option<Response>) -> ErrorCode {
     let Some(Response::Other(response)) = response else { panic!("{response:?}") };
     let code = match *response {
-        ResponseKind::InitProducerId(answer) => answer.error_code,
-        ResponseKind::OffsetCommit(answer) => answer.topics[0].partitions[0].error_code,
-        ResponseKind::Produce(answer) => answer.responses[0].partition_responses[0].error_code,
+        ResponseKind::InitProducerId(reply) => reply.error_code,
+        ResponseKind::OffsetCommit(reply) => reply.topics[0].partitions[0].error_code,
+        ResponseKind::Produce(reply) => reply.responses[0].partition_responses[0].error_code,
         other => panic!("{other:?}"),
     };
     ErrorCode::from_code(code).unwrap()
@@ -56,11 +56,11 @@ fn coordinator(cluster: &mut Cluster, key_type: i8) -> NodeId {
         let request = FindCoordinatorRequest::default()
             .with_key_type(key_type)
             .with_coordinator_keys(vec![NAME.into()]);
-        let answer = cluster.ask(NodeId(1), ApiKey::FindCoordinator, 4, request.into());
-        let Some(Response::Other(answer)) = answer else { panic!("{answer:?}") };
-        let ResponseKind::FindCoordinator(answer) = *answer else { panic!("{answer:?}") };
-        if answer.coordinators[0].error_code == 0 {
-            return NodeId(answer.coordinators[0].node_id.0);
+        let reply = cluster.send(NodeId(1), ApiKey::FindCoordinator, 4, request.into());
+        let Some(Response::Other(reply)) = reply else { panic!("{reply:?}") };
+        let ResponseKind::FindCoordinator(reply) = *reply else { panic!("{reply:?}") };
+        if reply.coordinators[0].error_code == 0 {
+            return NodeId(reply.coordinators[0].node_id.0);
         }
         cluster.run(SECOND);
     }
@@ -94,7 +94,7 @@ fn produce() -> Request {
 
 /// Sends a request to a leader that loses its only follower at that moment, and returns the error
 /// code.
-fn alone(
+fn send_without_follower(
     strict: bool,
     leader: impl FnOnce(&mut Cluster) -> NodeId,
     (key, version): (ApiKey, i16),
@@ -103,39 +103,39 @@ fn alone(
     let mut cluster = start(strict);
     let leader = leader(&mut cluster);
     cluster.run(3 * SECOND);
-    assert_eq!(code(cluster.ask(leader, key, version, request())), ErrorCode::None);
+    assert_eq!(code(cluster.send(leader, key, version, request())), ErrorCode::None);
     let link = Link::between(NodeId(1), NodeId(2));
     let cut = NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost };
     let cut = cluster.world.inject(cluster.world.now(), cut, &mut Vec::new()).unwrap();
-    let answer = code(cluster.ask(leader, key, version, request()));
+    let reply = code(cluster.send(leader, key, version, request()));
     cluster.input(Input::Command(Command::Heal(cut)));
     cluster.run(60 * SECOND);
-    (cluster, leader, answer)
+    (cluster, leader, reply)
 }
 
 #[test]
-fn a_produce_is_told_that_too_few_have_it() {
+fn produce_fails_when_isr_shrinks_after_append() {
     let leader = |cluster: &mut Cluster| cluster.world.partition(NAME, 0).unwrap().leader.unwrap();
-    let ask = (ApiKey::Produce, 9);
-    assert_eq!(alone(false, leader, ask, produce).2, ErrorCode::NotEnoughReplicasAfterAppend);
-    assert_eq!(alone(true, leader, ask, produce).2, ErrorCode::RequestTimedOut);
+    let api = (ApiKey::Produce, 9);
+    assert_eq!(send_without_follower(false, leader, api, produce).2, ErrorCode::NotEnoughReplicasAfterAppend);
+    assert_eq!(send_without_follower(true, leader, api, produce).2, ErrorCode::RequestTimedOut);
 }
 
 #[test]
-fn the_group_coordinator_waits_for_the_high_watermark_alone() {
-    let ask = (ApiKey::OffsetCommit, 8);
-    assert_eq!(alone(false, |cluster| coordinator(cluster, 0), ask, commit).2, ErrorCode::None);
-    let timed_out = alone(true, |cluster| coordinator(cluster, 0), ask, commit).2;
+fn group_coordinator_waits_only_for_high_watermark() {
+    let api = (ApiKey::OffsetCommit, 8);
+    assert_eq!(send_without_follower(false, |cluster| coordinator(cluster, 0), api, commit).2, ErrorCode::None);
+    let timed_out = send_without_follower(true, |cluster| coordinator(cluster, 0), api, commit).2;
     assert_eq!(timed_out, ErrorCode::CoordinatorNotAvailable);
 }
 
 #[test]
-fn the_transaction_coordinator_gives_up_what_too_few_have() {
+fn transaction_coordinator_fails_append_when_isr_shrinks() {
     for strict in [false, true] {
-        let ask = (ApiKey::InitProducerId, 4);
-        let (mut cluster, leader, answer) = alone(strict, |cluster| coordinator(cluster, 1), ask, init);
-        assert_eq!(answer, ErrorCode::CoordinatorNotAvailable, "strict: {strict}");
+        let api = (ApiKey::InitProducerId, 4);
+        let (mut cluster, leader, reply) = send_without_follower(strict, |cluster| coordinator(cluster, 1), api, init);
+        assert_eq!(reply, ErrorCode::CoordinatorNotAvailable, "strict: {strict}");
         // The failed transition was not applied, so it does not block the next one.
-        assert_eq!(code(cluster.ask(leader, ApiKey::InitProducerId, 4, init())), ErrorCode::None);
+        assert_eq!(code(cluster.send(leader, ApiKey::InitProducerId, 4, init())), ErrorCode::None);
     }
 }

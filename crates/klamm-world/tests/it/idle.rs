@@ -26,14 +26,14 @@ pub(crate) const WALL: i64 = 1_700_000_000_000;
 /// A cluster with helpers that send requests to it.
 pub(crate) struct Cluster {
     pub(crate) world: World,
-    asked: i32,
+    requests_sent: i32,
 }
 
 impl Cluster {
     pub(crate) fn start(settings: WorldSettings) -> Self {
         let brokers = settings.brokers.iter().map(|broker| broker.node);
         let nodes: Vec<NodeId> = settings.controllers.iter().copied().chain(brokers).collect();
-        let mut cluster = Self { world: World::new(settings, SortedMap::new()), asked: 0 };
+        let mut cluster = Self { world: World::new(settings, SortedMap::new()), requests_sent: 0 };
         for node in nodes {
             cluster.input(Input::Command(Command::Start(node)));
         }
@@ -67,19 +67,19 @@ impl Cluster {
     }
 
     /// Sends a request to a broker on a new connection, and waits up to a minute for the response.
-    pub(crate) fn ask(
+    pub(crate) fn send(
         &mut self,
         broker: NodeId,
         key: ApiKey,
         version: i16,
         request: Request,
     ) -> Option<Response> {
-        self.asked += 1;
-        let connection = ConnectionId(self.asked as u64);
+        self.requests_sent += 1;
+        let connection = ConnectionId(self.requests_sent as u64);
         self.input(Input::Connect { connection, broker, host: "127.0.0.1".into(), login: None });
         let mut out = self.input(Input::Request(ClientRequest {
             connection,
-            correlation_id: self.asked,
+            correlation_id: self.requests_sent,
             api_key: key,
             api_version: version,
             client_id: None,
@@ -88,13 +88,13 @@ impl Cluster {
         }));
         let end = self.world.now() + 60 * SECOND;
         loop {
-            let answer = out.drain(..).find_map(|output| match output {
+            let reply = out.drain(..).find_map(|output| match output {
                 Output::Response { connection: to, response, .. } if to == connection => Some(response),
                 _ => None,
             });
-            if answer.is_some() {
+            if reply.is_some() {
                 self.input(Input::Disconnect { connection });
-                return answer;
+                return reply;
             }
             let next = self.world.next_deadline().filter(|at| *at <= end)?;
             self.world.handle(next, Input::Tick, &mut out);
@@ -113,10 +113,10 @@ impl Cluster {
             .with_replication_factor(replicas)
             .with_configs(configs.iter().map(config).collect());
         let request = CreateTopicsRequest::default().with_topics(vec![creatable]).with_timeout_ms(10_000);
-        let answer = self.ask(NodeId(1), ApiKey::CreateTopics, 7, request.into());
-        let Some(Response::Other(answer)) = answer else { panic!("{answer:?}") };
-        let ResponseKind::CreateTopics(answer) = *answer else { panic!("{answer:?}") };
-        assert_eq!(answer.topics[0].error_code, 0, "{answer:?}");
+        let reply = self.send(NodeId(1), ApiKey::CreateTopics, 7, request.into());
+        let Some(Response::Other(reply)) = reply else { panic!("{reply:?}") };
+        let ResponseKind::CreateTopics(reply) = *reply else { panic!("{reply:?}") };
+        assert_eq!(reply.topics[0].error_code, 0, "{reply:?}");
         self.run(SECOND);
     }
 
@@ -132,7 +132,7 @@ impl Cluster {
         }
         batch.push(wall, Some(key.as_bytes()), Some(&[7; 300]), &[]);
         let records = batch.build().unwrap().to_bytes();
-        self.ask(leader, ApiKey::Produce, 9, produce_request(topic, partition, records).into());
+        self.send(leader, ApiKey::Produce, 9, produce_request(topic, partition, records).into());
     }
 
     /// Appends one record to partition 0 of a topic and returns the error code. A `value` of `None`
@@ -143,10 +143,10 @@ impl Cluster {
         let at = WALL + self.world.now().as_millis() + ahead_ms;
         batch.push(at, Some(key.as_bytes()), value, &[]);
         let records = batch.build().unwrap().to_bytes();
-        let answer = self.ask(leader, ApiKey::Produce, 9, produce_request(topic, 0, records).into());
-        let Some(Response::Other(answer)) = answer else { panic!("{answer:?}") };
-        let ResponseKind::Produce(answer) = *answer else { panic!("{answer:?}") };
-        answer.responses[0].partition_responses[0].error_code
+        let reply = self.send(leader, ApiKey::Produce, 9, produce_request(topic, 0, records).into());
+        let Some(Response::Other(reply)) = reply else { panic!("{reply:?}") };
+        let ResponseKind::Produce(reply) = *reply else { panic!("{reply:?}") };
+        reply.responses[0].partition_responses[0].error_code
     }
 
     /// Commits an offset for a group without members.
@@ -154,7 +154,7 @@ impl Cluster {
         let find = || FindCoordinatorRequest::default().with_coordinator_keys(vec![group.to_owned().into()]);
         let mut coordinator = None;
         for _ in 0..10 {
-            let Some(Response::Other(found)) = self.ask(NodeId(1), ApiKey::FindCoordinator, 4, find().into())
+            let Some(Response::Other(found)) = self.send(NodeId(1), ApiKey::FindCoordinator, 4, find().into())
             else {
                 panic!("no response")
             };
@@ -173,15 +173,15 @@ impl Cluster {
             .with_group_id(GroupId(group.to_owned().into()))
             .with_generation_id_or_member_epoch(-1)
             .with_topics(vec![topic]);
-        self.ask(NodeId(coordinator.unwrap()), ApiKey::OffsetCommit, 8, request.into());
+        self.send(NodeId(coordinator.unwrap()), ApiKey::OffsetCommit, 8, request.into());
     }
 
     /// Starts a consumer's long-polling fetch at the log end offset.
     pub(crate) fn long_poll(&mut self, topic: &str, wait_ms: i32) {
         let Some(status) = self.world.partition(topic, 0) else { return };
         let (Some(broker), Some(end)) = (status.leader, status.log_end()) else { return };
-        self.asked += 1;
-        let connection = ConnectionId(self.asked as u64);
+        self.requests_sent += 1;
+        let connection = ConnectionId(self.requests_sent as u64);
         self.input(Input::Connect { connection, broker, host: "127.0.0.1".into(), login: None });
         let partition = FetchPartition::default().with_fetch_offset(end).with_partition_max_bytes(1 << 20);
         let topic = FetchTopic::default()
@@ -195,7 +195,7 @@ impl Cluster {
             .with_topics(vec![topic]);
         self.input(Input::Request(ClientRequest {
             connection,
-            correlation_id: self.asked,
+            correlation_id: self.requests_sent,
             api_key: ApiKey::Fetch,
             api_version: 11,
             client_id: None,
@@ -299,10 +299,10 @@ fn random_cluster(seed: u64) -> (Cluster, Rng) {
 }
 
 /// Returns the trace events after `from`, without their ids and without `IdleTimeSkipped`.
-fn story(world: &World, from: u64) -> Vec<(Timestamp, Option<NodeId>, TraceKind)> {
+fn trace_events(world: &World, from: u64) -> Vec<(Timestamp, Option<NodeId>, TraceKind)> {
     let events = world.trace().events().filter(|event| event.id.0 > from);
-    let told = events.map(|event| (event.at, event.node, event.kind.clone()));
-    told.filter(|(.., kind)| !matches!(kind, TraceKind::IdleTimeSkipped { .. })).collect()
+    let full = events.map(|event| (event.at, event.node, event.kind.clone()));
+    full.filter(|(.., kind)| !matches!(kind, TraceKind::IdleTimeSkipped { .. })).collect()
 }
 
 fn skipped(world: &World, from: u64) -> Duration {
@@ -315,8 +315,8 @@ fn skipped(world: &World, from: u64) -> Duration {
 }
 
 fn compare(seed: u64, stepped: &World, skipped: &World, from: u64) {
-    let (told, short) = (story(stepped, from), story(skipped, from));
-    if let Some((a, b)) = told.iter().zip(&short).find(|(a, b)| a != b) {
+    let (full, short) = (trace_events(stepped, from), trace_events(skipped, from));
+    if let Some((a, b)) = full.iter().zip(&short).find(|(a, b)| a != b) {
         panic!(
             "KLAMM_SEED={seed}: without skipping\n{} {:?} {:?}\nbut with skipping\n{} {:?} {:?}",
             a.0, a.1, a.2, b.0, b.1, b.2
@@ -324,8 +324,8 @@ fn compare(seed: u64, stepped: &World, skipped: &World, from: u64) {
     }
     let rest = |all: &[(Timestamp, Option<NodeId>, TraceKind)], n: usize| format!("{:#?}", all.get(n));
     assert_eq!(
-        rest(&told, short.len()),
-        rest(&short, told.len()),
+        rest(&full, short.len()),
+        rest(&short, full.len()),
         "KLAMM_SEED={seed}: one history is longer"
     );
     let seen = |world: &World| {
@@ -340,18 +340,18 @@ fn compare(seed: u64, stepped: &World, skipped: &World, from: u64) {
 /// the same trace. They must also behave the same when a node then crashes, since session expiry,
 /// ISR changes and elections depend on the time of its last contact.
 #[test]
-fn time_that_is_passed_over_leaves_what_time_that_passes_leaves() {
-    let mut passed_over = 0;
+fn skipping_idle_time_matches_processing_every_event() {
+    let mut skipping_clusters = 0;
     let seeds = seeds(0..24);
     for seed in seeds.clone() {
         let (cluster, mut rng) = random_cluster(seed);
         let from = cluster.world.trace().recorded();
         let (mut stepped, mut short) = (cluster.world.fork().unwrap(), cluster.world.fork().unwrap());
-        let begin = stepped.now();
-        let end = begin + Duration::from_millis(200_000 + rng.below(700_000));
+        let start = stepped.now();
+        let end = start + Duration::from_millis(200_000 + rng.below(700_000));
         stepped.run_until(end, |_, _| ());
-        short.handle(end, Input::Pass { from: begin }, &mut Vec::new());
-        passed_over += usize::from(skipped(&short, from) > 60 * SECOND);
+        short.handle(end, Input::Pass { from: start }, &mut Vec::new());
+        skipping_clusters += usize::from(skipped(&short, from) > 60 * SECOND);
         compare(seed, &stepped, &short, from);
 
         let victim = NodeId(if rng.chance(0.3) { WorldSettings::FIRST_CONTROLLER } else { 1 });
@@ -361,10 +361,10 @@ fn time_that_is_passed_over_leaves_what_time_that_passes_leaves() {
         }
         compare(seed, &stepped, &short, from);
     }
-    assert!(2 * passed_over >= seeds.len(), "only {passed_over} clusters skipped more than a minute");
+    assert!(2 * skipping_clusters >= seeds.len(), "only {skipping_clusters} clusters skipped more than a minute");
 }
 
-fn a_week_of_idleness() -> Cluster {
+fn idle_week_cluster() -> Cluster {
     let mut cluster = Cluster::start(settings(3, 1, &[]));
     cluster.create(
         "aged",
@@ -394,25 +394,25 @@ fn a_week_of_idleness() -> Cluster {
 /// Runs a week and an hour on three brokers, with a topic under retention, a compacted topic, and
 /// committed offsets that expire.
 #[test]
-fn a_week_goes_by_in_a_moment() {
-    let mut cluster = a_week_of_idleness();
+fn idle_week_is_skipped_with_few_messages() {
+    let mut cluster = idle_week_cluster();
     let from = cluster.world.trace().recorded();
-    let begin = cluster.world.now();
-    let end = begin + Duration::from_secs(7 * 24 * 3600 + 3600);
+    let start = cluster.world.now();
+    let end = start + Duration::from_secs(7 * 24 * 3600 + 3600);
     let messages = cluster.world.messages();
-    cluster.world.handle(end, Input::Pass { from: begin }, &mut Vec::new());
+    cluster.world.handle(end, Input::Pass { from: start }, &mut Vec::new());
 
     let world = &cluster.world;
     assert_eq!(world.now(), end);
-    let decided = story(world, from);
-    let days = |at: Timestamp| at.since(begin).as_secs() / (24 * 3600);
-    let deleted: Vec<u64> = decided
+    let events = trace_events(world, from);
+    let days = |at: Timestamp| at.since(start).as_secs() / (24 * 3600);
+    let deleted: Vec<u64> = events
         .iter()
         .filter(|(.., kind)| matches!(kind, TraceKind::SegmentsDeleted { partition, .. } if &*partition.topic == "aged"))
         .map(|(at, ..)| days(*at))
         .collect();
     assert_eq!(deleted, [1; 6], "both partitions, on three brokers, after a day");
-    let compacted = decided.iter().filter(|(.., kind)| matches!(kind, TraceKind::LogCompacted { .. }));
+    let compacted = events.iter().filter(|(.., kind)| matches!(kind, TraceKind::LogCompacted { .. }));
     assert_eq!(
         compacted.map(|(at, ..)| days(*at)).collect::<Vec<_>>(),
         [2; 3],

@@ -1,7 +1,7 @@
 //! Integration tests of whole clusters in virtual time.
 #![expect(clippy::unwrap_used, reason = "tests and their helpers may unwrap")]
 
-mod at_once;
+mod replication_fast_path;
 mod coordinator_min_isr;
 mod determinism;
 mod durability;
@@ -29,8 +29,8 @@ fn seeds(range: std::ops::Range<u64>) -> Vec<u64> {
 
 /// Writes a run's full trace to the temporary directory and returns the path.
 #[expect(clippy::disallowed_methods, reason = "a trace is too long for a failure message")]
-fn leave(story: &str, seed: u64) -> String {
+fn save_trace(trace: &str, seed: u64) -> String {
     let path = std::env::temp_dir().join(format!("klamm-seed-{seed}.txt"));
-    std::fs::write(&path, story).unwrap();
+    std::fs::write(&path, trace).unwrap();
     path.display().to_string()
 }

@@ -44,32 +44,32 @@ impl Log {
             batch.push(WALL + at * 1000, Some(key.as_bytes()), Some(&[7; 300]), &[]);
         }
         let request = produce_request(TOPIC, 0, batch.build().unwrap().to_bytes()).with_acks(1);
-        let answer = self.cluster.ask(self.leader, ApiKey::Produce, 9, request.into());
-        let Some(Response::Other(answer)) = answer else { panic!("{answer:?}") };
-        let ResponseKind::Produce(answer) = *answer else { panic!("{answer:?}") };
-        assert_eq!(answer.responses[0].partition_responses[0].error_code, 0, "{answer:?}");
+        let reply = self.cluster.send(self.leader, ApiKey::Produce, 9, request.into());
+        let Some(Response::Other(reply)) = reply else { panic!("{reply:?}") };
+        let ResponseKind::Produce(reply) = *reply else { panic!("{reply:?}") };
+        assert_eq!(reply.responses[0].partition_responses[0].error_code, 0, "{reply:?}");
         self.cluster.run(SECOND);
     }
 
     /// Returns the offset with the largest timestamp, that timestamp in seconds since the world
     /// started, and its leader epoch.
     fn largest(&mut self) -> (i64, i64, i32) {
-        let asked = ListOffsetsPartition::default().with_timestamp(-3);
-        let asked = ListOffsetsTopic::default()
+        let query = ListOffsetsPartition::default().with_timestamp(-3);
+        let query = ListOffsetsTopic::default()
             .with_name(TopicName(TOPIC.into()))
-            .with_partitions(vec![asked.with_current_leader_epoch(-1)]);
-        let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![asked]);
-        let answer = self.cluster.ask(self.leader, ApiKey::ListOffsets, 7, request.into());
-        let Some(Response::Other(answer)) = answer else { panic!("{answer:?}") };
-        let ResponseKind::ListOffsets(answer) = *answer else { panic!("{answer:?}") };
-        let found = &answer.topics[0].partitions[0];
-        assert_eq!(found.error_code, 0, "{answer:?}");
+            .with_partitions(vec![query.with_current_leader_epoch(-1)]);
+        let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![query]);
+        let reply = self.cluster.send(self.leader, ApiKey::ListOffsets, 7, request.into());
+        let Some(Response::Other(reply)) = reply else { panic!("{reply:?}") };
+        let ResponseKind::ListOffsets(reply) = *reply else { panic!("{reply:?}") };
+        let found = &reply.topics[0].partitions[0];
+        assert_eq!(found.error_code, 0, "{reply:?}");
         let at = if found.timestamp < 0 { -1 } else { (found.timestamp - WALL) / 1000 };
         (found.offset, at, found.leader_epoch)
     }
 
     /// Like `largest`, and asserts that the result survives a shutdown, a crash and a power loss.
-    fn largest_for_good(&mut self) -> (i64, i64) {
+    fn largest_across_restarts(&mut self) -> (i64, i64) {
         let (offset, at, _) = self.largest();
         for end in [Command::Stop, Command::Crash, Command::PowerLoss] {
             let node = self.leader;
@@ -83,7 +83,7 @@ impl Log {
         (offset, at)
     }
 
-    fn left(&self) -> Vec<i64> {
+    fn remaining_offsets(&self) -> Vec<i64> {
         let log = self.cluster.world.stored_log(self.leader, TOPIC, 0).unwrap();
         log.records.iter().map(|record| record.offset).collect()
     }
@@ -93,7 +93,7 @@ impl Log {
             .with_name(TopicName(TOPIC.into()))
             .with_partitions(vec![DeleteRecordsPartition::default().with_offset(offset)]);
         let request = DeleteRecordsRequest::default().with_topics(vec![topic]).with_timeout_ms(5_000);
-        assert!(self.cluster.ask(self.leader, ApiKey::DeleteRecords, 2, request.into()).is_some());
+        assert!(self.cluster.send(self.leader, ApiKey::DeleteRecords, 2, request.into()).is_some());
         self.cluster.run(5 * SECOND);
     }
 }
@@ -102,7 +102,7 @@ impl Log {
 const FLUSHED: (&str, &str) = ("flush.messages", "1");
 
 #[test]
-fn the_first_of_the_largest_is_told_however_times_are_mixed() {
+fn returns_first_record_with_largest_timestamp() {
     let mut log = Log::start(1, &[SMALL, FLUSHED]);
     assert_eq!(log.largest(), (-1, -1, -1));
     log.append(&[("a", 10), ("b", 50), ("c", 30)]);
@@ -110,14 +110,14 @@ fn the_first_of_the_largest_is_told_however_times_are_mixed() {
     log.append(&[("d", 40)]);
     log.append(&[("e", 50), ("f", 50)]);
     log.append(&[("g", 20)]);
-    assert_eq!(log.largest_for_good(), (1, 50));
+    assert_eq!(log.largest_across_restarts(), (1, 50));
     log.append(&[("h", 20), ("i", 60), ("j", 60)]);
     log.append(&[("k", 59)]);
-    assert_eq!(log.largest_for_good(), (8, 60));
+    assert_eq!(log.largest_across_restarts(), (8, 60));
 }
 
 #[test]
-fn with_append_times_it_is_the_first_of_the_last_batch() {
+fn log_append_time_returns_first_record_of_last_batch() {
     let mut log = Log::start(1, &[SMALL, FLUSHED, ("message.timestamp.type", "LogAppendTime")]);
     log.append(&[("a", 90), ("b", 10)]);
     log.append(&[("c", 80), ("d", 5)]);
@@ -127,11 +127,11 @@ fn with_append_times_it_is_the_first_of_the_last_batch() {
     log.append(&[("e", 1), ("f", 2)]);
     let (offset, later, _) = log.largest();
     assert_eq!((offset, later > at), (4, true));
-    assert_eq!(log.largest_for_good(), (4, later));
+    assert_eq!(log.largest_across_restarts(), (4, later));
 }
 
 #[test]
-fn what_retention_deleted_counts_no_more() {
+fn records_deleted_by_retention_are_ignored() {
     let mut log = Log::start(1, &[SMALL, FLUSHED, ("retention.bytes", "1500"), ("retention.ms", "-1")]);
     log.append(&[("a", 90), ("b", 10)]);
     log.append(&[("c", 30), ("d", 80)]);
@@ -140,24 +140,24 @@ fn what_retention_deleted_counts_no_more() {
     log.append(&[("g", 20), ("h", 60)]);
     log.append(&[("i", 20)]);
     log.cluster.run(10 * SECOND);
-    assert_eq!(log.left()[0], 4);
-    assert_eq!(log.largest_for_good(), (5, 70));
+    assert_eq!(log.remaining_offsets()[0], 4);
+    assert_eq!(log.largest_across_restarts(), (5, 70));
     // A segment that is kept for its last record counts in full, even though its first records can
     // no longer be read.
     log.delete_below(6);
-    assert_eq!(log.left()[0], 6);
-    assert_eq!(log.largest_for_good(), (7, 60));
+    assert_eq!(log.remaining_offsets()[0], 6);
+    assert_eq!(log.largest_across_restarts(), (7, 60));
     log.append(&[("j", 95), ("k", 1)]);
-    let end = log.left().len() as i64 + 6;
+    let end = log.remaining_offsets().len() as i64 + 6;
     log.delete_below(end - 1);
-    assert_eq!(log.left(), [end - 1]);
-    assert_eq!(log.largest_for_good(), (end - 2, 95));
+    assert_eq!(log.remaining_offsets(), [end - 1]);
+    assert_eq!(log.largest_across_restarts(), (end - 2, 95));
     log.delete_below(end);
-    assert!(log.left().is_empty());
+    assert!(log.remaining_offsets().is_empty());
 }
 
 #[test]
-fn what_compaction_removed_counts_no_more() {
+fn records_removed_by_compaction_are_ignored() {
     let compact = [("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0")];
     let mut log = Log::start(1, &[&[SMALL, FLUSHED][..], &compact].concat());
     log.append(&[("a", 10), ("b", 90), ("c", 70)]);
@@ -168,18 +168,18 @@ fn what_compaction_removed_counts_no_more() {
     log.append(&[("g", 1), ("h", 1)]);
     log.append(&[("i", 1), ("j", 1)]);
     log.cluster.run(30 * SECOND);
-    assert_eq!(log.left(), [0, 2, 4, 5, 6, 7, 8, 9, 10, 11]);
-    assert_eq!(log.largest_for_good(), (2, 70));
+    assert_eq!(log.remaining_offsets(), [0, 2, 4, 5, 6, 7, 8, 9, 10, 11]);
+    assert_eq!(log.largest_across_restarts(), (2, 70));
     log.append(&[("c", 2), ("k", 2)]);
     log.append(&[("l", 2), ("m", 2)]);
     log.append(&[("n", 2), ("o", 2)]);
     log.cluster.run(30 * SECOND);
-    assert!(!log.left().contains(&2));
-    assert_eq!(log.largest_for_good(), (7, 30));
+    assert!(!log.remaining_offsets().contains(&2));
+    assert_eq!(log.largest_across_restarts(), (7, 30));
 }
 
 #[test]
-fn what_a_follower_truncates_counts_no_more() {
+fn records_truncated_by_follower_are_ignored() {
     let mut log = Log::start(2, &[FLUSHED, ("min.insync.replicas", "1")]);
     log.append(&[("a", 10), ("b", 40), ("c", 20)]);
     log.append(&[("d", 30)]);
@@ -204,8 +204,8 @@ fn what_a_follower_truncates_counts_no_more() {
     log.cluster.input(Input::Command(Command::Stop(second)));
     log.cluster.run(20 * SECOND);
     log.leader = first;
-    assert_eq!(log.left().len(), 5);
-    assert_eq!(log.largest_for_good(), (1, 40));
+    assert_eq!(log.remaining_offsets().len(), 5);
+    assert_eq!(log.largest_across_restarts(), (1, 40));
     log.append(&[("i", 41)]);
     assert_eq!(log.largest(), (5, 41, log.cluster.world.partition(TOPIC, 0).unwrap().leader_epoch));
 }

@@ -13,7 +13,7 @@ use klamm_world::{
 };
 
 use crate::quorum::{CONTROLLERS, Cluster, settings};
-use crate::scripted::{CONTROLLER, Stage};
+use crate::scripted::{CONTROLLER, Harness};
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -26,14 +26,14 @@ fn of(world: &World, node: i32, name: &str) -> f64 {
 }
 
 #[test]
-fn records_and_requests_are_counted_as_the_clients_saw_them() {
-    let mut stage = Stage::with_topic(1, &[("min.insync.replicas", "2")]);
-    let producer = stage.producer(ScriptedProducerSpec::default());
+fn record_and_request_counts_match_client_activity() {
+    let mut harness = Harness::with_topic(1, &[("min.insync.replicas", "2")]);
+    let producer = harness.producer(ScriptedProducerSpec::default());
     for value in ["a", "bb", "ccc", "dddd", "eeeee"] {
-        stage.sent(producer, value);
+        harness.sent(producer, value);
     }
-    stage.run(Duration::from_secs(1));
-    let world = &stage.world;
+    harness.run(Duration::from_secs(1));
+    let world = &harness.world;
     assert_eq!(metric(world, "MessagesInPerSec"), 5.0);
     assert_eq!(metric(world, "MessagesInPerSec,topic=t"), 5.0);
     assert_eq!(metric(world, "TotalProduceRequestsPerSec"), 5.0);
@@ -55,13 +55,13 @@ fn records_and_requests_are_counted_as_the_clients_saw_them() {
     assert_eq!(metric(world, "LeaderCount"), 1.0);
     assert_eq!(metric(world, "kafka_topic_partition_current_offset"), 5.0);
 
-    stage.crash(2);
-    stage.crash(3);
-    stage.run_until("an ISR with only the leader", |world| metric(world, "UnderMinIsrPartitionCount") == 1.0);
-    let refused = ScriptedProducerSpec { retries: 0, idempotent: false, ..ScriptedProducerSpec::default() };
-    let producer = stage.producer(refused);
-    assert_eq!(stage.refused(producer, "f"), "NOT_ENOUGH_REPLICAS");
-    let world = &stage.world;
+    harness.crash(2);
+    harness.crash(3);
+    harness.run_until("an ISR with only the leader", |world| metric(world, "UnderMinIsrPartitionCount") == 1.0);
+    let no_retries = ScriptedProducerSpec { retries: 0, idempotent: false, ..ScriptedProducerSpec::default() };
+    let producer = harness.producer(no_retries);
+    assert_eq!(harness.send_error(producer, "f"), "NOT_ENOUGH_REPLICAS");
+    let world = &harness.world;
     assert_eq!(metric(world, "FailedProduceRequestsPerSec"), 1.0);
     assert_eq!(metric(world, "MessagesInPerSec"), 5.0);
     assert_eq!(metric(world, "UnderReplicatedPartitions"), 1.0);
@@ -69,39 +69,39 @@ fn records_and_requests_are_counted_as_the_clients_saw_them() {
 }
 
 #[test]
-fn isr_changes_are_those_of_the_trace_and_a_crash_forgets_them() {
-    let mut stage = Stage::with_topic(2, &[("replica.lag.time.max.ms", "3000")]);
+fn isr_counters_match_trace_and_reset_on_crash() {
+    let mut harness = Harness::with_topic(2, &[("replica.lag.time.max.ms", "3000")]);
     let pause = Fault::Node { node: NodeId(3), fault: NodeFault::Pause };
-    stage.command(Command::Inject { id: FaultId(1), fault: Box::new(pause) });
-    stage.run_until("the ISR to shrink", |world| metric(world, "UnderReplicatedPartitions") == 1.0);
-    assert!(stage.world.metrics(NodeId(3)).is_none(), "a paused process reports no metrics");
-    stage.command(Command::Heal(FaultId(1)));
-    stage.run_until("the ISR to grow", |world| metric(world, "UnderReplicatedPartitions") == 0.0);
+    harness.command(Command::Inject { id: FaultId(1), fault: Box::new(pause) });
+    harness.run_until("the ISR to shrink", |world| metric(world, "UnderReplicatedPartitions") == 1.0);
+    assert!(harness.world.metrics(NodeId(3)).is_none(), "a paused process reports no metrics");
+    harness.command(Command::Heal(FaultId(1)));
+    harness.run_until("the ISR to grow", |world| metric(world, "UnderReplicatedPartitions") == 0.0);
     let proposed = |cause: &str| {
-        let events = stage.world.trace().events();
+        let events = harness.world.trace().events();
         events
             .filter(|event| event.kind.name() == "IsrProposed" && event.kind.to_string().contains(cause))
             .count()
     };
     let (expands, shrinks) =
-        (of(&stage.world, 1, "IsrExpandsPerSec"), of(&stage.world, 1, "IsrShrinksPerSec"));
+        (of(&harness.world, 1, "IsrExpandsPerSec"), of(&harness.world, 1, "IsrShrinksPerSec"));
     assert_eq!(expands, proposed("follower caught up") as f64);
     assert_eq!(expands, 1.0);
     // The controller may have fenced the broker before the leader noticed the lag.
     assert!(shrinks <= proposed("replica lags") as f64);
 
-    stage.crash(1);
+    harness.crash(1);
     assert!(matches!(
-        stage.world.metric("IsrExpandsPerSec", Some(NodeId(1))),
+        harness.world.metric("IsrExpandsPerSec", Some(NodeId(1))),
         Err(MetricError::NoSuchTags { .. })
     ));
-    stage.start(1);
-    stage.run(Duration::from_secs(20));
-    assert_eq!(of(&stage.world, 1, "IsrExpandsPerSec"), 0.0);
+    harness.start(1);
+    harness.run(Duration::from_secs(20));
+    assert_eq!(of(&harness.world, 1, "IsrExpandsPerSec"), 0.0);
 }
 
 #[test]
-fn what_goes_on_while_time_is_passed_over_is_counted() {
+fn traffic_in_skipped_idle_time_is_counted() {
     let names = [
         "TotalFetchRequestsPerSec",
         "RequestsPerSec,request=Fetch",
@@ -110,85 +110,85 @@ fn what_goes_on_while_time_is_passed_over_is_counted() {
         "incoming-byte-total",
     ];
     let run = |pass: bool| {
-        let mut stage = Stage::with_topic(3, &[]);
-        stage.run(MINUTE);
-        let before = names.map(|name| metric(&stage.world, name));
-        let end = stage.world.now() + 60 * MINUTE;
+        let mut harness = Harness::with_topic(3, &[]);
+        harness.run(MINUTE);
+        let before = names.map(|name| metric(&harness.world, name));
+        let end = harness.world.now() + 60 * MINUTE;
         if pass {
-            stage.world.handle(end, Input::Pass { from: Timestamp::ZERO }, &mut Vec::new());
-            assert!(stage.story().contains("nothing happens until"), "{}", stage.story());
+            harness.world.handle(end, Input::Pass { from: Timestamp::ZERO }, &mut Vec::new());
+            assert!(harness.trace_text().contains("nothing happens until"), "{}", harness.trace_text());
         } else {
-            stage.run(60 * MINUTE);
+            harness.run(60 * MINUTE);
         }
-        std::array::from_fn::<_, 5, _>(|at| metric(&stage.world, names[at]) - before[at])
+        std::array::from_fn::<_, 5, _>(|at| metric(&harness.world, names[at]) - before[at])
     };
-    let (lived, passed) = (run(false), run(true));
-    for ((name, lived), passed) in names.iter().zip(lived).zip(passed) {
-        assert!(lived > 1_000.0, "{name}: {lived}");
+    let (stepped, skipped) = (run(false), run(true));
+    for ((name, stepped), skipped) in names.iter().zip(stepped).zip(skipped) {
+        assert!(stepped > 1_000.0, "{name}: {stepped}");
         assert!(
-            (lived - passed).abs() <= lived * 0.002,
-            "{name}: {lived} without skipping, {passed} with skipping"
+            (stepped - skipped).abs() <= stepped * 0.002,
+            "{name}: {stepped} without skipping, {skipped} with skipping"
         );
     }
 }
 
 #[test]
-fn elections_are_counted_by_the_controllers() {
-    let mut stage = Stage::new(4, &[("unclean.leader.election.enable", "true")]);
-    stage.create_topic("u", &[&[1, 2]]);
-    assert_eq!(of(&stage.world, CONTROLLER.0, "UncleanLeaderElectionsPerSec"), 0.0);
-    assert_eq!(metric(&stage.world, "ActiveControllerCount"), 1.0);
-    stage.crash(2);
-    stage.run_until("the ISR to shrink", |world| metric(world, "UnderReplicatedPartitions") == 1.0);
-    stage.crash(1);
-    stage.start(2);
-    stage.run_until("an unclean leader election", |world| {
+fn controllers_count_unclean_elections() {
+    let mut harness = Harness::new(4, &[("unclean.leader.election.enable", "true")]);
+    harness.create_topic("u", &[&[1, 2]]);
+    assert_eq!(of(&harness.world, CONTROLLER.0, "UncleanLeaderElectionsPerSec"), 0.0);
+    assert_eq!(metric(&harness.world, "ActiveControllerCount"), 1.0);
+    harness.crash(2);
+    harness.run_until("the ISR to shrink", |world| metric(world, "UnderReplicatedPartitions") == 1.0);
+    harness.crash(1);
+    harness.start(2);
+    harness.run_until("an unclean leader election", |world| {
         world.partition("u", 0).is_some_and(|partition| partition.leader == Some(NodeId(2)))
     });
-    assert_eq!(metric(&stage.world, "UncleanLeaderElectionsPerSec"), 1.0);
-    assert_eq!(metric(&stage.world, "OfflinePartitionsCount"), 0.0);
+    assert_eq!(metric(&harness.world, "UncleanLeaderElectionsPerSec"), 1.0);
+    assert_eq!(metric(&harness.world, "OfflinePartitionsCount"), 0.0);
 }
 
 #[test]
-fn requests_that_wait_and_replicas_that_lag_are_counted() {
+fn purgatory_and_replica_lag_are_reported() {
     // Followers fetch one batch at a time.
-    let mut stage = Stage::with_topic(6, &[("replica.fetch.max.bytes", "1")]);
+    let mut harness = Harness::with_topic(6, &[("replica.fetch.max.bytes", "1")]);
     let delayed = |world: &World, kind: &str| {
         let of = |name: &str| metric(world, &format!("{name},delayedOperation={kind}"));
         (of("NumDelayedOperations"), of("PurgatorySize"))
     };
-    assert_eq!(delayed(&stage.world, "Produce"), (0.0, 0.0));
-    assert_eq!(delayed(&stage.world, "Fetch"), (2.0, 2.0), "both followers wait for records");
-    let producer = stage.producer(ScriptedProducerSpec::default());
-    stage.sent(producer, "first");
+    assert_eq!(delayed(&harness.world, "Produce"), (0.0, 0.0));
+    assert_eq!(delayed(&harness.world, "Fetch"), (2.0, 2.0), "both followers wait for records");
+    let producer = harness.producer(ScriptedProducerSpec::default());
+    harness.sent(producer, "first");
     let pause = Fault::Node { node: NodeId(3), fault: NodeFault::Pause };
-    stage.command(Command::Inject { id: FaultId(1), fault: Box::new(pause) });
-    let sent = stage.send(producer, "a");
-    stage.run(Duration::from_secs(1));
-    assert_eq!(delayed(&stage.world, "Produce"), (1.0, 1.0), "the produce waits for the third replica");
-    stage.command(Command::Heal(FaultId(1)));
-    assert!(stage.result(producer, sent).is_ok());
-    assert_eq!(delayed(&stage.world, "Produce"), (0.0, 0.0));
+    harness.command(Command::Inject { id: FaultId(1), fault: Box::new(pause) });
+    let sent = harness.send(producer, "a");
+    harness.run(Duration::from_secs(1));
+    assert_eq!(delayed(&harness.world, "Produce"), (1.0, 1.0), "the produce waits for the third replica");
+    harness.command(Command::Heal(FaultId(1)));
+    assert!(harness.result(producer, sent).is_ok());
+    assert_eq!(delayed(&harness.world, "Produce"), (0.0, 0.0));
 
-    stage.crash(3);
+    harness.crash(3);
     for value in ["b", "c", "d", "e", "f"] {
-        stage.sent(producer, value);
+        harness.sent(producer, value);
     }
-    assert_eq!(metric(&stage.world, "MaxLag"), 0.0);
-    stage.start(3);
-    stage.run_until("the first of five batches", |world| metric(world, "MaxLag") == 4.0);
-    stage.run_until("the last batch", |world| metric(world, "MaxLag") == 0.0);
+    assert_eq!(metric(&harness.world, "MaxLag"), 0.0);
+    harness.start(3);
+    harness.run_until("the first of five batches", |world| metric(world, "MaxLag") == 4.0);
+    harness.run_until("the last batch", |world| metric(world, "MaxLag") == 0.0);
 }
 
 #[test]
-fn clients_with_a_quota_are_measured() {
-    let mut stage = Stage::with_topic(7, &[]);
+fn quota_metrics_are_reported_per_client() {
+    let mut harness = Harness::with_topic(7, &[]);
     let client = ClientSettings::named("shop");
-    let producer = stage.producer(ScriptedProducerSpec { client, ..ScriptedProducerSpec::default() });
-    stage.sent(producer, "a");
+    let producer = harness.producer(ScriptedProducerSpec { client, ..ScriptedProducerSpec::default() });
+    harness.sent(producer, "a");
     let rate = "byte-rate,type=Produce";
     assert!(
-        matches!(stage.world.metric(rate, None), Err(MetricError::NoSuchTags { .. })),
+        matches!(harness.world.metric(rate, None), Err(MetricError::NoSuchTags { .. })),
         "no client has a quota"
     );
 
@@ -198,37 +198,37 @@ fn clients_with_a_quota_are_measured() {
     let op = OpData::default().with_key("producer_byte_rate".into()).with_value(5.0);
     let entry = EntryData::default().with_entity(vec![entity]).with_ops(vec![op]);
     let request = AlterClientQuotasRequest::default().with_entries(vec![entry]);
-    let ResponseKind::AlterClientQuotas(answer) = stage.request(ApiKey::AlterClientQuotas, request.into())
+    let ResponseKind::AlterClientQuotas(response) = harness.request(ApiKey::AlterClientQuotas, request.into())
     else {
         panic!("unexpected response")
     };
-    assert_eq!(answer.entries[0].error_code, 0, "{answer:?}");
-    stage.run(Duration::from_secs(1));
-    stage.sent(producer, "a");
+    assert_eq!(response.entries[0].error_code, 0, "{response:?}");
+    harness.run(Duration::from_secs(1));
+    harness.sent(producer, "a");
     // A request of a few hundred bytes, averaged over ten seconds.
-    let measured = metric(&stage.world, "byte-rate,type=Produce,client-id=shop");
+    let measured = metric(&harness.world, "byte-rate,type=Produce,client-id=shop");
     assert!((8.0..60.0).contains(&measured), "{measured}");
-    let throttled = metric(&stage.world, "throttle-time,type=Produce");
+    let throttled = metric(&harness.world, "throttle-time,type=Produce");
     assert!(
         (throttled - (measured - 5.0) / 5.0 * 10_000.0).abs() < 1_000.0,
         "{throttled} ms for {measured} B/s"
     );
-    let unclear = stage.world.metric("byte-rate", None).unwrap_err().to_string();
-    assert!(unclear.ends_with("add one, as in \"byte-rate,type=Produce\""), "{unclear}");
+    let ambiguous = harness.world.metric("byte-rate", None).unwrap_err().to_string();
+    assert!(ambiguous.ends_with("add one, as in \"byte-rate,type=Produce\""), "{ambiguous}");
 
-    stage.run(2 * MINUTE);
-    assert_eq!(metric(&stage.world, rate), 0.0);
-    let throttled = stage.world.metric("throttle-time,type=Produce", None);
+    harness.run(2 * MINUTE);
+    assert_eq!(metric(&harness.world, rate), 0.0);
+    let throttled = harness.world.metric("throttle-time,type=Produce", None);
     assert!(matches!(throttled, Err(MetricError::NoValue { .. })), "{throttled:?}");
-    stage.run(60 * MINUTE);
+    harness.run(60 * MINUTE);
     assert!(
-        matches!(stage.world.metric(rate, None), Err(MetricError::NoSuchTags { .. })),
+        matches!(harness.world.metric(rate, None), Err(MetricError::NoSuchTags { .. })),
         "the idle client's metrics have expired"
     );
 }
 
 #[test]
-fn what_three_controllers_tell_of_one_cluster_is_not_added_up() {
+fn cluster_wide_metrics_are_not_summed_over_controllers() {
     let cluster = Cluster::ready(settings(10, 3));
     let world = &cluster.world;
     assert_eq!(metric(world, "ActiveControllerCount"), 1.0);
@@ -241,25 +241,25 @@ fn what_three_controllers_tell_of_one_cluster_is_not_added_up() {
 }
 
 #[test]
-fn a_coordinator_tells_how_long_it_took_to_load() {
-    let mut stage = Stage::new(8, &[]);
-    stage.create_topic("__transaction_state", &[&[1, 2, 3]]);
-    stage.run(2 * MINUTE);
+fn coordinator_reports_partition_load_time() {
+    let mut harness = Harness::new(8, &[]);
+    harness.create_topic("__transaction_state", &[&[1, 2, 3]]);
+    harness.run(2 * MINUTE);
     let longest = "partition-load-time-max";
-    assert!(matches!(stage.world.metric(longest, None), Err(MetricError::NoValue { .. })));
-    let hold = stage.inject(Breakpoint::at(PausePoint::CoordinatorLoading).node(NodeId(2)));
+    assert!(matches!(harness.world.metric(longest, None), Err(MetricError::NoValue { .. })));
+    let hold = harness.inject(Breakpoint::at(PausePoint::CoordinatorLoading).node(NodeId(2)));
     let partition = TopicPartition::new("__transaction_state", 0);
-    stage.inject(ClusterFault::MoveLeader { partition, to: NodeId(2) });
-    stage.run(Duration::from_secs(3));
-    stage.heal(hold);
-    stage.run(Duration::from_secs(1));
-    let took = metric(&stage.world, longest);
+    harness.inject(ClusterFault::MoveLeader { partition, to: NodeId(2) });
+    harness.run(Duration::from_secs(3));
+    harness.heal(hold);
+    harness.run(Duration::from_secs(1));
+    let took = metric(&harness.world, longest);
     assert!((2_900.0..=3_000.0).contains(&took), "{took}");
-    assert_eq!(metric(&stage.world, "partition-load-time-avg"), took);
+    assert_eq!(metric(&harness.world, "partition-load-time-avg"), took);
 }
 
 #[test]
-fn markers_that_have_nowhere_to_go_are_counted() {
+fn markers_for_leaderless_partition_are_counted() {
     let mut cluster = Cluster::ready(WorldSettings { controllers: vec![CONTROLLERS[0]], ..settings(9, 3) });
     cluster.create_topic(1, "t", 1);
     cluster.command(Command::AddClient(ClientSpec::Transactional(TransactionalSpec {
@@ -284,11 +284,11 @@ fn markers_that_have_nowhere_to_go_are_counted() {
     cluster.command(Command::Crash(leader));
     // The coordinator aborts the transaction when it times out.
     let settle = |cluster: &mut Cluster, at: f64| {
-        let is_there = (0..200).any(|_| {
+        let reached = (0..200).any(|_| {
             cluster.run_for(Duration::from_secs(1));
             metric(&cluster.world, queue) == at
         });
-        assert!(is_there, "{queue} never reached {at}:\n{}", cluster.story());
+        assert!(reached, "{queue} never reached {at}:\n{}", cluster.trace_text());
     };
     settle(&mut cluster, 1.0);
     cluster.command(Command::Start(leader));
@@ -296,19 +296,19 @@ fn markers_that_have_nowhere_to_go_are_counted() {
 }
 
 #[test]
-fn a_wrong_name_is_answered_with_the_nearest() {
-    let stage = Stage::with_topic(5, &[]);
-    let said = |question: &str| stage.world.metric(question, None).unwrap_err().to_string();
+fn invalid_metric_query_returns_helpful_error() {
+    let harness = Harness::with_topic(5, &[]);
+    let error_of = |query: &str| harness.world.metric(query, None).unwrap_err().to_string();
     assert_eq!(
-        said("UnderReplicatedPartition"),
+        error_of("UnderReplicatedPartition"),
         "unknown metric \"UnderReplicatedPartition\"; did you mean \"UnderReplicatedPartitions\"?"
     );
-    assert_eq!(said("xyzzy"), "unknown metric \"xyzzy\"");
-    assert!(said(&"a".repeat(1 << 20)).len() < 200);
-    assert!(said("MessagesInPerSec,t").contains("expected tag=value after the metric name"));
+    assert_eq!(error_of("xyzzy"), "unknown metric \"xyzzy\"");
+    assert!(error_of(&"a".repeat(1 << 20)).len() < 200);
+    assert!(error_of("MessagesInPerSec,t").contains("expected tag=value after the metric name"));
     assert_eq!(
-        said("MessagesInPerSec,topic=x"),
+        error_of("MessagesInPerSec,topic=x"),
         "MessagesInPerSec has no value for topic=x; available tags: topic=t"
     );
-    assert_eq!(said("current-state"), "current-state is a string, not a number");
+    assert_eq!(error_of("current-state"), "current-state is a string, not a number");
 }

@@ -79,13 +79,13 @@ impl Cluster {
     }
 
     /// Runs until a condition is true, and returns the elapsed time.
-    pub(crate) fn wait_for(&mut self, seconds: u64, what: &str, holds: impl Fn(&World) -> bool) -> Duration {
+    pub(crate) fn wait_for(&mut self, seconds: u64, description: &str, condition: impl Fn(&World) -> bool) -> Duration {
         let start = self.world.now();
-        while !holds(&self.world) {
+        while !condition(&self.world) {
             assert!(
                 self.world.now() < start + Duration::from_secs(seconds),
-                "timed out waiting for {what}:\n{}\n{:#?}",
-                self.story(),
+                "timed out waiting for {description}:\n{}\n{:#?}",
+                self.trace_text(),
                 self.world.quorum()
             );
             self.run_for(Duration::from_millis(1));
@@ -93,7 +93,7 @@ impl Cluster {
         self.world.now().since(start)
     }
 
-    pub(crate) fn story(&self) -> String {
+    pub(crate) fn trace_text(&self) -> String {
         self.world.trace().events().map(|event| format!("{event}\n")).collect()
     }
 
@@ -120,7 +120,7 @@ impl Cluster {
     }
 
     /// Sends a CreateTopics request to a broker. Returns an id for `create_topic_result`.
-    pub(crate) fn ask_for_topic(&mut self, broker: i32, name: &str, replicas: i16, timeout_ms: i32) -> u64 {
+    pub(crate) fn send_create_topic(&mut self, broker: i32, name: &str, replicas: i16, timeout_ms: i32) -> u64 {
         let topic = CreatableTopic::default()
             .with_name(TopicName(StrBytes::from_string(name.to_owned())))
             .with_num_partitions(1)
@@ -157,9 +157,9 @@ impl Cluster {
     }
 
     /// Returns the response to a request, or `None` if it has not arrived yet.
-    pub(crate) fn response(&self, asked: u64) -> Option<&ResponseKind> {
+    pub(crate) fn response(&self, request_id: u64) -> Option<&ResponseKind> {
         self.out.iter().find_map(|output| match output {
-            Output::Response { connection, response: Response::Other(kind), .. } if connection.0 == asked => {
+            Output::Response { connection, response: Response::Other(kind), .. } if connection.0 == request_id => {
                 Some(&**kind)
             }
             _ => None,
@@ -167,28 +167,28 @@ impl Cluster {
     }
 
     /// Returns the error code of a CreateTopics request, or `None` if there is no response yet.
-    pub(crate) fn answer(&self, asked: u64) -> Option<ErrorCode> {
-        let Some(ResponseKind::CreateTopics(response)) = self.response(asked) else { return None };
+    pub(crate) fn create_topic_result(&self, request_id: u64) -> Option<ErrorCode> {
+        let Some(ResponseKind::CreateTopics(response)) = self.response(request_id) else { return None };
         ErrorCode::from_code(response.topics[0].error_code)
     }
 
     pub(crate) fn create_topic(&mut self, broker: i32, name: &str, replicas: i16) {
-        let asked = self.ask_for_topic(broker, name, replicas, 30_000);
+        let request_id = self.send_create_topic(broker, name, replicas, 30_000);
         let start = self.world.now();
-        while self.answer(asked).is_none() {
-            assert!(self.world.now() < start + Duration::from_secs(30), "no response:\n{}", self.story());
+        while self.create_topic_result(request_id).is_none() {
+            assert!(self.world.now() < start + Duration::from_secs(30), "no response:\n{}", self.trace_text());
             self.run_for(Duration::from_millis(1));
         }
-        assert_eq!(self.answer(asked), Some(ErrorCode::None), "{}", self.story());
+        assert_eq!(self.create_topic_result(request_id), Some(ErrorCode::None), "{}", self.trace_text());
     }
 
     fn has_topic(&self, name: &str) -> bool {
         self.world.metadata().is_some_and(|metadata| metadata.topics.by_name(name).is_some())
     }
 
-    fn happened(&self, since: Timestamp, what: impl Fn(NodeId, &TraceKind) -> bool) -> bool {
+    fn happened(&self, since: Timestamp, description: impl Fn(NodeId, &TraceKind) -> bool) -> bool {
         let mut events = self.world.trace().events().filter(|event| event.at >= since);
-        events.any(|event| event.node.is_some_and(|node| what(node, &event.kind)))
+        events.any(|event| event.node.is_some_and(|node| description(node, &event.kind)))
     }
 }
 
@@ -197,7 +197,7 @@ fn millis(millis: u64) -> Duration {
 }
 
 #[test]
-fn three_controllers_elect_one_within_two_election_timeouts() {
+fn three_controllers_elect_leader_within_two_election_timeouts() {
     for seed in crate::seeds(0..20) {
         let mut cluster = Cluster::new(settings(seed, 1));
         let took = cluster.wait_for(10, "a leader", |world| world.active_controller().is_some());
@@ -207,13 +207,13 @@ fn three_controllers_elect_one_within_two_election_timeouts() {
         cluster.run_for(Duration::from_secs(30));
         let leaders = cluster.world.quorum().values().filter(|view| view.state == "Leader").count();
         assert_eq!((leaders, cluster.view(cluster.active()).epoch), (1, epoch), "leadership is stable");
-        assert!(cluster.world.is_ready(), "{}", cluster.story());
+        assert!(cluster.world.is_ready(), "{}", cluster.trace_text());
     }
 }
 
 /// CTL-01
 #[test]
-fn when_the_active_controller_crashes_another_takes_over_with_fresh_sessions() {
+fn failover_after_controller_crash_restarts_broker_sessions() {
     for seed in crate::seeds(0..10) {
         let mut cluster = Cluster::ready(settings(seed, 3));
         cluster.create_topic(1, "before", 3);
@@ -237,7 +237,7 @@ fn when_the_active_controller_crashes_another_takes_over_with_fresh_sessions() {
         cluster.create_topic(2, "after", 2);
         // No other broker was fenced, because they found the new controller in time.
         let others = |_: NodeId, kind: &TraceKind| matches!(kind, TraceKind::BrokerFenced { broker, .. } if *broker != NodeId(3));
-        assert!(!cluster.happened(activation, others), "{}", cluster.story());
+        assert!(!cluster.happened(activation, others), "{}", cluster.trace_text());
         // The old controller restarts as a follower.
         cluster.command(Command::Start(old));
         cluster.wait_for(5, "the old controller to follow", |world| world.quorum()[&old].state == "Follower");
@@ -252,17 +252,17 @@ fn when_the_active_controller_crashes_another_takes_over_with_fresh_sessions() {
 
 /// CTL-02
 #[test]
-fn what_an_isolated_controller_wrote_is_undone_and_its_caller_told() {
+fn uncommitted_writes_of_isolated_controller_are_reverted_and_retried() {
     let mut cluster = Cluster::ready(settings(3, 3));
     cluster.create_topic(1, "before", 3);
     let old = cluster.active();
     // Broker 1 is partitioned with the old controller, which therefore cannot commit its requests.
     let cut = cluster.isolate(&[old, NodeId(1)]);
-    let asked = cluster.ask_for_topic(1, "lost", 1, 2_000);
+    let request_id = cluster.send_create_topic(1, "lost", 1, 2_000);
     cluster.run_for(millis(50));
     let view = cluster.view(old);
     assert!(view.log_end > view.high_watermark, "written, not committed: {view:?}");
-    assert_eq!(cluster.answer(asked), None);
+    assert_eq!(cluster.create_topic_result(request_id), None);
     let start = cluster.world.now();
     cluster
         .wait_for(10, "a successor", |world| world.active_controller().is_some_and(|active| active != old));
@@ -271,9 +271,9 @@ fn what_an_isolated_controller_wrote_is_undone_and_its_caller_told() {
         node == old
             && matches!(kind, TraceKind::ControllerDeposed { reverted_to, from, .. } if reverted_to < from)
     };
-    assert!(cluster.happened(start, deposed), "{}", cluster.story());
+    assert!(cluster.happened(start, deposed), "{}", cluster.trace_text());
     cluster.run_for(Duration::from_secs(3));
-    assert_eq!(cluster.answer(asked), None, "the broker keeps retrying");
+    assert_eq!(cluster.create_topic_result(request_id), None, "the broker keeps retrying");
     assert!(!cluster.has_topic("lost"));
     cluster.heal(cut);
     cluster.wait_for(5, "the old controller to follow", |world| {
@@ -284,18 +284,18 @@ fn what_an_isolated_controller_wrote_is_undone_and_its_caller_told() {
         node == old
             && matches!(kind, TraceKind::LogTruncated { cause: "diverged from the quorum's leader", .. })
     };
-    assert!(cluster.happened(start, truncated), "{}", cluster.story());
+    assert!(cluster.happened(start, truncated), "{}", cluster.trace_text());
     // Broker 1 got `NOT_CONTROLLER` and retries with the new controller.
     cluster.wait_for(20, "the new controller to create the topic", |world| {
         world.metadata().unwrap().topics.by_name("lost").is_some()
     });
     cluster.wait_for(20, "broker 1 to be back", World::is_ready);
-    assert_eq!(cluster.answer(asked), Some(ErrorCode::None));
+    assert_eq!(cluster.create_topic_result(request_id), Some(ErrorCode::None));
 }
 
 /// CTL-04
 #[test]
-fn a_leader_that_a_majority_does_not_fetch_from_resigns() {
+fn leader_resigns_without_fetches_from_majority() {
     let mut cluster = Cluster::ready(settings(4, 1));
     let old = cluster.active();
     let cut = cluster.isolate(&[old]);
@@ -319,7 +319,7 @@ fn a_leader_that_a_majority_does_not_fetch_from_resigns() {
 
 /// CTL-05
 #[test]
-fn a_follower_that_was_cut_off_comes_back_without_disturbing_anybody() {
+fn pre_vote_prevents_disruption_by_rejoining_follower() {
     let run = |eras: Eras| {
         let mut settings = settings(5, 1);
         settings.eras = eras;
@@ -341,7 +341,7 @@ fn a_follower_that_was_cut_off_comes_back_without_disturbing_anybody() {
 }
 
 #[test]
-fn without_a_majority_nothing_is_decided_and_with_one_everything_is_there_again() {
+fn quorum_is_unavailable_without_majority_and_recovers_with_one() {
     for seed in crate::seeds(0..5) {
         let mut cluster = Cluster::ready(settings(seed, 3));
         cluster.create_topic(1, "kept", 3);
@@ -350,20 +350,20 @@ fn without_a_majority_nothing_is_decided_and_with_one_everything_is_there_again(
         cluster.command(Command::Crash(others[0]));
         cluster.create_topic(1, "two-of-three", 3);
         cluster.command(Command::PowerLoss(leader));
-        let asked = cluster.ask_for_topic(2, "none-of-three", 3, 5_000);
+        let request_id = cluster.send_create_topic(2, "none-of-three", 3, 5_000);
         cluster.run_for(Duration::from_secs(31));
         assert_eq!(cluster.world.active_controller(), None);
-        assert_eq!(cluster.answer(asked), Some(ErrorCode::RequestTimedOut));
+        assert_eq!(cluster.create_topic_result(request_id), Some(ErrorCode::RequestTimedOut));
         cluster.command(Command::Start(others[0]));
         cluster.wait_for(10, "a leader", |world| world.active_controller().is_some());
-        assert!(cluster.has_topic("kept") && cluster.has_topic("two-of-three"), "{}", cluster.story());
+        assert!(cluster.has_topic("kept") && cluster.has_topic("two-of-three"), "{}", cluster.trace_text());
         assert_eq!(cluster.active(), others[1], "only its log has all committed records");
         cluster.create_topic(3, "again", 3);
     }
 }
 
 #[test]
-fn a_leader_that_stops_in_order_is_followed_at_once() {
+fn graceful_leader_shutdown_triggers_immediate_election() {
     let mut cluster = Cluster::ready(settings(6, 1));
     let old = cluster.active();
     cluster.command(Command::Stop(old));
@@ -380,7 +380,7 @@ fn a_leader_that_stops_in_order_is_followed_at_once() {
 }
 
 #[test]
-fn no_vote_leaves_a_controller_before_it_is_durable() {
+fn vote_is_not_sent_before_it_is_durable() {
     let mut settings = settings(7, 1);
     settings.deferred_flush = true;
     let mut cluster = Cluster::new(settings);
@@ -394,7 +394,7 @@ fn no_vote_leaves_a_controller_before_it_is_durable() {
     // durable too.
     let start = cluster.world.now();
     while cluster.world.active_controller().is_none() {
-        assert!(cluster.world.now() < start + Duration::from_secs(10), "{}", cluster.story());
+        assert!(cluster.world.now() < start + Duration::from_secs(10), "{}", cluster.trace_text());
         cluster.run_for(millis(1));
         for (node, job) in cluster.world.take_flush_jobs() {
             cluster.input(Input::Flushed { node, outcome: job.run() });
@@ -404,7 +404,7 @@ fn no_vote_leaves_a_controller_before_it_is_durable() {
 
 /// CTL-07
 #[test]
-fn a_broker_that_lags_behind_the_metadata_acts_on_what_it_has() {
+fn broker_with_lagging_metadata_uses_stale_state() {
     let mut cluster = Cluster::ready(settings(8, 3));
     cluster.create_topic(1, "t", 3);
     cluster.wait_for(5, "replicas", |world| world.is_topic_ready("t"));
@@ -435,7 +435,7 @@ fn a_broker_that_lags_behind_the_metadata_acts_on_what_it_has() {
 }
 
 #[test]
-fn an_overloaded_controller_does_nothing_that_was_asked_for_too_long_ago() {
+fn overloaded_controller_drops_expired_requests() {
     let one = WorldSettings { controllers: vec![CONTROLLERS[0]], ..settings(7, 3) };
     let mut cluster = Cluster::ready(one);
     let slow = NodeFault::Slow { by: Duration::from_millis(1500) };
@@ -443,14 +443,14 @@ fn an_overloaded_controller_does_nothing_that_was_asked_for_too_long_ago() {
     let fault = cluster.world.inject(now, Fault::Node { node, fault: slow }, &mut cluster.out).unwrap();
     cluster.run_for(Duration::from_secs(5));
     let since = cluster.world.now();
-    let late = cluster.ask_for_topic(1, "late", 1, 2_000);
-    let patient = cluster.ask_for_topic(2, "patient", 1, 25_000);
+    let late = cluster.send_create_topic(1, "late", 1, 2_000);
+    let long_timeout = cluster.send_create_topic(2, "patient", 1, 25_000);
     cluster.run_for(Duration::from_secs(25));
-    assert_eq!(cluster.answer(late), Some(ErrorCode::RequestTimedOut));
-    assert_eq!(cluster.answer(patient), Some(ErrorCode::None), "{}", cluster.story());
+    assert_eq!(cluster.create_topic_result(late), Some(ErrorCode::RequestTimedOut));
+    assert_eq!(cluster.create_topic_result(long_timeout), Some(ErrorCode::None), "{}", cluster.trace_text());
     let expired = |_, kind: &TraceKind| matches!(kind, TraceKind::RequestExpired { api: "CreateTopics", .. });
-    assert!(cluster.happened(since, expired), "{}", cluster.story());
+    assert!(cluster.happened(since, expired), "{}", cluster.trace_text());
     cluster.heal(fault);
     cluster.run_for(Duration::from_secs(30));
-    assert!(cluster.has_topic("patient") && !cluster.has_topic("late"), "{}", cluster.story());
+    assert!(cluster.has_topic("patient") && !cluster.has_topic("late"), "{}", cluster.trace_text());
 }

@@ -14,7 +14,7 @@ use crate::quorum::{CONTROLLERS, Cluster, settings};
 
 /// The test's model of the quorum.
 #[derive(Default)]
-struct Ghost {
+struct QuorumModel {
     leaders: SortedMap<i32, NodeId>,
     votes: SortedMap<(NodeId, i32), NodeId>,
     epochs: SortedMap<NodeId, i32>,
@@ -27,7 +27,7 @@ struct Ghost {
     compared: SortedMap<NodeId, i64>,
 }
 
-impl Ghost {
+impl QuorumModel {
     fn check(&mut self, world: &World) {
         let quorum = world.quorum();
         for (id, view) in &quorum {
@@ -100,8 +100,8 @@ impl Ghost {
 struct Run {
     cluster: Cluster,
     rng: Rng,
-    ghost: Ghost,
-    asked: SortedMap<String, u64>,
+    model: QuorumModel,
+    topic_requests: SortedMap<String, u64>,
     cut: Option<FaultId>,
     /// The pending fsyncs, each with the number of events until it completes.
     flushes: Vec<(u64, NodeId, FlushOutcome)>,
@@ -122,8 +122,8 @@ impl Run {
         Self {
             cluster,
             rng,
-            ghost: Ghost::default(),
-            asked: SortedMap::new(),
+            model: QuorumModel::default(),
+            topic_requests: SortedMap::new(),
             cut: None,
             flushes: Vec::new(),
         }
@@ -132,7 +132,7 @@ impl Run {
     fn run_for(&mut self, time: Duration) {
         let end = self.cluster.world.now() + time;
         while self.cluster.step(end) {
-            self.ghost.check(&self.cluster.world);
+            self.model.check(&self.cluster.world);
             self.flush();
         }
         self.flush();
@@ -149,7 +149,7 @@ impl Run {
                 later.push((events - 1, node, outcome));
             } else {
                 self.cluster.input(Input::Flushed { node, outcome });
-                self.ghost.check(&self.cluster.world);
+                self.model.check(&self.cluster.world);
             }
         }
         self.flushes.extend(later);
@@ -167,7 +167,7 @@ impl Run {
         }
     }
 
-    fn disturb(&mut self) {
+    fn random_action(&mut self) {
         let node = CONTROLLERS[self.rng.below(3) as usize];
         match self.rng.below(9) {
             0 => self.end(Command::Crash(node), node),
@@ -187,9 +187,9 @@ impl Run {
                 }
             }
             _ => {
-                let name = format!("t{}", self.asked.len());
-                let asked = self.cluster.ask_for_topic(1 + self.rng.below(2) as i32, &name, 1, 30_000);
-                self.asked.insert(name, asked);
+                let name = format!("t{}", self.topic_requests.len());
+                let request_id = self.cluster.send_create_topic(1 + self.rng.below(2) as i32, &name, 1, 30_000);
+                self.topic_requests.insert(name, request_id);
             }
         }
     }
@@ -210,7 +210,7 @@ impl Run {
                 return;
             }
         }
-        panic!("seed {seed}: no convergence:\n{:#?}\n{}", self.cluster.world.quorum(), self.cluster.story());
+        panic!("seed {seed}: no convergence:\n{:#?}\n{}", self.cluster.world.quorum(), self.cluster.trace_text());
     }
 }
 
@@ -219,12 +219,12 @@ fn run(seed: u64) -> (u64, usize) {
     run.run_for(Duration::from_secs(3));
     for _ in 0..60 {
         let pause = Duration::from_millis(run.rng.below(3) * run.rng.below(4_000));
-        run.disturb();
+        run.random_action();
         run.run_for(pause);
     }
     run.converge(seed);
-    for (name, asked) in &run.asked {
-        if run.cluster.answer(*asked) == Some(ErrorCode::None) {
+    for (name, request_id) in &run.topic_requests {
+        if run.cluster.create_topic_result(*request_id) == Some(ErrorCode::None) {
             let metadata = run.cluster.world.metadata().unwrap();
             assert!(
                 metadata.topics.by_name(name).is_some(),
@@ -239,7 +239,7 @@ fn run(seed: u64) -> (u64, usize) {
 }
 
 #[test]
-fn the_rules_of_the_quorum_hold_whatever_happens_to_controllers() {
+fn quorum_invariants_hold_under_random_controller_faults() {
     let mut loaded = 0;
     for seed in crate::seeds(0..30) {
         let (hash, snapshots) = run(seed);

@@ -9,14 +9,14 @@ use klamm_world::fault::ClusterFault;
 use klamm_world::{Command, WorldSettings};
 
 use crate::quorum::{CONTROLLERS, Cluster, settings};
-use crate::voters::{Answer, good, said};
+use crate::voters::{Outcome, success, outcome};
 
 impl Cluster {
-    fn unregister(&mut self, node: NodeId) -> Answer {
+    fn unregister(&mut self, node: NodeId) -> Outcome {
         let request = UnregisterControllerRequest::default().with_controller_id(node.0);
-        match self.ask(ApiKey::UnregisterController, 0, request) {
-            ResponseKind::UnregisterController(answer) => {
-                said(answer.error_code, answer.error_message.as_deref())
+        match self.call(ApiKey::UnregisterController, 0, request) {
+            ResponseKind::UnregisterController(response) => {
+                outcome(response.error_code, response.error_message.as_deref())
             }
             other => panic!("{other:?}"),
         }
@@ -35,12 +35,12 @@ impl Cluster {
     }
 }
 
-fn unknown(node: i32) -> Answer {
+fn unknown(node: i32) -> Outcome {
     (ErrorCode::ControllerIdNotRegistered, format!("Controller ID {node} is not currently registered."))
 }
 
 #[test]
-fn a_controller_that_is_gone_is_forgotten_until_it_starts_again() {
+fn stopped_controller_stays_unregistered_until_restart() {
     for seed in crate::seeds(0..10) {
         let mut cluster = Cluster::ready(settings(seed, 1));
         assert!(
@@ -49,15 +49,15 @@ fn a_controller_that_is_gone_is_forgotten_until_it_starts_again() {
         );
         let [gone, other] = cluster.followers();
         cluster.command(Command::Crash(gone));
-        assert_eq!(cluster.unregister(gone), good(), "{}", cluster.story());
+        assert_eq!(cluster.unregister(gone), success(), "{}", cluster.trace_text());
         cluster.run_for(Duration::from_secs(5));
         let mut left = vec![cluster.active(), other];
         left.sort_unstable();
-        assert_eq!(cluster.registered(), left, "{}", cluster.story());
+        assert_eq!(cluster.registered(), left, "{}", cluster.trace_text());
         assert_eq!(cluster.unregister(gone), unknown(gone.0));
         cluster.command(Command::Start(gone));
         cluster.run_for(Duration::from_secs(5));
-        assert_eq!(cluster.registered(), CONTROLLERS, "{}", cluster.story());
+        assert_eq!(cluster.registered(), CONTROLLERS, "{}", cluster.trace_text());
         // Every process has now registered its own incarnation id, and none keeps registering
         // again.
         let registered = &cluster.world.metadata().unwrap().controllers;
@@ -69,30 +69,30 @@ fn a_controller_that_is_gone_is_forgotten_until_it_starts_again() {
 }
 
 #[test]
-fn a_controller_that_runs_registers_again() {
+fn running_controller_registers_again() {
     let mut cluster = Cluster::ready(settings(4, 1));
     let [follower, _] = cluster.followers();
-    assert_eq!(cluster.unregister(follower), good());
+    assert_eq!(cluster.unregister(follower), success());
     cluster.run_for(Duration::from_secs(1));
-    assert_eq!(cluster.registered(), CONTROLLERS, "{}", cluster.story());
-    let told = |kind: &TraceKind| matches!(kind, TraceKind::ControllerUnregistered { controller } if *controller == follower);
-    assert_eq!(cluster.unregister(follower), good());
-    assert!(cluster.world.trace().events().any(|event| told(&event.kind)), "{}", cluster.story());
+    assert_eq!(cluster.registered(), CONTROLLERS, "{}", cluster.trace_text());
+    let is_unregistration = |kind: &TraceKind| matches!(kind, TraceKind::ControllerUnregistered { controller } if *controller == follower);
+    assert_eq!(cluster.unregister(follower), success());
+    assert!(cluster.world.trace().events().any(|event| is_unregistration(&event.kind)), "{}", cluster.trace_text());
     cluster.run_for(Duration::from_secs(1));
-    assert_eq!(cluster.registered(), CONTROLLERS, "{}", cluster.story());
+    assert_eq!(cluster.registered(), CONTROLLERS, "{}", cluster.trace_text());
     // The active controller can be unregistered only once another one leads.
     let old = cluster.active();
-    let (code, why) = cluster.unregister(old);
+    let (code, message) = cluster.unregister(old);
     assert_eq!(code, ErrorCode::InvalidRequest);
-    assert_eq!(why, "Controller cannot unregister itself while it is active.");
+    assert_eq!(message, "Controller cannot unregister itself while it is active.");
     cluster.command(Command::Crash(old));
     cluster.wait_for(20, "another leader", |world| world.active_controller().is_some());
-    assert_eq!(cluster.unregister(old), good(), "{}", cluster.story());
+    assert_eq!(cluster.unregister(old), success(), "{}", cluster.trace_text());
     assert!(!cluster.registered().contains(&old));
 }
 
 #[test]
-fn a_controller_that_came_later_is_known_too() {
+fn added_controller_can_be_unregistered() {
     let mut cluster = Cluster::ready(settings(5, 1));
     let new = NodeId(103);
     assert_eq!(cluster.unregister(new), unknown(103));
@@ -101,17 +101,17 @@ fn a_controller_that_came_later_is_known_too() {
     cluster.world.inject(now, ClusterFault::AddController { node: new }, &mut Vec::new()).unwrap();
     cluster.wait_for(10, "the new controller", |world| world.is_ready());
     cluster.command(Command::Crash(new));
-    assert_eq!(cluster.unregister(new), good());
+    assert_eq!(cluster.unregister(new), success());
     cluster.run_for(Duration::from_secs(1));
     assert_eq!(cluster.registered(), CONTROLLERS);
 }
 
 #[test]
-fn an_older_metadata_version_has_no_such_record() {
+fn unregistration_is_rejected_on_older_metadata_version() {
     let older = WorldSettings { kafka_version: KafkaVersion::V4_3, ..settings(6, 1) };
     let mut cluster = Cluster::ready(older);
     let [follower, _] = cluster.followers();
-    let (code, why) = cluster.unregister(follower);
+    let (code, message) = cluster.unregister(follower);
     assert_eq!(code, ErrorCode::UnsupportedVersion);
-    assert_eq!(why, "The current MetadataVersion is too old to support controller unregistration.");
+    assert_eq!(message, "The current MetadataVersion is too old to support controller unregistration.");
 }

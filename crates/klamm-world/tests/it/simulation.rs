@@ -31,9 +31,9 @@ pub(crate) struct Simulation {
     pub(crate) producers: Vec<(ClientId, ProducerSpec)>,
     pub(crate) consumer: ClientId,
     /// All commands, outputs and trace events of the run, as text.
-    pub(crate) story: String,
+    pub(crate) trace_text: String,
     rng: Rng,
-    told: u64,
+    events_written: u64,
 }
 
 impl Simulation {
@@ -66,9 +66,9 @@ impl Simulation {
             brokers,
             producers: Vec::new(),
             consumer: ClientId(0),
-            story: String::new(),
+            trace_text: String::new(),
             rng,
-            told: 0,
+            events_written: 0,
         };
         simulation.command(Command::Start(NodeId(WorldSettings::FIRST_CONTROLLER)));
         for id in 1..=brokers {
@@ -101,7 +101,7 @@ impl Simulation {
             inspected: None,
         }));
         self.run_for(SECOND);
-        assert!(self.world.is_topic_ready(TOPIC), "{}\n{}", self.story, self.world.status());
+        assert!(self.world.is_topic_ready(TOPIC), "{}\n{}", self.trace_text, self.world.status());
     }
 
     fn add_clients(&mut self) {
@@ -172,7 +172,7 @@ impl Simulation {
     }
 
     pub(crate) fn command(&mut self, command: Command) {
-        let _ = writeln!(self.story, "{} {command:?}", self.world.now());
+        let _ = writeln!(self.trace_text, "{} {command:?}", self.world.now());
         self.input(Input::Command(command));
     }
 
@@ -180,21 +180,21 @@ impl Simulation {
         let now = self.world.now();
         let mut out = Vec::new();
         self.world.handle(now, input, &mut out);
-        note(&self.world, &mut out, &mut self.story, &mut self.told);
+        append_output(&self.world, &mut out, &mut self.trace_text, &mut self.events_written);
     }
 
     pub(crate) fn run_for(&mut self, time: Duration) {
         let end = self.world.now() + time;
-        let Self { world, story, told, .. } = self;
-        world.run_until(end, |world, out| note(world, out, story, told));
+        let Self { world, trace_text, events_written, .. } = self;
+        world.run_until(end, |world, out| append_output(world, out, trace_text, events_written));
     }
 }
 
 /// Appends the new outputs and trace events to the run's text.
-fn note(world: &World, out: &mut Vec<Output>, story: &mut String, told: &mut u64) {
+fn append_output(world: &World, out: &mut Vec<Output>, trace_text: &mut String, events_written: &mut u64) {
     for output in out.drain(..) {
         if matches!(output, Output::Stalled(_) | Output::NodeFailed { .. }) {
-            let last: Vec<_> = story.lines().rev().take(40).collect();
+            let last: Vec<_> = trace_text.lines().rev().take(40).collect();
             let last: Vec<_> = last.into_iter().rev().collect();
             panic!("{}\n{output:#?}", last.join("\n"));
         }
@@ -203,13 +203,13 @@ fn note(world: &World, out: &mut Vec<Output>, story: &mut String, told: &mut u64
         {
             assert_eq!(response.topics[0].error_code, 0, "{response:?}");
         }
-        let _ = writeln!(story, "{} {output:?}", world.now());
+        let _ = writeln!(trace_text, "{} {output:?}", world.now());
     }
     let trace = world.trace();
-    let new = trace.recorded() - *told;
-    *told = trace.recorded();
+    let new = trace.recorded() - *events_written;
+    *events_written = trace.recorded();
     let skip = trace.events().len().saturating_sub(new as usize);
     for event in trace.events().skip(skip) {
-        let _ = writeln!(story, "{event}");
+        let _ = writeln!(trace_text, "{event}");
     }
 }

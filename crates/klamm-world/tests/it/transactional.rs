@@ -16,7 +16,7 @@ fn report(cluster: &Cluster) -> TransactionalReport {
 }
 
 #[test]
-fn a_batch_that_gets_too_old_has_its_transaction_aborted_and_the_next_ones_go_on() {
+fn expired_batch_aborts_its_transaction_and_later_ones_commit() {
     for v2 in [true, false] {
         let one = WorldSettings { controllers: vec![CONTROLLERS[0]], ..settings(7, 3) };
         let mut cluster = Cluster::ready(one);
@@ -53,7 +53,7 @@ fn a_batch_that_gets_too_old_has_its_transaction_aborted_and_the_next_ones_go_on
             after.outcomes.values().filter(|outcome| **outcome == TransactionOutcome::Aborted).count(),
             1,
             "{after:?}\n{}",
-            cluster.story()
+            cluster.trace_text()
         );
         cluster.command(Command::Start(leader));
         cluster.run_for(200 * SECOND);

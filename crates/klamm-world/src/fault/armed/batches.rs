@@ -1,7 +1,7 @@
 //! Locates the record batches in the raw bytes of a log segment.
 
 /// The size of the base offset and length fields that precede the rest of a batch's header.
-const OVERHEAD: usize = 12;
+const LOG_OVERHEAD: usize = 12;
 /// The position of the last offset delta in a batch
 /// (`DefaultRecordBatch.LAST_OFFSET_DELTA_OFFSET`).
 const LAST_OFFSET_DELTA: usize = 23;
@@ -19,21 +19,21 @@ pub(super) struct Batch {
 
 impl Batch {
     /// Returns `true` if the batch's offset range includes `offset`.
-    pub(super) const fn holds(&self, offset: i64) -> bool {
+    pub(super) const fn contains(&self, offset: i64) -> bool {
         self.base_offset <= offset && offset <= self.last_offset
     }
 }
 
 /// Iterates over the batches of a segment, stopping at the first incomplete one.
-pub(super) fn of(segment: &[u8]) -> impl Iterator<Item = Batch> {
+pub(super) fn parse(segment: &[u8]) -> impl Iterator<Item = Batch> {
     let mut position = 0;
     std::iter::from_fn(move || {
         let rest = segment.get(position..)?;
         let base_offset = i64::from_be_bytes(rest.get(..8)?.try_into().ok()?);
-        let length = i32::from_be_bytes(rest.get(8..OVERHEAD)?.try_into().ok()?);
+        let length = i32::from_be_bytes(rest.get(8..LOG_OVERHEAD)?.try_into().ok()?);
         let delta = rest.get(LAST_OFFSET_DELTA..LAST_OFFSET_DELTA + 4)?;
         let last_offset = base_offset.checked_add(i32::from_be_bytes(delta.try_into().ok()?).into())?;
-        let size = usize::try_from(length).ok()?.checked_add(OVERHEAD)?;
+        let size = usize::try_from(length).ok()?.checked_add(LOG_OVERHEAD)?;
         if size > rest.len() {
             return None;
         }

@@ -18,11 +18,11 @@ use crate::fault::{DiskFault, DiskOperation, DiskScope, FaultId, Keep, Place};
 
 /// The effects of disk faults since the world last collected them.
 #[derive(Debug, Default)]
-pub(crate) struct Deeds {
+pub(crate) struct FiredFaults {
     /// The faults that fired, each with a description for the trace.
     pub(crate) fired: Vec<(FaultId, String)>,
     /// The faults that are exhausted.
-    pub(crate) over: Vec<FaultId>,
+    pub(crate) exhausted: Vec<FaultId>,
     /// The time that slow operations add to the current step.
     pub(crate) cost: Duration,
 }
@@ -35,7 +35,7 @@ pub(crate) struct FaultyDisk {
     open: RefCell<Option<SortedMap<FileId, String>>>,
     /// In a `RefCell` because reads take `&self` and can fail too.
     faults: RefCell<Vec<Armed>>,
-    deeds: RefCell<Deeds>,
+    fired_faults: RefCell<FiredFaults>,
 }
 
 #[derive(Debug, Clone)]
@@ -43,7 +43,7 @@ struct Armed {
     id: FaultId,
     fault: DiskFault,
     /// The number of bytes that can still be written, or of operations that will still fail.
-    left: u64,
+    remaining: u64,
 }
 
 impl DiskScope {
@@ -64,35 +64,35 @@ impl DiskScope {
 
 impl Armed {
     fn new(id: FaultId, fault: DiskFault) -> Self {
-        let left = match &fault {
+        let remaining = match &fault {
             DiskFault::Full { after_bytes, .. } => *after_bytes,
             DiskFault::Error { times, .. } => times.map_or(u64::MAX, u64::from),
             _ => u64::MAX,
         };
-        Self { id, fault, left }
+        Self { id, fault, remaining }
     }
 
     /// Applies the fault to an operation that writes `bytes` bytes.
-    fn hit(
+    fn apply_faults(
         &mut self,
         path: &str,
         operation: DiskOperation,
         bytes: u64,
-        deeds: &mut Deeds,
+        fired_faults: &mut FiredFaults,
     ) -> Result<(), DiskError> {
-        let failed = |kind, why: &str| Err(DiskError::new(kind, path, format!("{why} (fault {})", self.id)));
+        let failed = |kind, reason: &str| Err(DiskError::new(kind, path, format!("{reason} (fault {})", self.id)));
         let result = match &self.fault {
             DiskFault::Full { scope, .. } if bytes > 0 && scope.covers(path) => {
-                if let Some(left) = self.left.checked_sub(bytes) {
-                    self.left = left;
+                if let Some(remaining) = self.remaining.checked_sub(bytes) {
+                    self.remaining = remaining;
                     return Ok(());
                 }
                 failed(DiskErrorKind::Full, "No space left on device")
             }
             DiskFault::Error { scope, on, .. } if *on == operation && scope.covers(path) => {
-                self.left -= 1;
-                if self.left == 0 {
-                    deeds.over.push(self.id);
+                self.remaining -= 1;
+                if self.remaining == 0 {
+                    fired_faults.exhausted.push(self.id);
                 }
                 failed(DiskErrorKind::Io, "Input/output error")
             }
@@ -100,23 +100,23 @@ impl Armed {
                 failed(DiskErrorKind::Io, "Input/output error: the directory is lost")
             }
             DiskFault::Slow { scope, on, by } if *on == operation && scope.covers(path) => {
-                deeds.cost += *by;
+                fired_faults.cost += *by;
                 Ok(())
             }
             _ => return Ok(()),
         };
-        let what = result.as_ref().map_or_else(
+        let description = result.as_ref().map_or_else(
             |error| format!("{operation} failed: {error}"),
             |()| format!("a {operation} of {path} is slow"),
         );
-        deeds.fired.push((self.id, what));
+        fired_faults.fired.push((self.id, description));
         result
     }
 }
 
 impl FaultyDisk {
     pub(crate) fn new(inner: Box<dyn Disk>) -> Self {
-        Self { inner, open: RefCell::default(), faults: RefCell::default(), deeds: RefCell::default() }
+        Self { inner, open: RefCell::default(), faults: RefCell::default(), fired_faults: RefCell::default() }
     }
 
     pub(crate) fn arm(&mut self, id: FaultId, fault: DiskFault) {
@@ -126,17 +126,17 @@ impl FaultyDisk {
     pub(crate) fn disarm(&mut self, id: FaultId) {
         self.faults.get_mut().retain(|armed| armed.id != id);
         if self.faults.get_mut().is_empty() {
-            self.forget_paths();
+            self.invalidate_paths();
         }
     }
 
     /// Returns the effects of faults since the last call, and disarms the exhausted faults.
-    pub(crate) fn take_deeds(&mut self) -> Deeds {
-        let deeds = std::mem::take(self.deeds.get_mut());
-        for id in &deeds.over {
+    pub(crate) fn take_fired(&mut self) -> FiredFaults {
+        let fired_faults = std::mem::take(self.fired_faults.get_mut());
+        for id in &fired_faults.exhausted {
             self.disarm(*id);
         }
-        deeds
+        fired_faults
     }
 
     /// Flips bits of a stored byte and returns a description of its location.
@@ -144,9 +144,9 @@ impl FaultyDisk {
     /// # Errors
     ///
     /// Returns a human-readable message if the location does not exist.
-    pub(crate) fn rot(&mut self, place: &Place, mask: u8) -> Result<String, String> {
+    pub(crate) fn flip_bits(&mut self, location: &Place, mask: u8) -> Result<String, String> {
         let mask = if mask == 0 { 0xff } else { mask };
-        let (path, position) = match place {
+        let (path, position) = match location {
             Place::File { path, position } => (path.clone(), *position),
             Place::Batch { partition, offset, byte } => self.find_batch(partition, *offset, *byte)?,
         };
@@ -163,7 +163,7 @@ impl FaultyDisk {
         for path in self.segments(&DiskScope::Partition(partition.clone())) {
             let contents =
                 self.inner.read_file(&path).map_err(|error| error.to_string())?.unwrap_or_default();
-            if let Some(batch) = batches::of(&contents).find(|batch| batch.holds(offset)) {
+            if let Some(batch) = batches::parse(&contents).find(|batch| batch.contains(offset)) {
                 let (start, size) = (batch.position, batch.size);
                 if u64::from(byte) >= size {
                     return Err(format!(
@@ -178,13 +178,13 @@ impl FaultyDisk {
 
     /// Returns the paths of the log segments in `scope`, sorted.
     fn segments(&self, scope: &DiskScope) -> Vec<String> {
-        let (mut found, mut left) = (Vec::new(), vec![".".to_owned()]);
-        while let Some(dir) = left.pop() {
+        let (mut found, mut remaining) = (Vec::new(), vec![".".to_owned()]);
+        while let Some(dir) = remaining.pop() {
             // A directory that cannot be listed has no readable segments.
             for entry in self.inner.list(&dir).unwrap_or_default() {
                 let path = if dir == "." { entry.name } else { format!("{dir}/{}", entry.name) };
                 if entry.is_dir {
-                    left.push(path);
+                    remaining.push(path);
                 } else if path.ends_with(".log") && scope.covers(&path) {
                     found.push(path);
                 }
@@ -194,19 +194,19 @@ impl FaultyDisk {
         found
     }
 
-    fn hit(&self, path: &str, operation: DiskOperation, bytes: u64) -> Result<(), DiskError> {
+    fn apply_faults(&self, path: &str, operation: DiskOperation, bytes: u64) -> Result<(), DiskError> {
         let mut faults = self.faults.borrow_mut();
         if faults.is_empty() {
             return Ok(());
         }
-        let mut deeds = self.deeds.borrow_mut();
+        let mut fired_faults = self.fired_faults.borrow_mut();
         faults
             .iter_mut()
-            .filter(|armed| armed.left > 0 || matches!(armed.fault, DiskFault::Full { .. }))
-            .try_for_each(|armed| armed.hit(path, operation, bytes, &mut deeds))
+            .filter(|armed| armed.remaining > 0 || matches!(armed.fault, DiskFault::Full { .. }))
+            .try_for_each(|armed| armed.apply_faults(path, operation, bytes, &mut fired_faults))
     }
 
-    fn hit_file(&self, file: FileId, operation: DiskOperation, bytes: u64) -> Result<(), DiskError> {
+    fn apply_faults_to_file(&self, file: FileId, operation: DiskOperation, bytes: u64) -> Result<(), DiskError> {
         if self.faults.borrow().is_empty() {
             return Ok(());
         }
@@ -214,7 +214,7 @@ impl FaultyDisk {
         let open = open.get_or_insert_with(|| {
             self.inner.open_files().into_iter().map(|(path, file)| (file, path)).collect()
         });
-        self.hit(open.get(&file).map_or("", String::as_str), operation, bytes)
+        self.apply_faults(open.get(&file).map_or("", String::as_str), operation, bytes)
     }
 
     /// Returns `true` if a `LostDirectory` fault covers `path`.
@@ -226,7 +226,7 @@ impl FaultyDisk {
     }
 
     /// Invalidates the cached paths, because open files may change their paths or ids.
-    fn forget_paths(&mut self) {
+    fn invalidate_paths(&mut self) {
         *self.open.get_mut() = None;
     }
 
@@ -243,7 +243,7 @@ impl FaultyDisk {
             };
             for path in self.segments(scope) {
                 let contents = self.inner.read_file(&path).ok().flatten().unwrap_or_default();
-                let lost = batches::of(&contents).find(|batch| batch.last_offset >= offset);
+                let lost = batches::parse(&contents).find(|batch| batch.last_offset >= offset);
                 let len = lost.map_or(contents.len() as u64, |batch| {
                     batch.position + torn.min(batch.size.saturating_sub(1))
                 });
@@ -257,7 +257,7 @@ impl FaultyDisk {
 impl Disk for FaultyDisk {
     fn open(&mut self, path: &str, kind: FileKind) -> Result<FileId, DiskError> {
         if !self.faults.get_mut().is_empty() {
-            self.hit(path, DiskOperation::Write, u64::from(!self.inner.exists(path)))?;
+            self.apply_faults(path, DiskOperation::Write, u64::from(!self.inner.exists(path)))?;
         }
         let file = self.inner.open(path, kind)?;
         if let Some(open) = self.open.get_mut() {
@@ -271,12 +271,12 @@ impl Disk for FaultyDisk {
     }
 
     fn preallocate(&mut self, file: FileId, bytes: u64) -> Result<(), DiskError> {
-        self.hit_file(file, DiskOperation::Write, 0)?;
+        self.apply_faults_to_file(file, DiskOperation::Write, 0)?;
         self.inner.preallocate(file, bytes)
     }
 
     fn seal(&mut self, file: FileId) -> Result<(), DiskError> {
-        self.hit_file(file, DiskOperation::Write, 0)?;
+        self.apply_faults_to_file(file, DiskOperation::Write, 0)?;
         self.inner.seal(file)
     }
 
@@ -291,38 +291,38 @@ impl Disk for FaultyDisk {
     fn append(&mut self, file: FileId, chunks: &[Bytes]) -> Result<(), DiskError> {
         if !self.faults.get_mut().is_empty() {
             let bytes = chunks.iter().map(|chunk| chunk.len() as u64).sum();
-            self.hit_file(file, DiskOperation::Write, bytes)?;
+            self.apply_faults_to_file(file, DiskOperation::Write, bytes)?;
         }
         self.inner.append(file, chunks)
     }
 
     fn append_bytes(&mut self, file: FileId, bytes: &[u8]) -> Result<(), DiskError> {
-        self.hit_file(file, DiskOperation::Write, bytes.len() as u64)?;
+        self.apply_faults_to_file(file, DiskOperation::Write, bytes.len() as u64)?;
         self.inner.append_bytes(file, bytes)
     }
 
     fn read(&self, file: FileId, position: u64, len: usize, out: &mut Vec<Bytes>) -> Result<(), DiskError> {
-        self.hit_file(file, DiskOperation::Read, 0)?;
+        self.apply_faults_to_file(file, DiskOperation::Read, 0)?;
         self.inner.read(file, position, len, out)
     }
 
     fn read_into(&self, file: FileId, position: u64, buffer: &mut [u8]) -> Result<usize, DiskError> {
-        self.hit_file(file, DiskOperation::Read, 0)?;
+        self.apply_faults_to_file(file, DiskOperation::Read, 0)?;
         self.inner.read_into(file, position, buffer)
     }
 
     fn contents(&self, file: FileId) -> Result<&[u8], DiskError> {
-        self.hit_file(file, DiskOperation::Read, 0)?;
+        self.apply_faults_to_file(file, DiskOperation::Read, 0)?;
         self.inner.contents(file)
     }
 
     fn truncate(&mut self, file: FileId, len: u64) -> Result<(), DiskError> {
-        self.hit_file(file, DiskOperation::Write, 0)?;
+        self.apply_faults_to_file(file, DiskOperation::Write, 0)?;
         self.inner.truncate(file, len)
     }
 
     fn request_flush(&mut self, file: FileId) -> Result<FlushState, DiskError> {
-        self.hit_file(file, DiskOperation::Flush, 0)?;
+        self.apply_faults_to_file(file, DiskOperation::Flush, 0)?;
         self.inner.request_flush(file)
     }
 
@@ -335,7 +335,7 @@ impl Disk for FaultyDisk {
     }
 
     fn flush(&mut self, file: FileId) -> Result<(), DiskError> {
-        self.hit_file(file, DiskOperation::Flush, 0)?;
+        self.apply_faults_to_file(file, DiskOperation::Flush, 0)?;
         self.inner.flush(file)
     }
 
@@ -344,47 +344,47 @@ impl Disk for FaultyDisk {
     }
 
     fn list(&self, dir: &str) -> Result<Vec<DirEntry>, DiskError> {
-        self.hit(dir, DiskOperation::Read, 0)?;
+        self.apply_faults(dir, DiskOperation::Read, 0)?;
         self.inner.list(dir)
     }
 
     fn create_dir(&mut self, dir: &str) -> Result<bool, DiskError> {
         if !self.faults.get_mut().is_empty() {
-            self.hit(dir, DiskOperation::Write, u64::from(!self.inner.exists(dir)))?;
+            self.apply_faults(dir, DiskOperation::Write, u64::from(!self.inner.exists(dir)))?;
         }
         self.inner.create_dir(dir)
     }
 
     fn remove_dir(&mut self, dir: &str) -> Result<(), DiskError> {
-        self.hit(dir, DiskOperation::Write, 0)?;
+        self.apply_faults(dir, DiskOperation::Write, 0)?;
         self.inner.remove_dir(dir)
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
-        self.hit(from, DiskOperation::Write, 0)?;
+        self.apply_faults(from, DiskOperation::Write, 0)?;
         self.inner.rename(from, to)?;
-        self.forget_paths();
+        self.invalidate_paths();
         Ok(())
     }
 
     fn delete(&mut self, path: &str) -> Result<(), DiskError> {
-        self.hit(path, DiskOperation::Write, 0)?;
+        self.apply_faults(path, DiskOperation::Write, 0)?;
         self.inner.delete(path)
     }
 
     fn read_file(&self, path: &str) -> Result<Option<Vec<u8>>, DiskError> {
-        self.hit(path, DiskOperation::Read, 0)?;
+        self.apply_faults(path, DiskOperation::Read, 0)?;
         self.inner.read_file(path)
     }
 
     fn write_file(&mut self, path: &str, contents: &[u8]) -> Result<(), DiskError> {
-        self.hit(path, DiskOperation::Write, contents.len() as u64)?;
+        self.apply_faults(path, DiskOperation::Write, contents.len() as u64)?;
         self.inner.write_file(path, contents)
     }
 
     fn replace_file(&mut self, path: &str, contents: &[u8]) -> Result<FlushState, DiskError> {
-        self.hit(path, DiskOperation::Write, contents.len() as u64)?;
-        self.hit(path, DiskOperation::Flush, 0)?;
+        self.apply_faults(path, DiskOperation::Write, contents.len() as u64)?;
+        self.apply_faults(path, DiskOperation::Flush, 0)?;
         self.inner.replace_file(path, contents)
     }
 
@@ -398,11 +398,11 @@ impl Disk for FaultyDisk {
 
     fn free_bytes(&self, dir: &str) -> Option<u64> {
         let faults = self.faults.borrow();
-        let left = faults.iter().filter_map(|armed| match &armed.fault {
-            DiskFault::Full { scope, .. } if scope.covers(dir) => Some(armed.left),
+        let remaining = faults.iter().filter_map(|armed| match &armed.fault {
+            DiskFault::Full { scope, .. } if scope.covers(dir) => Some(armed.remaining),
             _ => None,
         });
-        left.chain(self.inner.free_bytes(dir)).min()
+        remaining.chain(self.inner.free_bytes(dir)).min()
     }
 
     fn corrupt(&mut self, path: &str, position: u64, mask: u8) -> Result<(), DiskError> {
@@ -410,14 +410,14 @@ impl Disk for FaultyDisk {
     }
 
     fn crash(&mut self) {
-        self.forget_paths();
+        self.invalidate_paths();
         self.inner.crash();
     }
 
     fn power_loss(&mut self, keep: &mut dyn FnMut(&str, u64) -> u64) {
         let lengths = self.kept_lengths();
         let faults = self.faults.get_mut();
-        let deeds = self.deeds.get_mut();
+        let fired_faults = self.fired_faults.get_mut();
         self.inner.power_loss(&mut |path, unflushed| {
             // The most recently armed fault takes precedence.
             let armed = faults.iter().rev().find_map(|armed| match &armed.fault {
@@ -435,15 +435,15 @@ impl Disk for FaultyDisk {
                     target.saturating_sub(len.saturating_sub(unflushed)).min(unflushed)
                 }
             };
-            deeds.fired.push((id, format!("{kept} of {unflushed} unflushed bytes of {path} stay")));
+            fired_faults.fired.push((id, format!("{kept} of {unflushed} unflushed bytes of {path} stay")));
             kept
         });
         for armed in faults.iter() {
             if matches!(armed.fault, DiskFault::AtPowerLoss { .. }) {
-                deeds.over.push(armed.id);
+                fired_faults.exhausted.push(armed.id);
             }
         }
-        self.forget_paths();
+        self.invalidate_paths();
     }
 
     fn fork(&self) -> Option<Box<dyn Disk>> {
@@ -451,7 +451,7 @@ impl Disk for FaultyDisk {
             inner: self.inner.fork()?,
             open: self.open.clone(),
             faults: self.faults.clone(),
-            deeds: RefCell::default(),
+            fired_faults: RefCell::default(),
         }))
     }
 

@@ -4,7 +4,7 @@
 mod batches;
 mod faulty_disk;
 mod network;
-mod quiet;
+mod throttled;
 mod registry;
 mod request;
 
@@ -14,10 +14,10 @@ use klamm_sorted::SortedMap;
 pub(crate) use self::faulty_disk::FaultyDisk;
 pub(crate) use self::network::{HeldMessage, NetworkFaults};
 pub use self::network::{NetworkRules, Passage};
-use self::quiet::Quiet;
+use self::throttled::ThrottledLinks;
 use self::registry::Registry;
 pub use self::request::Aim;
-pub(crate) use self::request::{Held, Only, RequestRule, Struck};
+pub(crate) use self::request::{Held, ExtraFilter, RequestRule, PendingResponseFault};
 
 /// All fault state of a world.
 #[derive(Debug, Clone, Default)]
@@ -26,24 +26,24 @@ pub(crate) struct Faults {
     /// The armed request faults, ordered by id.
     pub(crate) requests: Vec<RequestRule>,
     /// The faults to apply to the responses of requests that are being handled.
-    pub(crate) answers: SortedMap<ReplyTo, Struck>,
+    pub(crate) responses: SortedMap<ReplyTo, PendingResponseFault>,
     /// The nodes that are backing off after a throttled response.
-    pub(crate) quiet: Quiet,
+    pub(crate) throttled: ThrottledLinks,
     /// Whether any fault has ever matched on responses, regardless of their requests.
-    pub(crate) looks_at_answers: bool,
+    pub(crate) matches_responses: bool,
     pub(crate) network: NetworkFaults,
     /// Whether any disk has ever had a fault.
     pub(crate) disks: bool,
     /// Whether stored or transmitted bytes may have been corrupted. If so, followers validate the
     /// batches that they fetch.
-    pub(crate) corrupts: bool,
+    pub(crate) may_be_corrupt: bool,
     /// Whether any node's inbox has ever been blocked.
-    pub(crate) doors: bool,
+    pub(crate) inboxes: bool,
 }
 
 impl Faults {
     /// Returns `true` if outgoing responses must be checked against faults.
-    pub(crate) fn hit_answers(&self) -> bool {
-        self.looks_at_answers || !self.answers.is_empty()
+    pub(crate) fn intercepts_responses(&self) -> bool {
+        self.matches_responses || !self.responses.is_empty()
     }
 }

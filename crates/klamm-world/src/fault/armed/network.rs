@@ -18,7 +18,7 @@ pub(crate) struct NetworkFaults {
     held: Vec<HeldMessage>,
     /// Whether a network fault has ever been armed. This stays set because later messages must not
     /// overtake one that was delayed.
-    ever: bool,
+    ever_armed: bool,
 }
 
 /// The armed network faults, which decide whether and when each message arrives.
@@ -70,7 +70,7 @@ pub enum Passage {
 }
 
 impl Peer {
-    fn is(self, node: NodeId) -> bool {
+    fn matches(self, node: NodeId) -> bool {
         match self {
             Self::Node(id) => id == node,
             Self::Client(id) => node_of(id) == node,
@@ -81,22 +81,22 @@ impl Peer {
 }
 
 impl Link {
-    pub(crate) fn leads(&self, from: NodeId, to: NodeId) -> bool {
+    pub(crate) fn carries(&self, from: NodeId, to: NodeId) -> bool {
         from != to
-            && (self.from.is(from) && self.to.is(to)
-                || self.both_ways && self.from.is(to) && self.to.is(from))
+            && (self.from.matches(from) && self.to.matches(to)
+                || self.both_ways && self.from.matches(to) && self.to.matches(from))
     }
 
     /// Returns `true` if the link connects `a` and `b`, in either direction.
     pub fn joins(&self, a: NodeId, b: NodeId) -> bool {
-        a != b && (self.from.is(a) && self.to.is(b) || self.from.is(b) && self.to.is(a))
+        a != b && (self.from.matches(a) && self.to.matches(b) || self.from.matches(b) && self.to.matches(a))
     }
 }
 
 impl NetworkFaults {
     /// Returns `true` if messages must be checked against network faults.
     pub(crate) const fn is_armed(&self) -> bool {
-        self.ever
+        self.ever_armed
     }
 
     pub(crate) fn held(&self, id: FaultId) -> usize {
@@ -104,7 +104,7 @@ impl NetworkFaults {
     }
 
     pub(crate) fn arm(&mut self, id: FaultId, fault: NetworkFault) {
-        self.ever = true;
+        self.ever_armed = true;
         self.rules.arm(id, fault);
     }
 
@@ -115,7 +115,7 @@ impl NetworkFaults {
     }
 
     /// Returns the fault that blocks requests from `from` to `to`, or their responses.
-    pub(crate) fn stops(&self, from: NodeId, to: NodeId) -> Option<FaultId> {
+    pub(crate) fn blocking_fault(&self, from: NodeId, to: NodeId) -> Option<FaultId> {
         let stopped = self.rules.stopped(from, to, Messages::Requests);
         stopped.or_else(|| self.rules.stopped(to, from, Messages::Answers)).map(|(fault, _)| fault)
     }
@@ -127,7 +127,7 @@ impl NetworkFaults {
 
     /// Removes and returns the messages held on a link.
     pub(crate) fn take(&mut self, link: Link) -> Vec<HeldMessage> {
-        self.ever = true;
+        self.ever_armed = true;
         self.held.extract_if(.., |held| link.joins(held.from, held.to)).collect()
     }
 
@@ -135,12 +135,12 @@ impl NetworkFaults {
     /// jitter.
     pub(crate) fn passage(
         &mut self,
-        drawn: (Timestamp, u64),
-        way: (NodeId, NodeId),
+        now_and_seed: (Timestamp, u64),
+        direction: (NodeId, NodeId),
         kind: Messages,
         event: &Event,
     ) -> Passage {
-        self.rules.passage(drawn, way, kind, || event.weight())
+        self.rules.passage(now_and_seed, direction, kind, || event.approximate_size())
     }
 }
 
@@ -160,13 +160,13 @@ impl NetworkRules {
     fn stopped(&self, from: NodeId, to: NodeId, kind: Messages) -> Option<(FaultId, Fate)> {
         self.armed.iter().find_map(|rule| match &rule.fault {
             NetworkFault::Cut { link, messages, fate } => {
-                let is_meant = *messages == Messages::All || *messages == kind;
-                (is_meant && link.leads(from, to)).then_some((rule.id, *fate))
+                let matches_kind = *messages == Messages::All || *messages == kind;
+                (matches_kind && link.carries(from, to)).then_some((rule.id, *fate))
             }
             NetworkFault::Partition { groups, fate } => {
-                let group = |node| groups.iter().position(|group| group.iter().any(|peer| peer.is(node)));
-                let apart = group(from).zip(group(to)).is_some_and(|(a, b)| a != b);
-                apart.then_some((rule.id, *fate))
+                let group = |node| groups.iter().position(|group| group.iter().any(|peer| peer.matches(node)));
+                let partitioned = group(from).zip(group(to)).is_some_and(|(a, b)| a != b);
+                partitioned.then_some((rule.id, *fate))
             }
             _ => None,
         })
@@ -186,17 +186,17 @@ impl NetworkRules {
         if let Some((id, fate)) = self.stopped(from, to, kind) {
             return Passage::Stopped(id, fate);
         }
-        let mut later = Vec::new();
+        let mut delays = Vec::new();
         for Rule { id, fault, links } in &mut self.armed {
             let id = *id;
             let by = match fault {
-                NetworkFault::Latency { link, by } if link.leads(from, to) => *by,
-                NetworkFault::Jitter { link: of, up_to } if of.leads(from, to) => {
+                NetworkFault::Latency { link, by } if link.carries(from, to) => *by,
+                NetworkFault::Jitter { link: of, up_to } if of.carries(from, to) => {
                     let up_to = u64::try_from(up_to.as_nanos()).unwrap_or(u64::MAX);
                     let state = links.entry((from, to)).or_insert_with(|| LinkState::new(seed, id, from, to));
                     Duration::from_nanos(state.rng.below(up_to.saturating_add(1)))
                 }
-                NetworkFault::Bandwidth { link: of, bytes_per_second } if of.leads(from, to) => {
+                NetworkFault::Bandwidth { link: of, bytes_per_second } if of.carries(from, to) => {
                     let nanos = u128::from(weight()) * 1_000_000_000 / u128::from(*bytes_per_second);
                     let takes = Duration::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX));
                     let state = links.entry((from, to)).or_insert_with(|| LinkState::new(seed, id, from, to));
@@ -205,8 +205,8 @@ impl NetworkRules {
                 }
                 _ => continue,
             };
-            later.push((id, by));
+            delays.push((id, by));
         }
-        Passage::Arrives(later)
+        Passage::Arrives(delays)
     }
 }

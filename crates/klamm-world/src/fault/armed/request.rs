@@ -13,32 +13,32 @@ use crate::fault::{FaultId, RequestAction, RequestMatch};
 pub(crate) struct RequestRule {
     pub(crate) id: FaultId,
     pub(crate) on: RequestMatch,
-    pub(crate) only: Only,
+    pub(crate) extra_filter: ExtraFilter,
     pub(crate) action: RequestAction,
-    aim: Aim,
+    selector: Aim,
     /// The messages held until the fault is healed.
     pub(crate) held: VecDeque<Held>,
 }
 
 /// An extra filter for conditions that `RequestMatch` cannot express.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Only {
+pub(crate) enum ExtraFilter {
     /// No extra condition.
     All,
     /// Fetch requests between brokers.
     ReplicaFetches,
     /// Non-empty Fetch responses between brokers, including those to fetches that are already
     /// waiting.
-    ReplicaFetchAnswers,
+    ReplicaFetchResponses,
     /// Non-empty Fetch responses between controllers, including those to fetches that are already
     /// waiting.
-    QuorumFetchAnswers,
+    QuorumFetchResponses,
 }
 
-impl Only {
+impl ExtraFilter {
     /// Returns `true` if the filter matches responses instead of requests.
-    pub(crate) const fn is_of_answers(self) -> bool {
-        matches!(self, Self::ReplicaFetchAnswers | Self::QuorumFetchAnswers)
+    pub(crate) const fn matches_responses(self) -> bool {
+        matches!(self, Self::ReplicaFetchResponses | Self::QuorumFetchResponses)
     }
 }
 
@@ -46,12 +46,12 @@ impl Only {
 #[derive(Debug, Clone)]
 pub(crate) enum Held {
     Request { node: NodeId, incarnation: u32, incoming: Box<Incoming> },
-    Answer { node: NodeId, to: ReplyTo, response: Response },
+    Response { node: NodeId, to: ReplyTo, response: Response },
 }
 
 /// A fault to apply to the response of a request that is being handled.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Struck {
+pub(crate) struct PendingResponseFault {
     pub(crate) id: FaultId,
     pub(crate) action: RequestAction,
     pub(crate) api: ApiKey,
@@ -60,17 +60,17 @@ pub(crate) struct Struck {
 }
 
 impl RequestRule {
-    pub(crate) fn new(seed: u64, id: FaultId, on: RequestMatch, only: Only, action: RequestAction) -> Self {
-        Self { id, on, only, action, aim: Aim::new(seed, id), held: VecDeque::new() }
+    pub(crate) fn new(seed: u64, id: FaultId, on: RequestMatch, extra_filter: ExtraFilter, action: RequestAction) -> Self {
+        Self { id, on, extra_filter, action, selector: Aim::new(seed, id), held: VecDeque::new() }
     }
 
     /// Counts a matching request and returns `true` if the fault fires on it.
     pub(crate) fn hits(&mut self) -> bool {
-        self.aim.hits(&self.on)
+        self.selector.hits(&self.on)
     }
 
-    pub(crate) fn is_used_up(&self) -> bool {
-        self.aim.is_used_up(&self.on)
+    pub(crate) fn is_exhausted(&self) -> bool {
+        self.selector.is_used_up(&self.on)
     }
 
     /// Returns `true` if the fault holds messages. Such a fault ends only when it is healed.
@@ -84,7 +84,7 @@ impl RequestRule {
 #[derive(Debug, Clone)]
 pub struct Aim {
     /// The number of requests that matched.
-    seen: u32,
+    matched: u32,
     /// The number of requests that the fault fired on.
     hits: u32,
     rng: Rng,
@@ -93,19 +93,19 @@ pub struct Aim {
 impl Aim {
     /// Creates the selector for a fault that has not matched any request yet.
     pub fn new(seed: u64, id: FaultId) -> Self {
-        Self { seen: 0, hits: 0, rng: Rng::stream(seed, &format!("fault {}", id.0)) }
+        Self { matched: 0, hits: 0, rng: Rng::stream(seed, &format!("fault {}", id.0)) }
     }
 
     /// Counts a request that matches `on` and returns `true` if the fault fires on it.
     pub fn hits(&mut self, on: &RequestMatch) -> bool {
-        self.seen = self.seen.saturating_add(1);
-        if self.seen <= on.skip {
+        self.matched = self.matched.saturating_add(1);
+        if self.matched <= on.skip {
             return false;
         }
-        let drawn =
+        let fires =
             on.chance.is_none_or(|chance| self.rng.below(1_000_000) < u64::from(chance.as_millionths()));
-        self.hits += u32::from(drawn);
-        drawn
+        self.hits += u32::from(fires);
+        fires
     }
 
     /// Returns `true` if the fault has fired `on.count` times.

@@ -26,7 +26,7 @@ impl Coordinators {
     /// Resets the model after an expected loss of `__consumer_offsets` records.
     pub(super) fn forget(&mut self) {
         self.epochs.clear();
-        self.commits.forget();
+        self.commits.reset();
     }
 
     /// Resets the model of a partition after an expected loss of its records.

@@ -9,8 +9,8 @@ use klamm_wire::messages::{OffsetCommitRequest, OffsetCommitResponse};
 use klamm_wire::{Request, StrBytes};
 
 use super::Checker;
-use super::asked::CommitAsked;
-use crate::invariant::ghost::{OFFSETS_TOPIC, STATE_TOPIC};
+use super::in_flight::InFlightCommit;
+use crate::invariant::model::{OFFSETS_TOPIC, STATE_TOPIC};
 use crate::invariant::report::Report;
 use crate::invariant::rules::{g04_consumer_groups, l06_transactions, l08_groups};
 use crate::world::World;
@@ -34,17 +34,17 @@ impl Checker {
     }
 
     /// Checks the state of every transactional id at its coordinator.
-    pub(super) fn transactions_decided(&self, world: &World, report: &mut Report) {
+    pub(super) fn check_transactions_completed(&self, world: &World, report: &mut Report) {
         for (node, broker) in world.brokers() {
             let wall = world.wall_clock(node);
             for (name, view) in broker.transactions() {
                 let index = self.partition_of(STATE_TOPIC, &name).map(|(index, _)| index);
-                let leader = index.and_then(|index| self.partitions[index].true_leader());
-                let coordinates = leader.is_some_and(|(id, leader)| {
+                let leader = index.and_then(|index| self.partitions[index].current_leader());
+                let is_coordinator = leader.is_some_and(|(id, leader)| {
                     id == node && leader.view.leader_epoch == view.coordinator_epoch
                 });
-                let excused = self.cannot_end(index, &view);
-                if let Some(wall) = wall.filter(|_| coordinates && !excused) {
+                let exempt = self.cannot_complete(index, &view);
+                if let Some(wall) = wall.filter(|_| is_coordinator && !exempt) {
                     l06_transactions::check(&name, &view, wall.millis(), report);
                 }
             }
@@ -57,8 +57,8 @@ impl Checker {
     /// There are two causes. A marker may be waiting for a partition that has no leader. Or a
     /// partition lost records, so that its log may have a later producer epoch than the coordinator
     /// and rejects the marker permanently (`TransactionMarkerRequestCompletionHandler`).
-    fn cannot_end(&self, kept_in: Option<usize>, view: &TransactionView) -> bool {
-        let kept_in = kept_in.map(|index| &self.partitions[index].name);
+    fn cannot_complete(&self, state_partition: Option<usize>, view: &TransactionView) -> bool {
+        let state_partition = state_partition.map(|index| &self.partitions[index].name);
         let is_lost = |name: &TopicPartition| self.transactions.has_lost(name);
         let waits = |name: &TopicPartition| {
             let topics = &self.metadata.image().topics;
@@ -66,7 +66,7 @@ impl Checker {
             registration.is_some_and(|registration| !registration.has_leader())
         };
         let is_decided = matches!(view.state, "PrepareCommit" | "PrepareAbort");
-        kept_in.is_some_and(is_lost)
+        state_partition.is_some_and(is_lost)
             || view.partitions.iter().any(|name| is_lost(name) || is_decided && waits(name))
     }
 
@@ -90,12 +90,12 @@ impl Checker {
     /// if no coordinator serves the group.
     fn inspect_current(&self, world: &World, group: &StrBytes) -> Option<(NodeId, i32, GroupInspection)> {
         let (index, _) = self.offsets_partition(group)?;
-        let (node, leader) = self.partitions[index].true_leader()?;
+        let (node, leader) = self.partitions[index].current_leader()?;
         Some((node, leader.view.leader_epoch, self.inspect(world, node, group)?))
     }
 
     /// Records a group's type if `node` is its coordinator.
-    fn follow_kind(
+    fn track_group_type(
         &mut self,
         world: &World,
         node: NodeId,
@@ -112,8 +112,8 @@ impl Checker {
     }
 
     /// Checks a group when a request for it reaches a node, or when the response is sent.
-    pub(super) fn look_at_group(&mut self, world: &World, node: NodeId, group: &StrBytes) {
-        let Some((coordinator, inspection)) = self.follow_kind(world, node, group) else { return };
+    pub(super) fn check_group(&mut self, world: &World, node: NodeId, group: &StrBytes) {
+        let Some((coordinator, inspection)) = self.track_group_type(world, node, group) else { return };
         let topics = &self.metadata.image().topics;
         let topic_name = |id| Some(StrBytes::from(topics.by_id(id)?.name.to_string()));
         let partitions = |topic: &StrBytes, known: i64| {
@@ -130,7 +130,7 @@ impl Checker {
     }
 
     /// Records the member activity that a request implies, and checks the group.
-    pub(super) fn group_asked(&mut self, world: &World, node: NodeId, at: Timestamp, request: &Request) {
+    pub(super) fn on_group_request(&mut self, world: &World, node: NodeId, at: Timestamp, request: &Request) {
         let (group, members) = match request {
             Request::ConsumerGroupHeartbeat(request) => (&request.group_id, vec![&request.member_id]),
             Request::Heartbeat(request) => (&request.group_id, vec![&request.member_id]),
@@ -145,14 +145,14 @@ impl Checker {
             _ => return,
         };
         for member in members {
-            self.coordinators.sessions.heard(&group.0, member, at);
+            self.coordinators.sessions.last_active(&group.0, member, at);
         }
         if matches!(request, Request::OffsetCommit(_)) {
             // The offsets may already be applied, so the commit must be recorded before the group
             // is checked.
-            self.follow_kind(world, node, &group.0);
+            self.track_group_type(world, node, &group.0);
         } else {
-            self.look_at_group(world, node, &group.0);
+            self.check_group(world, node, &group.0);
         }
         if let Request::TxnOffsetCommit(request) = request {
             let topics = &self.metadata.image().topics;
@@ -166,25 +166,25 @@ impl Checker {
     }
 
     /// Records activity for a member that joined, which may not have known its member id before.
-    pub(super) fn member_heard(&mut self, group: &StrBytes, member: &StrBytes, at: Timestamp) {
-        self.coordinators.sessions.heard(group, member, at);
+    pub(super) fn on_member_joined(&mut self, group: &StrBytes, member: &StrBytes, at: Timestamp) {
+        self.coordinators.sessions.last_active(group, member, at);
     }
 
     /// Records the member epoch that a heartbeat response returned.
-    pub(super) fn epoch_told(&mut self, coordinator: i32, group: &StrBytes, epoch: i32) {
+    pub(super) fn on_member_epoch(&mut self, coordinator: i32, group: &StrBytes, epoch: i32) {
         if epoch > 0 {
-            self.coordinators.epochs.entry(group.clone()).or_default().told(coordinator, epoch);
+            self.coordinators.epochs.entry(group.clone()).or_default().returned_epoch(coordinator, epoch);
         }
     }
 
     /// Records an OffsetCommit request that reached a node.
-    pub(super) fn commit_asked(
+    pub(super) fn on_commit_request(
         &mut self,
         world: &World,
         node: NodeId,
         request: &OffsetCommitRequest,
-        objection: impl FnOnce(&Self) -> Option<String>,
-    ) -> CommitAsked {
+        violation_if_accepted: impl FnOnce(&Self) -> Option<String>,
+    ) -> InFlightCommit {
         let group = request.group_id.0.clone();
         let coordinator = self.coordinator(node, &group);
         let topics = &self.metadata.image().topics;
@@ -200,23 +200,23 @@ impl Checker {
             }
         }
         let inspection = self.inspect(world, node, &group).filter(|group| group.kind == "consumer");
-        let objection = match inspection {
-            Some(inspection) => g04_consumer_groups::objection(
+        let violation_if_accepted = match inspection {
+            Some(inspection) => g04_consumer_groups::violation_if_accepted(
                 &inspection,
                 (&request.member_id, request.generation_id_or_member_epoch),
                 world.settings().kafka_version,
                 &partitions,
             ),
-            None => objection(self),
+            None => violation_if_accepted(self),
         };
-        let asked: Vec<_> = offsets.iter().map(|(name, offset)| (name.clone(), *offset)).collect();
-        let turn = self.coordinators.commits.asked(coordinator, &group, &asked);
-        CommitAsked { group, order: (coordinator, turn), offsets, objection }
+        let requested: Vec<_> = offsets.iter().map(|(name, offset)| (name.clone(), *offset)).collect();
+        let sequence = self.coordinators.commits.on_request(coordinator, &group, &requested);
+        InFlightCommit { group, order: (coordinator, sequence), offsets, violation_if_accepted }
     }
 
     /// Records the offsets that an OffsetCommit response acknowledged.
-    pub(super) fn commit_answered(&mut self, asked: &CommitAsked, response: &OffsetCommitResponse) {
-        let CommitAsked { group, order, offsets, .. } = asked;
+    pub(super) fn on_commit_response(&mut self, requested: &InFlightCommit, response: &OffsetCommitResponse) {
+        let InFlightCommit { group, order, offsets, .. } = requested;
         let topics = &self.metadata.image().topics;
         let mut acked = Vec::new();
         for topic in &response.topics {
@@ -227,12 +227,12 @@ impl Checker {
                 acked.extend(offsets.get(&name).map(|offset| (name, *offset)));
             }
         }
-        self.coordinators.commits.answered(*order, group, acked);
+        self.coordinators.commits.on_response(*order, group, acked);
     }
 
     /// Processes the records that members consumed and the offsets that they committed since the
     /// last call.
-    pub(super) fn follow_members(&mut self, world: &World) {
+    pub(super) fn track_members(&mut self, world: &World) {
         let history = world.client_history();
         if history.recorded() == self.coordinators.read {
             return;
@@ -268,15 +268,15 @@ impl Checker {
         let known: Vec<_> = self.coordinators.kinds.keys().cloned().collect();
         for group in known {
             let Some((node, coordinator, inspection)) = self.inspect_current(world, &group) else { continue };
-            self.look_at_group(world, node, &group);
-            let excused = self.is_held_up(world, node, &group);
+            self.check_group(world, node, &group);
+            let exempt = self.is_coordinator_blocked(world, node, &group);
             let sessions = &mut self.coordinators.sessions;
-            sessions.check(&group, coordinator, &inspection, excused, world.now(), &mut self.report);
+            sessions.check(&group, coordinator, &inspection, exempt, world.now(), &mut self.report);
         }
     }
 
     /// Returns `true` if a coordinator is paused, held by a breakpoint, or unable to write.
-    fn is_held_up(&self, world: &World, node: NodeId, group: &StrBytes) -> bool {
+    fn is_coordinator_blocked(&self, world: &World, node: NodeId, group: &StrBytes) -> bool {
         let cannot_write = self.offsets_partition(group).is_none_or(|(index, _)| {
             let partition = &self.partitions[index];
             partition.registration.as_ref().is_none_or(|r| r.isr.len() < partition.min_isr)
@@ -286,20 +286,20 @@ impl Checker {
 
     /// Checks the liveness of groups. Call this once the faults have healed and producers have
     /// stopped, while members are still consuming and committing.
-    pub fn settled(&mut self, world: &World) {
-        let unsettled = self.unsettled(world);
-        self.report.add(unsettled);
+    pub fn check_group_liveness(&mut self, world: &World) {
+        let group_liveness_report = self.group_liveness_report(world);
+        self.report.add(group_liveness_report);
     }
 
     /// Returns `true` if the group liveness checks already pass. An election can make them fail
     /// again at any time.
-    pub fn has_settled(&mut self, world: &World) -> bool {
-        self.unsettled(world).violations.is_empty()
+    pub fn are_groups_healthy(&mut self, world: &World) -> bool {
+        self.group_liveness_report(world).violations.is_empty()
     }
 
-    fn unsettled(&mut self, world: &World) -> Report {
+    fn group_liveness_report(&mut self, world: &World) -> Report {
         self.report.at = world.now();
-        self.follow_members(world);
+        self.track_members(world);
         let mut report = Report::default();
         let known: Vec<_> = self.coordinators.kinds.keys().cloned().collect();
         for group in known {
@@ -310,8 +310,8 @@ impl Checker {
                 continue;
             }
             let Some((_, _, inspection)) = self.inspect_current(world, &group) else {
-                let what = "the coordinator has not loaded the group".to_owned();
-                report.violation(l08_groups::L8, &group, what);
+                let detail = "the coordinator has not loaded the group".to_owned();
+                report.violation(l08_groups::L8, &group, detail);
                 continue;
             };
             let members: Vec<_> =
@@ -323,7 +323,7 @@ impl Checker {
             for partition in &self.partitions {
                 let is_read = members.iter().any(|(_, topics)| topics.contains(&partition.name.topic));
                 if partition.registration.is_some() && is_read {
-                    let unseen = |end| self.coordinators.deliveries.unseen(&group, partition, end);
+                    let unseen = |end| self.coordinators.deliveries.first_undelivered(&group, partition, end);
                     l08_groups::partition(&group, &inspection, partition, unseen, &mut report);
                 }
             }

@@ -4,13 +4,13 @@
 //! node that stepped, the rules for the changed partitions, and the step's responses. This is the
 //! only layer that accesses the world, through `world/checker_view.rs` and the public API.
 
-mod asked;
-mod before;
+mod in_flight;
+mod previous_views;
 mod coordinators;
-mod doors;
+mod requests;
 mod groups;
 mod nodes;
-mod transaction_doors;
+mod transaction_requests;
 mod transactions;
 
 use klamm_broker::Broker;
@@ -22,11 +22,11 @@ use klamm_node::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 
-use self::asked::Doors;
-use self::before::Before;
+use self::in_flight::InFlightRequests;
+use self::previous_views::PreviousViews;
 use self::coordinators::Coordinators;
 use self::transactions::Transactions;
-use super::ghost::{OFFSETS_TOPIC, Partition};
+use super::model::{OFFSETS_TOPIC, Partition};
 use super::report::{ExpectedLoss, Report, Violation};
 use super::rules::{
     g01_groups, k01_quorum, k09_metadata, k11_stable_leadership, l01_liveness, p01_idempotence,
@@ -40,7 +40,7 @@ use crate::world::World;
 
 /// The checker's model of a node.
 #[derive(Debug, Clone, Default)]
-struct NodeGhost {
+struct NodeModel {
     incarnation: u32,
     up: bool,
     /// Whether the node last stopped because of a power loss.
@@ -53,7 +53,7 @@ struct NodeGhost {
     /// and the replica's last observed change marker.
     marks: Vec<((Uuid, i32), usize, u64)>,
     /// The broker's replica change counter at the time `marks` was taken.
-    touches: Option<u64>,
+    change_count: Option<u64>,
     /// A controller's log end offset, now and before this step.
     log_end: i64,
     seen_log_end: i64,
@@ -61,9 +61,9 @@ struct NodeGhost {
     led_epoch: Option<i32>,
 }
 
-impl NodeGhost {
+impl NodeModel {
     /// Returns `true` if none of the broker's replicas has changed since `marks` was taken.
-    fn is_marked(&self, broker: &Broker) -> bool {
+    fn is_unchanged(&self, broker: &Broker) -> bool {
         let marks = self.marks.iter().map(|((topic_id, partition), _, mark)| (*topic_id, *partition, *mark));
         marks.eq(broker
             .inspect()
@@ -77,25 +77,25 @@ pub struct Checker {
     partitions: Vec<Partition>,
     index: SortedMap<(Uuid, i32), usize>,
     /// The value of `World::lifecycle_changes` at the last step.
-    turns: u64,
-    nodes: SortedMap<NodeId, NodeGhost>,
+    lifecycle_changes: u64,
+    nodes: SortedMap<NodeId, NodeModel>,
     config: BrokerConfig,
     /// Whether a legacy behavior switch disabled eligible leader replicas in a release that has
     /// them. Data loss then counts as a violation, not as an expected loss.
-    elr_taken: bool,
+    elr_disabled: bool,
     metadata: MetadataPublisher,
     quorum: k01_quorum::Quorum,
     stability: k11_stable_leadership::Stability,
     broker_epochs: s18_broker_identity::BrokerEpochs,
     groups: g01_groups::Groups,
     coordinators: Coordinators,
-    waiting: s20_purgatory::Waiting,
+    waiting: s20_purgatory::ResponseDeadlines,
     writes: k09_metadata::Writes,
     sends: p05_definite_error::Sends,
     transactions: Transactions,
-    doors: Doors,
+    in_flight: InFlightRequests,
     report: Report,
-    before: Before,
+    previous: PreviousViews,
     /// The requests and responses tapped in this step.
     tapped: Vec<Tapped>,
     /// The partitions that changed in this step, each with the replica that changed.
@@ -111,23 +111,23 @@ impl Checker {
         Self {
             partitions: Vec::new(),
             index: SortedMap::new(),
-            turns: 0,
+            lifecycle_changes: 0,
             nodes: SortedMap::new(),
             config,
-            elr_taken: Eras::of(settings.kafka_version).on(Era::Elr) && !settings.eras.on(Era::Elr),
+            elr_disabled: Eras::of(settings.kafka_version).on(Era::Elr) && !settings.eras.on(Era::Elr),
             metadata: MetadataPublisher::new(),
             quorum: k01_quorum::Quorum::default(),
             stability: k11_stable_leadership::Stability::default(),
             broker_epochs: s18_broker_identity::BrokerEpochs::default(),
             groups: g01_groups::Groups::default(),
             coordinators: Coordinators::default(),
-            waiting: s20_purgatory::Waiting::default(),
+            waiting: s20_purgatory::ResponseDeadlines::default(),
             writes: k09_metadata::Writes::default(),
             sends: p05_definite_error::Sends::default(),
             transactions: Transactions::default(),
-            doors: Doors::default(),
+            in_flight: InFlightRequests::default(),
             report: Report::default(),
-            before: Before::default(),
+            previous: PreviousViews::default(),
             tapped: Vec::new(),
             touched: Vec::new(),
         }
@@ -136,19 +136,19 @@ impl Checker {
     /// Checks the world after a step. `out` holds the outputs of that step.
     pub fn after_event(&mut self, world: &mut World, out: &[Output]) {
         self.report.at = world.now();
-        self.before.clear();
+        self.previous.clear();
         self.touched.clear();
         let mut tapped = std::mem::take(&mut self.tapped);
         world.take_tapped(&mut tapped);
-        self.follow_nodes(world, out);
-        self.requests(world, &tapped);
+        self.track_node_lifecycles(world, out);
+        self.record_requests(world, &tapped);
         if let Some(node) = world.stepped() {
-            self.follow_node(world, node);
+            self.track_node(world, node);
         }
-        self.judge();
-        self.responses(world, &tapped);
+        self.check_changed_partitions();
+        self.check_responses(world, &tapped);
         self.tapped = tapped;
-        self.follow_members(world);
+        self.track_members(world);
         if let Some(stall) = world.stall() {
             self.report.violation(l01_liveness::L11, &"the cluster", stall.to_string());
         }
@@ -159,8 +159,8 @@ impl Checker {
         self.report.at = world.now();
         for index in 0..self.partitions.len() {
             let partition = &mut self.partitions[index];
-            partition.compare();
-            partition.settle();
+            partition.compare_replicas();
+            partition.clear_unclean_if_recovered();
             let partition = &self.partitions[index];
             if partition.registration.is_none() {
                 continue;
@@ -172,8 +172,8 @@ impl Checker {
             s12_well_formed::scan(partition, &mut self.report);
             self.sends.scan(index, partition, &mut self.report);
         }
-        self.compare_copies(world);
-        self.forget_closed(world);
+        self.compare_stored_logs(world);
+        self.discard_closed_connections(world);
         self.waiting.scan(world.now(), &mut self.report);
         self.scan_compacted(world);
         self.scan_groups(world);
@@ -184,16 +184,16 @@ impl Checker {
     ///
     /// The check is skipped after an expected loss, because a transactional producer may have no
     /// coordinator left to end its transaction.
-    pub fn delivered(&mut self, world: &World) {
+    pub fn check_delivery(&mut self, world: &World) {
         self.report.at = world.now();
         let since = Timestamp(world.now().0.saturating_sub(DELIVERY_TIMEOUT.as_nanos() as u64));
         let undecided = self.undecided(world, since);
         if undecided > 0 {
-            let what = format!(
+            let detail = format!(
                 "{undecided} records sent before {since} were neither acknowledged nor failed within \
                  the delivery timeout"
             );
-            self.report.violation(l01_liveness::L5, &"the producers", what);
+            self.report.violation(l01_liveness::L5, &"the producers", detail);
         }
     }
 
@@ -212,29 +212,29 @@ impl Checker {
 
     /// Checks liveness. Call this once the faults have healed, the workload has ended and the
     /// recovery time has passed.
-    pub fn healed(&mut self, world: &World) {
+    pub fn check_liveness(&mut self, world: &World) {
         self.report.at = world.now();
-        let unwell = self.unwell(world);
-        self.report.add(unwell);
-        self.transactions_told(world);
+        let liveness_report = self.liveness_report(world);
+        self.report.add(liveness_report);
+        self.check_transaction_outcomes(world);
     }
 
     /// Returns `true` if the liveness checks already pass. An election can make them fail again at
     /// any time.
-    pub fn is_well(&self, world: &World) -> bool {
-        self.unwell(world).violations.is_empty()
+    pub fn is_healthy(&self, world: &World) -> bool {
+        self.liveness_report(world).violations.is_empty()
     }
 
     /// Returns `true` if the cluster has recovered from faults that healed at `healed`: all records
     /// sent before then are acknowledged or failed, and all liveness checks pass except those that
     /// need the workload to stop.
     pub fn has_recovered(&self, world: &World, healed: Timestamp) -> bool {
-        let needs_quiet = [l01_liveness::L3.id, l01_liveness::L7.id, l01_liveness::L10.id];
+        let needs_idle_cluster = [l01_liveness::L3.id, l01_liveness::L7.id, l01_liveness::L10.id];
         self.undecided(world, healed) == 0
-            && self.unwell(world).violations.iter().all(|found| needs_quiet.contains(&found.invariant.id))
+            && self.liveness_report(world).violations.iter().all(|found| needs_idle_cluster.contains(&found.invariant.id))
     }
 
-    fn unwell(&self, world: &World) -> Report {
+    fn liveness_report(&self, world: &World) -> Report {
         let mut report = Report::default();
         let committed = self.quorum.committed.end();
         for partition in &self.partitions {
@@ -244,12 +244,12 @@ impl Checker {
         for broker in world.brokers() {
             l01_liveness::metadata(broker.0, broker.1.applied_metadata(), committed, &mut report);
         }
-        self.transactions_decided(world, &mut report);
+        self.check_transactions_completed(world, &mut report);
         for spec in world.settings().brokers.iter().filter(|spec| !world.is_up(spec.node)) {
             l01_liveness::down(spec.node, &mut report);
         }
-        let led = world.controllers().any(|(_, controller)| controller.quorum_view().state == "Leader");
-        if !led {
+        let has_leader = world.controllers().any(|(_, controller)| controller.quorum_view().state == "Leader");
+        if !has_leader {
             report.violation(l01_liveness::L12, &"the metadata quorum", "it has no leader".to_owned());
         }
         report
@@ -257,30 +257,30 @@ impl Checker {
 
     /// Exempts a node's pending requests from the response deadline, because the node is about to
     /// pause.
-    pub fn excuse_waiting(&mut self, node: NodeId) {
-        self.waiting.forget(node);
+    pub fn exempt_pending_requests(&mut self, node: NodeId) {
+        self.waiting.remove_node(node);
     }
 
     /// Records that a breakpoint starts (`true`) or stops holding a node. Requests that the node
     /// receives in between are exempt from the response deadline.
-    pub fn held(&mut self, node: NodeId, begins: bool) {
-        self.waiting.held(node, begins);
+    pub fn set_held(&mut self, node: NodeId, active: bool) {
+        self.waiting.held(node, active);
     }
 
     /// Records the start (`true`) or end of a fault that delays a controller's communication.
     /// `isolated` means that no messages reach the controller at all.
-    pub fn disturbed(&mut self, controller: NodeId, begins: bool, alone: bool, at: Timestamp) {
-        if alone {
-            self.stability.cut_off(controller, begins, at);
+    pub fn set_disturbed(&mut self, controller: NodeId, active: bool, isolated: bool, at: Timestamp) {
+        if isolated {
+            self.stability.set_isolated(controller, active, at);
         } else {
-            self.stability.disturbed(controller, begins, at);
+            self.stability.set_disturbed(controller, active, at);
         }
     }
 
     /// Records that all faults are healed.
-    pub fn calm(&mut self, at: Timestamp) {
+    pub fn all_faults_healed(&mut self, at: Timestamp) {
         self.stability.healed(at);
-        self.waiting.calm();
+        self.waiting.release_all();
     }
 
     /// Returns the violations in the order in which they were found.
@@ -295,15 +295,15 @@ impl Checker {
 
     /// Returns the number of records known to be committed, excluding internal topics.
     pub fn committed(&self) -> i64 {
-        let of_clients = self.partitions.iter().filter(|partition| !partition.name.topic.starts_with("__"));
-        of_clients.map(|partition| partition.true_hw).sum()
+        let user_partitions = self.partitions.iter().filter(|partition| !partition.name.topic.starts_with("__"));
+        user_partitions.map(|partition| partition.true_hw).sum()
     }
 
     /// Returns the number of records acknowledged with `acks=1` that the leader no longer has.
     /// Kafka does not guarantee their durability.
     pub fn lost_with_leader_acks(&self) -> u64 {
         let lost = |partition: &Partition| {
-            let Some((_, leader)) = partition.true_leader() else { return 0 };
+            let Some((_, leader)) = partition.current_leader() else { return 0 };
             let gone = partition.acked.iter().filter(|ack| {
                 ack.level == 1
                     && ack.entry.base >= leader.view.log_start
@@ -315,7 +315,7 @@ impl Checker {
     }
 
     /// Runs the rules on the partitions that changed in this step.
-    fn judge(&mut self) {
+    fn check_changed_partitions(&mut self) {
         self.touched.sort_unstable();
         self.touched.dedup();
         let report = &mut self.report;
@@ -324,64 +324,64 @@ impl Checker {
             let partition = &mut self.partitions[*index];
             if last != Some(index) {
                 last = Some(index);
-                partition.follow_excused();
-                let excused = partition.excuse();
-                partition.compare();
+                partition.detect_divergent_leader();
+                let exempt = partition.loss_cause();
+                partition.compare_replicas();
                 let mut changes = false;
-                if partition.is_excused()
+                if partition.is_loss_expected()
                     && let Some(lost) = partition.rebase()
-                    && let Some(excuse) = partition.excuse()
+                    && let Some(loss_cause) = partition.loss_cause()
                 {
                     changes = true;
-                    let what = format!("offsets {}..{} were lost", lost.start, lost.end);
-                    report.loss(&partition.name, what, excuse);
+                    let detail = format!("offsets {}..{} were lost", lost.start, lost.end);
+                    report.loss(&partition.name, detail, loss_cause);
                     self.coordinators.forget_partition(&partition.name);
-                    self.transactions.give_up(&partition.name);
+                    self.transactions.disable_after_loss(&partition.name);
                     if &*partition.name.topic == OFFSETS_TOPIC {
-                        self.groups.forget();
+                        self.groups.reset();
                         self.coordinators.forget();
                     }
                 }
                 let from = partition.committed.entries().len();
-                changes |= partition.advance();
+                changes |= partition.advance_high_watermark();
                 if changes {
-                    partition.compare();
+                    partition.compare_replicas();
                     let new = partition.committed.entries()[from..].to_vec();
                     p01_idempotence::committed(partition, &new, report);
                 }
-                partition.settle();
-                let over = !partition.is_excused();
-                if let Some(excuse) = excused.or_else(|| partition.excuse())
-                    && let Some(lost) = partition.forget_lost(over)
+                partition.clear_unclean_if_recovered();
+                let exemption_ended = !partition.is_loss_expected();
+                if let Some(loss_cause) = exempt.or_else(|| partition.loss_cause())
+                    && let Some(lost) = partition.discard_lost(exemption_ended)
                 {
-                    report.loss(&partition.name, lost, excuse);
+                    report.loss(&partition.name, lost, loss_cause);
                     self.coordinators.forget_partition(&partition.name);
-                    self.transactions.give_up(&partition.name);
+                    self.transactions.disable_after_loss(&partition.name);
                     if &*partition.name.topic == OFFSETS_TOPIC {
-                        self.groups.forget();
+                        self.groups.reset();
                         self.coordinators.forget();
                     }
                 }
-                self.transactions.fold(*index, partition, report);
+                self.transactions.apply_committed(*index, partition, report);
                 s02_leader_completeness::check(partition, report);
                 s04_replication_quorum::check(partition, report);
                 s07_strong_isr::check(partition, report);
                 s17_unclean_exclusion::check(partition, report);
-                if !self.transactions.is_off() {
-                    let leader = partition.true_leader().map(|(id, _)| id);
-                    let before = leader.and_then(|id| self.before.get((*index, id)));
-                    t03_last_stable::check(partition, before, report);
+                if !self.transactions.is_disabled() {
+                    let leader = partition.current_leader().map(|(id, _)| id);
+                    let previous = leader.and_then(|id| self.previous.get((*index, id)));
+                    t03_last_stable::check(partition, previous, report);
                 }
             }
             let Some(node) = node else { continue };
-            let before = self.before.get((*index, *node));
+            let previous = self.previous.get((*index, *node));
             s01_log_matching::check(partition, *node, report);
             s08_offset_order::check(partition, *node, report);
-            s09_high_watermark::check(partition, *node, before, report);
+            s09_high_watermark::check(partition, *node, previous, report);
             s14_epochs::check(partition, *node, report);
-            let from = before.map_or(0, |before| before.log_end);
+            let from = previous.map_or(0, |previous| previous.log_end);
             s12_well_formed::check(partition, *node, from, report);
         }
-        self.transactions.judge(&self.partitions, &mut self.report);
+        self.transactions.check_across_partitions(&self.partitions, &mut self.report);
     }
 }

@@ -12,7 +12,7 @@ use klamm_wire::record::batch::BatchIter;
 
 use super::Checker;
 use crate::input::Output;
-use crate::invariant::ghost::{Entry, Mirror, Partition, Replica, Retention};
+use crate::invariant::model::{Entry, LogModel, Partition, Replica, Retention};
 use crate::invariant::rules::{
     k09_metadata, p06_producer_state, s12_well_formed, s13_single_writer, s14_epochs, s15_registration,
     s16_truncation, s17_unclean_exclusion, s21_retention, s22_compaction,
@@ -21,11 +21,11 @@ use crate::world::World;
 
 /// The context of a broker's step.
 #[derive(Debug, Clone, Copy)]
-struct Seen {
+struct BrokerStep {
     /// Whether the broker has registered in this incarnation.
     running: bool,
     /// Whether the broker applied metadata in this step.
-    learned: bool,
+    applied_metadata: bool,
     /// The broker's wall clock time in milliseconds.
     wall_ms: i64,
 }
@@ -39,30 +39,30 @@ fn known_producers(inspection: &ReplicaInspection<'_>, log: &[Entry]) -> SortedS
 
 impl Checker {
     /// Updates the model for nodes that started or stopped.
-    pub(super) fn follow_nodes(&mut self, world: &World, out: &[Output]) {
+    pub(super) fn track_node_lifecycles(&mut self, world: &World, out: &[Output]) {
         for output in out {
             if let Output::NodeStopped { node, cause } = output {
                 self.nodes.entry(*node).or_default().lost_power = *cause == "power loss";
             }
         }
-        let turns = world.turns();
-        if std::mem::replace(&mut self.turns, turns) == turns {
+        let turns = world.lifecycle_changes();
+        if std::mem::replace(&mut self.lifecycle_changes, turns) == turns {
             return;
         }
-        for (node, incarnation, up) in world.lives() {
-            let ghost = self.nodes.entry(node).or_default();
-            if (up, incarnation) == (ghost.up, ghost.incarnation) {
+        for (node, incarnation, up) in world.incarnations() {
+            let model = self.nodes.entry(node).or_default();
+            if (up, incarnation) == (model.up, model.incarnation) {
                 continue;
             }
-            let is_new = incarnation != ghost.incarnation;
-            (ghost.up, ghost.incarnation, ghost.registered) = (up, incarnation, false);
-            ghost.marks.clear();
-            ghost.touches = None;
-            ghost.led_epoch = None;
-            let lossy = ghost.lost_power;
-            self.waiting.forget(node);
-            self.writes.forget(node);
-            self.doors.forget(node);
+            let is_new = incarnation != model.incarnation;
+            (model.up, model.incarnation, model.registered) = (up, incarnation, false);
+            model.marks.clear();
+            model.change_count = None;
+            model.led_epoch = None;
+            let lossy = model.lost_power;
+            self.waiting.remove_node(node);
+            self.writes.remove_node(node);
+            self.in_flight.remove_node(node);
             for (index, partition) in self.partitions.iter_mut().enumerate() {
                 let Some(replica) = partition.replicas.get_mut(&node) else { continue };
                 replica.running = false;
@@ -76,38 +76,38 @@ impl Checker {
                 self.quorum.lossy.insert(node);
             }
             if up && is_new {
-                self.follow_node(world, node);
+                self.track_node(world, node);
             }
         }
     }
 
     /// Updates the model of a node after its step.
-    pub(super) fn follow_node(&mut self, world: &World, node: NodeId) {
+    pub(super) fn track_node(&mut self, world: &World, node: NodeId) {
         if let Some(broker) = world.broker(node) {
-            self.follow_broker(world, node, broker);
+            self.track_broker(world, node, broker);
         } else if let Some(controller) = world.controller(node) {
-            self.follow_controller(world, node, controller);
+            self.track_controller(world, node, controller);
         }
     }
 
-    fn follow_controller(&mut self, world: &World, node: NodeId, controller: &Controller) {
+    fn track_controller(&mut self, world: &World, node: NodeId, controller: &Controller) {
         let view = controller.quorum_view();
         self.nodes.entry(node).or_default().log_end = view.log_end;
         let voters = controller.voters();
-        let log_end = |id: &NodeId| self.nodes.get(id).map_or(0, |ghost| ghost.log_end);
+        let log_end = |id: &NodeId| self.nodes.get(id).map_or(0, |model| model.log_end);
         let log_ends: Vec<i64> = voters.iter().map(log_end).collect();
         self.quorum.check(node, view, &log_ends, &mut self.report);
         if view.log_end >= self.quorum.committed.end() {
             self.quorum.lossy.remove(&node);
         }
-        let ghost = self.nodes.entry(node).or_default();
+        let model = self.nodes.entry(node).or_default();
         if view.state == "Leader" {
-            self.stability.leads(node, view.epoch, voters, world.now(), &mut self.report);
-            if ghost.led_epoch != Some(view.epoch) {
-                ghost.led_epoch = Some(view.epoch);
-                self.quorum.leads(node, view.log_end, voters.len(), &mut self.report);
+            self.stability.check_leader(node, view.epoch, voters, world.now(), &mut self.report);
+            if model.led_epoch != Some(view.epoch) {
+                model.led_epoch = Some(view.epoch);
+                self.quorum.check_new_leader(node, view.log_end, voters.len(), &mut self.report);
             }
-        } else if view.state != "Resigned" || ghost.led_epoch != Some(view.epoch) {
+        } else if view.state != "Resigned" || model.led_epoch != Some(view.epoch) {
             // A leader that is removed from the voter set resigns in the step in which the removal
             // commits.
             return;
@@ -162,7 +162,7 @@ impl Checker {
         changed.sort_unstable();
         changed.dedup();
         for index in changed {
-            self.register(index);
+            self.refresh_registration(index);
             self.touched.push((index, None));
             s15_registration::check(
                 &self.partitions[index],
@@ -187,7 +187,7 @@ impl Checker {
             MetadataRecord::PartitionChange(r) => change = Some((r.topic_id, r.partition_id)),
             MetadataRecord::Partition(r) => {
                 let key = (r.topic_id, r.partition_id);
-                let index = self.place(key);
+                let index = self.partition_index(key);
                 self.partitions[index].true_hw = 0;
                 self.partitions[index].since = offset + 1;
                 changed.push(index);
@@ -217,8 +217,8 @@ impl Checker {
         let before = change.and_then(|key| registration(self, key));
         if let Some(broker) = unfenced {
             let registered = self.metadata.register_offsets().get(&broker).copied().unwrap_or(-1);
-            if let Some(told) = self.doors.told(broker) {
-                k09_metadata::unfenced(broker, told, registered, &mut self.report);
+            if let Some(heartbeat_offset) = self.in_flight.heartbeat_offset(broker) {
+                k09_metadata::unfenced(broker, heartbeat_offset, registered, &mut self.report);
             }
         }
         // A record that cannot be replayed would already have failed on the controller.
@@ -227,17 +227,17 @@ impl Checker {
             && let Some(after) = registration(self, key)
             && before != after
         {
-            let index = self.place(key);
+            let index = self.partition_index(key);
             changed.push(index);
-            self.changed(index, &before, &after);
+            self.on_registration_change(index, &before, &after);
         }
         all
     }
 
-    fn changed(&mut self, index: usize, before: &PartitionRegistration, after: &PartitionRegistration) {
+    fn on_registration_change(&mut self, index: usize, before: &PartitionRegistration, after: &PartitionRegistration) {
         // Refresh the configuration first: a change is committed after the configuration that
         // allowed it.
-        self.register(index);
+        self.refresh_registration(index);
         let partition = &mut self.partitions[index];
         s14_epochs::changed(partition, before, after, &mut self.report);
         if s17_unclean_exclusion::elected(partition, before, after, &mut self.report) {
@@ -246,7 +246,7 @@ impl Checker {
     }
 
     /// Returns a partition's index in `partitions`, adding the partition if it is new.
-    fn place(&mut self, key: (Uuid, i32)) -> usize {
+    fn partition_index(&mut self, key: (Uuid, i32)) -> usize {
         if let Some(index) = self.index.get(&key) {
             return *index;
         }
@@ -258,7 +258,7 @@ impl Checker {
     }
 
     /// Updates a partition's registration and configuration from the committed metadata.
-    fn register(&mut self, index: usize) {
+    fn refresh_registration(&mut self, index: usize) {
         let image = self.metadata.image();
         let partition = &mut self.partitions[index];
         partition.registration =
@@ -287,56 +287,56 @@ impl Checker {
             bytes: config.get(topic::RETENTION_BYTES),
         };
         partition.elr_enabled = image.features.level("eligible.leader.replicas.version") > 0;
-        partition.elr_promised = partition.elr_enabled || self.elr_taken;
+        partition.elr_guaranteed = partition.elr_enabled || self.elr_disabled;
         let replicas = &registration.replicas;
         partition.lossy.retain(|id| replicas.contains(id));
     }
 
-    fn follow_broker(&mut self, world: &World, node: NodeId, broker: &Broker) {
+    fn track_broker(&mut self, world: &World, node: NodeId, broker: &Broker) {
         k09_metadata::applied(node, broker.applied_metadata(), self.metadata.next_offset(), &mut self.report);
         let epoch = broker.epoch();
         let registered =
             epoch >= 0 && self.metadata.image().cluster.epoch(node) == Some(epoch) && !broker.is_offline();
-        let ghost = self.nodes.entry(node).or_default();
-        let fresh = std::mem::replace(&mut ghost.registered, registered) != registered;
-        let learned = std::mem::replace(&mut ghost.applied, broker.applied_metadata()) < ghost.applied;
-        let since = ghost.touches.replace(broker.modification_count());
-        if !fresh && since == ghost.touches {
+        let model = self.nodes.entry(node).or_default();
+        let fresh = std::mem::replace(&mut model.registered, registered) != registered;
+        let applied_metadata = std::mem::replace(&mut model.applied, broker.applied_metadata()) < model.applied;
+        let since = model.change_count.replace(broker.modification_count());
+        if !fresh && since == model.change_count {
             debug_assert!(
-                ghost.is_marked(broker),
+                model.is_unchanged(broker),
                 "a replica of broker {node} changed without incrementing the change counter"
             );
             return;
         }
-        let mut marks = std::mem::take(&mut ghost.marks);
+        let mut marks = std::mem::take(&mut model.marks);
         let wall_ms = world.wall_clock(node).map_or(0, WallTime::millis);
-        let seen = Seen { running: registered, learned, wall_ms };
+        let seen = BrokerStep { running: registered, applied_metadata, wall_ms };
         if let Some(touched) = since.filter(|_| !fresh).and_then(|since| broker.inspect_modified(since)) {
             for (at, inspection) in touched {
                 let (_, index, mark) = &mut marks[at];
                 if std::mem::replace(mark, inspection.fingerprint()) != *mark {
-                    self.follow_replica(*index, node, &inspection, seen);
+                    self.track_replica(*index, node, &inspection, seen);
                 }
             }
         } else {
-            self.follow_replicas(&mut marks, node, broker, seen, fresh);
+            self.track_replicas(&mut marks, node, broker, seen, fresh);
         }
-        let ghost = self.nodes.entry(node).or_default();
-        ghost.marks = marks;
+        let model = self.nodes.entry(node).or_default();
+        model.marks = marks;
         debug_assert!(
-            ghost.is_marked(broker),
+            model.is_unchanged(broker),
             "a replica of broker {node} changed without incrementing the change counter"
         );
     }
 
     /// Scans all replicas of a broker. Used when replicas were added or removed, or when all must
     /// be read again (`fresh`).
-    fn follow_replicas(
+    fn track_replicas(
         &mut self,
         marks: &mut Vec<((Uuid, i32), usize, u64)>,
         node: NodeId,
         broker: &Broker,
-        seen: Seen,
+        seen: BrokerStep,
         fresh: bool,
     ) {
         let mut at = 0;
@@ -348,13 +348,13 @@ impl Checker {
                 Some((known, index, _)) if *known == key => {
                     let index = *index;
                     marks[at].2 = mark;
-                    self.follow_replica(index, node, &inspection, seen);
+                    self.track_replica(index, node, &inspection, seen);
                 }
                 _ => {
-                    let index = self.place(key);
+                    let index = self.partition_index(key);
                     self.drop_marks(node, marks.drain(at..));
                     marks.push((key, index, mark));
-                    self.follow_replica(index, node, &inspection, seen);
+                    self.track_replica(index, node, &inspection, seen);
                 }
             }
             at += 1;
@@ -372,52 +372,52 @@ impl Checker {
         }
     }
 
-    fn follow_replica(
+    fn track_replica(
         &mut self,
         index: usize,
         node: NodeId,
         inspection: &ReplicaInspection<'_>,
-        Seen { running, learned, wall_ms }: Seen,
+        BrokerStep { running, applied_metadata, wall_ms }: BrokerStep,
     ) {
-        let lost_power = self.nodes.get(&node).is_some_and(|ghost| ghost.lost_power);
+        let lost_power = self.nodes.get(&node).is_some_and(|model| model.lost_power);
         let partition = &mut self.partitions[index];
         if partition.registration.is_none()
             && self.metadata.image().topics.by_id(partition.topic_id).is_none()
         {
             return;
         }
-        let mut view = self.before.spare();
+        let mut view = self.previous.spare();
         inspection.read_into(&mut view);
         self.touched.push((index, Some(node)));
         let known = partition.replicas.get(&node).filter(|replica| replica.running);
         let Some(before) = known.map(|replica| &replica.view) else {
             // A new incarnation, or a replica seen for the first time: read the whole log.
-            let mut log = Mirror::default();
+            let mut log = LogModel::default();
             inspection.headers(0).iter().for_each(|header| log.push(Entry::from(header)));
-            self.transactions.learn(index, inspection, log.entries(), self.report.at);
+            self.transactions.observe_batches(index, inspection, log.entries(), self.report.at);
             let old = partition.replicas.remove(&node);
             let known = known_producers(inspection, log.entries());
-            let replica = Replica::look(old.as_ref(), running, lost_power, view, log, known);
+            let replica = Replica::rebuild(old.as_ref(), running, lost_power, view, log, known);
             partition.replicas.insert(node, replica);
             return;
         };
         let starts = (before.log_start, view.log_start);
-        let ended = before.log_end;
+        let previous_end = before.log_end;
         let leads =
             view.leading.is_some() && before.leading.is_some() && view.leader_epoch == before.leader_epoch;
         s21_retention::advanced(partition, node, starts, wall_ms, &mut self.report);
-        if view.log_end < ended {
-            s16_truncation::truncated(partition, node, ended, view.log_end, &mut self.report);
-            partition.cut(node, view.log_end);
+        if view.log_end < previous_end {
+            s16_truncation::truncated(partition, node, previous_end, view.log_end, &mut self.report);
+            partition.truncate_replica(node, view.log_end);
         }
         let Some(replica) = partition.replicas.get_mut(&node) else { return };
-        let begins_anew = view.log_start > replica.log.end();
-        if begins_anew {
+        let truncated_fully = view.log_start > replica.log.end();
+        if truncated_fully {
             // The replica truncated fully and restarts at its leader's log start offset.
-            replica.log = Mirror::default();
-            replica.drop_excused();
+            replica.log = LogModel::default();
+            replica.prune_tolerated();
         }
-        if view.log_end < ended || begins_anew {
+        if view.log_end < previous_end || truncated_fully {
             replica.reloaded = Some(view.log_end);
             // Read the stored log, because the model does not reflect in-place compaction.
             let stored: Vec<_> = inspection.headers(0).iter().map(Entry::from).collect();
@@ -429,12 +429,12 @@ impl Checker {
             new.extend(inspection.headers(end).iter().map(Entry::from).filter(|entry| entry.base >= end));
             new.iter().for_each(|entry| replica.log.push(*entry));
         }
-        self.before.insert((index, node), replica.see(view, learned));
+        self.previous.insert((index, node), replica.update(view, applied_metadata));
         replica.running = running;
         if !new.is_empty() {
-            partition.keep_in_hole(node, end);
+            partition.track_kept_in_gap(node, end);
         }
-        self.transactions.learn(index, inspection, &new, self.report.at);
+        self.transactions.observe_batches(index, inspection, &new, self.report.at);
         if leads {
             s13_single_writer::wrote(partition, node, &new, &mut self.report);
         }
@@ -442,14 +442,14 @@ impl Checker {
 
     /// Reads the records of compacted partitions to check their keys.
     pub(super) fn scan_compacted(&mut self, world: &World) {
-        let known = !self.transactions.is_off();
+        let known = !self.transactions.is_disabled();
         for partition in &mut self.partitions {
             let name = partition.name.clone();
             if partition.registration.is_none() || !partition.is_compacted() || name.topic.starts_with("__") {
                 continue;
             }
             let stored = |node| world.stored_log(node, &name.topic, name.partition).map(|log| log.records);
-            let leader = partition.true_leader().map(|(node, _)| node);
+            let leader = partition.current_leader().map(|(node, _)| node);
             if let Some(records) = leader.and_then(stored) {
                 partition.newest.read(partition.true_hw, &records);
             }
@@ -462,22 +462,22 @@ impl Checker {
     }
 
     /// Compares every replica's stored log with its model, batch by batch.
-    pub(super) fn compare_copies(&mut self, world: &World) {
+    pub(super) fn compare_stored_logs(&mut self, world: &World) {
         let log_of = |headers: Vec<klamm_wire::record::batch::BatchHeader>| {
-            let mut log = Mirror::default();
+            let mut log = LogModel::default();
             headers.iter().for_each(|header| log.push(Entry::from(header)));
             log
         };
         for (node, controller) in world.controllers() {
             let view = controller.quorum_view();
             let log = log_of(controller.metadata_headers(0));
-            self.quorum.copy(node, &log, view.log_start, view.high_watermark, &mut self.report);
+            self.quorum.check_copy(node, &log, view.log_start, view.high_watermark, &mut self.report);
         }
         for (node, broker) in world.brokers() {
             let below = broker.metadata_high_watermark();
             let log = log_of(broker.metadata_headers(0));
             let start = log.entries().first().map_or(0, |entry| entry.base);
-            self.quorum.copy(node, &log, start, below.min(log.end()), &mut self.report);
+            self.quorum.check_copy(node, &log, start, below.min(log.end()), &mut self.report);
             for inspection in broker.inspect() {
                 let key = (inspection.topic_id(), inspection.name().partition);
                 let Some(index) = self.index.get(&key) else { continue };
@@ -490,8 +490,8 @@ impl Checker {
                 let log = log_of(inspection.headers(replica.view.log_start));
                 let (from, to) = (replica.view.log_start, replica.view.log_end);
                 if let Some(offset) = log.first_difference(&replica.log, from, to, false) {
-                    let what = format!("the log of broker {node} changed in place at offset {offset}");
-                    self.report.violation(s12_well_formed::S12, &partition.name, what);
+                    let detail = format!("the log of broker {node} changed in place at offset {offset}");
+                    self.report.violation(s12_well_formed::S12, &partition.name, detail);
                 }
             }
         }

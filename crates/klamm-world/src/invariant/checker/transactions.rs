@@ -16,13 +16,13 @@ use klamm_wire::record::control::EndTxnMarker;
 use klamm_wire::record::record::Record;
 use klamm_wire::{RecordBatch, StrBytes};
 
-use crate::invariant::ghost::{Done, Entry, OFFSETS_TOPIC, Open, Partition, Replica, STATE_TOPIC, Tag};
+use crate::invariant::model::{CompletedTxn, Entry, OFFSETS_TOPIC, OpenTxn, Partition, Replica, STATE_TOPIC, Tag};
 use crate::invariant::report::Report;
 use crate::invariant::rules::t06_states::State;
 use crate::invariant::rules::{t04_atomic, t05_no_hanging, t06_states, t08_zombies, t09_offsets};
 
 /// The maximum decompressed size of a batch.
-const LIMIT: usize = 64 << 20;
+const MAX_DECOMPRESSED_BYTES: usize = 64 << 20;
 
 /// The decoded content of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -40,14 +40,14 @@ pub(super) enum Content {
 
 /// A batch as first observed in a log.
 #[derive(Debug, Clone)]
-struct Seen {
+struct ObservedBatch {
     content: Content,
     at: Timestamp,
     producer_id: i64,
     /// The latest epoch that had been issued to its producer at that time.
     fence: Option<i16>,
     /// Whether the batch is committed and has been applied to the model.
-    folded: bool,
+    applied: bool,
 }
 
 /// The transaction state that is not specific to one partition.
@@ -55,7 +55,7 @@ struct Seen {
 pub(super) struct Transactions {
     /// Batch contents, keyed by partition, offset and CRC. The CRC alone is not enough, because
     /// collisions are plausible among ten thousand batches.
-    contents: SortedMap<(usize, i64, u32), Seen>,
+    contents: SortedMap<(usize, i64, u32), ObservedBatch>,
     pub(super) states: t06_states::States,
     pub(super) tags: t04_atomic::Tags,
     pub(super) offsets: t09_offsets::Offsets,
@@ -74,14 +74,14 @@ pub(super) struct Transactions {
 
 impl Transactions {
     /// Stops checking transactions after an expected loss in `partition`.
-    pub(super) fn give_up(&mut self, partition: &TopicPartition) {
+    pub(super) fn disable_after_loss(&mut self, partition: &TopicPartition) {
         let mut lost = std::mem::take(&mut self.lost);
         lost.insert(partition.clone());
         *self = Self { lost, ..Self::default() };
     }
 
     /// Returns `true` if transactions are no longer checked because records were lost.
-    pub(super) fn is_off(&self) -> bool {
+    pub(super) fn is_disabled(&self) -> bool {
         !self.lost.is_empty()
     }
 
@@ -97,24 +97,24 @@ impl Transactions {
     }
 
     /// Decodes the new batches of a log that concern transactions.
-    pub(super) fn learn(
+    pub(super) fn observe_batches(
         &mut self,
         index: usize,
         inspection: &ReplicaInspection<'_>,
         entries: &[Entry],
         at: Timestamp,
     ) {
-        if self.is_off() {
+        if self.is_disabled() {
             return;
         }
         let name = inspection.name();
         let topic = name.topic.as_str();
-        let counts = |entry: &&Entry| {
+        let is_relevant = |entry: &&Entry| {
             let internal = !entry.control && (topic == STATE_TOPIC || topic == OFFSETS_TOPIC);
             let new = || !self.contents.contains_key(&(index, entry.base, entry.crc));
             (internal || entry.transactional) && new()
         };
-        let (Some(first), Some(last)) = (entries.iter().find(counts), entries.iter().rfind(counts)) else {
+        let (Some(first), Some(last)) = (entries.iter().find(is_relevant), entries.iter().rfind(is_relevant)) else {
             return;
         };
         let mut from = first.base;
@@ -129,14 +129,14 @@ impl Transactions {
                         self.states.appended(states);
                     }
                     let producer_id = batch.header.producer_id;
-                    let seen = Seen {
+                    let observed = ObservedBatch {
                         content,
                         at,
                         producer_id,
                         fence: self.fences.get(&producer_id).copied(),
-                        folded: false,
+                        applied: false,
                     };
-                    self.contents.insert(key, seen);
+                    self.contents.insert(key, observed);
                 }
             }
             if from == before {
@@ -146,43 +146,43 @@ impl Transactions {
     }
 
     /// Applies the batches that the partition's leader has committed since the last call.
-    pub(super) fn fold(&mut self, index: usize, partition: &mut Partition, report: &mut Report) {
-        if self.is_off() {
+    pub(super) fn apply_committed(&mut self, index: usize, partition: &mut Partition, report: &mut Report) {
+        if self.is_disabled() {
             return;
         }
-        let Some((_, leader)) = partition.true_leader() else { return };
-        let (from, to) = (partition.txns.folded, leader.view.high_watermark);
+        let Some((_, leader)) = partition.current_leader() else { return };
+        let (from, to) = (partition.txns.applied, leader.view.high_watermark);
         if from >= to {
             return;
         }
-        let begins = leader.view.log_start;
+        let log_start = leader.view.log_start;
         let new: Vec<Entry> =
             leader.log.range(from, to).iter().filter(|entry| entry.base >= from).copied().collect();
-        if begins > from {
-            self.skip(index, partition, begins);
+        if log_start > from {
+            self.skip(index, partition, log_start);
         }
-        partition.txns.folded = to;
+        partition.txns.applied = to;
         for entry in &new {
-            self.fold_entry(index, partition, entry, report);
+            self.apply_entry(index, partition, entry, report);
         }
     }
 
     /// Skips the records below `log_start`, which a leader deleted before they were observed as
     /// committed (it may have been a stale leader until then). Their transactions are excluded from
     /// the record counts. A transaction whose marker was also deleted is treated as complete.
-    fn skip(&mut self, index: usize, partition: &mut Partition, begins: i64) {
-        let deleted = self.contents.range_mut((index, 0, 0)..(index, begins, 0)).map(|(_, seen)| seen);
-        for seen in deleted.filter(|seen| !seen.folded) {
-            seen.folded = true;
-            match seen.content {
+    fn skip(&mut self, index: usize, partition: &mut Partition, log_start: i64) {
+        let deleted = self.contents.range_mut((index, 0, 0)..(index, log_start, 0)).map(|(_, observed)| observed);
+        for observed in deleted.filter(|observed| !observed.applied) {
+            observed.applied = true;
+            match observed.content {
                 Content::Data { tag, .. } => self.tags.uncounted(tag),
                 Content::Marker(_) => {
-                    if let Some(tag) = partition.txns.open.remove(&seen.producer_id).and_then(|open| open.tag)
+                    if let Some(tag) = partition.txns.open.remove(&observed.producer_id).and_then(|open| open.tag)
                     {
                         self.tags.uncounted(tag);
                     }
-                    if let Some(places) = self.open_in.get_mut(&seen.producer_id) {
-                        places.remove(&index);
+                    if let Some(indexes) = self.open_in.get_mut(&observed.producer_id) {
+                        indexes.remove(&index);
                     }
                 }
                 Content::States(_) | Content::Offsets(_) => {}
@@ -190,18 +190,18 @@ impl Transactions {
         }
     }
 
-    fn fold_entry(&mut self, index: usize, partition: &mut Partition, entry: &Entry, report: &mut Report) {
-        let seen = self.contents.get_mut(&(index, entry.base, entry.crc));
-        let (at, fence) = seen.as_ref().map_or((report.at, None), |seen| (seen.at, seen.fence));
-        let content = seen.map(|seen| {
-            seen.folded = true;
-            seen.content.clone()
+    fn apply_entry(&mut self, index: usize, partition: &mut Partition, entry: &Entry, report: &mut Report) {
+        let observed = self.contents.get_mut(&(index, entry.base, entry.crc));
+        let (at, fence) = observed.as_ref().map_or((report.at, None), |observed| (observed.at, observed.fence));
+        let content = observed.map(|observed| {
+            observed.applied = true;
+            observed.content.clone()
         });
         match &content {
             Some(Content::States(states)) => {
                 let waited = report.at.since(at);
                 for (id, state) in states {
-                    self.changed.extend(self.states.became(id, state.as_ref(), waited, report));
+                    self.changed.extend(self.states.on_state_committed(id, state.as_ref(), waited, report));
                 }
                 return;
             }
@@ -221,27 +221,27 @@ impl Transactions {
                 self.markers.push((index, *entry, marker.committed));
                 self.offsets.ended(index, pid, marker.committed);
                 if let Some(open) = partition.txns.open.remove(&pid) {
-                    let done = Done {
+                    let done = CompletedTxn {
                         producer_id: pid,
                         first: open.first,
                         marker: entry.base,
                         commit: marker.committed,
                     };
-                    partition.txns.done.push(done);
+                    partition.txns.completed.push(done);
                     let in_doubt = self.states.decided_in_doubt(pid, entry.producer_epoch);
                     self.tags.ended(&partition.name, &open, marker.committed, in_doubt, report);
                     if marker.committed {
                         let id = self.states.id_of(pid).cloned().unwrap_or_default();
                         self.offsets.processed(&id, &partition.name, &open.read, report);
                     }
-                    if let Some(places) = self.open_in.get_mut(&pid) {
-                        places.remove(&index);
+                    if let Some(indexes) = self.open_in.get_mut(&pid) {
+                        indexes.remove(&index);
                     }
                 }
             }
             content => {
                 t08_zombies::written(partition, entry, fence, report);
-                let new = Open {
+                let new = OpenTxn {
                     first: entry.base,
                     epoch: entry.producer_epoch,
                     tag: None,
@@ -264,7 +264,7 @@ impl Transactions {
 
     /// Excludes transactions that are still open at the end from the record counts. A partition
     /// without a leader waits for its markers, and L6 checks for how long.
-    pub(super) fn leave_open(&mut self, partitions: &[Partition]) {
+    pub(super) fn exclude_open(&mut self, partitions: &[Partition]) {
         for open in partitions.iter().flat_map(|partition| partition.txns.open.values()) {
             if let Some(tag) = open.tag {
                 self.tags.uncounted(tag);
@@ -273,7 +273,7 @@ impl Transactions {
     }
 
     /// Runs the cross-partition checks, after all batches of this step have been applied.
-    pub(super) fn judge(&mut self, partitions: &[Partition], report: &mut Report) {
+    pub(super) fn check_across_partitions(&mut self, partitions: &[Partition], report: &mut Report) {
         if self.markers.is_empty() && self.changed.is_empty() {
             return;
         }
@@ -281,8 +281,8 @@ impl Transactions {
             t06_states::marker(&self.states, &partitions[index].name, &entry, committed, report);
         }
         for pid in std::mem::take(&mut self.changed) {
-            let places = self.open_in.get(&pid).into_iter().flatten();
-            for partition in places.filter_map(|index| partitions.get(*index)) {
+            let indexes = self.open_in.get(&pid).into_iter().flatten();
+            for partition in indexes.filter_map(|index| partitions.get(*index)) {
                 if partition.registration.is_none() {
                     continue;
                 }
@@ -290,10 +290,10 @@ impl Transactions {
                 // commits its marker.
                 let ended_before = |leader: &Replica| {
                     let led_from = leader.view.leading.as_ref().map_or(0, |leading| leading.epoch_start);
-                    let old = leader.log.range(partition.txns.folded, led_from);
+                    let old = leader.log.range(partition.txns.applied, led_from);
                     old.iter().any(|entry| entry.control && entry.producer_id == pid)
                 };
-                if partition.true_leader().is_some_and(|(_, leader)| !ended_before(leader)) {
+                if partition.current_leader().is_some_and(|(_, leader)| !ended_before(leader)) {
                     t05_no_hanging::check(&self.states, partition, pid, report);
                 } else {
                     self.changed.insert(pid);
@@ -306,7 +306,7 @@ impl Transactions {
 /// Decodes the transactional content of a batch.
 fn read(topic: &str, batch: &RecordBatch) -> Option<Content> {
     let header = &batch.header;
-    let records = batch.records(LIMIT).ok()?;
+    let records = batch.records(MAX_DECOMPRESSED_BYTES).ok()?;
     if header.is_control() {
         let marker = records.iter().flatten().next();
         return marker.and_then(|record| EndTxnMarker::read(record.key?, record.value?)).map(Content::Marker);
@@ -375,144 +375,144 @@ fn state(bytes: &Bytes) -> Option<State> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, entry, found, healthy, log, of, registration};
+    use crate::invariant::fixture::{LEADER, entry, violations, healthy, log, replica_mut, registration};
     use klamm_client::{TransactionOutcome, TransactionalReport};
 
     /// Turns the fixture's first batch into part of transaction 4 of client 1, with producer id 7
     /// and epoch 3.
     fn transactional(partition: &mut Partition) -> Transactions {
         let first = Entry { producer_id: 7, producer_epoch: 3, transactional: true, ..entry(0, 4, 0) };
-        let leader = of(partition, LEADER);
+        let leader = replica_mut(partition, LEADER);
         leader.log = log(&[]);
         leader.log.push(first);
         leader.log.push(entry(5, 9, 0));
         let content = Content::Data { tag: (1, 4), read: -1, numbers: vec![0, 1, 2, 3, 4] };
-        let seen = Seen { content, at: Timestamp(0), producer_id: 7, fence: None, folded: false };
+        let observed = ObservedBatch { content, at: Timestamp(0), producer_id: 7, fence: None, applied: false };
         let mut all = Transactions::default();
-        all.contents.insert((0, 0, first.crc), seen);
+        all.contents.insert((0, 0, first.crc), observed);
         all
     }
 
     #[test]
-    fn what_a_stale_leader_has_is_not_committed_by_that() {
+    fn stale_leader_does_not_advance_committed_transactions() {
         let mut partition = healthy();
         registration(&mut partition).leader_epoch = 1;
-        Transactions::default().fold(0, &mut partition, &mut Report::default());
-        assert_eq!(partition.txns.folded, 0);
+        Transactions::default().apply_committed(0, &mut partition, &mut Report::default());
+        assert_eq!(partition.txns.applied, 0);
         registration(&mut partition).leader_epoch = 0;
-        Transactions::default().fold(0, &mut partition, &mut Report::default());
-        assert_eq!(partition.txns.folded, 10);
+        Transactions::default().apply_committed(0, &mut partition, &mut Report::default());
+        assert_eq!(partition.txns.applied, 10);
     }
 
     #[test]
-    fn what_a_stale_leader_may_have_ended_is_not_said_to_hang() {
+    fn transaction_ended_by_stale_leader_is_not_reported_as_hanging() {
         let mut partition = healthy();
         let mut all = transactional(&mut partition);
-        assert!(found(|report| all.fold(0, &mut partition, report)).is_empty());
+        assert!(violations(|report| all.apply_committed(0, &mut partition, report)).is_empty());
         registration(&mut partition).leader_epoch = 1;
-        assert!(found(|report| all.judge(std::slice::from_ref(&partition), report)).is_empty());
+        assert!(violations(|report| all.check_across_partitions(std::slice::from_ref(&partition), report)).is_empty());
         registration(&mut partition).leader_epoch = 0;
-        assert_eq!(found(|report| all.judge(std::slice::from_ref(&partition), report)), ["T5"]);
+        assert_eq!(violations(|report| all.check_across_partitions(std::slice::from_ref(&partition), report)), ["T5"]);
         assert!(
-            found(|report| all.judge(std::slice::from_ref(&partition), report)).is_empty(),
+            violations(|report| all.check_across_partitions(std::slice::from_ref(&partition), report)).is_empty(),
             "the violation is reported only once"
         );
         // The next leader has the marker, but has not committed it yet.
         all.changed.insert(7);
         let marker = Entry { producer_id: 7, transactional: true, control: true, ..entry(10, 10, 0) };
-        of(&mut partition, LEADER).log.push(marker);
+        replica_mut(&mut partition, LEADER).log.push(marker);
         assert_eq!(
-            found(|report| all.judge(std::slice::from_ref(&partition), report)),
+            violations(|report| all.check_across_partitions(std::slice::from_ref(&partition), report)),
             ["T5"],
             "the marker is from the leader's own epoch"
         );
         all.changed.insert(7);
-        let leading = of(&mut partition, LEADER).view.leading.as_mut();
+        let leading = replica_mut(&mut partition, LEADER).view.leading.as_mut();
         leading.expect("the fixture's replica is the leader").epoch_start = 11;
-        assert!(found(|report| all.judge(&[partition], report)).is_empty());
+        assert!(violations(|report| all.check_across_partitions(&[partition], report)).is_empty());
         assert!(all.changed.contains(&7), "the producer is checked again later");
     }
 
     #[test]
-    fn a_record_is_a_zombies_if_it_was_written_after_the_fence() {
+    fn only_records_written_after_fencing_are_zombie_writes() {
         let mut partition = healthy();
         let mut all = transactional(&mut partition);
         all.fences.insert(7, 4);
         assert!(
-            found(|report| all.fold(0, &mut partition, report)).is_empty(),
+            violations(|report| all.apply_committed(0, &mut partition, report)).is_empty(),
             "the batch was written before the producer was fenced"
         );
         let mut partition = healthy();
         let mut all = transactional(&mut partition);
-        all.contents.values_mut().for_each(|seen| seen.fence = Some(4));
-        assert_eq!(found(|report| all.fold(0, &mut partition, report)), ["T8"]);
+        all.contents.values_mut().for_each(|observed| observed.fence = Some(4));
+        assert_eq!(violations(|report| all.apply_committed(0, &mut partition, report)), ["T8"]);
     }
 
     #[test]
-    fn batches_of_one_checksum_are_told_apart() {
+    fn batches_with_equal_crc_are_distinguished() {
         let mut partition = healthy();
         let mut all = transactional(&mut partition);
-        let leader = of(&mut partition, LEADER);
+        let leader = replica_mut(&mut partition, LEADER);
         let [first, second] = [0, 1].map(|at| leader.log.entries()[at]);
         leader.log = log(&[]);
         leader.log.push(first);
         leader.log.push(Entry { base: second.base, last: second.last, ..first });
-        all.fold(0, &mut partition, &mut Report::default());
+        all.apply_committed(0, &mut partition, &mut Report::default());
         assert_eq!(partition.txns.open[&7].records, 5, "the second batch has no known content");
     }
 
     #[test]
-    fn what_was_deleted_unseen_is_not_counted() {
-        let told = |all: &Transactions| {
+    fn records_deleted_before_being_observed_are_not_counted() {
+        let check_outcomes = |all: &Transactions| {
             let outcome = TransactionOutcome::Committed { records: 5 };
             let outcomes = [(4, outcome)].into();
-            found(|report| all.tags.told(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, report))
+            violations(|report| all.tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, report))
         };
         let mut partition = healthy();
         let mut all = transactional(&mut partition);
-        assert_eq!(told(&all), ["T4"]);
-        of(&mut partition, LEADER).view.log_start = 5;
-        of(&mut partition, LEADER).log = log(&[(5, 9, 0)]);
-        all.fold(0, &mut partition, &mut Report::default());
-        assert!(told(&all).is_empty());
+        assert_eq!(check_outcomes(&all), ["T4"]);
+        replica_mut(&mut partition, LEADER).view.log_start = 5;
+        replica_mut(&mut partition, LEADER).log = log(&[(5, 9, 0)]);
+        all.apply_committed(0, &mut partition, &mut Report::default());
+        assert!(check_outcomes(&all).is_empty());
 
         // A transaction that was open is complete if its marker was also deleted.
         let mut partition = healthy();
         let mut all = transactional(&mut partition);
-        all.fold(0, &mut partition, &mut Report::default());
-        let leader = of(&mut partition, LEADER);
+        all.apply_committed(0, &mut partition, &mut Report::default());
+        let leader = replica_mut(&mut partition, LEADER);
         (leader.view.log_start, leader.view.log_end, leader.view.high_watermark) = (11, 11, 11);
         let marker = EndTxnMarker { committed: true, coordinator_epoch: 0 };
         let content = Content::Marker(marker);
-        let seen = Seen { content, at: Timestamp(0), producer_id: 7, fence: None, folded: false };
-        all.contents.insert((0, 10, 1), seen);
-        all.fold(0, &mut partition, &mut Report::default());
-        assert!(partition.txns.open.is_empty() && told(&all).is_empty());
-        assert!(found(|report| all.judge(&[partition], report)).is_empty());
+        let observed = ObservedBatch { content, at: Timestamp(0), producer_id: 7, fence: None, applied: false };
+        all.contents.insert((0, 10, 1), observed);
+        all.apply_committed(0, &mut partition, &mut Report::default());
+        assert!(partition.txns.open.is_empty() && check_outcomes(&all).is_empty());
+        assert!(violations(|report| all.check_across_partitions(&[partition], report)).is_empty());
     }
 
     #[test]
-    fn what_waits_for_its_marker_is_not_counted() {
+    fn transaction_waiting_for_marker_is_not_counted() {
         let mut partition = healthy();
         let mut all = transactional(&mut partition);
-        all.fold(0, &mut partition, &mut Report::default());
-        let told = |all: &Transactions| {
+        all.apply_committed(0, &mut partition, &mut Report::default());
+        let check_outcomes = |all: &Transactions| {
             let outcomes = [(4, TransactionOutcome::Committed { records: 5 })].into();
-            found(|report| all.tags.told(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, report))
+            violations(|report| all.tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, report))
         };
-        assert_eq!(told(&all), ["T4"]);
-        all.leave_open(&[partition]);
-        assert!(told(&all).is_empty());
+        assert_eq!(check_outcomes(&all), ["T4"]);
+        all.exclude_open(&[partition]);
+        assert!(check_outcomes(&all).is_empty());
     }
 
     #[test]
-    fn what_was_lost_may_have_ended_a_transaction() {
+    fn expected_loss_allows_transactions_to_stay_open() {
         let (data, other) = (TopicPartition::new("t", 0), TopicPartition::new("t", 1));
         let mut all = Transactions::default();
-        assert!(!all.is_off() && !all.may_stay_open(&data));
-        all.give_up(&data);
-        assert!(all.is_off() && all.may_stay_open(&data) && !all.may_stay_open(&other));
-        all.give_up(&TopicPartition::new(STATE_TOPIC, 1));
+        assert!(!all.is_disabled() && !all.may_stay_open(&data));
+        all.disable_after_loss(&data);
+        assert!(all.is_disabled() && all.may_stay_open(&data) && !all.may_stay_open(&other));
+        all.disable_after_loss(&TopicPartition::new(STATE_TOPIC, 1));
         assert!(all.may_stay_open(&data) && all.may_stay_open(&other));
     }
 }

@@ -67,11 +67,11 @@ struct Group {
 }
 
 /// The number of generations kept per group.
-const REMEMBERED: usize = 16;
+const MAX_GENERATIONS: usize = 16;
 
 impl Groups {
     /// Resets the model after an expected loss of `__consumer_offsets` records.
-    pub(crate) fn forget(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.groups.clear();
         self.partial = true;
     }
@@ -92,21 +92,21 @@ impl Groups {
     ) {
         let group = self.group(&member.group, generation);
         let owners = group.owners.entry(generation).or_default();
-        let owns = member.instance.as_ref().unwrap_or(&member.id);
+        let claimant = member.instance.as_ref().unwrap_or(&member.id);
         for partition in partitions {
-            let owner = owners.entry(partition.clone()).or_insert_with(|| owns.clone());
-            if owner != owns {
-                let what = format!(
-                    "generation {generation} assigned {}-{} to both {owner} and {owns}",
+            let owner = owners.entry(partition.clone()).or_insert_with(|| claimant.clone());
+            if owner != claimant {
+                let detail = format!(
+                    "generation {generation} assigned {}-{} to both {owner} and {claimant}",
                     partition.0, partition.1
                 );
-                report.violation(G1, &member.group, what);
+                report.violation(G1, &member.group, detail);
             }
         }
-        while group.owners.len() > REMEMBERED {
+        while group.owners.len() > MAX_GENERATIONS {
             group.owners.pop_first();
         }
-        if group.assigned.is_none_or(|(told_by, last)| told_by <= coordinator && last <= generation) {
+        if group.assigned.is_none_or(|(sent_by, last)| sent_by <= coordinator && last <= generation) {
             group.assigned = Some((coordinator, generation));
         }
     }
@@ -115,10 +115,10 @@ impl Groups {
     pub(crate) fn joined(&mut self, coordinator: i32, generation: i32, member: &Member, report: &mut Report) {
         let group = self.group(&member.group, generation);
         let own = group.generations.get(&coordinator).copied();
-        let loaded = group.assigned.filter(|(told_by, _)| *told_by < coordinator).map(|(_, last)| last);
+        let loaded = group.assigned.filter(|(sent_by, _)| *sent_by < coordinator).map(|(_, last)| last);
         if let Some(last) = own.max(loaded).filter(|last| generation < *last) {
-            let what = format!("{} joined generation {generation} after generation {last}", member.id);
-            report.violation(G2, &member.group, what);
+            let detail = format!("{} joined generation {generation} after generation {last}", member.id);
+            report.violation(G2, &member.group, detail);
         }
         let known = group.generations.entry(coordinator).or_insert(generation);
         *known = generation.max(*known);
@@ -130,10 +130,10 @@ impl Groups {
                 group.members.values_mut().for_each(|members| _ = members.remove(&before));
             }
         }
-        while group.members.len() > REMEMBERED {
+        while group.members.len() > MAX_GENERATIONS {
             group.members.pop_first();
         }
-        while group.generations.len() > REMEMBERED {
+        while group.generations.len() > MAX_GENERATIONS {
             group.generations.pop_first();
         }
     }
@@ -149,8 +149,8 @@ impl Groups {
     ) {
         let group = self.group(name, generation);
         if let Some((_, last)) = group.assigned.filter(|(_, last)| generation < *last) {
-            let told = group.members.get(&last);
-            if !members.any(|id| told.is_some_and(|told| told.contains(id))) {
+            let joined_members = group.members.get(&last);
+            if !members.any(|id| joined_members.is_some_and(|joined_members| joined_members.contains(id))) {
                 group.assigned = None;
                 group.owners.clear();
                 group.members.clear();
@@ -163,7 +163,7 @@ impl Groups {
     /// Returns the violation to report if the coordinator accepts this member's commit. Returns
     /// `None` if the commit is valid, or if no member is known to have joined, in which case the
     /// group uses another protocol or none.
-    pub(crate) fn objection(&self, coordinator: i32, generation: i32, member: &Member) -> Option<String> {
+    pub(crate) fn violation_if_accepted(&self, coordinator: i32, generation: i32, member: &Member) -> Option<String> {
         let group = self.groups.get(&member.group).filter(|_| generation >= 0)?;
         let id = &member.id;
         if group.partial.is_some_and(|first| generation <= first) {
@@ -173,7 +173,7 @@ impl Groups {
             return Some(format!("{id} committed in generation {generation}, which it has not joined"));
         }
         let own = group.generations.get(&coordinator);
-        let loaded = group.assigned.filter(|(told_by, _)| *told_by < coordinator).map(|(_, last)| last);
+        let loaded = group.assigned.filter(|(sent_by, _)| *sent_by < coordinator).map(|(_, last)| last);
         let is_old = match own {
             Some(own) => generation != *own,
             None => loaded.is_some_and(|last| generation < last),
@@ -188,7 +188,7 @@ impl Groups {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::found;
+    use crate::invariant::fixture::violations;
 
     fn name(text: &'static str) -> StrBytes {
         StrBytes::from_static_str(text)
@@ -199,10 +199,10 @@ mod tests {
     }
 
     #[test]
-    fn two_owners_of_one_partition_are_found() {
+    fn detects_two_owners_of_one_partition() {
         let mut groups = Groups::default();
         let mut assign = |generation, member: &Member, partition| {
-            found(|report| groups.assigned(0, generation, member, [(name("t"), partition)], report))
+            violations(|report| groups.assigned(0, generation, member, [(name("t"), partition)], report))
         };
         let (a, b) = (member("a"), member("b"));
         assert!(assign(1, &a, 0).is_empty() && assign(1, &a, 0).is_empty());
@@ -214,65 +214,65 @@ mod tests {
     }
 
     #[test]
-    fn a_generation_that_goes_back_is_found() {
+    fn detects_decreasing_generation() {
         let mut groups = Groups::default();
         let a = member("a");
-        assert!(found(|report| groups.joined(0, 2, &a, report)).is_empty());
-        assert_eq!(found(|report| groups.clone().joined(0, 1, &a, report)), ["G2"]);
+        assert!(violations(|report| groups.joined(0, 2, &a, report)).is_empty());
+        assert_eq!(violations(|report| groups.clone().joined(0, 1, &a, report)), ["G2"]);
         assert!(
-            found(|report| groups.joined(1, 1, &a, report)).is_empty(),
+            violations(|report| groups.joined(1, 1, &a, report)).is_empty(),
             "generation 2 was never persisted"
         );
-        assert!(found(|report| groups.assigned(1, 1, &a, [], report)).is_empty());
-        assert!(found(|report| groups.joined(2, 2, &a, report)).is_empty());
-        assert!(found(|report| groups.assigned(2, 2, &a, [], report)).is_empty());
-        assert_eq!(found(|report| groups.clone().joined(3, 1, &a, report)), ["G2"]);
-        assert!(found(|report| groups.joined(1, 1, &a, report)).is_empty(), "a stale coordinator");
+        assert!(violations(|report| groups.assigned(1, 1, &a, [], report)).is_empty());
+        assert!(violations(|report| groups.joined(2, 2, &a, report)).is_empty());
+        assert!(violations(|report| groups.assigned(2, 2, &a, [], report)).is_empty());
+        assert_eq!(violations(|report| groups.clone().joined(3, 1, &a, report)), ["G2"]);
+        assert!(violations(|report| groups.joined(1, 1, &a, report)).is_empty(), "a stale coordinator");
         let mut downgraded = groups.clone();
         downgraded.became_classic(&name("g"), 1, [&a.id].into_iter());
         assert_eq!(
-            found(|report| downgraded.joined(3, 1, &a, report)),
+            violations(|report| downgraded.joined(3, 1, &a, report)),
             ["G2"],
             "the downgraded group keeps its history"
         );
         let mut replaced = groups.clone();
         replaced.became_classic(&name("g"), 1, [&name("b")].into_iter());
         assert!(
-            found(|report| replaced.joined(3, 1, &member("b"), report)).is_empty(),
+            violations(|report| replaced.joined(3, 1, &member("b"), report)).is_empty(),
             "the group was empty and was replaced"
         );
-        groups.forget();
-        assert!(found(|report| groups.joined(3, 1, &a, report)).is_empty());
+        groups.reset();
+        assert!(violations(|report| groups.joined(3, 1, &a, report)).is_empty());
     }
 
     #[test]
-    fn a_commit_of_who_may_not_is_objected_to() {
+    fn detects_commit_from_invalid_member_or_generation() {
         let mut groups = Groups::default();
         let (a, b) = (member("a"), member("b"));
-        assert!(groups.objection(0, 7, &a).is_none(), "the group uses another protocol");
-        found(|report| groups.joined(0, 2, &a, report));
-        assert!(groups.objection(0, 2, &a).is_none() && groups.objection(0, -1, &a).is_none());
-        assert!(groups.objection(0, 2, &b).is_some() && groups.objection(0, 1, &a).is_some());
+        assert!(groups.violation_if_accepted(0, 7, &a).is_none(), "the group uses another protocol");
+        violations(|report| groups.joined(0, 2, &a, report));
+        assert!(groups.violation_if_accepted(0, 2, &a).is_none() && groups.violation_if_accepted(0, -1, &a).is_none());
+        assert!(groups.violation_if_accepted(0, 2, &b).is_some() && groups.violation_if_accepted(0, 1, &a).is_some());
         assert!(
-            groups.objection(1, 2, &a).is_none(),
+            groups.violation_if_accepted(1, 2, &a).is_none(),
             "the next coordinator loads the generation from the log"
         );
-        found(|report| groups.joined(0, 3, &b, report));
-        assert!(groups.objection(0, 2, &a).is_some(), "the generation is 3");
-        found(|report| groups.assigned(0, 3, &b, [], report));
-        assert!(groups.objection(1, 2, &a).is_some() && groups.objection(1, 3, &b).is_none());
+        violations(|report| groups.joined(0, 3, &b, report));
+        assert!(groups.violation_if_accepted(0, 2, &a).is_some(), "the generation is 3");
+        violations(|report| groups.assigned(0, 3, &b, [], report));
+        assert!(groups.violation_if_accepted(1, 2, &a).is_some() && groups.violation_if_accepted(1, 3, &b).is_none());
         let old = Member { instance: Some(name("i")), ..member("old") };
         let new = Member { instance: Some(name("i")), ..member("new") };
-        found(|report| groups.joined(1, 4, &old, report));
-        found(|report| groups.joined(1, 4, &new, report));
-        assert!(groups.objection(1, 4, &old).is_some() && groups.objection(1, 4, &new).is_none());
+        violations(|report| groups.joined(1, 4, &old, report));
+        violations(|report| groups.joined(1, 4, &new, report));
+        assert!(groups.violation_if_accepted(1, 4, &old).is_some() && groups.violation_if_accepted(1, 4, &new).is_none());
         let mut downgraded = groups.clone();
         downgraded.became_classic(&name("g"), 6, [&b.id].into_iter());
-        assert!(downgraded.objection(1, 6, &b).is_none() && downgraded.objection(1, 7, &b).is_some());
-        groups.forget();
-        found(|report| groups.joined(2, 4, &a, report));
-        assert!(groups.objection(2, 4, &b).is_none(), "earlier joins are unknown after the reset");
-        found(|report| groups.joined(2, 5, &a, report));
-        assert!(groups.objection(2, 5, &b).is_some());
+        assert!(downgraded.violation_if_accepted(1, 6, &b).is_none() && downgraded.violation_if_accepted(1, 7, &b).is_some());
+        groups.reset();
+        violations(|report| groups.joined(2, 4, &a, report));
+        assert!(groups.violation_if_accepted(2, 4, &b).is_none(), "earlier joins are unknown after the reset");
+        violations(|report| groups.joined(2, 5, &a, report));
+        assert!(groups.violation_if_accepted(2, 5, &b).is_some());
     }
 }

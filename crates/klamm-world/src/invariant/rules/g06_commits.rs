@@ -19,12 +19,12 @@ type Order = (i32, u64);
 /// The requested and the acknowledged offset commits.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Commits {
-    groups: SortedMap<StrBytes, SortedMap<TopicPartition, Known>>,
-    turns: u64,
+    groups: SortedMap<StrBytes, SortedMap<TopicPartition, PartitionCommits>>,
+    sequence: u64,
 }
 
 #[derive(Debug, Clone, Default)]
-struct Known {
+struct PartitionCommits {
     /// Whether transactions commit offsets for this partition. Those take effect some time after
     /// the request.
     transactional: bool,
@@ -36,23 +36,23 @@ struct Known {
 
 impl Commits {
     /// Resets the model after an expected loss of offsets.
-    pub(crate) fn forget(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.groups.clear();
     }
 
     /// Records a commit that reached a coordinator, and returns its sequence number.
-    pub(crate) fn asked(
+    pub(crate) fn on_request(
         &mut self,
         coordinator: i32,
         group: &StrBytes,
         offsets: &[(TopicPartition, i64)],
     ) -> u64 {
-        self.turns += 1;
+        self.sequence += 1;
         let known = self.groups.entry(group.clone()).or_default();
         for (name, offset) in offsets {
-            known.entry(name.clone()).or_default().open.push(((coordinator, self.turns), *offset));
+            known.entry(name.clone()).or_default().open.push(((coordinator, self.sequence), *offset));
         }
-        self.turns
+        self.sequence
     }
 
     /// Records that offsets are committed as part of a transaction.
@@ -69,7 +69,7 @@ impl Commits {
 
     /// Records the offsets that a commit's response acknowledged. A rejected offset may still be in
     /// the log.
-    pub(crate) fn answered(
+    pub(crate) fn on_response(
         &mut self,
         order: Order,
         group: &StrBytes,
@@ -101,12 +101,12 @@ impl Commits {
             let is_known = known.transactional
                 || now.is_some_and(|now| *now == acked || known.open.iter().any(|(_, offset)| offset == now));
             if !is_known {
-                let what = format!(
+                let detail = format!(
                     "the coordinator of leader epoch {coordinator} has offset {now:?} for {name}, but \
                      offset {acked} was acknowledged in leader epoch {}",
                     order.0
                 );
-                report.violation(G6, group, what);
+                report.violation(G6, group, detail);
             }
         }
     }
@@ -115,41 +115,41 @@ impl Commits {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::found;
+    use crate::invariant::fixture::violations;
 
     #[test]
-    fn a_commit_that_is_gone_is_found() {
+    fn detects_lost_commit() {
         let (group, name) = (StrBytes::from_static_str("g"), TopicPartition::new("t", 0));
         let mut commits = Commits::default();
         let mut commit = |coordinator, offset, acked| {
-            let turn = commits.asked(coordinator, &group, &[(name.clone(), offset)]);
+            let sequence = commits.on_request(coordinator, &group, &[(name.clone(), offset)]);
             if acked {
-                commits.answered((coordinator, turn), &group, [(name.clone(), offset)]);
+                commits.on_response((coordinator, sequence), &group, [(name.clone(), offset)]);
             }
             commits.clone()
         };
-        let says = |commits: &Commits, coordinator, has: Option<i64>| {
+        let run_check = |commits: &Commits, coordinator, has: Option<i64>| {
             let has = has.map(|offset| (name.clone(), offset)).into_iter().collect();
-            found(|report| commits.check(&group, coordinator, &has, report))
+            violations(|report| commits.check(&group, coordinator, &has, report))
         };
         let open = commit(0, 5, false);
-        assert!(says(&open, 0, None).is_empty() && says(&open, 1, Some(5)).is_empty());
+        assert!(run_check(&open, 0, None).is_empty() && run_check(&open, 1, Some(5)).is_empty());
         let acked = commit(0, 7, true);
-        assert!(says(&acked, 1, Some(7)).is_empty());
-        assert_eq!((says(&acked, 1, None), says(&acked, 1, Some(5))), (vec!["G6"], vec!["G6"]));
+        assert!(run_check(&acked, 1, Some(7)).is_empty());
+        assert_eq!((run_check(&acked, 1, None), run_check(&acked, 1, Some(5))), (vec!["G6"], vec!["G6"]));
         let later = commit(1, 9, false);
-        assert!(says(&later, 1, Some(7)).is_empty() && says(&later, 2, Some(9)).is_empty());
+        assert!(run_check(&later, 1, Some(7)).is_empty() && run_check(&later, 2, Some(9)).is_empty());
         let last = commit(1, 11, true);
-        assert_eq!(says(&last, 2, Some(9)), ["G6"]);
-        assert!(says(&last, 0, None).is_empty(), "a stale coordinator");
+        assert_eq!(run_check(&last, 2, Some(9)), ["G6"]);
+        assert!(run_check(&last, 0, None).is_empty(), "a stale coordinator");
         let mut transactional = last.clone();
         transactional.transactional(&group, [name.clone()]);
         assert!(
-            says(&transactional, 2, Some(9)).is_empty(),
+            run_check(&transactional, 2, Some(9)).is_empty(),
             "a transactional commit can take effect at any time"
         );
         let mut forgotten = last;
-        forgotten.forget();
-        assert!(says(&forgotten, 2, None).is_empty());
+        forgotten.reset();
+        assert!(run_check(&forgotten, 2, None).is_empty());
     }
 }

@@ -4,7 +4,7 @@ use klamm_node::TopicPartition;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const G9: Invariant = Invariant {
@@ -74,18 +74,18 @@ impl Deliveries {
         let batches = partition.committed.range(from, offset).iter().filter(|entry| !entry.control);
         let mut offsets = batches.flat_map(|entry| entry.base.max(from)..(entry.last + 1).min(offset));
         if let Some(missed) = offsets.find(|offset| !delivered.has(*offset)) {
-            let what = format!(
+            let detail = format!(
                 "offset {} of {} was never delivered, but offset {offset} was committed",
                 missed, partition.name
             );
-            report.violation(G9, group, what);
+            report.violation(G9, group, detail);
         }
         delivered.floor = delivered.floor.max(offset.min(partition.committed.end()));
     }
 
     /// Returns the first offset below `end` that was not delivered to any member, ignoring offsets
     /// that were deleted or committed earlier.
-    pub(crate) fn unseen(&self, group: &StrBytes, partition: &Partition, end: i64) -> Option<i64> {
+    pub(crate) fn first_undelivered(&self, group: &StrBytes, partition: &Partition, end: i64) -> Option<i64> {
         let delivered = self.0.get(&(group.clone(), partition.name.clone()))?;
         if delivered.floor == i64::MAX || partition.is_compacted() {
             return None;
@@ -101,10 +101,10 @@ impl Deliveries {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, found, healthy, of};
+    use crate::invariant::fixture::{FOLLOWER, violations, healthy, replica_mut};
 
     #[test]
-    fn a_record_that_nobody_was_handed_is_found() {
+    fn detects_committed_record_that_was_never_delivered() {
         let group = StrBytes::from_static_str("g");
         let mut partition = healthy();
         let name = partition.name.clone();
@@ -112,18 +112,18 @@ mod tests {
         for offset in [0, 1, 3, 2, 4] {
             deliveries.read(&group, &name, offset);
         }
-        assert!(found(|report| deliveries.committed(&group, &partition, 5, report)).is_empty());
+        assert!(violations(|report| deliveries.committed(&group, &partition, 5, report)).is_empty());
         for offset in [5, 7, 8, 9] {
             deliveries.read(&group, &name, offset);
         }
-        assert_eq!(deliveries.unseen(&group, &partition, 10), Some(6));
+        assert_eq!(deliveries.first_undelivered(&group, &partition, 10), Some(6));
         let commit = |deliveries: &Deliveries, partition: &Partition| {
-            found(|report| deliveries.clone().committed(&group, partition, 10, report))
+            violations(|report| deliveries.clone().committed(&group, partition, 10, report))
         };
         assert_eq!(commit(&deliveries, &partition), ["G9"]);
-        of(&mut partition, FOLLOWER).epochs.log_start = 7;
+        replica_mut(&mut partition, FOLLOWER).epochs.log_start = 7;
         assert!(commit(&deliveries, &partition).is_empty(), "the record was deleted");
-        of(&mut partition, FOLLOWER).epochs.log_start = 0;
+        replica_mut(&mut partition, FOLLOWER).epochs.log_start = 0;
         deliveries.forget(&name);
         assert!(commit(&deliveries, &partition).is_empty());
     }

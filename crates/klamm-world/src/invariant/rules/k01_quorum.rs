@@ -5,7 +5,7 @@ use klamm_controller::QuorumView;
 use klamm_node::NodeId;
 use klamm_sorted::SortedMap;
 
-use crate::invariant::ghost::{Entry, Mirror};
+use crate::invariant::model::{Entry, LogModel};
 use crate::invariant::report::{Invariant, Report, When};
 
 const fn invariant(id: &'static str, name: &'static str, statement: &'static str) -> Invariant {
@@ -62,7 +62,7 @@ pub(crate) struct Quorum {
     ends: SortedMap<(NodeId, i32), i64>,
     high_watermark: Option<(NodeId, i32, i64)>,
     /// The committed metadata log.
-    pub(crate) committed: Mirror,
+    pub(crate) committed: LogModel,
     /// The voters that lost power and may have lost their log.
     pub(crate) lossy: klamm_sorted::SortedSet<NodeId>,
 }
@@ -70,16 +70,16 @@ pub(crate) struct Quorum {
 impl Quorum {
     /// Checks controller `node` after its step. `log_ends` are the last observed log end offsets of
     /// the voters that it knows.
-    pub(crate) fn check(&mut self, of: NodeId, view: QuorumView, log_ends: &[i64], report: &mut Report) {
-        let subject = format_args!("controller {of}");
-        let known = self.epochs.entry(of).or_insert(view.epoch);
-        if view.epoch < *known && !self.lossy.contains(&of) {
+    pub(crate) fn check(&mut self, node: NodeId, view: QuorumView, log_ends: &[i64], report: &mut Report) {
+        let subject = format_args!("controller {node}");
+        let known = self.epochs.entry(node).or_insert(view.epoch);
+        if view.epoch < *known && !self.lossy.contains(&node) {
             report.violation(K2, &subject, format!("its epoch decreased from {known} to {}", view.epoch));
         }
         *known = view.epoch;
         if let Some(vote) = view.voted_for {
-            let first = *self.votes.entry((of, view.epoch)).or_insert(vote);
-            if first != vote && !self.lossy.contains(&of) {
+            let first = *self.votes.entry((node, view.epoch)).or_insert(vote);
+            if first != vote && !self.lossy.contains(&node) {
                 report.violation(
                     K2,
                     &subject,
@@ -88,16 +88,16 @@ impl Quorum {
             }
         }
         if view.log_start > 0 && view.earliest_snapshot.map(|(end, _)| end) != Some(view.log_start) {
-            let what = format!(
+            let detail = format!(
                 "its log starts at offset {}, but its oldest snapshot is {:?}",
                 view.log_start, view.earliest_snapshot
             );
-            report.violation(K6, &subject, what);
+            report.violation(K6, &subject, detail);
         }
         if view.state != "Leader" {
             return;
         }
-        let end = self.ends.insert((of, view.epoch), view.log_end);
+        let end = self.ends.insert((node, view.epoch), view.log_end);
         if let Some(end) = end
             && view.log_start > end
         {
@@ -107,18 +107,18 @@ impl Quorum {
                 format!("its log ended at offset {end} and now starts at offset {}", view.log_start),
             );
         }
-        let first = *self.leaders.entry(view.epoch).or_insert(of);
-        if first != of {
+        let first = *self.leaders.entry(view.epoch).or_insert(node);
+        if first != node {
             report.violation(
                 K1,
                 &"the metadata quorum",
-                format!("controllers {first} and {of} were both leader in epoch {}", view.epoch),
+                format!("controllers {first} and {node} were both leader in epoch {}", view.epoch),
             );
         }
         if let Some((leader, epoch, high_watermark)) = self.high_watermark
-            && (leader, epoch) == (of, view.epoch)
+            && (leader, epoch) == (node, view.epoch)
             && view.high_watermark < high_watermark
-            && !self.lossy.contains(&of)
+            && !self.lossy.contains(&node)
         {
             report.violation(
                 K3,
@@ -127,29 +127,29 @@ impl Quorum {
             );
         }
         let advanced =
-            self.high_watermark.is_none_or(|before| before != (of, view.epoch, view.high_watermark));
-        self.high_watermark = Some((of, view.epoch, view.high_watermark));
+            self.high_watermark.is_none_or(|before| before != (node, view.epoch, view.high_watermark));
+        self.high_watermark = Some((node, view.epoch, view.high_watermark));
         if advanced && self.lossy.is_empty() {
             let reached = log_ends.iter().filter(|end| **end >= view.high_watermark).count();
             if reached * 2 <= log_ends.len() {
-                let what = format!(
+                let detail = format!(
                     "the high watermark is {}, but only {reached} of {} voters have reached it",
                     view.high_watermark,
                     log_ends.len()
                 );
-                report.violation(K4, &subject, what);
+                report.violation(K4, &subject, detail);
             }
         }
     }
 
     /// Returns `true` if any controller has led in a later epoch.
-    pub(crate) fn has_later(&self, epoch: i32) -> bool {
+    pub(crate) fn has_later_leader(&self, epoch: i32) -> bool {
         self.leaders.last_key_value().is_some_and(|(last, _)| *last > epoch)
     }
 
     /// Appends the batches below a leader's high watermark to the committed log. `entries` start at
     /// its current end.
-    pub(crate) fn commit(&mut self, of: NodeId, epoch: i32, entries: &[Entry], report: &mut Report) {
+    pub(crate) fn commit(&mut self, node: NodeId, epoch: i32, entries: &[Entry], report: &mut Report) {
         let before = self.committed.end();
         for entry in entries {
             if entry.base >= self.committed.end() {
@@ -160,7 +160,7 @@ impl Quorum {
         if self.committed.end() > before && !first_of_epoch {
             report.violation(
                 K8,
-                &format!("controller {of}"),
+                &format!("controller {node}"),
                 format!("committed offset {before} without a record of epoch {epoch}"),
             );
         }
@@ -168,12 +168,12 @@ impl Quorum {
 
     /// Compares a node's copy of the log with the committed log. The node considers offsets below
     /// `below` committed.
-    pub(crate) fn copy(&self, of: NodeId, log: &Mirror, log_start: i64, below: i64, report: &mut Report) {
+    pub(crate) fn check_copy(&self, node: NodeId, log: &LogModel, log_start: i64, below: i64, report: &mut Report) {
         let to = below.min(self.committed.end());
         if let Some(offset) = log.first_difference(&self.committed, log_start, to, false) {
             report.violation(
                 K5,
-                &format!("node {of}"),
+                &format!("node {node}"),
                 format!(
                     "its metadata log differs from the committed log at offset {offset}, below its \
                      high watermark {below}"
@@ -183,13 +183,13 @@ impl Quorum {
     }
 
     /// Checks the log end offset of a new leader.
-    pub(crate) fn leads(&self, of: NodeId, log_end: i64, voters: usize, report: &mut Report) {
+    pub(crate) fn check_new_leader(&self, node: NodeId, log_end: i64, voters: usize, report: &mut Report) {
         if log_end < self.committed.end() && self.lossy.len() * 2 < voters {
-            let what = format!(
+            let detail = format!(
                 "became leader with log end offset {log_end}, but the log is committed up to {}",
                 self.committed.end()
             );
-            report.violation(K12, &format!("controller {of}"), what);
+            report.violation(K12, &format!("controller {node}"), detail);
         }
     }
 }
@@ -197,7 +197,7 @@ impl Quorum {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{entry, found, log};
+    use crate::invariant::fixture::{entry, violations, log};
 
     fn view(leader: i32, epoch: i32, high_watermark: i64, log_end: i64) -> QuorumView {
         QuorumView {
@@ -216,47 +216,47 @@ mod tests {
     }
 
     #[test]
-    fn a_second_vote_and_a_log_without_its_snapshot_are_found() {
+    fn detects_double_vote_and_log_without_snapshot() {
         let mut quorum = Quorum::default();
-        let mut look = |view| found(|report| quorum.check(NodeId(100), view, &[10], report));
+        let mut run_check = |view| violations(|report| quorum.check(NodeId(100), view, &[10], report));
         let good = view(100, 3, 5, 10);
-        assert!(look(good).is_empty());
-        assert_eq!(look(QuorumView { voted_for: Some(NodeId(101)), ..good }), ["K2"]);
-        assert_eq!(look(QuorumView { log_start: 4, ..good }), ["K6"]);
+        assert!(run_check(good).is_empty());
+        assert_eq!(run_check(QuorumView { voted_for: Some(NodeId(101)), ..good }), ["K2"]);
+        assert_eq!(run_check(QuorumView { log_start: 4, ..good }), ["K6"]);
         let snapshot = Some((12, 3));
         assert_eq!(
-            look(QuorumView { log_start: 12, log_end: 14, earliest_snapshot: snapshot, ..good }),
+            run_check(QuorumView { log_start: 12, log_end: 14, earliest_snapshot: snapshot, ..good }),
             ["K7"]
         );
     }
 
     #[test]
-    fn two_leaders_epochs_and_marks_that_go_back_are_found() {
+    fn detects_two_leaders_and_decreasing_epoch_or_high_watermark() {
         let mut quorum = Quorum::default();
-        let mut look = |of, epoch, high_watermark, ends: [i64; 3]| {
-            let view = view(of, epoch, high_watermark, ends[(of - 100) as usize]);
-            found(|report| quorum.check(NodeId(of), view, &ends, report))
+        let mut run_check = |node, epoch, high_watermark, ends: [i64; 3]| {
+            let view = view(node, epoch, high_watermark, ends[(node - 100) as usize]);
+            violations(|report| quorum.check(NodeId(node), view, &ends, report))
         };
-        assert!(look(100, 3, 5, [5, 5, 0]).is_empty());
-        assert_eq!(look(101, 3, 5, [5, 5, 0]), ["K1"]);
-        assert!(look(100, 4, 6, [6, 6, 0]).is_empty());
-        assert_eq!(look(100, 4, 5, [6, 6, 0]), ["K3"]);
-        assert_eq!(look(100, 4, 7, [7, 6, 0]), ["K4"]);
-        assert_eq!(look(100, 3, 5, [7, 6, 0]), ["K2"]);
+        assert!(run_check(100, 3, 5, [5, 5, 0]).is_empty());
+        assert_eq!(run_check(101, 3, 5, [5, 5, 0]), ["K1"]);
+        assert!(run_check(100, 4, 6, [6, 6, 0]).is_empty());
+        assert_eq!(run_check(100, 4, 5, [6, 6, 0]), ["K3"]);
+        assert_eq!(run_check(100, 4, 7, [7, 6, 0]), ["K4"]);
+        assert_eq!(run_check(100, 3, 5, [7, 6, 0]), ["K2"]);
     }
 
     #[test]
-    fn committed_records_that_differ_or_go_or_come_early_are_found() {
+    fn detects_diverging_lost_or_prematurely_committed_records() {
         let mut quorum = Quorum::default();
         let batches = [entry(0, 4, 1), entry(5, 9, 1)];
-        assert!(found(|report| quorum.commit(NodeId(100), 1, &batches, report)).is_empty());
+        assert!(violations(|report| quorum.commit(NodeId(100), 1, &batches, report)).is_empty());
         let other = log(&[(0, 4, 1), (5, 9, 2)]);
-        assert_eq!(found(|report| quorum.copy(NodeId(1), &other, 0, 10, report)), ["K5"]);
+        assert_eq!(violations(|report| quorum.check_copy(NodeId(1), &other, 0, 10, report)), ["K5"]);
         assert!(
-            found(|report| quorum.copy(NodeId(1), &other, 0, 5, report)).is_empty(),
+            violations(|report| quorum.check_copy(NodeId(1), &other, 0, 5, report)).is_empty(),
             "the node does not consider the batch committed"
         );
-        assert_eq!(found(|report| quorum.leads(NodeId(101), 9, 3, report)), ["K12"]);
-        assert_eq!(found(|report| quorum.commit(NodeId(101), 3, &[entry(10, 10, 2)], report)), ["K8"]);
+        assert_eq!(violations(|report| quorum.check_new_leader(NodeId(101), 9, 3, report)), ["K12"]);
+        assert_eq!(violations(|report| quorum.commit(NodeId(101), 3, &[entry(10, 10, 2)], report)), ["K8"]);
     }
 }

@@ -57,7 +57,7 @@ impl Writes {
     }
 
     /// Checks a controller's response.
-    pub(crate) fn answered(
+    pub(crate) fn on_response(
         &mut self,
         node: NodeId,
         peer: ReplyTo,
@@ -69,31 +69,31 @@ impl Writes {
             && is_ok
             && high_watermark < needed
         {
-            let what = format!(
+            let detail = format!(
                 "responded to {peer:?} at high watermark {high_watermark}, but the request's records \
                  end at offset {needed}"
             );
-            report.violation(K10, &format!("controller {node}"), what);
+            report.violation(K10, &format!("controller {node}"), detail);
         }
     }
 
     /// Discards the requests of a node whose process has exited.
-    pub(crate) fn forget(&mut self, node: NodeId) {
+    pub(crate) fn remove_node(&mut self, node: NodeId) {
         self.0.retain(|(of, _), _| *of != node);
     }
 }
 
 /// Checks a broker that was unfenced. `heartbeat_offset` is the metadata offset in its last
 /// heartbeat.
-pub(crate) fn unfenced(node: NodeId, told: i64, registered_at: i64, report: &mut Report) {
-    if told < registered_at {
-        let what = format!("unfenced at metadata offset {told}, but it registered at offset {registered_at}");
-        report.violation(K13, &format!("broker {node}"), what);
+pub(crate) fn unfenced(node: NodeId, heartbeat_offset: i64, registered_at: i64, report: &mut Report) {
+    if heartbeat_offset < registered_at {
+        let detail = format!("unfenced at metadata offset {heartbeat_offset}, but it registered at offset {registered_at}");
+        report.violation(K13, &format!("broker {node}"), detail);
     }
 }
 
 /// Checks a broker whose controlled shutdown was granted.
-pub(crate) fn let_go(node: NodeId, image: &MetadataImage, report: &mut Report) {
+pub(crate) fn shutdown_granted(node: NodeId, image: &MetadataImage, report: &mut Report) {
     let led = image.topics.iter().flat_map(|topic| topic.iter().map(move |(index, r)| (topic, index, r)));
     if let Some((topic, index, _)) = led.into_iter().find(|(_, _, r)| r.leader == node) {
         report.violation(
@@ -112,27 +112,27 @@ mod tests {
     use klamm_wire::Uuid;
 
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, found};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, violations};
 
     #[test]
-    fn each_of_them_is_found() {
-        assert_eq!(found(|report| applied(LEADER, 8, 7, report)), ["K9"]);
-        assert!(found(|report| applied(LEADER, 7, 7, report)).is_empty());
+    fn detects_uncommitted_metadata_early_response_and_early_unfencing() {
+        assert_eq!(violations(|report| applied(LEADER, 8, 7, report)), ["K9"]);
+        assert!(violations(|report| applied(LEADER, 7, 7, report)).is_empty());
         let mut writes = Writes::default();
         let peer = ReplyTo::Node { node: LEADER, call: CallId(1) };
         for (high_watermark, expected) in [(9, 1), (10, 0)] {
             writes.wrote(NodeId(100), peer, 10);
             assert_eq!(
-                found(|report| writes.answered(NodeId(100), peer, true, high_watermark, report)).len(),
+                violations(|report| writes.on_response(NodeId(100), peer, true, high_watermark, report)).len(),
                 expected
             );
         }
-        assert_eq!(found(|report| unfenced(LEADER, 5, 6, report)), ["K13"]);
-        assert!(found(|report| unfenced(LEADER, 6, 6, report)).is_empty());
+        assert_eq!(violations(|report| unfenced(LEADER, 5, 6, report)), ["K13"]);
+        assert!(violations(|report| unfenced(LEADER, 6, 6, report)).is_empty());
     }
 
     #[test]
-    fn a_leader_that_is_let_go_is_found() {
+    fn detects_shutdown_granted_to_leader() {
         let mut publisher = MetadataPublisher::new();
         let topic_id = Uuid::from_u128(1000);
         publisher.load(0, 1, TopicRecord { name: "t".into(), topic_id }.into()).unwrap();
@@ -145,7 +145,7 @@ mod tests {
             ..PartitionRecord::default()
         };
         publisher.load(1, 1, partition.into()).unwrap();
-        assert_eq!(found(|report| let_go(LEADER, publisher.image(), report)), ["K14"]);
-        assert!(found(|report| let_go(FOLLOWER, publisher.image(), report)).is_empty());
+        assert_eq!(violations(|report| shutdown_granted(LEADER, publisher.image(), report)), ["K14"]);
+        assert!(violations(|report| shutdown_granted(FOLLOWER, publisher.image(), report)).is_empty());
     }
 }

@@ -17,60 +17,60 @@ pub(crate) const K11: Invariant = Invariant {
 
 /// The time for which a controller may still react to a disturbance: several times the longest
 /// fetch timeout plus an election.
-const AFTERMATH: Duration = Duration::from_secs(15);
+const GRACE_PERIOD: Duration = Duration::from_secs(15);
 /// The time for which a leader may remain without a majority: several times the check-quorum
 /// timeout, which is 1.5 fetch timeouts.
-const WITHOUT_MAJORITY: Duration = Duration::from_secs(12);
+const MAX_TIME_WITHOUT_MAJORITY: Duration = Duration::from_secs(12);
 
 /// The disturbances that affect each controller.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Stability {
-    troubles: SortedMap<NodeId, Trouble>,
+    disturbances: SortedMap<NodeId, Disturbance>,
     leader: Option<(NodeId, i32)>,
     /// The isolated controllers, each with the time at which its isolation started.
-    alone: SortedMap<NodeId, Timestamp>,
+    isolated: SortedMap<NodeId, Timestamp>,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
-struct Trouble {
+struct Disturbance {
     open: u32,
     last: Timestamp,
 }
 
 impl Stability {
     /// Records the start (`true`) or end of a fault that delays a controller's communication.
-    pub(crate) fn disturbed(&mut self, controller: NodeId, begins: bool, at: Timestamp) {
-        let trouble = self.troubles.entry(controller).or_default();
-        trouble.open = if begins { trouble.open + 1 } else { trouble.open.saturating_sub(1) };
-        trouble.last = at;
+    pub(crate) fn set_disturbed(&mut self, controller: NodeId, active: bool, at: Timestamp) {
+        let disturbance = self.disturbances.entry(controller).or_default();
+        disturbance.open = if active { disturbance.open + 1 } else { disturbance.open.saturating_sub(1) };
+        disturbance.last = at;
     }
 
     /// Records the start or end of a controller's isolation from all other nodes.
-    pub(crate) fn cut_off(&mut self, controller: NodeId, begins: bool, at: Timestamp) {
-        self.disturbed(controller, begins, at);
-        if begins {
-            self.alone.insert(controller, at);
+    pub(crate) fn set_isolated(&mut self, controller: NodeId, active: bool, at: Timestamp) {
+        self.set_disturbed(controller, active, at);
+        if active {
+            self.isolated.insert(controller, at);
         } else {
-            self.alone.remove(&controller);
+            self.isolated.remove(&controller);
         }
     }
 
     /// Records that all faults are healed.
     pub(crate) fn healed(&mut self, at: Timestamp) {
-        self.alone.clear();
-        for trouble in self.troubles.values_mut() {
-            *trouble = Trouble { open: 0, last: at };
+        self.isolated.clear();
+        for disturbance in self.disturbances.values_mut() {
+            *disturbance = Disturbance { open: 0, last: at };
         }
     }
 
-    fn is_calm(&self, controller: NodeId, at: Timestamp) -> bool {
-        self.troubles
+    fn is_undisturbed(&self, controller: NodeId, at: Timestamp) -> bool {
+        self.disturbances
             .get(&controller)
-            .is_none_or(|trouble| trouble.open == 0 && trouble.last + AFTERMATH <= at)
+            .is_none_or(|disturbance| disturbance.open == 0 && disturbance.last + GRACE_PERIOD <= at)
     }
 
     /// Checks a controller that is observed as leader in an epoch.
-    pub(crate) fn leads(
+    pub(crate) fn check_leader(
         &mut self,
         node: NodeId,
         epoch: i32,
@@ -78,9 +78,9 @@ impl Stability {
         at: Timestamp,
         report: &mut Report,
     ) {
-        if let Some(since) = self.alone.get(&node)
-            && *since + WITHOUT_MAJORITY < at
-            && self.troubles.get(&node).is_none_or(|trouble| trouble.open == 1 && trouble.last == *since)
+        if let Some(since) = self.isolated.get(&node)
+            && *since + MAX_TIME_WITHOUT_MAJORITY < at
+            && self.disturbances.get(&node).is_none_or(|disturbance| disturbance.open == 1 && disturbance.last == *since)
             && voters.len() > 1
         {
             report.violation(
@@ -97,15 +97,15 @@ impl Stability {
             return;
         }
         self.leader = Some((node, epoch));
-        let calm = voters.iter().filter(|voter| self.is_calm(**voter, at)).count();
+        let undisturbed = voters.iter().filter(|voter| self.is_undisturbed(**voter, at)).count();
         // A leader that was removed from the voters resigns.
-        if voters.contains(&before) && self.is_calm(before, at) && calm * 2 > voters.len() {
-            let what = format!(
+        if voters.contains(&before) && self.is_undisturbed(before, at) && undisturbed * 2 > voters.len() {
+            let detail = format!(
                 "controller {node} (epoch {epoch}) replaced controller {before} (epoch {last}), \
-                 although {calm} of {} voters were healthy and could reach it",
+                 although {undisturbed} of {} voters were healthy and could reach it",
                 voters.len()
             );
-            report.violation(K11, &"the metadata quorum", what);
+            report.violation(K11, &"the metadata quorum", detail);
         }
     }
 }
@@ -113,7 +113,7 @@ impl Stability {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::found;
+    use crate::invariant::fixture::violations;
 
     const VOTERS: [NodeId; 3] = [NodeId(100), NodeId(101), NodeId(102)];
 
@@ -122,24 +122,24 @@ mod tests {
     }
 
     #[test]
-    fn a_change_without_need_is_found() {
+    fn detects_unnecessary_leader_change() {
         let mut stability = Stability::default();
-        let look = |stability: &mut Stability, node, epoch, seconds| {
-            found(|report| stability.leads(NodeId(node), epoch, &VOTERS, at(seconds), report))
+        let run_check = |stability: &mut Stability, node, epoch, seconds| {
+            violations(|report| stability.check_leader(NodeId(node), epoch, &VOTERS, at(seconds), report))
         };
-        assert!(look(&mut stability, 100, 1, 20).is_empty());
-        stability.disturbed(NodeId(102), true, at(21));
-        stability.disturbed(NodeId(102), false, at(30));
-        assert_eq!(look(&mut stability, 102, 2, 31), ["K11"], "100 and 101 could reach each other");
-        stability.disturbed(NodeId(102), true, at(40));
-        assert!(look(&mut stability, 101, 3, 43).is_empty(), "the leader was disturbed");
+        assert!(run_check(&mut stability, 100, 1, 20).is_empty());
+        stability.set_disturbed(NodeId(102), true, at(21));
+        stability.set_disturbed(NodeId(102), false, at(30));
+        assert_eq!(run_check(&mut stability, 102, 2, 31), ["K11"], "100 and 101 could reach each other");
+        stability.set_disturbed(NodeId(102), true, at(40));
+        assert!(run_check(&mut stability, 101, 3, 43).is_empty(), "the leader was disturbed");
     }
 
     #[test]
-    fn a_leader_that_stays_alone_is_found() {
+    fn detects_isolated_leader_that_does_not_step_down() {
         let mut stability = Stability::default();
-        stability.cut_off(NodeId(100), true, at(20));
-        assert!(found(|report| stability.leads(NodeId(100), 1, &VOTERS, at(25), report)).is_empty());
-        assert_eq!(found(|report| stability.leads(NodeId(100), 1, &VOTERS, at(40), report)), ["K11"]);
+        stability.set_isolated(NodeId(100), true, at(20));
+        assert!(violations(|report| stability.check_leader(NodeId(100), 1, &VOTERS, at(25), report)).is_empty());
+        assert_eq!(violations(|report| stability.check_leader(NodeId(100), 1, &VOTERS, at(40), report)), ["K11"]);
     }
 }

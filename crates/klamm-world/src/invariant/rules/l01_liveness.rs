@@ -4,7 +4,7 @@
 use klamm_metadata::NO_LEADER;
 use klamm_node::NodeId;
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 const fn invariant(id: &'static str, name: &'static str, statement: &'static str) -> Invariant {
@@ -51,8 +51,8 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
     let candidate = registration.isr.iter().chain(&registration.elr).any(live);
     if registration.leader == NO_LEADER {
         if candidate {
-            let what = format!("no leader, with ISR {:?} and ELR {:?}", registration.isr, registration.elr);
-            report.violation(L1, &partition.name, what);
+            let detail = format!("no leader, with ISR {:?} and ELR {:?}", registration.isr, registration.elr);
+            report.violation(L1, &partition.name, detail);
         }
         return;
     }
@@ -81,13 +81,13 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
     }
     let unfinished = !registration.adding_replicas.is_empty() || !registration.removing_replicas.is_empty();
     if unfinished && stuck.is_empty() {
-        let what = format!(
+        let detail = format!(
             "the reassignment is still adding {:?} and removing {:?}",
             registration.adding_replicas, registration.removing_replicas
         );
-        report.violation(L9, &partition.name, what);
+        report.violation(L9, &partition.name, detail);
     }
-    let Some((leader_id, leader)) = partition.true_leader() else {
+    let Some((leader_id, leader)) = partition.current_leader() else {
         report.violation(
             L1,
             &partition.name,
@@ -97,32 +97,32 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
     };
     let view = &leader.view;
     if view.high_watermark != view.log_end {
-        let what = format!(
+        let detail = format!(
             "leader {leader_id} has log end offset {} but high watermark {}",
             view.log_end, view.high_watermark
         );
-        report.violation(L10, &partition.name, what);
+        report.violation(L10, &partition.name, detail);
     }
     if view.last_stable != view.high_watermark && !lost_transactions {
-        let what = format!(
+        let detail = format!(
             "leader {leader_id} has last stable offset {} but high watermark {}",
             view.last_stable, view.high_watermark
         );
-        report.violation(L7, &partition.name, what);
+        report.violation(L7, &partition.name, detail);
     }
     for (id, replica) in partition
         .replicas
         .iter()
         .filter(|(id, r)| r.running && registration.replicas.contains(id) && !stuck.contains(id))
     {
-        let there = (replica.view.log_end, replica.view.high_watermark);
-        if there != (view.log_end, view.high_watermark) {
-            let what = format!(
+        let offsets = (replica.view.log_end, replica.view.high_watermark);
+        if offsets != (view.log_end, view.high_watermark) {
+            let detail = format!(
                 "broker {id} has log end offset {} and high watermark {}, but leader {leader_id} has \
                  {} and {}",
-                there.0, there.1, view.log_end, view.high_watermark
+                offsets.0, offsets.1, view.log_end, view.high_watermark
             );
-            report.violation(L3, &partition.name, what);
+            report.violation(L3, &partition.name, detail);
         }
     }
 }
@@ -135,7 +135,7 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
 /// records had been deleted or an epoch had started (`LocalLog.truncateTo`). Kafka recovers only a
 /// follower whose log is empty (`Partition.appendRecordsToFollowerOrFutureReplica`).
 fn ends_inside_a_batch(partition: &Partition, node: NodeId) -> bool {
-    let Some((_, leader)) = partition.true_leader() else { return false };
+    let Some((_, leader)) = partition.current_leader() else { return false };
     let Some(view) = partition.replicas.get(&node).map(|replica| &replica.view) else { return false };
     let batch = leader.log.at(view.log_end);
     view.log_end > view.log_start && batch.is_some_and(|batch| batch.base < view.log_end)
@@ -160,50 +160,50 @@ pub(crate) fn down(node: NodeId, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, found, healthy, of, registration};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, violations, healthy, replica_mut, registration};
 
     #[test]
-    fn what_does_not_become_well_is_found() {
+    fn detects_failure_to_recover() {
         type Case = (fn(&mut Partition), &'static [&'static str]);
         let breaks: [Case; 7] = [
             (|_| {}, &[]),
             (|p| registration(p).leader = NO_LEADER, &["L1"]),
             (|p| registration(p).isr.retain(|id| *id != OTHER), &["L2"]),
-            (|p| of(p, FOLLOWER).view.log_end = 5, &["L3"]),
+            (|p| replica_mut(p, FOLLOWER).view.log_end = 5, &["L3"]),
             (|p| registration(p).adding_replicas.push(OTHER), &["L9"]),
-            (|p| of(p, LEADER).view.log_end = 11, &["L10", "L3"]),
-            (|p| of(p, LEADER).view.last_stable = 9, &["L7"]),
+            (|p| replica_mut(p, LEADER).view.log_end = 11, &["L10", "L3"]),
+            (|p| replica_mut(p, LEADER).view.last_stable = 9, &["L7"]),
         ];
         for (break_it, expected) in breaks {
             let mut partition = healthy();
             break_it(&mut partition);
-            let look = |lost| {
-                let mut ids = found(|report| check(&partition, lost, report));
+            let run_check = |lost| {
+                let mut ids = violations(|report| check(&partition, lost, report));
                 ids.dedup();
                 ids
             };
-            assert_eq!(look(false), expected);
+            assert_eq!(run_check(false), expected);
             assert_eq!(
-                look(true),
+                run_check(true),
                 if expected == ["L7"] { &[] } else { expected },
                 "the transaction's outcome was lost"
             );
         }
         let mut stuck = healthy();
-        of(&mut stuck, OTHER).view.log_end = 7;
+        replica_mut(&mut stuck, OTHER).view.log_end = 7;
         registration(&mut stuck).isr.retain(|id| *id != OTHER);
         assert!(
-            found(|report| check(&stuck, false, report)).is_empty(),
+            violations(|report| check(&stuck, false, report)).is_empty(),
             "Kafka does not recover this follower either"
         );
         let mut dead = healthy();
-        of(&mut dead, OTHER).running = false;
+        replica_mut(&mut dead, OTHER).running = false;
         registration(&mut dead).isr.retain(|id| *id != OTHER);
         assert!(
-            found(|report| check(&dead, false, report)).is_empty(),
+            violations(|report| check(&dead, false, report)).is_empty(),
             "a stopped replica need not be in the ISR"
         );
-        assert_eq!(found(|report| metadata(LEADER, 4, 5, report)), ["L4"]);
-        assert_eq!(found(|report| down(LEADER, report)), ["L4"]);
+        assert_eq!(violations(|report| metadata(LEADER, 4, 5, report)), ["L4"]);
+        assert_eq!(violations(|report| down(LEADER, report)), ["L4"]);
     }
 }

@@ -22,7 +22,7 @@ pub(crate) fn check(name: &StrBytes, view: &TransactionView, wall_ms: i64, repor
     let is_open = matches!(view.state, "Ongoing" | "PrepareCommit" | "PrepareAbort" | "PrepareEpochFence");
     let due = view.start_ms.saturating_add(i64::from(view.timeout_ms)).saturating_add(SLACK_MS);
     if is_open && view.start_ms >= 0 && wall_ms > due {
-        let what = format!(
+        let detail = format!(
             "the transaction of producer {} (epoch {}) is still {} after {} ms; its timeout is {} ms",
             view.producer_id,
             view.producer_epoch,
@@ -30,7 +30,7 @@ pub(crate) fn check(name: &StrBytes, view: &TransactionView, wall_ms: i64, repor
             wall_ms.saturating_sub(view.start_ms),
             view.timeout_ms
         );
-        report.violation(L6, name, what);
+        report.violation(L6, name, detail);
     }
 }
 
@@ -39,10 +39,10 @@ mod tests {
     use klamm_sorted::SortedSet;
 
     use super::*;
-    use crate::invariant::fixture::found;
+    use crate::invariant::fixture::violations;
 
     #[test]
-    fn a_transaction_that_stays_open_is_found() {
+    fn detects_transaction_open_beyond_its_timeout() {
         let mut view = TransactionView {
             state: "Ongoing",
             pending: None,
@@ -54,12 +54,12 @@ mod tests {
             timeout_ms: 60_000,
         };
         let name = StrBytes::from_static_str("x");
-        let look = |view: &TransactionView, wall| found(|report| check(&name, view, wall, report));
-        assert!(look(&view, 81_000).is_empty());
-        assert_eq!(look(&view, 81_001), ["L6"]);
+        let run_check = |view: &TransactionView, wall| violations(|report| check(&name, view, wall, report));
+        assert!(run_check(&view, 81_000).is_empty());
+        assert_eq!(run_check(&view, 81_001), ["L6"]);
         view.state = "PrepareAbort";
-        assert_eq!(look(&view, 81_001), ["L6"]);
+        assert_eq!(run_check(&view, 81_001), ["L6"]);
         view.state = "CompleteAbort";
-        assert!(look(&view, 81_001).is_empty());
+        assert!(run_check(&view, 81_001).is_empty());
     }
 }

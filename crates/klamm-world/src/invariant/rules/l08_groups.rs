@@ -4,7 +4,7 @@ use klamm_broker::GroupInspection;
 use klamm_client::scripted::{MemberState, MemberStatus};
 use klamm_wire::StrBytes;
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const L8: Invariant = Invariant {
@@ -32,20 +32,20 @@ pub(crate) fn members(
     for (status, _) in members {
         let known = group.member(&status.member_id);
         if status.state != MemberState::Stable || known.is_none() {
-            let what = format!(
+            let detail = format!(
                 "consumer {} is {:?} in generation {}, and its member epoch at the coordinator is {:?}",
                 status.member_id,
                 status.state,
                 status.generation,
                 known.map(|member| member.epoch)
             );
-            report.violation(L8, name, what);
+            report.violation(L8, name, detail);
         }
     }
-    if let Some(stranger) =
+    if let Some(orphan) =
         group.members.iter().find(|member| !members.iter().any(|(status, _)| status.member_id == member.id))
     {
-        report.violation(L8, name, format!("member {} does not belong to any running consumer", stranger.id));
+        report.violation(L8, name, format!("member {} does not belong to any running consumer", orphan.id));
     }
 }
 
@@ -55,19 +55,19 @@ pub(crate) fn partition(
     name: &StrBytes,
     group: &GroupInspection,
     partition: &Partition,
-    unseen: impl FnOnce(i64) -> Option<i64>,
+    first_undelivered: impl FnOnce(i64) -> Option<i64>,
     report: &mut Report,
 ) {
-    let Some((_, leader)) = partition.true_leader() else { return };
+    let Some((_, leader)) = partition.current_leader() else { return };
     let end = leader.view.high_watermark;
     let committed = group.offsets.get(&partition.name).copied();
     if end > leader.view.log_start && committed.is_none_or(|committed| committed < end) {
-        let what = format!(
+        let detail = format!(
             "the committed offset is {committed:?} for {}, but the high watermark is {end}",
             partition.name
         );
-        report.violation(L8, name, what);
-    } else if let Some(offset) = unseen(end) {
+        report.violation(L8, name, detail);
+    } else if let Some(offset) = first_undelivered(end) {
         report.violation(L8, name, format!("offset {offset} of {} was never delivered", partition.name));
     }
 }
@@ -77,10 +77,10 @@ mod tests {
     use klamm_broker::GroupMemberInspection;
 
     use super::*;
-    use crate::invariant::fixture::{found, healthy};
+    use crate::invariant::fixture::{violations, healthy};
 
     #[test]
-    fn a_group_that_does_not_come_to_rest_is_found() {
+    fn detects_group_that_does_not_stabilize() {
         let name = StrBytes::from_static_str("g");
         let status = MemberStatus {
             state: MemberState::Stable,
@@ -91,25 +91,25 @@ mod tests {
         };
         let known = GroupMemberInspection { id: status.member_id.clone(), ..Default::default() };
         let group = GroupInspection { state: "Stable", members: vec![known], ..Default::default() };
-        let look = |group: &GroupInspection, status: &MemberStatus| {
-            found(|report| members(&name, group, &[(status.clone(), Vec::new())], report))
+        let run_check = |group: &GroupInspection, status: &MemberStatus| {
+            violations(|report| members(&name, group, &[(status.clone(), Vec::new())], report))
         };
-        assert!(look(&group, &status).is_empty());
-        assert_eq!(look(&GroupInspection { state: "Reconciling", ..group.clone() }, &status), ["L8"]);
-        assert_eq!(look(&GroupInspection { members: Vec::new(), ..group.clone() }, &status), ["L8"]);
-        assert_eq!(look(&group, &MemberStatus { state: MemberState::Joining, ..status.clone() }), ["L8"]);
+        assert!(run_check(&group, &status).is_empty());
+        assert_eq!(run_check(&GroupInspection { state: "Reconciling", ..group.clone() }, &status), ["L8"]);
+        assert_eq!(run_check(&GroupInspection { members: Vec::new(), ..group.clone() }, &status), ["L8"]);
+        assert_eq!(run_check(&group, &MemberStatus { state: MemberState::Joining, ..status.clone() }), ["L8"]);
         let other = StrBytes::from_static_str("b");
-        assert_eq!(look(&group, &MemberStatus { member_id: other, ..status }), ["L8"]);
+        assert_eq!(run_check(&group, &MemberStatus { member_id: other, ..status }), ["L8"]);
     }
 
     #[test]
-    fn a_lag_that_stays_is_found() {
+    fn detects_persistent_lag() {
         let (name, p) = (StrBytes::from_static_str("g"), healthy());
-        let look = |offset: i64, unseen: Option<i64>| {
+        let run_check = |offset: i64, first_undelivered: Option<i64>| {
             let group = GroupInspection { offsets: [(p.name.clone(), offset)].into(), ..Default::default() };
-            found(|report| partition(&name, &group, &p, |_| unseen, report))
+            violations(|report| partition(&name, &group, &p, |_| first_undelivered, report))
         };
-        assert!(look(10, None).is_empty());
-        assert_eq!((look(9, None), look(10, Some(4))), (vec!["L8"], vec!["L8"]));
+        assert!(run_check(10, None).is_empty());
+        assert_eq!((run_check(9, None), run_check(10, Some(4))), (vec!["L8"], vec!["L8"]));
     }
 }

@@ -1,7 +1,7 @@
 //! P1 to P3: each batch of an idempotent producer is committed once, in order and without gaps.
 
-use crate::invariant::ghost::Entry;
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Entry;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const P1: Invariant = Invariant {
@@ -27,7 +27,7 @@ pub(crate) const P3: Invariant = Invariant {
 };
 
 /// Returns `sequence + steps`, wrapping from `i32::MAX` to 0.
-const fn after(sequence: i32, steps: i64) -> i32 {
+const fn advance_sequence(sequence: i32, steps: i64) -> i32 {
     ((sequence as i64 + steps) % (i32::MAX as i64 + 1)) as i32
 }
 
@@ -39,49 +39,49 @@ const fn after(sequence: i32, steps: i64) -> i32 {
 /// (`Cleaner.cleanInto`). If the log is then truncated below that batch and reloads its producer
 /// state, the producer may be missing from it.
 fn may_know(partition: &Partition, entry: &Entry) -> bool {
-    let leader = partition.true_leader().filter(|_| partition.is_compacted());
+    let leader = partition.current_leader().filter(|_| partition.is_compacted());
     leader.is_none_or(|(_, leader)| leader.knew_producer(entry))
 }
 
 /// Checks newly committed batches.
 pub(crate) fn committed(partition: &mut Partition, entries: &[Entry], report: &mut Report) {
-    let begins = partition.true_leader().map_or(0, |(_, leader)| leader.view.log_start);
+    let log_start = partition.current_leader().map_or(0, |(_, leader)| leader.view.log_start);
     // Coordinators write transactional offset commits without a sequence number.
     let sent = |entry: &&Entry| entry.producer_id >= 0 && entry.sequence >= 0 && !entry.control;
     for entry in entries.iter().filter(sent) {
-        let last = after(entry.sequence, entry.last - entry.base);
+        let last = advance_sequence(entry.sequence, entry.last - entry.base);
         let before = partition.producers.insert(entry.producer_id, (entry.producer_epoch, last, entry.last));
         // A leader that started after all of a producer's batches were deleted does not know the
         // producer, because a snapshot at the log start offset is not loaded
         // (`ProducerStateManager.truncateAndReload`).
-        let may_know = before.is_some_and(|(.., offset)| offset >= begins) && may_know(partition, entry);
-        let (expected, broken) = match before {
+        let may_know = before.is_some_and(|(.., offset)| offset >= log_start) && may_know(partition, entry);
+        let (expected, violated) = match before {
             // Epochs can decrease if a coordinator's log lost records.
             Some((epoch, ..)) if epoch > entry.producer_epoch => (0, may_know.then_some(P3)),
             Some((epoch, before, offset)) if epoch == entry.producer_epoch => {
-                let expected = after(before, 1);
-                let behind = entry.sequence <= before && before - entry.sequence < i32::MAX / 2;
+                let expected = advance_sequence(before, 1);
+                let is_duplicate = entry.sequence <= before && before - entry.sequence < i32::MAX / 2;
                 let known = entry.sequence != expected && may_know;
                 // Compaction may remove a batch before any leader has reported it as committed,
                 // which also leaves a gap in the offsets.
-                let broken = known && (behind || !partition.is_thinned(offset + 1, entry.base));
-                (expected, broken.then_some(if behind { P1 } else { P2 }))
+                let violated = known && (is_duplicate || !partition.has_compaction_gaps(offset + 1, entry.base));
+                (expected, violated.then_some(if is_duplicate { P1 } else { P2 }))
             }
             Some(_) => (0, (entry.sequence != 0).then_some(P2)),
             // A log without state for a producer accepts any sequence number
             // (`ProducerAppendInfo.checkSequence`).
             None => {
                 if entry.sequence != 0 {
-                    let what =
+                    let detail =
                         format!("producer {} starts with sequence {}", entry.producer_id, entry.sequence);
-                    let excuse = "a log without state for a producer accepts any sequence number".to_owned();
-                    report.loss(&partition.name, what, excuse);
+                    let loss_cause = "a log without state for a producer accepts any sequence number".to_owned();
+                    report.loss(&partition.name, detail, loss_cause);
                 }
                 continue;
             }
         };
-        if let Some(invariant) = broken {
-            let what = format!(
+        if let Some(invariant) = violated {
+            let detail = format!(
                 "producer {} (epoch {}) has sequence {} at offset {}; expected {expected} after \
                  (epoch, sequence) {:?}",
                 entry.producer_id,
@@ -90,7 +90,7 @@ pub(crate) fn committed(partition: &mut Partition, entries: &[Entry], report: &m
                 entry.base,
                 before.map(|(epoch, last, _)| (epoch, last))
             );
-            report.violation_unless(partition.excuse(), invariant, &partition.name, what);
+            report.violation_unless(partition.loss_cause(), invariant, &partition.name, detail);
         }
     }
 }
@@ -98,49 +98,49 @@ pub(crate) fn committed(partition: &mut Partition, entries: &[Entry], report: &m
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, entry, found, healthy, of};
-    use crate::invariant::ghost::Mirror;
+    use crate::invariant::fixture::{LEADER, entry, violations, healthy, replica_mut};
+    use crate::invariant::model::LogModel;
 
     fn batch(epoch: i16, sequence: i32) -> Entry {
         Entry { producer_id: 7, producer_epoch: epoch, sequence, ..entry(10, 14, 0) }
     }
 
     #[test]
-    fn duplicates_holes_and_old_epochs_are_found() {
+    fn detects_duplicates_gaps_and_stale_epochs() {
         let good = [batch(0, 0), batch(0, 5), batch(1, 0)];
-        assert!(found(|report| committed(&mut healthy(), &good, report)).is_empty());
+        assert!(violations(|report| committed(&mut healthy(), &good, report)).is_empty());
         for (next, expected) in
             [(batch(1, 0), "P1"), (batch(1, 6), "P2"), (batch(0, 10), "P3"), (batch(2, 5), "P2")]
         {
             let mut partition = healthy();
-            let ids = found(|report| committed(&mut partition, &[good[0], good[1], good[2], next], report));
+            let ids = violations(|report| committed(&mut partition, &[good[0], good[1], good[2], next], report));
             assert_eq!(ids, [expected]);
         }
         let wrapped = [batch(0, 0), Entry { last: 10 + i64::from(i32::MAX) - 5, ..batch(0, 5) }, batch(0, 0)];
         assert!(
-            found(|report| committed(&mut healthy(), &wrapped, report)).is_empty(),
+            violations(|report| committed(&mut healthy(), &wrapped, report)).is_empty(),
             "sequences wrap to 0"
         );
     }
 
     #[test]
-    fn after_a_loss_a_marker_is_no_producers_last_batch() {
+    fn marker_is_not_treated_as_last_batch_after_loss() {
         let mut partition = healthy();
         let marker = Entry { base: 15, last: 15, control: true, transactional: true, ..batch(0, -1) };
         partition.committed.push(batch(0, 0));
         partition.committed.push(marker);
         partition.true_hw = 20;
-        of(&mut partition, LEADER).view.log_end = 16;
-        of(&mut partition, LEADER).matches_to = 16;
+        replica_mut(&mut partition, LEADER).view.log_end = 16;
+        replica_mut(&mut partition, LEADER).matches_to = 16;
         assert_eq!(partition.rebase(), Some(16..20));
         let next = Entry { base: 16, last: 20, ..batch(0, 5) };
-        assert!(found(|report| committed(&mut partition, &[next], report)).is_empty());
-        let hole = Entry { base: 21, last: 25, ..batch(0, 11) };
-        assert_eq!(found(|report| committed(&mut partition, &[hole], report)), ["P2"]);
+        assert!(violations(|report| committed(&mut partition, &[next], report)).is_empty());
+        let gap = Entry { base: 21, last: 25, ..batch(0, 11) };
+        assert_eq!(violations(|report| committed(&mut partition, &[gap], report)), ["P2"]);
     }
 
     #[test]
-    fn what_compaction_took_before_it_was_seen_leaves_no_hole() {
+    fn batch_compacted_before_being_observed_is_not_a_gap() {
         let between = |base, last| Entry { producer_id: 8, ..entry(base, last, 0) };
         let next = Entry { base: 20, last: 24, ..batch(0, 10) };
         for (compacted, other, expected) in [
@@ -150,19 +150,19 @@ mod tests {
             (false, between(16, 19), vec!["P2"]),
         ] {
             let mut partition = healthy();
-            of(&mut partition, LEADER).view.compacted = compacted;
+            replica_mut(&mut partition, LEADER).view.compacted = compacted;
             for entry in [batch(0, 0), other, next] {
                 partition.committed.push(entry);
-                of(&mut partition, LEADER).log.push(entry);
+                replica_mut(&mut partition, LEADER).log.push(entry);
             }
-            let ids = found(|report| committed(&mut partition, &[batch(0, 0), next], report));
+            let ids = violations(|report| committed(&mut partition, &[batch(0, 0), next], report));
             assert_eq!(ids, expected, "{other:?}");
         }
     }
 
     #[test]
-    fn a_log_that_was_compacted_and_then_cut_below_a_producers_last_batch_knows_nothing() {
-        let hole = Entry { base: 15, last: 19, ..batch(0, 12) };
+    fn compacted_log_truncated_below_last_batch_accepts_any_sequence() {
+        let gap = Entry { base: 15, last: 19, ..batch(0, 12) };
         // The flags: the log is compacted; it has a batch of the producer from before the state was
         // reloaded; it has had one since; its producer state includes the producer.
         for (state, expected) in [
@@ -174,21 +174,21 @@ mod tests {
         ] {
             let [compacted, before, since, named] = state;
             let mut partition = healthy();
-            let leader = of(&mut partition, LEADER);
+            let leader = replica_mut(&mut partition, LEADER);
             (leader.view.compacted, leader.reloaded) = (compacted, Some(10));
             let at = |base: i64| Entry { base, last: base + 4, ..batch(0, 0) };
             // The checker's copy still contains the batches removed by in-place compaction.
-            leader.log = Mirror::default();
+            leader.log = LogModel::default();
             before.then(|| leader.log.push(at(5)));
             since.then(|| leader.log.push(at(10)));
             leader.known.extend(named.then_some(7));
-            let ids = found(|report| committed(&mut partition, &[batch(0, 0), hole], report));
+            let ids = violations(|report| committed(&mut partition, &[batch(0, 0), gap], report));
             assert_eq!(ids, expected, "{state:?}");
         }
     }
 
     #[test]
-    fn a_leader_whose_log_begins_behind_all_of_a_producer_takes_any_sequence() {
+    fn leader_accepts_any_sequence_after_producer_batches_are_deleted() {
         for (log_start, next, expected) in [
             (14, batch(0, 12), vec!["P2"]),
             (15, batch(0, 12), vec![]),
@@ -199,9 +199,9 @@ mod tests {
             (15, batch(-1, 0), vec![]),
         ] {
             let mut partition = healthy();
-            assert!(found(|report| committed(&mut partition, &[batch(0, 0)], report)).is_empty());
-            of(&mut partition, LEADER).view.log_start = log_start;
-            assert_eq!(found(|report| committed(&mut partition, &[next], report)), expected, "{log_start}");
+            assert!(violations(|report| committed(&mut partition, &[batch(0, 0)], report)).is_empty());
+            replica_mut(&mut partition, LEADER).view.log_start = log_start;
+            assert_eq!(violations(|report| committed(&mut partition, &[next], report)), expected, "{log_start}");
         }
     }
 }

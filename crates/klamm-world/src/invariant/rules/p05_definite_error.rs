@@ -3,8 +3,8 @@
 use klamm_wire::ErrorCode;
 use rustc_hash::FxHashMap;
 
-use crate::invariant::ghost::Entry;
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Entry;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const P5: Invariant = Invariant {
@@ -16,7 +16,7 @@ pub(crate) const P5: Invariant = Invariant {
 };
 
 /// Returns `true` if the records may have been appended despite this error code.
-const fn is_open(error: ErrorCode) -> bool {
+const fn is_indefinite(error: ErrorCode) -> bool {
     matches!(
         error,
         ErrorCode::NotEnoughReplicasAfterAppend
@@ -32,12 +32,12 @@ const fn is_open(error: ErrorCode) -> bool {
 /// The send attempts of each batch, keyed by producer id, epoch and sequence, or by CRC if it has
 /// no producer id. A hash map, because it grows with the run and is never iterated.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Sends(FxHashMap<(usize, i64, i16, i64), Fate>);
+pub(crate) struct Sends(FxHashMap<(usize, i64, i16, i64), Attempts>);
 
 #[derive(Debug, Clone, Copy, Default)]
-struct Fate {
+struct Attempts {
     sent: u32,
-    refused: u32,
+    rejected: u32,
     error: Option<ErrorCode>,
 }
 
@@ -53,28 +53,28 @@ impl Sends {
     }
 
     /// Records the response to a batch.
-    pub(crate) fn answered(&mut self, partition: usize, entry: &Entry, error: ErrorCode) {
-        let fate = self.0.entry(key(partition, entry)).or_default();
-        if !is_open(error) {
-            fate.refused += 1;
-            fate.error = Some(error);
+    pub(crate) fn on_response(&mut self, partition: usize, entry: &Entry, error: ErrorCode) {
+        let attempts = self.0.entry(key(partition, entry)).or_default();
+        if !is_indefinite(error) {
+            attempts.rejected += 1;
+            attempts.error = Some(error);
         }
     }
 
     /// Checks that the leader's log contains no batch that was rejected on every attempt.
     pub(crate) fn scan(&self, index: usize, partition: &Partition, report: &mut Report) {
-        let Some((id, leader)) = partition.true_leader() else { return };
+        let Some((id, leader)) = partition.current_leader() else { return };
         for entry in leader.log.entries() {
-            if let Some(fate) = self.0.get(&key(index, entry))
-                && fate.sent > 0
-                && fate.refused == fate.sent
+            if let Some(attempts) = self.0.get(&key(index, entry))
+                && attempts.sent > 0
+                && attempts.rejected == attempts.sent
             {
-                let what = format!(
+                let detail = format!(
                     "leader {id} has a batch at offset {} that was rejected on every attempt, last \
                      with {:?}",
-                    entry.base, fate.error
+                    entry.base, attempts.error
                 );
-                report.violation(P5, &partition.name, what);
+                report.violation(P5, &partition.name, detail);
             }
         }
     }
@@ -83,33 +83,33 @@ impl Sends {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{entry, found, healthy};
+    use crate::invariant::fixture::{entry, violations, healthy};
 
     #[test]
-    fn a_refused_record_in_the_log_is_found() {
+    fn detects_rejected_batch_in_log() {
         let partition = healthy();
         let mut sends = Sends::default();
         let sent = entry(5, 9, 0);
         sends.sent(0, &sent);
-        sends.answered(0, &sent, ErrorCode::NotEnoughReplicas);
-        assert_eq!(found(|report| sends.scan(0, &partition, report)), ["P5"]);
+        sends.on_response(0, &sent, ErrorCode::NotEnoughReplicas);
+        assert_eq!(violations(|report| sends.scan(0, &partition, report)), ["P5"]);
         sends.sent(0, &sent);
-        sends.answered(0, &sent, ErrorCode::RequestTimedOut);
+        sends.on_response(0, &sent, ErrorCode::RequestTimedOut);
         assert!(
-            found(|report| sends.scan(0, &partition, report)).is_empty(),
+            violations(|report| sends.scan(0, &partition, report)).is_empty(),
             "the outcome of the second attempt is unknown"
         );
     }
 
     #[test]
-    fn what_was_appended_may_be_refused_when_its_lost_answer_has_it_sent_again() {
+    fn retry_of_appended_batch_may_be_rejected() {
         let partition = healthy();
         let mut sends = Sends::default();
         let sent = entry(5, 9, 0);
         for error in [ErrorCode::None, ErrorCode::NotEnoughReplicas] {
             sends.sent(0, &sent);
-            sends.answered(0, &sent, error);
-            assert!(found(|report| sends.scan(0, &partition, report)).is_empty(), "after {error:?}");
+            sends.on_response(0, &sent, error);
+            assert!(violations(|report| sends.scan(0, &partition, report)).is_empty(), "after {error:?}");
         }
     }
 }

@@ -4,7 +4,7 @@ use klamm_log::producer_state::ActiveProducer;
 use klamm_node::NodeId;
 use klamm_sorted::SortedMap;
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const P6: Invariant = Invariant {
@@ -25,18 +25,18 @@ pub(crate) fn scan(partition: &Partition, node: NodeId, known: &[ActiveProducer]
         rebuilt.insert(entry.producer_id, (entry.producer_epoch, last as i32));
     }
     for producer in known {
-        let here = (producer.producer_epoch, producer.last_sequence);
+        let state = (producer.producer_epoch, producer.last_sequence);
         match rebuilt.get(&producer.producer_id) {
-            Some(log) if *log == here || producer.last_sequence < 0 => {}
+            Some(log) if *log == state || producer.last_sequence < 0 => {}
             // A marker has no sequence number, and may be the producer's only batch.
             None if producer.last_sequence < 0 => {}
             log => {
-                let what = format!(
-                    "broker {node} has producer {} at (epoch, sequence) {here:?}, but its log has \
+                let detail = format!(
+                    "broker {node} has producer {} at (epoch, sequence) {state:?}, but its log has \
                      {log:?}",
                     producer.producer_id
                 );
-                report.violation(P6, &partition.name, what);
+                report.violation(P6, &partition.name, detail);
             }
         }
     }
@@ -45,13 +45,13 @@ pub(crate) fn scan(partition: &Partition, node: NodeId, known: &[ActiveProducer]
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, entry, found, healthy, of};
-    use crate::invariant::ghost::Entry;
+    use crate::invariant::fixture::{FOLLOWER, entry, violations, healthy, replica_mut};
+    use crate::invariant::model::Entry;
 
     #[test]
-    fn a_state_that_the_log_does_not_give_is_found() {
+    fn detects_producer_state_that_differs_from_log() {
         let mut partition = healthy();
-        of(&mut partition, FOLLOWER).log.push(Entry {
+        replica_mut(&mut partition, FOLLOWER).log.push(Entry {
             producer_id: 4,
             producer_epoch: 0,
             sequence: 5,
@@ -65,8 +65,8 @@ mod tests {
             coordinator_epoch: -1,
             current_txn_start_offset: None,
         };
-        assert!(found(|report| scan(&partition, FOLLOWER, &[known], report)).is_empty());
+        assert!(violations(|report| scan(&partition, FOLLOWER, &[known], report)).is_empty());
         known.last_sequence = 14;
-        assert_eq!(found(|report| scan(&partition, FOLLOWER, &[known], report)), ["P6"]);
+        assert_eq!(violations(|report| scan(&partition, FOLLOWER, &[known], report)), ["P6"]);
     }
 }

@@ -2,7 +2,7 @@
 
 use klamm_node::NodeId;
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S4: Invariant = Invariant {
@@ -15,14 +15,14 @@ pub(crate) const S4: Invariant = Invariant {
 };
 
 pub(crate) fn check(partition: &Partition, report: &mut Report) {
-    let Some((id, leader)) = partition.true_leader() else { return };
+    let Some((id, leader)) = partition.current_leader() else { return };
     let (Some(leading), Some(registration)) = (&leader.view.leading, &partition.registration) else { return };
     if !leading.in_flight && leading.maximal_isr != leader.view.isr {
-        let what = format!(
+        let detail = format!(
             "leader {id} has maximal ISR {:?} but committed ISR {:?}, with no AlterPartition in flight",
             leading.maximal_isr, leader.view.isr
         );
-        report.violation(S4, &partition.name, what);
+        report.violation(S4, &partition.name, detail);
     }
     // A leader commits nothing while its committed ISR is below `min.insync.replicas`, regardless
     // of its maximal ISR. The controller uses its own value of `min.insync.replicas` to decide
@@ -34,12 +34,12 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
     let counts = |id: &NodeId| leading.maximal_isr.contains(id) || leader.forgotten_members.contains(id);
     let uncounted = registration.isr.iter().chain(elr).find(|candidate| !counts(candidate));
     if let Some(candidate) = uncounted {
-        let what = format!(
+        let detail = format!(
             "broker {candidate} can be elected (ISR {:?}, ELR {:?}), but leader {id} does not wait \
              for it: its maximal ISR is {:?}",
             registration.isr, registration.elr, leading.maximal_isr
         );
-        report.violation_unless(partition.excuse(), S4, &partition.name, what);
+        report.violation_unless(partition.loss_cause(), S4, &partition.name, detail);
     }
 }
 
@@ -48,44 +48,44 @@ mod tests {
     use super::*;
     use klamm_broker::ReplicaView;
 
-    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, found, healthy, of, registration};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, violations, healthy, replica_mut, registration};
 
     #[test]
-    fn a_candidate_that_the_leader_does_not_wait_for_is_found() {
+    fn detects_candidate_missing_from_maximal_isr() {
         let mut partition = healthy();
-        assert!(found(|report| check(&partition, report)).is_empty());
-        let leader = of(&mut partition, LEADER);
+        assert!(violations(|report| check(&partition, report)).is_empty());
+        let leader = replica_mut(&mut partition, LEADER);
         leader.view.isr.retain(|id| *id != OTHER);
         leader.view.leading.as_mut().unwrap().maximal_isr.retain(|id| *id != OTHER);
-        assert_eq!(found(|report| check(&partition, report)), ["S4"]);
+        assert_eq!(violations(|report| check(&partition, report)), ["S4"]);
         partition.min_isr = 3;
-        assert_eq!(found(|report| check(&partition, report)), ["S4"]);
+        assert_eq!(violations(|report| check(&partition, report)), ["S4"]);
         let registered = registration(&mut partition);
         (registered.isr, registered.elr) = (vec![LEADER, FOLLOWER], vec![OTHER]);
         assert!(
-            found(|report| check(&partition, report)).is_empty(),
+            violations(|report| check(&partition, report)).is_empty(),
             "the leader does not know the new min.insync.replicas yet"
         );
         partition.min_isr = 2;
-        assert_eq!(found(|report| check(&partition, report)), ["S4"]);
+        assert_eq!(violations(|report| check(&partition, report)), ["S4"]);
     }
 
     #[test]
-    fn a_leader_forgets_whom_it_proposed_until_it_hears_of_the_next_partition_epoch() {
-        for (learned, expected) in [(true, vec![]), (false, vec!["S4"])] {
+    fn discarded_proposal_is_tolerated_until_next_partition_epoch() {
+        for (applied_metadata, expected) in [(true, vec![]), (false, vec!["S4"])] {
             let mut partition = healthy();
-            let leader = of(&mut partition, LEADER);
+            let leader = replica_mut(&mut partition, LEADER);
             leader.view.isr.retain(|id| *id != OTHER);
             let mut now = leader.view.clone();
             now.leading.as_mut().unwrap().maximal_isr.retain(|id| *id != OTHER);
             leader.view.leading.as_mut().unwrap().in_flight = true;
-            leader.see(now, learned);
-            assert_eq!(found(|report| check(&partition, report)), expected);
-            let leader = of(&mut partition, LEADER);
+            leader.update(now, applied_metadata);
+            assert_eq!(violations(|report| check(&partition, report)), expected);
+            let leader = replica_mut(&mut partition, LEADER);
             let later = ReplicaView { partition_epoch: 1, ..leader.view.clone() };
-            leader.see(later, true);
+            leader.update(later, true);
             assert_eq!(
-                found(|report| check(&partition, report)),
+                violations(|report| check(&partition, report)),
                 ["S4"],
                 "the leader has received the next partition epoch"
             );
@@ -93,19 +93,19 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_that_lags_behind_the_controller_counts_whom_that_may_elect() {
+    fn lagging_leader_must_wait_for_every_electable_replica() {
         let mut partition = healthy();
         registration(&mut partition).partition_epoch = 1;
-        let leader = of(&mut partition, LEADER);
+        let leader = replica_mut(&mut partition, LEADER);
         leader.view.isr.retain(|id| *id != OTHER);
         leader.view.leading.as_mut().unwrap().maximal_isr.retain(|id| *id != OTHER);
-        assert_eq!(found(|report| check(&partition, report)), ["S4"]);
+        assert_eq!(violations(|report| check(&partition, report)), ["S4"]);
     }
 
     #[test]
-    fn counting_others_than_the_isr_without_a_proposal_is_found() {
+    fn detects_maximal_isr_that_differs_without_proposal() {
         let mut partition = healthy();
-        of(&mut partition, LEADER).view.isr.pop();
-        assert_eq!(found(|report| check(&partition, report)), ["S4"]);
+        replica_mut(&mut partition, LEADER).view.isr.pop();
+        assert_eq!(violations(|report| check(&partition, report)), ["S4"]);
     }
 }

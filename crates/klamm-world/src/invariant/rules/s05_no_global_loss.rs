@@ -1,6 +1,6 @@
 //! S5: every record acknowledged with `acks=all` is on at least one replica.
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S5: Invariant = Invariant {
@@ -16,14 +16,14 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
         return;
     }
     for ack in partition.acked.iter().filter(|ack| ack.level == -1) {
-        let held = partition.replicas.values().any(|replica| {
+        let is_present = partition.replicas.values().any(|replica| {
             ack.entry.base < replica.view.log_start
                 || replica.log.at(ack.entry.base).is_some_and(|entry| entry.is_same_send(&ack.entry))
         });
-        if !held {
-            let what =
+        if !is_present {
+            let detail =
                 format!("no replica has offset {}, which broker {} acknowledged", ack.entry.base, ack.by);
-            report.violation_unless(partition.excuse(), S5, &partition.name, what);
+            report.violation_unless(partition.loss_cause(), S5, &partition.name, detail);
         }
     }
 }
@@ -31,21 +31,21 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, entry, found, healthy};
-    use crate::invariant::ghost::Ack;
+    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, entry, violations, healthy};
+    use crate::invariant::model::Ack;
 
     #[test]
-    fn a_record_that_nobody_holds_is_found() {
+    fn detects_record_missing_from_all_replicas() {
         let mut partition = healthy();
         partition.acked.push(Ack { entry: entry(5, 9, 0), level: -1, by: LEADER });
         for node in [LEADER, FOLLOWER] {
-            partition.cut(node, 5);
+            partition.truncate_replica(node, 5);
             assert!(
-                found(|report| scan(&partition, report)).is_empty(),
+                violations(|report| scan(&partition, report)).is_empty(),
                 "broker {OTHER} still has the record"
             );
         }
-        partition.cut(OTHER, 5);
-        assert_eq!(found(|report| scan(&partition, report)), ["S5"]);
+        partition.truncate_replica(OTHER, 5);
+        assert_eq!(violations(|report| scan(&partition, report)), ["S5"]);
     }
 }

@@ -2,8 +2,8 @@
 
 use klamm_node::NodeId;
 
-use crate::invariant::ghost::Entry;
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Entry;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S6: Invariant = Invariant {
@@ -15,7 +15,7 @@ pub(crate) const S6: Invariant = Invariant {
 };
 
 /// Checks a batch that a broker returned to a consumer along with `high_watermark`.
-pub(crate) fn shown(
+pub(crate) fn fetched(
     partition: &mut Partition,
     by: NodeId,
     entry: Entry,
@@ -23,35 +23,35 @@ pub(crate) fn shown(
     report: &mut Report,
 ) {
     if entry.base >= high_watermark {
-        let what = format!(
+        let detail = format!(
             "broker {by} returned offset {} to a consumer at high watermark {high_watermark}",
             entry.base
         );
-        report.violation(S6, &partition.name, what);
+        report.violation(S6, &partition.name, detail);
     }
     if partition.is_compacted() {
         return;
     }
     let before = partition.consumed.entry(entry.base).or_insert(entry);
     if *before != entry {
-        let what = format!(
+        let detail = format!(
             "broker {by} returned a different record at offset {} than an earlier fetch did",
             entry.base
         );
-        report.violation_unless(partition.excuse(), S6, &partition.name, what);
+        report.violation_unless(partition.loss_cause(), S6, &partition.name, detail);
     }
 }
 
 /// Checks that every consumed batch is in the leader's log.
 pub(crate) fn scan(partition: &Partition, report: &mut Report) {
-    let Some((id, leader)) = partition.true_leader() else { return };
+    let Some((id, leader)) = partition.current_leader() else { return };
     if partition.is_compacted() {
         return;
     }
-    for (base, shown) in partition.consumed.range(leader.view.log_start..) {
-        if leader.log.at(*base) != Some(shown) {
-            let what = format!("leader {id} does not have the record that was consumed at offset {base}");
-            report.violation_unless(partition.excuse(), S6, &partition.name, what);
+    for (base, fetched) in partition.consumed.range(leader.view.log_start..) {
+        if leader.log.at(*base) != Some(fetched) {
+            let detail = format!("leader {id} does not have the record that was consumed at offset {base}");
+            report.violation_unless(partition.loss_cause(), S6, &partition.name, detail);
             return;
         }
     }
@@ -60,20 +60,20 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, found, healthy};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, violations, healthy};
 
     #[test]
-    fn what_is_shown_too_early_or_changes_or_goes_is_found() {
+    fn detects_uncommitted_changed_or_lost_read() {
         let mut partition = healthy();
-        let mut show = |entry, high_watermark| {
-            found(|report| shown(&mut partition, FOLLOWER, entry, high_watermark, report))
+        let mut fetch = |entry, high_watermark| {
+            violations(|report| fetched(&mut partition, FOLLOWER, entry, high_watermark, report))
         };
-        assert!(show(entry(5, 9, 0), 10).is_empty());
-        assert_eq!(show(entry(10, 10, 0), 10), ["S6"]);
-        assert_eq!(show(entry(5, 9, 1), 10), ["S6"]);
+        assert!(fetch(entry(5, 9, 0), 10).is_empty());
+        assert_eq!(fetch(entry(10, 10, 0), 10), ["S6"]);
+        assert_eq!(fetch(entry(5, 9, 1), 10), ["S6"]);
         partition.consumed.remove(&10);
-        assert!(found(|report| scan(&partition, report)).is_empty());
-        partition.cut(LEADER, 5);
-        assert_eq!(found(|report| scan(&partition, report)), ["S6"]);
+        assert!(violations(|report| scan(&partition, report)).is_empty());
+        partition.truncate_replica(LEADER, 5);
+        assert_eq!(violations(|report| scan(&partition, report)), ["S6"]);
     }
 }

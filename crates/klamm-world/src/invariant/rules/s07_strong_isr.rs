@@ -1,6 +1,6 @@
 //! S7: every ISR member has the records that any leader considers committed.
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S7: Invariant = Invariant {
@@ -29,12 +29,12 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
             }
             let sparse = leader.view.compacted;
             if let Some(offset) = leader.differs_from(member, from, high_watermark, sparse) {
-                let what = format!(
+                let detail = format!(
                     "broker {id} leads in epoch {} with high watermark {high_watermark}, but ISR \
                      member {member_id} differs at offset {offset}",
                     leader.view.leader_epoch
                 );
-                report.violation_unless(partition.excuse(), S7, &partition.name, what);
+                report.violation_unless(partition.loss_cause(), S7, &partition.name, detail);
             }
         }
     }
@@ -43,13 +43,13 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{OTHER, found, healthy};
+    use crate::invariant::fixture::{OTHER, violations, healthy};
 
     #[test]
-    fn a_member_without_what_the_leader_shows_is_found() {
+    fn detects_isr_member_missing_committed_record() {
         let mut partition = healthy();
-        assert!(found(|report| check(&partition, report)).is_empty());
-        partition.cut(OTHER, 5);
-        assert_eq!(found(|report| check(&partition, report)), ["S7"]);
+        assert!(violations(|report| check(&partition, report)).is_empty());
+        partition.truncate_replica(OTHER, 5);
+        assert_eq!(violations(|report| check(&partition, report)), ["S7"]);
     }
 }

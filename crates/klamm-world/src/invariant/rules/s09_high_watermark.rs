@@ -4,7 +4,7 @@
 use klamm_broker::ReplicaView;
 use klamm_node::NodeId;
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S9: Invariant = Invariant {
@@ -48,112 +48,112 @@ pub(crate) fn check(partition: &Partition, node: NodeId, before: Option<&Replica
         return;
     }
     if view.isr.len() < view.effective_min_isr && before.isr.len() < before.effective_min_isr {
-        let what = format!(
+        let detail = format!(
             "leader {node} advanced the high watermark from {from} to {to} with ISR {:?} and \
              min.insync.replicas={}",
             view.isr, view.effective_min_isr
         );
-        report.violation(S10, &partition.name, what);
+        report.violation(S10, &partition.name, detail);
     }
-    let behind = leading.followers.iter().find(|f| leading.maximal_isr.contains(&f.id) && f.log_end < to);
-    if let Some(follower) = behind {
-        let what = format!(
+    let lagging = leading.followers.iter().find(|f| leading.maximal_isr.contains(&f.id) && f.log_end < to);
+    if let Some(follower) = lagging {
+        let detail = format!(
             "leader {node} advanced the high watermark from {from} to {to}, but follower {} has log \
              end offset {}",
             follower.id, follower.log_end
         );
-        report.violation(S10, &partition.name, what);
+        report.violation(S10, &partition.name, detail);
     }
 }
 
 /// Checks the latest offset that a broker returned to a client in a leader epoch. No broker may
 /// have returned a larger one in this or an earlier epoch (KIP-207). A stale leader may return a
 /// smaller offset than its successors did.
-pub(crate) fn told(partition: &mut Partition, node: NodeId, epoch: i32, end: i64, report: &mut Report) {
-    if epoch < partition.told_since {
+pub(crate) fn latest_offset(partition: &mut Partition, node: NodeId, epoch: i32, end: i64, report: &mut Report) {
+    if epoch < partition.last_loss_epoch {
         return;
     }
-    let before = partition.told.range(..=epoch).max_by_key(|(_, told)| **told);
-    if let Some((earlier, told)) = before.filter(|(_, told)| **told > end) {
-        let what = format!(
-            "broker {node} returned latest offset {end} in leader epoch {epoch}, but {told} was \
+    let before = partition.reported_latest_offsets.range(..=epoch).max_by_key(|(_, latest_offset)| **latest_offset);
+    if let Some((earlier, latest_offset)) = before.filter(|(_, latest_offset)| **latest_offset > end) {
+        let detail = format!(
+            "broker {node} returned latest offset {end} in leader epoch {epoch}, but {latest_offset} was \
              returned in epoch {earlier}"
         );
-        report.violation_unless(partition.excuse(), S9, &partition.name, what);
+        report.violation_unless(partition.loss_cause(), S9, &partition.name, detail);
     }
     // Records that only a deposed leader has are lost if that leader loses power.
-    let held = end.min(partition.true_hw);
-    let known = partition.told.entry(epoch).or_insert(held);
-    *known = held.max(*known);
+    let durable = end.min(partition.true_hw);
+    let known = partition.reported_latest_offsets.entry(epoch).or_insert(durable);
+    *known = durable.max(*known);
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, found, healthy, of};
+    use crate::invariant::fixture::{LEADER, violations, healthy, replica_mut};
 
     #[test]
-    fn a_step_back_is_found() {
+    fn detects_decreasing_high_watermark() {
         let mut partition = healthy();
-        let before = of(&mut partition, LEADER).view.clone();
-        of(&mut partition, LEADER).view.high_watermark = 9;
-        assert_eq!(found(|report| check(&partition, LEADER, Some(&before), report)), ["S9"]);
+        let before = replica_mut(&mut partition, LEADER).view.clone();
+        replica_mut(&mut partition, LEADER).view.high_watermark = 9;
+        assert_eq!(violations(|report| check(&partition, LEADER, Some(&before), report)), ["S9"]);
     }
 
     #[test]
-    fn an_end_that_goes_back_for_a_client_is_found() {
+    fn detects_decreasing_latest_offset() {
         let mut partition = healthy();
         partition.true_hw = 12;
-        let mut tell = |epoch, end| found(|report| told(&mut partition, LEADER, epoch, end, report));
-        assert!(tell(0, 8).is_empty() && tell(0, 10).is_empty() && tell(2, 10).is_empty());
-        assert!(tell(1, 10).is_empty() && tell(2, 12).is_empty(), "epoch 1 belongs to a stale leader");
-        assert!(tell(1, 11).is_empty(), "a client that has seen epoch 2 knows that this result is older");
-        assert_eq!(tell(0, 9), ["S9"]);
-        assert_eq!(tell(3, 11), ["S9"]);
-        partition.told_since = 4;
-        partition.told.clear();
-        let mut tell = |epoch, end| found(|report| told(&mut partition, LEADER, epoch, end, report));
+        let mut list_offsets = |epoch, end| violations(|report| latest_offset(&mut partition, LEADER, epoch, end, report));
+        assert!(list_offsets(0, 8).is_empty() && list_offsets(0, 10).is_empty() && list_offsets(2, 10).is_empty());
+        assert!(list_offsets(1, 10).is_empty() && list_offsets(2, 12).is_empty(), "epoch 1 belongs to a stale leader");
+        assert!(list_offsets(1, 11).is_empty(), "a client that has seen epoch 2 knows that this result is older");
+        assert_eq!(list_offsets(0, 9), ["S9"]);
+        assert_eq!(list_offsets(3, 11), ["S9"]);
+        partition.last_loss_epoch = 4;
+        partition.reported_latest_offsets.clear();
+        let mut list_offsets = |epoch, end| violations(|report| latest_offset(&mut partition, LEADER, epoch, end, report));
         assert!(
-            tell(3, 12).is_empty() && tell(4, 6).is_empty(),
+            list_offsets(3, 12).is_empty() && list_offsets(4, 6).is_empty(),
             "a stale leader may report offsets that were lost"
         );
     }
 
     #[test]
-    fn what_only_a_deposed_leader_had_binds_nobody() {
+    fn offset_known_only_to_deposed_leader_may_be_lost() {
         let mut partition = healthy();
-        let mut tell = |epoch, end| found(|report| told(&mut partition, LEADER, epoch, end, report));
-        assert!(tell(1, 15).is_empty(), "only offsets below 10 are committed");
-        assert!(tell(3, 10).is_empty());
-        assert_eq!(tell(4, 9), ["S9"]);
+        let mut list_offsets = |epoch, end| violations(|report| latest_offset(&mut partition, LEADER, epoch, end, report));
+        assert!(list_offsets(1, 15).is_empty(), "only offsets below 10 are committed");
+        assert!(list_offsets(3, 10).is_empty());
+        assert_eq!(list_offsets(4, 9), ["S9"]);
     }
 
     #[test]
-    fn a_step_that_nobody_allowed_is_found() {
+    fn detects_unjustified_high_watermark_advance() {
         let mut partition = healthy();
-        let before = of(&mut partition, LEADER).view.clone();
-        let view = &mut of(&mut partition, LEADER).view;
+        let before = replica_mut(&mut partition, LEADER).view.clone();
+        let view = &mut replica_mut(&mut partition, LEADER).view;
         (view.high_watermark, view.log_end) = (12, 12);
         assert_eq!(
-            found(|report| check(&partition, LEADER, Some(&before), report)),
+            violations(|report| check(&partition, LEADER, Some(&before), report)),
             ["S10"],
             "the followers are at 10"
         );
         let mut before = before;
         before.high_watermark = 8;
-        let view = &mut of(&mut partition, LEADER).view;
+        let view = &mut replica_mut(&mut partition, LEADER).view;
         view.high_watermark = 10;
-        assert!(found(|report| check(&partition, LEADER, Some(&before), report)).is_empty());
+        assert!(violations(|report| check(&partition, LEADER, Some(&before), report)).is_empty());
         view_of(&mut partition).isr.truncate(1);
         before.isr.truncate(1);
         assert_eq!(
-            found(|report| check(&partition, LEADER, Some(&before), report)),
+            violations(|report| check(&partition, LEADER, Some(&before), report)),
             ["S10"],
             "below min.insync.replicas"
         );
     }
 
     fn view_of(partition: &mut Partition) -> &mut ReplicaView {
-        &mut of(partition, LEADER).view
+        &mut replica_mut(partition, LEADER).view
     }
 }

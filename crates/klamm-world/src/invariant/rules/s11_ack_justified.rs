@@ -4,8 +4,8 @@ use klamm_broker::ReplicaView;
 use klamm_node::NodeId;
 use klamm_wire::ErrorCode;
 
-use crate::invariant::ghost::Entry;
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Entry;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S11: Invariant = Invariant {
@@ -27,7 +27,7 @@ pub(crate) const P4: Invariant = Invariant {
 
 /// One partition's part of a Produce request and its response.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Answered {
+pub(crate) struct ProduceResult {
     pub(crate) by: NodeId,
     pub(crate) level: i16,
     pub(crate) error: ErrorCode,
@@ -35,16 +35,16 @@ pub(crate) struct Answered {
     /// The batch as sent, with offsets starting at 0.
     pub(crate) sent: Entry,
     /// Whether the response was sent in the same event in which the request arrived.
-    pub(crate) at_once: bool,
+    pub(crate) immediate: bool,
 }
 
 pub(crate) fn check(
     partition: &Partition,
-    answered: &Answered,
+    result: &ProduceResult,
     before: Option<&ReplicaView>,
     report: &mut Report,
 ) {
-    let Answered { by, level, error, base_offset, sent, at_once } = *answered;
+    let ProduceResult { by, level, error, base_offset, sent, immediate } = *result;
     let Some(replica) = partition.replicas.get(&by) else { return };
     let view = &replica.view;
     match error {
@@ -52,21 +52,21 @@ pub(crate) fn check(
             let last = base_offset + (sent.last - sent.base);
             let counted = view.leading.as_ref().map_or(0, |leading| leading.maximal_isr.len());
             if level == -1 && (view.high_watermark <= last || counted < view.effective_min_isr) {
-                let what = format!(
+                let detail = format!(
                     "broker {by} acknowledged offset {last} at high watermark {}, with {counted} \
                      replicas in the maximal ISR and min.insync.replicas={}",
                     view.high_watermark, view.effective_min_isr
                 );
-                report.violation(S11, &partition.name, what);
+                report.violation(S11, &partition.name, detail);
             }
             match replica.log.at(base_offset) {
                 Some(entry) if entry.is_same_send(&sent) => {}
                 Some(_) => {
-                    let what = format!(
+                    let detail = format!(
                         "broker {by} returned offset {base_offset}, but the log has other records \
                              at that offset"
                     );
-                    report.violation(P4, &partition.name, what);
+                    report.violation(P4, &partition.name, detail);
                 }
                 None => {
                     report.violation(
@@ -85,25 +85,25 @@ pub(crate) fn check(
                         < 0
             });
             if let Some(ack) = disorder {
-                let what = format!(
+                let detail = format!(
                     "broker {by} returned offset {base_offset} for sequence {}, after offset {} for \
                      sequence {}",
                     sent.sequence, ack.entry.base, ack.entry.sequence
                 );
-                report.violation_unless(partition.excuse(), P4, &partition.name, what);
+                report.violation_unless(partition.loss_cause(), P4, &partition.name, detail);
             }
         }
-        ErrorCode::NotEnoughReplicas if at_once => {
+        ErrorCode::NotEnoughReplicas if immediate => {
             if let Some(before) = before
                 && view.log_end > before.log_end
                 && view.leading.is_some()
             {
-                let what = format!(
+                let detail = format!(
                     "broker {by} returned NOT_ENOUGH_REPLICAS, but its log end offset grew from {} to \
                      {}",
                     before.log_end, view.log_end
                 );
-                report.violation(S11, &partition.name, what);
+                report.violation(S11, &partition.name, detail);
             }
         }
         _ => {}
@@ -113,36 +113,36 @@ pub(crate) fn check(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, entry, found, healthy, of};
-    use crate::invariant::ghost::Ack;
+    use crate::invariant::fixture::{LEADER, entry, violations, healthy, replica_mut};
+    use crate::invariant::model::Ack;
 
-    fn answer(level: i16, base_offset: i64, sent: Entry) -> Answered {
-        Answered { by: LEADER, level, error: ErrorCode::None, base_offset, sent, at_once: true }
+    fn success(level: i16, base_offset: i64, sent: Entry) -> ProduceResult {
+        ProduceResult { by: LEADER, level, error: ErrorCode::None, base_offset, sent, immediate: true }
     }
 
     #[test]
-    fn an_early_acknowledgement_is_found() {
+    fn detects_premature_acknowledgement() {
         let mut partition = healthy();
         let sent = entry(5, 9, 0);
-        assert!(found(|report| check(&partition, &answer(-1, 5, sent), None, report)).is_empty());
-        of(&mut partition, LEADER).view.high_watermark = 9;
-        assert_eq!(found(|report| check(&partition, &answer(-1, 5, sent), None, report)), ["S11"]);
-        assert!(found(|report| check(&partition, &answer(1, 5, sent), None, report)).is_empty());
+        assert!(violations(|report| check(&partition, &success(-1, 5, sent), None, report)).is_empty());
+        replica_mut(&mut partition, LEADER).view.high_watermark = 9;
+        assert_eq!(violations(|report| check(&partition, &success(-1, 5, sent), None, report)), ["S11"]);
+        assert!(violations(|report| check(&partition, &success(1, 5, sent), None, report)).is_empty());
         assert_eq!(
-            found(|report| check(&partition, &answer(1, 20, sent), None, report)),
+            violations(|report| check(&partition, &success(1, 20, sent), None, report)),
             ["S11"],
             "not in the log"
         );
     }
 
     #[test]
-    fn a_wrong_offset_is_found() {
+    fn detects_incorrect_offset_in_response() {
         let partition = healthy();
-        assert_eq!(found(|report| check(&partition, &answer(1, 0, entry(5, 9, 0)), None, report)), ["P4"]);
+        assert_eq!(violations(|report| check(&partition, &success(1, 0, entry(5, 9, 0)), None, report)), ["P4"]);
     }
 
     #[test]
-    fn answers_out_of_order_are_found() {
+    fn detects_offsets_acknowledged_out_of_order() {
         let mut partition = healthy();
         let sent = |base, sequence| Entry {
             producer_id: 3,
@@ -150,18 +150,18 @@ mod tests {
             sequence,
             ..entry(base, base + 4, 0)
         };
-        of(&mut partition, LEADER).log.truncate(5);
-        of(&mut partition, LEADER).log.push(sent(5, 0));
+        replica_mut(&mut partition, LEADER).log.truncate(5);
+        replica_mut(&mut partition, LEADER).log.push(sent(5, 0));
         partition.acked.push(Ack { entry: sent(15, -5 + 4), level: -1, by: LEADER });
-        assert_eq!(found(|report| check(&partition, &answer(1, 5, sent(0, 0)), None, report)), ["P4"]);
+        assert_eq!(violations(|report| check(&partition, &success(1, 5, sent(0, 0)), None, report)), ["P4"]);
     }
 
     #[test]
-    fn an_append_that_is_denied_is_found() {
+    fn detects_append_despite_not_enough_replicas() {
         let mut partition = healthy();
-        let before = of(&mut partition, LEADER).view.clone();
-        of(&mut partition, LEADER).view.log_end = 15;
-        let answered = Answered { error: ErrorCode::NotEnoughReplicas, ..answer(-1, -1, entry(10, 14, 0)) };
-        assert_eq!(found(|report| check(&partition, &answered, Some(&before), report)), ["S11"]);
+        let before = replica_mut(&mut partition, LEADER).view.clone();
+        replica_mut(&mut partition, LEADER).view.log_end = 15;
+        let result = ProduceResult { error: ErrorCode::NotEnoughReplicas, ..success(-1, -1, entry(10, 14, 0)) };
+        assert_eq!(violations(|report| check(&partition, &result, Some(&before), report)), ["S11"]);
     }
 }

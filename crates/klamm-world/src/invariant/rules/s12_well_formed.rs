@@ -3,8 +3,8 @@
 use klamm_log::EpochEntry;
 use klamm_node::NodeId;
 
-use crate::invariant::ghost::Entry;
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Entry;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S12: Invariant = Invariant {
@@ -24,14 +24,14 @@ pub(crate) fn check(partition: &Partition, node: NodeId, from: i64, report: &mut
         let (a, b) = (pair[0], pair[1]);
         // Truncating into a batch removes the whole batch, but the log continues at the requested
         // offset (`LocalLog.truncateTo`). This happens when records were deleted up to that offset.
-        let is_hole = b.base > a.last + 1 && !replica.view.compacted && b.base > replica.begins();
-        if b.base <= a.last || is_hole {
+        let is_gap = b.base > a.last + 1 && !replica.view.compacted && b.base > replica.start_offset();
+        if b.base <= a.last || is_gap {
             problem = Some(format!("offset {} follows offset {}", b.base, a.last));
         }
         // A follower that crashed is truncated only to the start of its epoch cache, and the
         // records below that may have been deleted. A broker that writes before it is registered
         // may use a newer epoch than the records that it fetches next.
-        if b.epoch < a.epoch && a.last >= replica.begins() && !replica.early_writes.contains(&a) {
+        if b.epoch < a.epoch && a.last >= replica.start_offset() && !replica.early_writes.contains(&a) {
             problem = Some(format!("epoch {} at offset {} follows epoch {}", b.epoch, b.base, a.epoch));
         }
     }
@@ -56,7 +56,7 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
         // The cache is checkpointed immediately when records are deleted, but the log start offset
         // only once a minute. A crash may therefore bring back the records without their epochs
         // (`LeaderEpochFileCache.truncateFromStartAsyncFlush`).
-        let from = replica.begins();
+        let from = replica.start_offset();
         let cached = view.epochs.iter().map(|entry| (entry.epoch, entry.start_offset));
         let mut cached = from_offset(from, cached);
         let batches = replica.log.range(from, i64::MAX);
@@ -73,20 +73,20 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
         // the batch's own epoch (`maybeTruncateNonMonotonicEntries`).
         for (epoch, start) in &mut cached {
             let led_from = |led: &EpochEntry| led.epoch > *epoch && led.start_offset == *start;
-            let behind_early = |early: &Entry| early.epoch > *epoch && early.last + 1 == *start;
+            let follows_early_write = |early: &Entry| early.epoch > *epoch && early.last + 1 == *start;
             let batch = rebuilt.iter().find(|(of, first)| of == epoch && first < start);
             if let Some((_, first)) = batch
                 && (replica.epochs.empty.iter().any(led_from)
-                    || replica.early_writes.iter().any(behind_early))
+                    || replica.early_writes.iter().any(follows_early_write))
             {
                 *start = *first;
             }
         }
         if cached != rebuilt {
-            let what = format!(
+            let detail = format!(
                 "the leader epoch cache of broker {node} is {cached:?}, but its batches give {rebuilt:?}"
             );
-            report.violation(S12, &partition.name, what);
+            report.violation(S12, &partition.name, detail);
         }
     }
 }
@@ -110,101 +110,101 @@ fn from_offset(from: i64, entries: impl Iterator<Item = (i32, i64)>) -> Vec<(i32
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, entry, found, healthy, log, of};
+    use crate::invariant::fixture::{FOLLOWER, entry, violations, healthy, log, replica_mut};
 
     /// A broker that lost power and restarts before its session expires leads according to stale
     /// metadata. Its coordinator writes at its new log end offset.
     #[test]
-    fn what_a_broker_wrote_before_it_was_registered_may_be_of_a_newer_epoch() {
+    fn early_writes_may_have_newer_epoch() {
         let mut partition = healthy();
-        let follower = of(&mut partition, FOLLOWER);
+        let follower = replica_mut(&mut partition, FOLLOWER);
         follower.log = log(&[(0, 4, 0), (5, 5, 1), (6, 9, 0)]);
         follower.view.epochs = vec![EpochEntry { epoch: 0, start_offset: 6 }];
-        let look = |partition: &Partition| {
-            let mut ids = found(|report| check(partition, FOLLOWER, 0, report));
-            ids.extend(found(|report| scan(partition, report)));
+        let run_check = |partition: &Partition| {
+            let mut ids = violations(|report| check(partition, FOLLOWER, 0, report));
+            ids.extend(violations(|report| scan(partition, report)));
             ids
         };
-        assert_eq!(look(&partition), ["S12", "S12"]);
-        of(&mut partition, FOLLOWER).early_writes = vec![entry(5, 5, 1)];
-        assert!(look(&partition).is_empty());
-        of(&mut partition, FOLLOWER).early_writes = vec![entry(5, 5, 2)];
-        assert_eq!(look(&partition), ["S12", "S12"], "a different batch");
+        assert_eq!(run_check(&partition), ["S12", "S12"]);
+        replica_mut(&mut partition, FOLLOWER).early_writes = vec![entry(5, 5, 1)];
+        assert!(run_check(&partition).is_empty());
+        replica_mut(&mut partition, FOLLOWER).early_writes = vec![entry(5, 5, 2)];
+        assert_eq!(run_check(&partition), ["S12", "S12"], "a different batch");
     }
 
     #[test]
-    fn holes_and_epochs_that_go_back_are_found() {
+    fn detects_offset_gaps_and_decreasing_epochs() {
         let mut partition = healthy();
-        assert!(found(|report| check(&partition, FOLLOWER, 0, report)).is_empty());
+        assert!(violations(|report| check(&partition, FOLLOWER, 0, report)).is_empty());
         for broken in
             [log(&[(0, 4, 0), (6, 9, 0)]), log(&[(0, 4, 1), (5, 9, 0)]), log(&[(0, 4, 0), (4, 9, 0)])]
         {
-            of(&mut partition, FOLLOWER).log = broken;
-            assert_eq!(found(|report| check(&partition, FOLLOWER, 0, report)), ["S12"]);
+            replica_mut(&mut partition, FOLLOWER).log = broken;
+            assert_eq!(violations(|report| check(&partition, FOLLOWER, 0, report)), ["S12"]);
         }
     }
 
     #[test]
-    fn a_cache_that_says_otherwise_is_found() {
+    fn detects_epoch_cache_that_differs_from_batches() {
         let mut partition = healthy();
         let trailing = EpochEntry { epoch: 1, start_offset: 10 };
-        of(&mut partition, FOLLOWER).view.epochs.push(trailing);
-        assert!(found(|report| scan(&partition, report)).is_empty());
-        of(&mut partition, FOLLOWER).view.epochs[1].start_offset = 5;
-        assert_eq!(found(|report| scan(&partition, report)), ["S12"]);
-        of(&mut partition, FOLLOWER).view.epochs[1].start_offset = 11;
-        assert_eq!(found(|report| check(&partition, FOLLOWER, 0, report)), ["S12"]);
+        replica_mut(&mut partition, FOLLOWER).view.epochs.push(trailing);
+        assert!(violations(|report| scan(&partition, report)).is_empty());
+        replica_mut(&mut partition, FOLLOWER).view.epochs[1].start_offset = 5;
+        assert_eq!(violations(|report| scan(&partition, report)), ["S12"]);
+        replica_mut(&mut partition, FOLLOWER).view.epochs[1].start_offset = 11;
+        assert_eq!(violations(|report| check(&partition, FOLLOWER, 0, report)), ["S12"]);
     }
     fn entries(partition: &mut Partition, of_node: NodeId, entries: &[(i32, i64)]) {
         let entry =
             |(epoch, start_offset): &(i32, i64)| EpochEntry { epoch: *epoch, start_offset: *start_offset };
-        of(partition, of_node).view.epochs = entries.iter().map(entry).collect();
+        replica_mut(partition, of_node).view.epochs = entries.iter().map(entry).collect();
     }
 
     #[test]
-    fn records_that_a_crash_brings_back_need_no_epochs() {
+    fn records_restored_by_crash_need_no_epoch_entries() {
         let mut partition = healthy();
-        of(&mut partition, FOLLOWER).log = log(&[(0, 4, 0), (5, 9, 1)]);
+        replica_mut(&mut partition, FOLLOWER).log = log(&[(0, 4, 0), (5, 9, 1)]);
         entries(&mut partition, FOLLOWER, &[]);
-        assert_eq!(found(|report| scan(&partition, report)), ["S12"], "nothing was deleted");
-        of(&mut partition, FOLLOWER).epochs.log_start = 10;
-        assert!(found(|report| scan(&partition, report)).is_empty());
-        of(&mut partition, FOLLOWER).epochs.log_start = 7;
-        assert_eq!(found(|report| scan(&partition, report)), ["S12"], "offset 7 was never deleted");
+        assert_eq!(violations(|report| scan(&partition, report)), ["S12"], "nothing was deleted");
+        replica_mut(&mut partition, FOLLOWER).epochs.log_start = 10;
+        assert!(violations(|report| scan(&partition, report)).is_empty());
+        replica_mut(&mut partition, FOLLOWER).epochs.log_start = 7;
+        assert_eq!(violations(|report| scan(&partition, report)), ["S12"], "offset 7 was never deleted");
         entries(&mut partition, FOLLOWER, &[(1, 7)]);
-        assert!(found(|report| scan(&partition, report)).is_empty());
+        assert!(violations(|report| scan(&partition, report)).is_empty());
     }
 
     #[test]
-    fn a_hole_may_lie_only_below_what_was_deleted() {
+    fn gap_is_allowed_only_below_log_start() {
         let mut partition = healthy();
-        of(&mut partition, FOLLOWER).log = log(&[(0, 4, 0), (7, 9, 0)]);
+        replica_mut(&mut partition, FOLLOWER).log = log(&[(0, 4, 0), (7, 9, 0)]);
         for (log_start, counted) in [(0, 1), (6, 1), (7, 0)] {
-            of(&mut partition, FOLLOWER).epochs.log_start = log_start;
-            assert_eq!(found(|report| check(&partition, FOLLOWER, 0, report)).len(), counted, "{log_start}");
+            replica_mut(&mut partition, FOLLOWER).epochs.log_start = log_start;
+            assert_eq!(violations(|report| check(&partition, FOLLOWER, 0, report)).len(), counted, "{log_start}");
         }
     }
 
     #[test]
-    fn epochs_may_go_back_only_behind_records_that_were_deleted() {
+    fn epochs_may_decrease_only_after_deleted_records() {
         let mut partition = healthy();
-        of(&mut partition, FOLLOWER).log = log(&[(0, 4, 6), (5, 9, 4)]);
+        replica_mut(&mut partition, FOLLOWER).log = log(&[(0, 4, 6), (5, 9, 4)]);
         for (log_start, counted) in [(0, 1), (4, 1), (5, 0)] {
-            of(&mut partition, FOLLOWER).epochs.log_start = log_start;
-            assert_eq!(found(|report| check(&partition, FOLLOWER, 0, report)).len(), counted, "{log_start}");
+            replica_mut(&mut partition, FOLLOWER).epochs.log_start = log_start;
+            assert_eq!(violations(|report| check(&partition, FOLLOWER, 0, report)).len(), counted, "{log_start}");
         }
     }
 
     #[test]
-    fn an_epoch_that_was_led_by_mistake_may_hide_where_the_one_before_began() {
+    fn stale_leader_epoch_may_hide_start_of_earlier_epoch() {
         let mut partition = healthy();
-        of(&mut partition, FOLLOWER).log = log(&[(0, 4, 0), (5, 6, 1), (7, 9, 1)]);
+        replica_mut(&mut partition, FOLLOWER).log = log(&[(0, 4, 0), (5, 6, 1), (7, 9, 1)]);
         entries(&mut partition, FOLLOWER, &[(0, 0), (1, 7)]);
-        assert_eq!(found(|report| scan(&partition, report)), ["S12"]);
+        assert_eq!(violations(|report| scan(&partition, report)), ["S12"]);
         let led = |epoch, start_offset| vec![EpochEntry { epoch, start_offset }];
         for (past, counted) in [(led(4, 7), 0), (led(4, 6), 1), (led(1, 7), 1)] {
-            of(&mut partition, FOLLOWER).epochs.empty = past;
-            assert_eq!(found(|report| scan(&partition, report)).len(), counted);
+            replica_mut(&mut partition, FOLLOWER).epochs.empty = past;
+            assert_eq!(violations(|report| scan(&partition, report)).len(), counted);
         }
     }
 }

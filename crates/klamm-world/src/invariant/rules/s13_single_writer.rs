@@ -2,8 +2,8 @@
 
 use klamm_node::NodeId;
 
-use crate::invariant::ghost::Entry;
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Entry;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S13: Invariant = Invariant {
@@ -18,12 +18,12 @@ pub(crate) fn wrote(partition: &mut Partition, node: NodeId, entries: &[Entry], 
     for entry in entries {
         let first = *partition.writers.entry(entry.epoch).or_insert(node);
         if first != node {
-            let what = format!(
+            let detail = format!(
                 "broker {node} appended offset {} in epoch {}, in which broker {first} had already \
                  written",
                 entry.base, entry.epoch
             );
-            report.violation(S13, &partition.name, what);
+            report.violation(S13, &partition.name, detail);
         }
     }
 }
@@ -31,13 +31,13 @@ pub(crate) fn wrote(partition: &mut Partition, node: NodeId, entries: &[Entry], 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, found, healthy};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, violations, healthy};
 
     #[test]
-    fn a_second_writer_is_found() {
+    fn detects_second_writer_in_epoch() {
         let mut partition = healthy();
-        assert!(found(|report| wrote(&mut partition, LEADER, &[entry(10, 10, 0)], report)).is_empty());
-        assert!(found(|report| wrote(&mut partition, FOLLOWER, &[entry(10, 10, 1)], report)).is_empty());
-        assert_eq!(found(|report| wrote(&mut partition, LEADER, &[entry(11, 11, 1)], report)), ["S13"]);
+        assert!(violations(|report| wrote(&mut partition, LEADER, &[entry(10, 10, 0)], report)).is_empty());
+        assert!(violations(|report| wrote(&mut partition, FOLLOWER, &[entry(10, 10, 1)], report)).is_empty());
+        assert_eq!(violations(|report| wrote(&mut partition, LEADER, &[entry(11, 11, 1)], report)), ["S13"]);
     }
 }

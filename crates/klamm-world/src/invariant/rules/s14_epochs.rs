@@ -3,7 +3,7 @@
 use klamm_metadata::PartitionRegistration;
 use klamm_node::NodeId;
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S14: Invariant = Invariant {
@@ -23,11 +23,11 @@ pub(crate) fn changed(
 ) {
     let grows = after.leader_epoch == before.leader_epoch || after.leader_epoch == before.leader_epoch + 1;
     if !grows || after.partition_epoch != before.partition_epoch + 1 {
-        let what = format!(
+        let detail = format!(
             "leader epoch {} -> {}, partition epoch {} -> {}",
             before.leader_epoch, after.leader_epoch, before.partition_epoch, after.partition_epoch
         );
-        report.violation(S14, &partition.name, what);
+        report.violation(S14, &partition.name, detail);
     }
 }
 
@@ -41,28 +41,28 @@ pub(crate) fn check(partition: &Partition, node: NodeId, report: &mut Report) {
         && (view.leader_epoch > registration.leader_epoch
             || view.partition_epoch > registration.partition_epoch)
     {
-        let what = format!(
+        let detail = format!(
             "broker {node} has leader epoch {} and partition epoch {}, but the controller has {} and {}",
             view.leader_epoch, view.partition_epoch, registration.leader_epoch, registration.partition_epoch
         );
-        report.violation(S14, &partition.name, what);
+        report.violation(S14, &partition.name, detail);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, found, healthy, of, registration};
+    use crate::invariant::fixture::{FOLLOWER, violations, healthy, replica_mut, registration};
 
     #[test]
-    fn epochs_that_go_back_or_jump_are_found() {
+    fn detects_decreasing_or_skipped_epochs() {
         let mut partition = healthy();
         let before = registration(&mut partition).clone();
         for (leader, epoch, expected) in [(0, 1, 0), (1, 1, 0), (1, 2, 1), (-1, 1, 1), (2, 1, 1), (0, 0, 1)] {
             let after =
                 PartitionRegistration { leader_epoch: leader, partition_epoch: epoch, ..before.clone() };
             assert_eq!(
-                found(|report| changed(&partition, &before, &after, report)).len(),
+                violations(|report| changed(&partition, &before, &after, report)).len(),
                 expected,
                 "{leader} {epoch}"
             );
@@ -70,10 +70,10 @@ mod tests {
     }
 
     #[test]
-    fn a_broker_ahead_of_the_controller_is_found() {
+    fn detects_broker_ahead_of_controller() {
         let mut partition = healthy();
-        assert!(found(|report| check(&partition, FOLLOWER, report)).is_empty());
-        of(&mut partition, FOLLOWER).view.leader_epoch = 1;
-        assert_eq!(found(|report| check(&partition, FOLLOWER, report)), ["S14"]);
+        assert!(violations(|report| check(&partition, FOLLOWER, report)).is_empty());
+        replica_mut(&mut partition, FOLLOWER).view.leader_epoch = 1;
+        assert_eq!(violations(|report| check(&partition, FOLLOWER, report)), ["S14"]);
     }
 }

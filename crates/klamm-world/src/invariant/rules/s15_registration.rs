@@ -2,7 +2,7 @@
 
 use klamm_metadata::{ClusterImage, LeaderRecoveryState, NO_LEADER};
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S15: Invariant = Invariant {
@@ -25,40 +25,40 @@ pub(crate) fn check(partition: &Partition, cluster: &ClusterImage, report: &mut 
     };
     let last_without_leader = !partition.elr_enabled && r.isr.len() == 1 && r.leader == NO_LEADER;
     let mut problems = Vec::new();
-    let mut must = |holds: bool, problem: &str| {
-        if !holds {
+    let mut require = |condition: bool, problem: &str| {
+        if !condition {
             problems.push(problem.to_owned());
         }
     };
-    must(subset(&r.replicas), "the replica set has a duplicate");
-    must(subset(&r.isr), "the ISR has a duplicate or a broker that is not a replica");
+    require(subset(&r.replicas), "the replica set has a duplicate");
+    require(subset(&r.isr), "the ISR has a duplicate or a broker that is not a replica");
     // Kafka's `PartitionChangeBuilder` may leave a replica in the ELR after a completed
     // reassignment removed it. Such a replica is never elected.
-    let twice = r.elr.iter().enumerate().any(|(i, id)| r.elr[..i].contains(id));
-    must(!twice, "the ELR has a duplicate");
-    must(r.leader == NO_LEADER || r.isr.contains(&r.leader), "the leader is not in the ISR");
-    must(!r.elr.iter().any(|id| r.isr.contains(id)), "the ISR and the ELR overlap");
-    must(
+    let has_duplicate = r.elr.iter().enumerate().any(|(i, id)| r.elr[..i].contains(id));
+    require(!has_duplicate, "the ELR has a duplicate");
+    require(r.leader == NO_LEADER || r.isr.contains(&r.leader), "the leader is not in the ISR");
+    require(!r.elr.iter().any(|id| r.isr.contains(id)), "the ISR and the ELR overlap");
+    require(
         r.isr.len() < partition.min_isr || r.elr.is_empty(),
         "the ELR is not empty although the ISR has min.insync.replicas members",
     );
-    must(!r.isr.is_empty() || partition.elr_enabled, "the ISR is empty although ELR is disabled");
-    must(
+    require(!r.isr.is_empty() || partition.elr_enabled, "the ISR is empty although ELR is disabled");
+    require(
         subset(&r.adding_replicas) && subset(&r.removing_replicas),
         "the adding or removing replicas have a duplicate or a broker that is not a replica",
     );
-    must(
+    require(
         r.leader_recovery_state == LeaderRecoveryState::Recovered || r.isr.len() <= 1,
         "a recovering leader is not the only ISR member",
     );
     let inactive = r.isr.iter().find(|id| !cluster.is_active(**id));
-    must(inactive.is_none() || last_without_leader, "an ISR member is fenced or shutting down");
+    require(inactive.is_none() || last_without_leader, "an ISR member is fenced or shutting down");
     for problem in problems {
-        let what = format!(
+        let detail = format!(
             "{problem}: leader {}, ISR {:?}, ELR {:?}, replicas {:?}, min.insync.replicas={}",
             r.leader, r.isr, r.elr, r.replicas, partition.min_isr
         );
-        report.violation(S15, &partition.name, what);
+        report.violation(S15, &partition.name, detail);
     }
 }
 
@@ -68,7 +68,7 @@ mod tests {
     use klamm_node::NodeId;
 
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, found, healthy, registration};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, violations, healthy, registration};
 
     fn cluster(fenced: Option<NodeId>) -> MetadataPublisher {
         let mut publisher = MetadataPublisher::new();
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn each_illegal_registration_is_found() {
+    fn detects_each_kind_of_invalid_registration() {
         let breaks: [fn(&mut PartitionRegistration); 7] = [
             |r| r.isr = vec![LEADER, NodeId(9)],
             |r| r.leader = NodeId(9),
@@ -96,23 +96,23 @@ mod tests {
             |r| (r.isr, r.elr) = (vec![LEADER, FOLLOWER], vec![OTHER]),
         ];
         let image = cluster(None);
-        assert!(found(|report| check(&healthy(), &image.image().cluster, report)).is_empty());
+        assert!(violations(|report| check(&healthy(), &image.image().cluster, report)).is_empty());
         for (i, break_it) in breaks.into_iter().enumerate() {
             let mut partition = healthy();
             break_it(registration(&mut partition));
             assert_eq!(
-                found(|report| check(&partition, &image.image().cluster, report)),
+                violations(|report| check(&partition, &image.image().cluster, report)),
                 ["S15"],
                 "case {i}"
             );
         }
         let mut partition = healthy();
-        assert_eq!(found(|report| check(&partition, &cluster(Some(OTHER)).image().cluster, report)), ["S15"]);
+        assert_eq!(violations(|report| check(&partition, &cluster(Some(OTHER)).image().cluster, report)), ["S15"]);
         partition.elr_enabled = false;
         let r = registration(&mut partition);
         (r.isr, r.leader) = (Vec::new(), NO_LEADER);
-        assert_eq!(found(|report| check(&partition, &image.image().cluster, report)), ["S15"]);
+        assert_eq!(violations(|report| check(&partition, &image.image().cluster, report)), ["S15"]);
         registration(&mut partition).isr = vec![OTHER];
-        assert!(found(|report| check(&partition, &cluster(Some(OTHER)).image().cluster, report)).is_empty());
+        assert!(violations(|report| check(&partition, &cluster(Some(OTHER)).image().cluster, report)).is_empty());
     }
 }

@@ -2,7 +2,7 @@
 
 use klamm_node::NodeId;
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S16: Invariant = Invariant {
@@ -17,28 +17,28 @@ pub(crate) fn truncated(partition: &Partition, node: NodeId, from: i64, to: i64,
     let Some(replica) = partition.replicas.get(&node) else { return };
     let matched = replica.matches_to.min(partition.true_hw);
     if to < matched && partition.candidates().any(|(id, _)| id == node) {
-        let what = format!(
+        let detail = format!(
             "committed records were truncated: leader candidate {node} truncated its log from offset \
              {from} to {to}, but records are committed up to offset {}",
             partition.true_hw
         );
-        report.violation_unless(partition.excuse(), S16, &partition.name, what);
+        report.violation_unless(partition.loss_cause(), S16, &partition.name, detail);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, found, healthy, registration};
+    use crate::invariant::fixture::{FOLLOWER, violations, healthy, registration};
 
     #[test]
-    fn a_candidate_that_truncates_is_found() {
+    fn detects_candidate_truncating_committed_records() {
         let mut partition = healthy();
-        assert!(found(|report| truncated(&partition, FOLLOWER, 12, 10, report)).is_empty());
-        assert_eq!(found(|report| truncated(&partition, FOLLOWER, 12, 9, report)), ["S16"]);
+        assert!(violations(|report| truncated(&partition, FOLLOWER, 12, 10, report)).is_empty());
+        assert_eq!(violations(|report| truncated(&partition, FOLLOWER, 12, 9, report)), ["S16"]);
         registration(&mut partition).isr.retain(|id| *id != FOLLOWER);
         assert!(
-            found(|report| truncated(&partition, FOLLOWER, 12, 9, report)).is_empty(),
+            violations(|report| truncated(&partition, FOLLOWER, 12, 9, report)).is_empty(),
             "the broker is not a leader candidate"
         );
     }

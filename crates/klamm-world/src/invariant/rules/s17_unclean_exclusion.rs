@@ -3,7 +3,7 @@
 
 use klamm_metadata::{NO_LEADER, PartitionRegistration};
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S17: Invariant = Invariant {
@@ -17,16 +17,16 @@ pub(crate) const S17: Invariant = Invariant {
 
 /// Checks for candidates that lost data and have not caught up.
 pub(crate) fn check(partition: &Partition, report: &mut Report) {
-    let Some((_, leader)) = partition.true_leader() else { return };
+    let Some((_, leader)) = partition.current_leader() else { return };
     let high_watermark = leader.view.high_watermark;
     for (id, replica) in partition.candidates() {
-        if replica.after_loss && replica.ends() < high_watermark {
-            let what = format!(
+        if replica.after_loss && replica.end_offset() < high_watermark {
+            let detail = format!(
                 "leader candidate {id} lost data when it restarted: its log end offset is {}, but the \
                  leader's high watermark is {high_watermark}",
-                replica.ends()
+                replica.end_offset()
             );
-            report.violation_unless(partition.excuse(), S17, &partition.name, what);
+            report.violation_unless(partition.loss_cause(), S17, &partition.name, detail);
         }
     }
 }
@@ -45,19 +45,19 @@ pub(crate) fn elected(
     }
     // The record that completes a reassignment may both add a replica to the ISR and make it the
     // leader.
-    let is_moving =
+    let is_reassigning =
         |r: &PartitionRegistration| !r.adding_replicas.is_empty() || !r.removing_replicas.is_empty();
     let may_join = before.replicas.contains(&leader) && after.isr.contains(&leader);
-    if may_join && is_moving(before) && !is_moving(after) && before.has_leader() {
+    if may_join && is_reassigning(before) && !is_reassigning(after) && before.has_leader() {
         return false;
     }
     let last_known = before.last_known_elr.contains(&leader);
     if !partition.unclean_allowed && !last_known {
-        let what = format!(
+        let detail = format!(
             "broker {leader} was elected, but is in neither the ISR {:?} nor the ELR {:?}",
             before.isr, before.elr
         );
-        report.violation(S17, &partition.name, what);
+        report.violation(S17, &partition.name, detail);
     }
     true
 }
@@ -68,73 +68,73 @@ mod tests {
     use klamm_broker::ReplicaView;
     use klamm_sorted::SortedSet;
 
-    use crate::invariant::fixture::{FOLLOWER, OTHER, entry, found, healthy, log, of, registration};
-    use crate::invariant::ghost::Replica;
+    use crate::invariant::fixture::{FOLLOWER, OTHER, entry, violations, healthy, log, replica_mut, registration};
+    use crate::invariant::model::Replica;
 
     #[test]
-    fn a_member_that_lost_data_is_found() {
+    fn detects_candidate_that_lost_data() {
         let mut partition = healthy();
-        of(&mut partition, FOLLOWER).after_loss = true;
-        assert!(found(|report| check(&partition, report)).is_empty(), "the replica has caught up");
-        partition.cut(FOLLOWER, 5);
-        assert_eq!(found(|report| check(&partition, report)), ["S17"]);
-        partition.cut(FOLLOWER, 0);
-        assert_eq!(found(|report| check(&partition, report)), ["S17"]);
-        of(&mut partition, FOLLOWER).view.log_start = 10;
-        assert!(found(|report| check(&partition, report)).is_empty(), "all records were deleted");
+        replica_mut(&mut partition, FOLLOWER).after_loss = true;
+        assert!(violations(|report| check(&partition, report)).is_empty(), "the replica has caught up");
+        partition.truncate_replica(FOLLOWER, 5);
+        assert_eq!(violations(|report| check(&partition, report)), ["S17"]);
+        partition.truncate_replica(FOLLOWER, 0);
+        assert_eq!(violations(|report| check(&partition, report)), ["S17"]);
+        replica_mut(&mut partition, FOLLOWER).view.log_start = 10;
+        assert!(violations(|report| check(&partition, report)).is_empty(), "all records were deleted");
     }
 
     /// A broker is observed repeatedly before it registers, and may restart again before it has
     /// caught up.
     #[test]
-    fn who_lost_data_has_not_caught_up_by_being_seen_twice() {
+    fn observing_replica_again_does_not_clear_data_loss() {
         let mut partition = healthy();
-        let seen = |old: &Replica, running: bool, lost_power: bool| {
+        let observe = |old: &Replica, running: bool, lost_power: bool| {
             let view = ReplicaView { log_end: 5, high_watermark: 5, ..old.view.clone() };
-            Replica::look(Some(old), running, lost_power, view, log(&[(0, 4, 0)]), SortedSet::new())
+            Replica::rebuild(Some(old), running, lost_power, view, log(&[(0, 4, 0)]), SortedSet::new())
         };
-        let first = seen(of(&mut partition, FOLLOWER), false, true);
-        let mut last = seen(&seen(&first, false, true), true, true);
-        *of(&mut partition, FOLLOWER) = last.clone();
-        assert_eq!(found(|report| check(&partition, report)), ["S17"]);
+        let first = observe(replica_mut(&mut partition, FOLLOWER), false, true);
+        let mut last = observe(&observe(&first, false, true), true, true);
+        *replica_mut(&mut partition, FOLLOWER) = last.clone();
+        assert_eq!(violations(|report| check(&partition, report)), ["S17"]);
         last.reloaded = None;
-        *of(&mut partition, FOLLOWER) = seen(&last, true, false);
+        *replica_mut(&mut partition, FOLLOWER) = observe(&last, true, false);
         assert_eq!(
-            found(|report| check(&partition, report)),
+            violations(|report| check(&partition, report)),
             ["S17"],
             "a later clean shutdown does not clear the loss"
         );
-        of(&mut partition, FOLLOWER).log.push(entry(5, 9, 0));
-        partition.compare();
-        assert!(!of(&mut partition, FOLLOWER).after_loss, "the replica has caught up");
-        let mut whole = of(&mut partition, OTHER).clone();
-        whole.reloaded = None;
-        assert!(seen(&whole, true, true).after_loss && !seen(&whole, true, false).after_loss);
+        replica_mut(&mut partition, FOLLOWER).log.push(entry(5, 9, 0));
+        partition.compare_replicas();
+        assert!(!replica_mut(&mut partition, FOLLOWER).after_loss, "the replica has caught up");
+        let mut complete = replica_mut(&mut partition, OTHER).clone();
+        complete.reloaded = None;
+        assert!(observe(&complete, true, true).after_loss && !observe(&complete, true, false).after_loss);
     }
 
     #[test]
-    fn an_election_from_outside_is_found() {
+    fn detects_election_from_outside_isr_and_elr() {
         let mut partition = healthy();
         let mut before = registration(&mut partition).clone();
         (before.isr, before.leader) = (vec![FOLLOWER], NO_LEADER);
         let after = PartitionRegistration { leader: OTHER, isr: vec![OTHER], ..before.clone() };
-        assert_eq!(found(|report| _ = elected(&partition, &before, &after, report)), ["S17"]);
+        assert_eq!(violations(|report| _ = elected(&partition, &before, &after, report)), ["S17"]);
         let moving =
             PartitionRegistration { leader: FOLLOWER, removing_replicas: vec![FOLLOWER], ..before.clone() };
-        assert!(found(|report| assert!(!elected(&partition, &moving, &after, report))).is_empty());
+        assert!(violations(|report| assert!(!elected(&partition, &moving, &after, report))).is_empty());
         let still = PartitionRegistration { removing_replicas: vec![FOLLOWER], ..after.clone() };
         assert_eq!(
-            found(|report| _ = elected(&partition, &moving, &still, report)),
+            violations(|report| _ = elected(&partition, &moving, &still, report)),
             ["S17"],
             "the reassignment is still in progress"
         );
         let leaderless = PartitionRegistration { leader: NO_LEADER, ..moving };
         assert_eq!(
-            found(|report| _ = elected(&partition, &leaderless, &after, report)),
+            violations(|report| _ = elected(&partition, &leaderless, &after, report)),
             ["S17"],
             "there was no leader to propose the ISR change"
         );
         partition.unclean_allowed = true;
-        assert!(found(|report| assert!(elected(&partition, &before, &after, report))).is_empty());
+        assert!(violations(|report| assert!(elected(&partition, &before, &after, report))).is_empty());
     }
 }

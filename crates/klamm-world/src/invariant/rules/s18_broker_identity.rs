@@ -41,31 +41,31 @@ impl BrokerEpochs {
 
 /// Checks a request with broker epoch `epoch` that the controller accepted. `newer` is the epoch of
 /// a later incarnation of the broker, if one existed when the request arrived.
-pub(crate) fn accepted(broker: NodeId, newer: Option<i64>, epoch: i64, what: &str, report: &mut Report) {
+pub(crate) fn accepted(broker: NodeId, newer: Option<i64>, epoch: i64, detail: &str, report: &mut Report) {
     if let Some(newer) = newer {
-        let what =
-            format!("{what} with stale broker epoch {epoch} was accepted; the current epoch was {newer}");
-        report.violation(S18, &format!("broker {broker}"), what);
+        let detail =
+            format!("{detail} with stale broker epoch {epoch} was accepted; the current epoch was {newer}");
+        report.violation(S18, &format!("broker {broker}"), detail);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, found};
+    use crate::invariant::fixture::{LEADER, violations};
 
     #[test]
-    fn an_epoch_that_does_not_grow_or_is_old_is_found() {
+    fn detects_reused_or_stale_broker_epoch() {
         let mut epochs = BrokerEpochs::default();
         let (first, second) = (Uuid::from_u128(1), Uuid::from_u128(2));
-        assert!(found(|report| epochs.registered(LEADER, 5, first, report)).is_empty());
+        assert!(violations(|report| epochs.registered(LEADER, 5, first, report)).is_empty());
         assert!(
-            found(|report| epochs.registered(LEADER, 5, first, report)).is_empty(),
+            violations(|report| epochs.registered(LEADER, 5, first, report)).is_empty(),
             "the same incarnation registers again"
         );
         assert_eq!((epochs.newer(LEADER, 5), epochs.newer(LEADER, 4)), (None, Some(5)));
-        assert!(found(|report| accepted(LEADER, None, 5, "a heartbeat", report)).is_empty());
-        assert_eq!(found(|report| accepted(LEADER, Some(5), 4, "a heartbeat", report)), ["S18"]);
-        assert_eq!(found(|report| epochs.registered(LEADER, 5, second, report)), ["S18"]);
+        assert!(violations(|report| accepted(LEADER, None, 5, "a heartbeat", report)).is_empty());
+        assert_eq!(violations(|report| accepted(LEADER, Some(5), 4, "a heartbeat", report)), ["S18"]);
+        assert_eq!(violations(|report| epochs.registered(LEADER, 5, second, report)), ["S18"]);
     }
 }

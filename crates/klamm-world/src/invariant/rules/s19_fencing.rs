@@ -3,7 +3,7 @@
 use klamm_broker::ReplicaView;
 use klamm_node::NodeId;
 
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S19: Invariant = Invariant {
@@ -53,36 +53,36 @@ pub(crate) fn check(
     let fenced = fetch.leader_epoch >= 0 && fetch.leader_epoch != before.leader_epoch;
     let diverges = fetch.last_fetched_epoch >= 0 && diverges(before, fetch);
     if fenced || diverges {
-        let what = format!(
+        let detail = format!(
             "follower {} fetched offset {} with leader epoch {} and last fetched epoch {}, and leader \
              {node} updated its state in epoch {}",
             fetch.follower, fetch.offset, fetch.leader_epoch, fetch.last_fetched_epoch, before.leader_epoch
         );
-        report.violation_unless(partition.excuse(), S19, &partition.name, what);
+        report.violation_unless(partition.loss_cause(), S19, &partition.name, detail);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, found, healthy, of};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, violations, healthy, replica_mut};
 
     #[test]
-    fn a_fenced_or_diverging_fetch_that_counts_is_found() {
+    fn detects_state_update_from_fenced_or_diverging_fetch() {
         let mut partition = healthy();
-        let before = of(&mut partition, LEADER).view.clone();
+        let before = replica_mut(&mut partition, LEADER).view.clone();
         let fetch = FollowerFetch { follower: FOLLOWER, leader_epoch: 0, offset: 10, last_fetched_epoch: 0 };
         let old = FollowerFetch { leader_epoch: -1, last_fetched_epoch: 3, ..fetch };
         let other = FollowerFetch { leader_epoch: 1, ..fetch };
-        for (asked, counted) in [(fetch, 0), (old, 1), (other, 1)] {
+        for (request, counted) in [(fetch, 0), (old, 1), (other, 1)] {
             assert!(
-                found(|report| check(&partition, LEADER, asked, Some(&before), report)).is_empty(),
+                violations(|report| check(&partition, LEADER, request, Some(&before), report)).is_empty(),
                 "the leader's state is unchanged"
             );
             let mut changed = partition.clone();
-            of(&mut changed, LEADER).view.leading.as_mut().unwrap().followers[0].log_end = 9;
-            let ids = found(|report| check(&changed, LEADER, asked, Some(&before), report));
-            assert_eq!(ids.len(), counted, "{asked:?}");
+            replica_mut(&mut changed, LEADER).view.leading.as_mut().unwrap().followers[0].log_end = 9;
+            let ids = violations(|report| check(&changed, LEADER, request, Some(&before), report));
+            assert_eq!(ids.len(), counted, "{request:?}");
         }
     }
 }

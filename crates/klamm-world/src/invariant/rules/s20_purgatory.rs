@@ -22,22 +22,22 @@ const SLACK: Duration = Duration::from_millis(250);
 
 /// The requests pending at brokers, with their response deadlines.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Waiting {
+pub(crate) struct ResponseDeadlines {
     until: SortedMap<(NodeId, ReplyTo), Timestamp>,
     /// The number of breakpoints that may hold each node. Requests to these nodes have no deadline.
     held: SortedMap<NodeId, u32>,
 }
 
-impl Waiting {
+impl ResponseDeadlines {
     /// Records a request that needs a response within `timeout`.
-    pub(crate) fn came(&mut self, node: NodeId, peer: ReplyTo, at: Timestamp, timeout: Duration) {
+    pub(crate) fn on_request(&mut self, node: NodeId, peer: ReplyTo, at: Timestamp, timeout: Duration) {
         if !self.held.contains_key(&node) {
             self.until.insert((node, peer), at + timeout + SLACK);
         }
     }
 
     /// Checks a response, whether successful or not. Returns `true` if the request had a deadline.
-    pub(crate) fn answered(
+    pub(crate) fn on_response(
         &mut self,
         node: NodeId,
         peer: ReplyTo,
@@ -56,10 +56,10 @@ impl Waiting {
     }
 
     /// Records that a breakpoint starts (`true`) or stops holding a node.
-    pub(crate) fn held(&mut self, node: NodeId, begins: bool) {
-        self.forget(node);
+    pub(crate) fn held(&mut self, node: NodeId, active: bool) {
+        self.remove_node(node);
         let count = self.held.entry(node).or_default();
-        *count = if begins { *count + 1 } else { count.saturating_sub(1) };
+        *count = if active { *count + 1 } else { count.saturating_sub(1) };
         if *count == 0 {
             self.held.remove(&node);
         }
@@ -71,19 +71,19 @@ impl Waiting {
     }
 
     /// Records that no node is held any longer.
-    pub(crate) fn calm(&mut self) {
+    pub(crate) fn release_all(&mut self) {
         for node in std::mem::take(&mut self.held).into_keys() {
-            self.forget(node);
+            self.remove_node(node);
         }
     }
 
     /// Discards the deadlines of a node whose process exited or was paused.
-    pub(crate) fn forget(&mut self, node: NodeId) {
+    pub(crate) fn remove_node(&mut self, node: NodeId) {
         self.until.retain(|(of, _), _| *of != node);
     }
 
     /// Discards the deadlines of a closed connection.
-    pub(crate) fn forget_connection(&mut self, id: klamm_node::ConnectionId) {
+    pub(crate) fn remove_connection(&mut self, id: klamm_node::ConnectionId) {
         self.until
             .retain(|(_, peer), _| !matches!(peer, ReplyTo::Client { connection, .. } if *connection == id));
     }
@@ -104,8 +104,8 @@ impl Waiting {
 
 /// Checks that the records of a successful `acks=all` Produce were not already committed before
 /// this event.
-pub(crate) fn prompt(
-    partition: &crate::invariant::ghost::Partition,
+pub(crate) fn check_prompt_ack(
+    partition: &crate::invariant::model::Partition,
     node: NodeId,
     last: i64,
     before: Option<&klamm_broker::ReplicaView>,
@@ -116,12 +116,12 @@ pub(crate) fn prompt(
         && before.isr.len() >= before.effective_min_isr
         && before.high_watermark > last
     {
-        let what = format!(
+        let detail = format!(
             "broker {node} acknowledged offset {last} late: its high watermark was already {} before \
              this event",
             before.high_watermark
         );
-        report.violation(S20, &partition.name, what);
+        report.violation(S20, &partition.name, detail);
     }
 }
 
@@ -130,41 +130,41 @@ mod tests {
     use klamm_node::ConnectionId;
 
     use super::*;
-    use crate::invariant::fixture::{LEADER, found, healthy, of};
+    use crate::invariant::fixture::{LEADER, violations, healthy, replica_mut};
 
     #[test]
-    fn an_answer_that_comes_late_or_never_is_found() {
-        let mut waiting = Waiting::default();
+    fn detects_late_or_missing_response() {
+        let mut waiting = ResponseDeadlines::default();
         let peer = ReplyTo::Client { connection: ConnectionId(1), ordinal: 1 };
         let late = Timestamp::from_millis(1_400);
-        for answered in [false, true] {
-            waiting.came(LEADER, peer, Timestamp::ZERO, Duration::from_secs(1));
-            assert!(found(|report| waiting.scan(Timestamp::from_millis(1_200), report)).is_empty());
-            let ids = found(|report| match answered {
-                true => _ = waiting.answered(LEADER, peer, late, report),
+        for responded in [false, true] {
+            waiting.on_request(LEADER, peer, Timestamp::ZERO, Duration::from_secs(1));
+            assert!(violations(|report| waiting.scan(Timestamp::from_millis(1_200), report)).is_empty());
+            let ids = violations(|report| match responded {
+                true => _ = waiting.on_response(LEADER, peer, late, report),
                 false => waiting.scan(late, report),
             });
             assert_eq!(ids, ["S20"]);
         }
-        waiting.came(LEADER, peer, Timestamp::ZERO, Duration::ZERO);
-        waiting.forget(LEADER);
-        assert!(found(|report| waiting.scan(late, report)).is_empty(), "the process exited");
+        waiting.on_request(LEADER, peer, Timestamp::ZERO, Duration::ZERO);
+        waiting.remove_node(LEADER);
+        assert!(violations(|report| waiting.scan(late, report)).is_empty(), "the process exited");
         waiting.held(LEADER, true);
-        waiting.came(LEADER, peer, Timestamp::ZERO, Duration::ZERO);
+        waiting.on_request(LEADER, peer, Timestamp::ZERO, Duration::ZERO);
         waiting.held(LEADER, false);
         assert!(
-            found(|report| waiting.scan(late, report)).is_empty(),
+            violations(|report| waiting.scan(late, report)).is_empty(),
             "a breakpoint may have held the request"
         );
-        waiting.came(LEADER, peer, Timestamp::ZERO, Duration::ZERO);
-        assert_eq!(found(|report| waiting.scan(late, report)), ["S20"]);
+        waiting.on_request(LEADER, peer, Timestamp::ZERO, Duration::ZERO);
+        assert_eq!(violations(|report| waiting.scan(late, report)), ["S20"]);
     }
 
     #[test]
-    fn an_acknowledgement_that_was_due_before_is_found() {
+    fn detects_delayed_acknowledgement() {
         let mut partition = healthy();
-        let before = of(&mut partition, LEADER).view.clone();
-        assert_eq!(found(|report| prompt(&partition, LEADER, 9, Some(&before), report)), ["S20"]);
-        assert!(found(|report| prompt(&partition, LEADER, 10, Some(&before), report)).is_empty());
+        let before = replica_mut(&mut partition, LEADER).view.clone();
+        assert_eq!(violations(|report| check_prompt_ack(&partition, LEADER, 9, Some(&before), report)), ["S20"]);
+        assert!(violations(|report| check_prompt_ack(&partition, LEADER, 10, Some(&before), report)).is_empty());
     }
 }

@@ -2,7 +2,7 @@
 
 use klamm_node::NodeId;
 
-use crate::invariant::ghost::{Partition, Retention};
+use crate::invariant::model::{Partition, Retention};
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S21: Invariant = Invariant {
@@ -26,50 +26,50 @@ pub(crate) fn advanced(
     let Some(replica) = partition.replicas.get(&node) else { return };
     let others = partition.replicas.iter().filter(|(id, _)| **id != node);
     let elsewhere = others.map(|(_, other)| other.epochs.log_start).max().unwrap_or(0);
-    if to <= from || to <= partition.delete_asked || to <= elsewhere.max(replica.epochs.log_start) {
+    if to <= from || to <= partition.delete_requested || to <= elsewhere.max(replica.epochs.log_start) {
         return;
     }
     let Retention { deletes, ms, bytes } = partition.retention;
-    let mut taken = replica.log.range(from, to).iter().filter(|entry| entry.last < to);
+    let mut deleted = replica.log.range(from, to).iter().filter(|entry| entry.last < to);
     // A compacted segment's age depends on the records that compaction left in it, and those have
     // been deleted by now.
     let is_old =
-        ms >= 0 && (replica.view.compacted || taken.all(|entry| wall_ms.saturating_sub(entry.time) > ms));
+        ms >= 0 && (replica.view.compacted || deleted.all(|entry| wall_ms.saturating_sub(entry.time) > ms));
     let left: i64 = replica.log.range(to, i64::MAX).iter().map(|entry| i64::from(entry.size)).sum();
     if !deletes || !is_old && (bytes < 0 || left < bytes) {
-        let what = format!(
+        let detail = format!(
             "the log start offset of broker {node} advanced from {from} to {to}, leaving {left} \
              bytes, with retention.ms={ms} and retention.bytes={bytes}"
         );
-        report.violation(S21, &partition.name, what);
+        report.violation(S21, &partition.name, detail);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, found, healthy, of};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, violations, healthy, replica_mut};
 
     #[test]
-    fn what_nobody_may_take_is_found() {
+    fn detects_deletion_not_allowed_by_retention() {
         let keeps = Retention { deletes: true, ms: 1_000, bytes: -1 };
         // The fixture's batches have timestamp 0 and 100 bytes each.
-        let look = |retention, wall_ms, change: fn(&mut Partition)| {
+        let run_check = |retention, wall_ms, change: fn(&mut Partition)| {
             let mut partition = healthy();
             partition.retention = retention;
             change(&mut partition);
-            found(|report| advanced(&partition, LEADER, (0, 5), wall_ms, report))
+            violations(|report| advanced(&partition, LEADER, (0, 5), wall_ms, report))
         };
-        assert!(look(keeps, 1_001, |_| {}).is_empty());
-        assert_eq!(look(keeps, 1_000, |_| {}), ["S21"], "the records have not expired yet");
-        assert_eq!(look(Retention { deletes: false, ..keeps }, 1_001, |_| {}), ["S21"]);
-        assert!(look(keeps, 0, |partition| partition.delete_asked = 5).is_empty());
-        assert!(look(keeps, 0, |partition| of(partition, FOLLOWER).epochs.log_start = 5).is_empty());
-        assert!(look(keeps, 1_000, |partition| of(partition, LEADER).view.compacted = true).is_empty());
+        assert!(run_check(keeps, 1_001, |_| {}).is_empty());
+        assert_eq!(run_check(keeps, 1_000, |_| {}), ["S21"], "the records have not expired yet");
+        assert_eq!(run_check(Retention { deletes: false, ..keeps }, 1_001, |_| {}), ["S21"]);
+        assert!(run_check(keeps, 0, |partition| partition.delete_requested = 5).is_empty());
+        assert!(run_check(keeps, 0, |partition| replica_mut(partition, FOLLOWER).epochs.log_start = 5).is_empty());
+        assert!(run_check(keeps, 1_000, |partition| replica_mut(partition, LEADER).view.compacted = true).is_empty());
         let compacts = Retention { deletes: false, ..keeps };
-        assert_eq!(look(compacts, 1_001, |partition| of(partition, LEADER).view.compacted = true), ["S21"]);
+        assert_eq!(run_check(compacts, 1_001, |partition| replica_mut(partition, LEADER).view.compacted = true), ["S21"]);
         let sized = |bytes| Retention { deletes: true, ms: -1, bytes };
-        assert!(look(sized(100), 0, |_| {}).is_empty());
-        assert_eq!(look(sized(101), 0, |_| {}), ["S21"]);
+        assert!(run_check(sized(100), 0, |_| {}).is_empty());
+        assert_eq!(run_check(sized(101), 0, |_| {}), ["S21"]);
     }
 }

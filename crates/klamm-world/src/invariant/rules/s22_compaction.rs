@@ -5,7 +5,7 @@ use klamm_broker::StoredRecord;
 use klamm_node::NodeId;
 use klamm_sorted::{SortedMap, SortedSet};
 
-use crate::invariant::ghost::{Partition, Place};
+use crate::invariant::model::{Partition, NewestRecord};
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S22: Invariant = Invariant {
@@ -33,33 +33,33 @@ pub(crate) fn scan(
     // The record that replaced a missing one may have been committed only by a deposed leader,
     // which keeps compacting (`LogCleanerManager.cleanableOffsets` takes the stable offset from the
     // local log).
-    let held: SortedSet<i64> = records.iter().map(|record| record.offset).collect();
+    let present: SortedSet<i64> = records.iter().map(|record| record.offset).collect();
     let stable = records.iter().filter(|record| record.offset < replica.view.high_watermark);
     let stable: SortedMap<&Bytes, i64> =
         stable.filter_map(|record| Some((record.key.as_ref()?, record.offset))).collect();
     let range = replica.view.log_start..replica.matches_to;
     let is_gone = |key: &Bytes, offset: i64| {
-        !held.contains(&offset) && stable.get(key).is_none_or(|newer| *newer < offset)
+        !present.contains(&offset) && stable.get(key).is_none_or(|newer| *newer < offset)
     };
     let newest = partition.newest.keys.iter();
-    let gone = newest.filter(|(key, at)| at.stays && range.contains(&at.offset) && is_gone(key, at.offset));
-    let may_be_aborted = |at: &Place| match known {
+    let gone = newest.filter(|(key, at)| at.has_value && range.contains(&at.offset) && is_gone(key, at.offset));
+    let may_be_aborted = |at: &NewestRecord| match known {
         true => partition.txns.may_be_aborted(at.producer_id, at.offset),
         false => partition.committed.at(at.offset).is_some_and(|entry| entry.transactional),
     };
     let gone = gone.filter(|(_, at)| !may_be_aborted(at));
     if let Some(offset) = gone.map(|(_, at)| at.offset).min() {
-        let what = format!("broker {node} is missing offset {offset}, the newest record of its key");
-        report.violation(S22, &partition.name, what);
+        let detail = format!("broker {node} is missing offset {offset}, the newest record of its key");
+        report.violation(S22, &partition.name, detail);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, found, healthy, of};
-    use crate::invariant::ghost::Done;
-    use crate::invariant::ghost::{Entry, Newest};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, violations, healthy, replica_mut};
+    use crate::invariant::model::CompletedTxn;
+    use crate::invariant::model::{Entry, NewestByKey};
 
     fn record(offset: i64, key: &'static str, value: Option<&'static str>) -> StoredRecord {
         let bytes = |text: &'static str| Bytes::from_static(text.as_bytes());
@@ -74,25 +74,25 @@ mod tests {
     }
 
     #[test]
-    fn a_newer_record_that_only_a_stale_leader_committed_replaces_the_newest() {
+    fn record_committed_only_by_stale_leader_may_replace_newest() {
         let mut partition = healthy();
         partition.newest.read(10, &[record(0, "a", Some("1"))]);
         let newer = [record(10, "a", Some("2"))];
-        let look = |partition: &Partition| found(|report| scan(partition, FOLLOWER, &newer, true, report));
-        assert_eq!(look(&partition), ["S22"], "offset 10 is not committed");
-        of(&mut partition, FOLLOWER).view.high_watermark = 11;
-        assert!(look(&partition).is_empty());
-        of(&mut partition, FOLLOWER).view.high_watermark = 10;
-        of(&mut partition, FOLLOWER).matches_to = 11;
+        let run_check = |partition: &Partition| violations(|report| scan(partition, FOLLOWER, &newer, true, report));
+        assert_eq!(run_check(&partition), ["S22"], "offset 10 is not committed");
+        replica_mut(&mut partition, FOLLOWER).view.high_watermark = 11;
+        assert!(run_check(&partition).is_empty());
+        replica_mut(&mut partition, FOLLOWER).view.high_watermark = 10;
+        replica_mut(&mut partition, FOLLOWER).matches_to = 11;
         partition.newest.read(11, &newer);
         assert!(
-            look(&partition).is_empty(),
+            run_check(&partition).is_empty(),
             "the replica has the newest record but does not know yet that it is committed"
         );
     }
 
     #[test]
-    fn a_newest_record_that_is_gone_is_found() {
+    fn detects_missing_newest_record() {
         let mut partition = healthy();
         let all = [
             record(0, "a", Some("1")),
@@ -101,55 +101,55 @@ mod tests {
             record(3, "c", None),
         ];
         partition.newest.read(10, &all);
-        let look = |partition: &Partition, records: &[StoredRecord]| {
-            found(|report| scan(partition, FOLLOWER, records, true, report))
+        let run_check = |partition: &Partition, records: &[StoredRecord]| {
+            violations(|report| scan(partition, FOLLOWER, records, true, report))
         };
-        assert!(look(&partition, &all).is_empty());
-        assert!(look(&partition, &all[1..3]).is_empty(), "an older record and a tombstone may be removed");
-        assert_eq!(look(&partition, &all[..2]), ["S22"]);
+        assert!(run_check(&partition, &all).is_empty());
+        assert!(run_check(&partition, &all[1..3]).is_empty(), "an older record and a tombstone may be removed");
+        assert_eq!(run_check(&partition, &all[..2]), ["S22"]);
         let mut aborted = all.to_vec();
         aborted[2].producer_id = 7;
-        partition.newest = Newest::EMPTY;
+        partition.newest = NewestByKey::EMPTY;
         partition.newest.read(10, &aborted);
-        let done = |commit| Done { producer_id: 7, first: 2, marker: 4, commit };
-        partition.txns.done = vec![done(false)];
-        assert!(look(&partition, &all[..2]).is_empty(), "the record was aborted");
-        partition.txns.done = vec![done(true)];
-        assert_eq!(look(&partition, &all[..2]), ["S22"]);
-        of(&mut partition, FOLLOWER).view.log_start = 3;
-        assert!(look(&partition, &[]).is_empty(), "retention deleted the record");
-        of(&mut partition, FOLLOWER).view.log_start = 0;
+        let done = |commit| CompletedTxn { producer_id: 7, first: 2, marker: 4, commit };
+        partition.txns.completed = vec![done(false)];
+        assert!(run_check(&partition, &all[..2]).is_empty(), "the record was aborted");
+        partition.txns.completed = vec![done(true)];
+        assert_eq!(run_check(&partition, &all[..2]), ["S22"]);
+        replica_mut(&mut partition, FOLLOWER).view.log_start = 3;
+        assert!(run_check(&partition, &[]).is_empty(), "retention deleted the record");
+        replica_mut(&mut partition, FOLLOWER).view.log_start = 0;
         partition.true_hw = 11;
-        assert!(look(&partition, &all[..2]).is_empty(), "a newer record may be committed");
+        assert!(run_check(&partition, &all[..2]).is_empty(), "a newer record may be committed");
         partition.true_hw = 10;
-        partition.newest.forget_up_to(10);
-        assert!(found(|report| scan(&partition, LEADER, &[], true, report)).is_empty());
+        partition.newest.reset_to(10);
+        assert!(violations(|report| scan(&partition, LEADER, &[], true, report)).is_empty());
     }
 
     #[test]
-    fn where_nobody_knows_what_was_aborted_only_what_is_in_no_transaction_is_asked_for() {
+    fn only_non_transactional_records_are_required_when_outcomes_are_unknown() {
         let mut partition = healthy();
         partition.newest.read(10, &[record(7, "a", Some("1"))]);
-        let look =
-            |partition: &Partition, known| found(|report| scan(partition, FOLLOWER, &[], known, report));
-        assert_eq!(look(&partition, false), ["S22"]);
+        let run_check =
+            |partition: &Partition, known| violations(|report| scan(partition, FOLLOWER, &[], known, report));
+        assert_eq!(run_check(&partition, false), ["S22"]);
         let last = Entry { producer_id: 7, transactional: true, ..entry(5, 9, 0) };
         partition.committed.truncate(5);
         partition.committed.push(last);
-        assert_eq!(look(&partition, true), ["S22"]);
-        assert!(look(&partition, false).is_empty());
+        assert_eq!(run_check(&partition, true), ["S22"]);
+        assert!(run_check(&partition, false).is_empty());
     }
 
     #[test]
-    fn after_a_loss_only_what_is_committed_from_then_on_is_asked_for() {
+    fn only_records_committed_after_loss_are_required() {
         let mut partition = healthy();
         let all = [record(0, "a", Some("1")), record(6, "b", Some("2"))];
         partition.newest.read(10, &all);
-        partition.newest.forget_up_to(5);
+        partition.newest.reset_to(5);
         partition.newest.read(10, &all);
-        let look =
-            |records: &[StoredRecord]| found(|report| scan(&partition, FOLLOWER, records, true, report));
-        assert!(look(&all[1..]).is_empty(), "the record that replaced it may be lost");
-        assert_eq!(look(&all[..1]), ["S22"]);
+        let run_check =
+            |records: &[StoredRecord]| violations(|report| scan(&partition, FOLLOWER, records, true, report));
+        assert!(run_check(&all[1..]).is_empty(), "the record that replaced it may be lost");
+        assert_eq!(run_check(&all[..1]), ["S22"]);
     }
 }

@@ -2,8 +2,8 @@
 
 use klamm_broker::ReplicaView;
 
-use crate::invariant::ghost::Entry;
-use crate::invariant::ghost::{Partition, Replica};
+use crate::invariant::model::Entry;
+use crate::invariant::model::{Partition, Replica};
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const T3: Invariant = Invariant {
@@ -16,9 +16,9 @@ pub(crate) const T3: Invariant = Invariant {
 
 /// Checks the current leader. `before` is its state before this step.
 pub(crate) fn check(partition: &Partition, before: Option<&ReplicaView>, report: &mut Report) {
-    let Some((id, leader)) = partition.true_leader() else { return };
+    let Some((id, leader)) = partition.current_leader() else { return };
     let view = &leader.view;
-    if partition.txns.folded != view.high_watermark {
+    if partition.txns.applied != view.high_watermark {
         return;
     }
     let stable_up_to = |first: Option<i64>| {
@@ -26,29 +26,29 @@ pub(crate) fn check(partition: &Partition, before: Option<&ReplicaView>, report:
         first.min(view.high_watermark)
     };
     let expected = stable_up_to(partition.txns.first_open());
-    let open = partition.txns.open.iter().filter(|(id, open)| !leader.forgot_undecided(**id, open.first));
-    let forgetful = stable_up_to(open.filter_map(|(id, open)| first_left(leader, *id, open.first)).min());
-    if view.last_stable != expected && view.last_stable != forgetful {
-        let what = format!(
+    let open = partition.txns.open.iter().filter(|(id, open)| !leader.treats_as_stable(**id, open.first));
+    let expected_after_reload = stable_up_to(open.filter_map(|(id, open)| first_remaining_offset(leader, *id, open.first)).min());
+    if view.last_stable != expected && view.last_stable != expected_after_reload {
+        let detail = format!(
             "leader {id} has last stable offset {}, but its log gives {expected} (high watermark {})",
             view.last_stable, view.high_watermark
         );
-        report.violation(T3, &partition.name, what);
+        report.violation(T3, &partition.name, detail);
     }
     let same = before.filter(|before| before.leading.is_some() && before.leader_epoch == view.leader_epoch);
     if let Some(before) = same.filter(|before| before.last_stable > view.last_stable) {
-        let what = format!(
+        let detail = format!(
             "leader {id} moved the last stable offset back from {} to {}",
             before.last_stable, view.last_stable
         );
-        report.violation(T3, &partition.name, what);
+        report.violation(T3, &partition.name, detail);
     }
 }
 
 /// Returns the offset at which a transaction that started at `first` starts for a leader that
 /// booted after its first records were deleted, or `None` if none of its records remain. Snapshots
 /// at or below the log start offset are not loaded (`ProducerStateManager.truncateAndReload`).
-fn first_left(leader: &Replica, producer_id: i64, first: i64) -> Option<i64> {
+fn first_remaining_offset(leader: &Replica, producer_id: i64, first: i64) -> Option<i64> {
     let (start, end) = (leader.view.log_start, leader.view.high_watermark);
     if first >= start || leader.reloaded.is_none() {
         return Some(first);
@@ -60,70 +60,70 @@ fn first_left(leader: &Replica, producer_id: i64, first: i64) -> Option<i64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, entry, found, healthy, log, of};
-    use crate::invariant::ghost::Open;
+    use crate::invariant::fixture::{LEADER, entry, violations, healthy, log, replica_mut};
+    use crate::invariant::model::OpenTxn;
 
     #[test]
-    fn a_wrong_last_stable_offset_is_found() {
+    fn detects_incorrect_last_stable_offset() {
         let mut partition = healthy();
-        partition.txns.folded = 10;
-        assert!(found(|report| check(&partition, None, report)).is_empty());
-        let open = Open { first: 5, epoch: 0, tag: None, records: 0, read: Vec::new() };
+        partition.txns.applied = 10;
+        assert!(violations(|report| check(&partition, None, report)).is_empty());
+        let open = OpenTxn { first: 5, epoch: 0, tag: None, records: 0, read: Vec::new() };
         partition.txns.open.insert(7, open);
         assert_eq!(
-            found(|report| check(&partition, None, report)),
+            violations(|report| check(&partition, None, report)),
             ["T3"],
             "the last stable offset is past an open transaction"
         );
         let marker = Entry { producer_id: 7, control: true, transactional: true, ..entry(10, 10, 0) };
-        of(&mut partition, LEADER).log.push(marker);
-        assert_eq!(found(|report| check(&partition, None, report)), ["T3"], "the marker is not committed");
-        of(&mut partition, LEADER).reloaded = Some(11);
+        replica_mut(&mut partition, LEADER).log.push(marker);
+        assert_eq!(violations(|report| check(&partition, None, report)), ["T3"], "the marker is not committed");
+        replica_mut(&mut partition, LEADER).reloaded = Some(11);
         assert!(
-            found(|report| check(&partition, None, report)).is_empty(),
+            violations(|report| check(&partition, None, report)).is_empty(),
             "the marker was written before a restart"
         );
-        of(&mut partition, LEADER).view.last_stable = 5;
-        assert!(found(|report| check(&partition, None, report)).is_empty());
-        let mut before = of(&mut partition, LEADER).view.clone();
+        replica_mut(&mut partition, LEADER).view.last_stable = 5;
+        assert!(violations(|report| check(&partition, None, report)).is_empty());
+        let mut before = replica_mut(&mut partition, LEADER).view.clone();
         before.last_stable = 7;
         assert_eq!(
-            found(|report| check(&partition, Some(&before), report)),
+            violations(|report| check(&partition, Some(&before), report)),
             ["T3"],
             "the last stable offset decreased"
         );
     }
 
     #[test]
-    fn what_was_deleted_before_a_leader_started_is_not_open_for_it() {
+    fn transaction_deleted_before_leader_started_is_not_open() {
         let mut partition = healthy();
-        partition.txns.folded = 10;
-        let open = Open { first: 3, epoch: 0, tag: None, records: 0, read: Vec::new() };
+        partition.txns.applied = 10;
+        let open = OpenTxn { first: 3, epoch: 0, tag: None, records: 0, read: Vec::new() };
         partition.txns.open.insert(7, open);
-        let leader = of(&mut partition, LEADER);
+        let leader = replica_mut(&mut partition, LEADER);
         leader.view.log_start = 5;
         assert_eq!(
-            found(|report| check(&partition, None, report)),
+            violations(|report| check(&partition, None, report)),
             ["T3"],
             "the leader was running when the records were deleted"
         );
-        of(&mut partition, LEADER).reloaded = Some(10);
-        assert!(found(|report| check(&partition, None, report)).is_empty());
-        of(&mut partition, LEADER).view.last_stable = 5;
+        replica_mut(&mut partition, LEADER).reloaded = Some(10);
+        assert!(violations(|report| check(&partition, None, report)).is_empty());
+        replica_mut(&mut partition, LEADER).view.last_stable = 5;
         assert!(
-            found(|report| check(&partition, None, report)).is_empty(),
+            violations(|report| check(&partition, None, report)).is_empty(),
             "a snapshot above the log start offset has the transaction"
         );
         let more = Entry { producer_id: 7, transactional: true, ..entry(8, 9, 0) };
-        let leader = of(&mut partition, LEADER);
+        let leader = replica_mut(&mut partition, LEADER);
         leader.log = log(&[(5, 7, 0)]);
         leader.log.push(more);
         leader.view.last_stable = 8;
         assert!(
-            found(|report| check(&partition, None, report)).is_empty(),
+            violations(|report| check(&partition, None, report)).is_empty(),
             "the transaction starts at its first remaining record"
         );
-        of(&mut partition, LEADER).view.last_stable = 10;
-        assert_eq!(found(|report| check(&partition, None, report)), ["T3"]);
+        replica_mut(&mut partition, LEADER).view.last_stable = 10;
+        assert_eq!(violations(|report| check(&partition, None, report)), ["T3"]);
     }
 }

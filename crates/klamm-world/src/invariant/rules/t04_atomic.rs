@@ -5,8 +5,8 @@ use klamm_client::{TransactionOutcome, TransactionalReport};
 use klamm_node::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 
-use crate::invariant::ghost::Entry;
-use crate::invariant::ghost::{Open, Tag};
+use crate::invariant::model::Entry;
+use crate::invariant::model::{OpenTxn, Tag};
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const T4: Invariant = Invariant {
@@ -27,7 +27,7 @@ pub(crate) const T10: Invariant = Invariant {
 /// The transactions of simulated clients.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Tags {
-    fates: SortedMap<Tag, Fate>,
+    decisions: SortedMap<Tag, Decision>,
     /// Transactions whose records were deleted before they could be counted, or that are still open
     /// at the end.
     uncounted: SortedSet<Tag>,
@@ -36,7 +36,7 @@ pub(crate) struct Tags {
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Fate {
+struct Decision {
     commit: bool,
     records: u64,
 }
@@ -52,28 +52,28 @@ impl Tags {
     pub(crate) fn written(
         &self,
         partition: &TopicPartition,
-        open: &mut Open,
+        open: &mut OpenTxn,
         entry: &Entry,
         tag: Tag,
         report: &mut Report,
     ) {
         let (client, number) = tag;
-        let what =
-            |how: String| format!("offset {} of transaction {number} of client {client} {how}", entry.base);
+        let detail =
+            |text: String| format!("offset {} of transaction {number} of client {client} {text}", entry.base);
         if open.tag.is_some_and(|of| of != tag) {
             let of = open.tag.unwrap_or_default();
-            report.violation(T10, partition, what(format!("is in transaction {} of client {}", of.1, of.0)));
+            report.violation(T10, partition, detail(format!("is in transaction {} of client {}", of.1, of.0)));
         } else if open.epoch != entry.producer_epoch {
-            let how = format!(
+            let text = format!(
                 "has producer epoch {}, but its transaction has epoch {}",
                 entry.producer_epoch, open.epoch
             );
-            report.violation(T10, partition, what(how));
+            report.violation(T10, partition, detail(text));
         } else if open.tag.is_none() && open.first != entry.base {
             report.violation(
                 T10,
                 partition,
-                what("is in a transaction started by another writer".to_owned()),
+                detail("is in a transaction started by another writer".to_owned()),
             );
         }
         open.tag = Some(tag);
@@ -84,64 +84,64 @@ impl Tags {
     pub(crate) fn ended(
         &mut self,
         partition: &TopicPartition,
-        open: &Open,
+        open: &OpenTxn,
         commit: bool,
         in_doubt: bool,
         report: &mut Report,
     ) {
         let Some(tag) = open.tag else { return };
-        let fate = self.fates.entry(tag).or_insert(Fate { commit, records: 0 });
-        fate.records += open.records;
-        if fate.commit != commit && in_doubt {
+        let decision = self.decisions.entry(tag).or_insert(Decision { commit, records: 0 });
+        decision.records += open.records;
+        if decision.commit != commit && in_doubt {
             self.torn.insert(tag);
-        } else if fate.commit != commit {
-            let how = |commit| if commit { "committed" } else { "aborted" };
-            let what = format!(
+        } else if decision.commit != commit {
+            let text = |commit| if commit { "committed" } else { "aborted" };
+            let detail = format!(
                 "transaction {} of client {} is {} in this partition but {} in another",
                 tag.1,
                 tag.0,
-                how(commit),
-                how(fate.commit)
+                text(commit),
+                text(decision.commit)
             );
-            report.violation(T4, partition, what);
+            report.violation(T4, partition, detail);
         }
     }
 
     /// Compares the outcomes that a producer observed with the logs, once all transactions are
     /// complete.
-    pub(crate) fn told(&self, client: u32, told: &TransactionalReport, report: &mut Report) {
-        for (number, outcome) in &told.outcomes {
+    pub(crate) fn check_outcomes(&self, client: u32, observed: &TransactionalReport, report: &mut Report) {
+        for (number, outcome) in &observed.outcomes {
             let tag = (client, *number);
             if self.torn.contains(&tag) {
                 continue;
             }
-            let is = self.fates.get(&tag);
+            let actual = self.decisions.get(&tag);
             let subject = format!("client {client}");
-            let commit = is.map(|fate| fate.commit);
-            match (outcome, is) {
-                (TransactionOutcome::Aborted, Some(Fate { commit: true, .. })) => {
-                    let what = format!(
+            let commit = actual.map(|decision| decision.commit);
+            match (outcome, actual) {
+                (TransactionOutcome::Aborted, Some(Decision { commit: true, .. })) => {
+                    let detail = format!(
                         "transaction {number} is committed, but its producer never requested a commit"
                     );
-                    report.violation(T4, &subject, what);
+                    report.violation(T4, &subject, detail);
                 }
                 (TransactionOutcome::Committed { .. }, None) if self.uncounted.contains(&tag) => {}
-                (TransactionOutcome::Committed { .. }, None | Some(Fate { commit: false, .. })) => {
-                    let is = if commit.is_some() { "aborted" } else { "not in any log" };
-                    let what = format!(
-                        "transaction {number} is {is}, but its commit was acknowledged to the producer"
+                (TransactionOutcome::Committed { .. }, None | Some(Decision { commit: false, .. })) => {
+                    let actual = if commit.is_some() { "aborted" } else { "not in any log" };
+                    let detail = format!(
+                        "transaction {number} is {actual}, but its commit was acknowledged to the producer"
                     );
-                    report.violation(T4, &subject, what);
+                    report.violation(T4, &subject, detail);
                 }
                 (
                     TransactionOutcome::Committed { records } | TransactionOutcome::Unknown { records },
-                    Some(Fate { commit: true, records: there }),
-                ) if records < there || records > there && !self.uncounted.contains(&tag) => {
-                    let what = format!(
-                        "transaction {number} has {there} committed records, but its producer \
+                    Some(Decision { commit: true, records: committed_records }),
+                ) if records < committed_records || records > committed_records && !self.uncounted.contains(&tag) => {
+                    let detail = format!(
+                        "transaction {number} has {committed_records} committed records, but its producer \
                              sent {records}"
                     );
-                    report.violation(T10, &subject, what);
+                    report.violation(T10, &subject, detail);
                 }
                 _ => {}
             }
@@ -152,10 +152,10 @@ impl Tags {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{entry, found};
+    use crate::invariant::fixture::{entry, violations};
 
-    fn open() -> Open {
-        Open { first: 5, epoch: 3, tag: Some((1, 4)), records: 2, read: Vec::new() }
+    fn open() -> OpenTxn {
+        OpenTxn { first: 5, epoch: 3, tag: Some((1, 4)), records: 2, read: Vec::new() }
     }
 
     fn here() -> TopicPartition {
@@ -163,29 +163,29 @@ mod tests {
     }
 
     #[test]
-    fn a_transaction_that_ends_in_two_ways_is_found() {
+    fn detects_transaction_both_committed_and_aborted() {
         let mut tags = Tags::default();
-        assert!(found(|report| tags.ended(&here(), &open(), true, false, report)).is_empty());
-        assert!(found(|report| tags.ended(&here(), &open(), true, false, report)).is_empty());
-        assert_eq!(found(|report| tags.ended(&here(), &open(), false, false, report)), ["T4"]);
+        assert!(violations(|report| tags.ended(&here(), &open(), true, false, report)).is_empty());
+        assert!(violations(|report| tags.ended(&here(), &open(), true, false, report)).is_empty());
+        assert_eq!(violations(|report| tags.ended(&here(), &open(), false, false, report)), ["T4"]);
     }
 
     #[test]
-    fn what_lost_its_decision_may_end_in_two_ways() {
+    fn transaction_with_lost_outcome_may_end_both_ways() {
         let mut tags = Tags::default();
-        assert!(found(|report| tags.ended(&here(), &open(), false, false, report)).is_empty());
-        assert!(found(|report| tags.ended(&here(), &open(), true, true, report)).is_empty());
+        assert!(violations(|report| tags.ended(&here(), &open(), false, false, report)).is_empty());
+        assert!(violations(|report| tags.ended(&here(), &open(), true, true, report)).is_empty());
         let outcomes = [(4, TransactionOutcome::Committed { records: 4 })].into();
-        let told = TransactionalReport { outcomes, fenced: 0, expired: 0 };
-        assert!(found(|report| tags.told(1, &told, report)).is_empty());
-        assert_eq!(found(|report| tags.ended(&here(), &open(), true, false, report)), ["T4"]);
+        let observed = TransactionalReport { outcomes, fenced: 0, expired: 0 };
+        assert!(violations(|report| tags.check_outcomes(1, &observed, report)).is_empty());
+        assert_eq!(violations(|report| tags.ended(&here(), &open(), true, false, report)), ["T4"]);
     }
 
     #[test]
-    fn records_in_another_transaction_are_found() {
+    fn detects_records_in_another_transaction() {
         let batch = Entry { producer_id: 7, producer_epoch: 3, transactional: true, ..entry(7, 7, 0) };
         let write = |batch: &Entry, tag| {
-            found(|report| Tags::default().written(&here(), &mut open(), batch, tag, report))
+            violations(|report| Tags::default().written(&here(), &mut open(), batch, tag, report))
         };
         assert!(write(&batch, (1, 4)).is_empty());
         assert_eq!(write(&batch, (1, 5)), ["T10"]);
@@ -194,35 +194,35 @@ mod tests {
     }
 
     #[test]
-    fn what_a_producer_was_not_told_is_found() {
+    fn detects_outcome_that_differs_from_producer_result() {
         let mut tags = Tags::default();
         tags.ended(&here(), &open(), true, false, &mut Report::default());
-        tags.ended(&here(), &Open { tag: Some((1, 5)), ..open() }, false, false, &mut Report::default());
-        let told = |number, outcome| {
+        tags.ended(&here(), &OpenTxn { tag: Some((1, 5)), ..open() }, false, false, &mut Report::default());
+        let observed = |number, outcome| {
             let report = TransactionalReport { outcomes: [(number, outcome)].into(), fenced: 0, expired: 0 };
-            found(|found| tags.told(1, &report, found))
+            violations(|found| tags.check_outcomes(1, &report, found))
         };
         use TransactionOutcome as O;
         assert!(
-            told(4, O::Committed { records: 2 }).is_empty() && told(4, O::Unknown { records: 2 }).is_empty()
+            observed(4, O::Committed { records: 2 }).is_empty() && observed(4, O::Unknown { records: 2 }).is_empty()
         );
-        assert!(told(5, O::Aborted).is_empty() && told(6, O::Aborted).is_empty());
-        assert_eq!(told(4, O::Aborted), ["T4"]);
-        assert_eq!(told(4, O::Committed { records: 3 }), ["T10"]);
-        assert_eq!(told(5, O::Committed { records: 2 }), ["T4"]);
-        assert_eq!(told(6, O::Committed { records: 2 }), ["T4"]);
+        assert!(observed(5, O::Aborted).is_empty() && observed(6, O::Aborted).is_empty());
+        assert_eq!(observed(4, O::Aborted), ["T4"]);
+        assert_eq!(observed(4, O::Committed { records: 3 }), ["T10"]);
+        assert_eq!(observed(5, O::Committed { records: 2 }), ["T4"]);
+        assert_eq!(observed(6, O::Committed { records: 2 }), ["T4"]);
     }
 
     #[test]
-    fn more_records_than_were_sent_are_found_even_if_some_were_deleted() {
+    fn detects_extra_records_even_if_some_were_deleted() {
         let mut tags = Tags::default();
         tags.ended(&here(), &open(), true, false, &mut Report::default());
         tags.uncounted((1, 4));
-        let told = |records| {
+        let observed = |records| {
             let outcomes = [(4, TransactionOutcome::Committed { records })].into();
-            found(|found| tags.told(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, found))
+            violations(|found| tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, found))
         };
-        assert!(told(2).is_empty() && told(3).is_empty());
-        assert_eq!(told(1), ["T10"]);
+        assert!(observed(2).is_empty() && observed(3).is_empty());
+        assert_eq!(observed(1), ["T10"]);
     }
 }

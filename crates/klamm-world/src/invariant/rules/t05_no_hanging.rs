@@ -1,7 +1,7 @@
 //! T5: there are no hanging transactions.
 
 use super::t06_states::{ONGOING, PREPARE_ABORT, PREPARE_COMMIT, States, name};
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const T5: Invariant = Invariant {
@@ -33,31 +33,31 @@ pub(crate) fn check(states: &States, partition: &Partition, producer_id: i64, re
                 )
             },
         );
-        let what = format!(
+        let detail = format!(
             "the transaction of producer {producer_id}:{} has been open since offset {}, but its \
              coordinator {of}",
             open.epoch, open.first
         );
-        report.violation(T5, &partition.name, what);
+        report.violation(T5, &partition.name, detail);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{found, healthy};
-    use crate::invariant::ghost::Open;
+    use crate::invariant::fixture::{violations, healthy};
+    use crate::invariant::model::OpenTxn;
     use crate::invariant::rules::t06_states::tests::states;
     use crate::invariant::rules::t06_states::{COMPLETE_ABORT, EMPTY};
     use klamm_node::TopicPartition;
 
     #[test]
-    fn a_transaction_that_nobody_ends_is_found() {
+    fn detects_hanging_transaction() {
         let mut partition = healthy();
-        let open = Open { first: 5, epoch: 3, tag: None, records: 0, read: Vec::new() };
+        let open = OpenTxn { first: 5, epoch: 3, tag: None, records: 0, read: Vec::new() };
         partition.txns.open.insert(7, open);
         let check = |partition: &Partition, of: &[i8]| {
-            found(|report| super::check(&states(of), partition, 7, report))
+            violations(|report| super::check(&states(of), partition, 7, report))
         };
         assert!(check(&partition, &[EMPTY, ONGOING]).is_empty());
         assert!(check(&partition, &[EMPTY, ONGOING, PREPARE_COMMIT]).is_empty());

@@ -6,7 +6,7 @@ use klamm_node::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
-use crate::invariant::ghost::Entry;
+use crate::invariant::model::Entry;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const T6: Invariant = Invariant {
@@ -80,12 +80,12 @@ pub(crate) struct States {
 /// (`TransactionMetadata.prepareFenceProducerEpoch`; the coordinator then writes `PrepareAbort`),
 /// and `Dead` is written as a tombstone.
 const fn may_follow(next: i8, before: i8) -> bool {
-    let at_rest = matches!(before, EMPTY | COMPLETE_COMMIT | COMPLETE_ABORT);
+    let is_idle = matches!(before, EMPTY | COMPLETE_COMMIT | COMPLETE_ABORT);
     match next {
-        EMPTY => at_rest,
-        ONGOING => at_rest || before == ONGOING,
+        EMPTY => is_idle,
+        ONGOING => is_idle || before == ONGOING,
         PREPARE_COMMIT => before == ONGOING,
-        PREPARE_ABORT => at_rest || before == ONGOING,
+        PREPARE_ABORT => is_idle || before == ONGOING,
         COMPLETE_COMMIT => before == PREPARE_COMMIT,
         COMPLETE_ABORT => before == PREPARE_ABORT,
         _ => false,
@@ -147,7 +147,7 @@ impl States {
 
     /// Checks a newly committed state of an id, and returns its producer id. `waited` is the time
     /// since the state was written.
-    pub(crate) fn became(
+    pub(crate) fn on_state_committed(
         &mut self,
         id: &StrBytes,
         state: Option<&State>,
@@ -160,7 +160,7 @@ impl States {
         // The coordinator retries the completion of a transaction
         // (`TransactionMarkerChannelManager.tryAppendToLog`), and rewrites a decision when the
         // client retries.
-        let is_again = |state: &State| {
+        let is_retry = |state: &State| {
             known.is_some_and(|known| {
                 state.status >= PREPARE_COMMIT
                     && known.status == state.status
@@ -186,19 +186,19 @@ impl States {
             decisions.iter_mut().filter(same).for_each(|decision| decision.committed = true);
         }
         let mut late = self.before_late.get(id).into_iter().flatten();
-        let fits = |before: Option<i8>| before.is_none_or(|before| may_follow(next, before));
+        let is_valid_after = |before: Option<i8>| before.is_none_or(|before| may_follow(next, before));
         if let Some(before) = before
-            && !fits(Some(before))
-            && !late.any(|state| fits(state.as_ref().map(|state| state.status)))
-            && !is_again(state)
+            && !is_valid_after(Some(before))
+            && !late.any(|state| is_valid_after(state.as_ref().map(|state| state.status)))
+            && !is_retry(state)
         {
-            let what = format!(
+            let detail = format!(
                 "{} follows {} for producer {pid}:{}",
                 name(next),
                 name(before),
                 state.producer_epoch
             );
-            report.violation(if is_flip(next, before) { T7 } else { T6 }, id, what);
+            report.violation(if is_flip(next, before) { T7 } else { T6 }, id, detail);
         }
         if waited >= state.timeout {
             let known = self.ids.get(id).cloned();
@@ -211,7 +211,7 @@ impl States {
     }
 
     /// Checks a successful EndTxn response.
-    pub(crate) fn ended(&self, id: &StrBytes, commit: bool, report: &mut Report) {
+    pub(crate) fn on_end_txn(&self, id: &StrBytes, commit: bool, report: &mut Report) {
         let decided = match commit {
             true => [PREPARE_COMMIT, COMPLETE_COMMIT],
             false => [PREPARE_ABORT, COMPLETE_ABORT],
@@ -219,9 +219,9 @@ impl States {
         let now = self.ids.get(id).map(|state| state.status);
         let late = self.before_late.get(id).into_iter().flatten().flatten().map(|state| state.status);
         if !now.into_iter().chain(late).any(|now| decided.contains(&now)) {
-            let asked = if commit { "commit" } else { "abort" };
+            let requested = if commit { "commit" } else { "abort" };
             let now = now.map_or("unknown", name);
-            report.violation(T7, id, format!("EndTxn ({asked}) succeeded, but the committed state is {now}"));
+            report.violation(T7, id, format!("EndTxn ({requested}) succeeded, but the committed state is {now}"));
         }
     }
 }
@@ -241,7 +241,7 @@ pub(crate) fn marker(
         .iter()
         .rev()
         .filter(|decision| decision.epoch == entry.producer_epoch && decision.commit == committed);
-    let what = || {
+    let detail = || {
         let kind = if committed { "commit" } else { "abort" };
         format!(
             "the {kind} marker of producer {}:{} at offset {}",
@@ -252,12 +252,12 @@ pub(crate) fn marker(
         return report.violation(
             T7,
             partition,
-            format!("{} has no matching decision in the coordinator's log", what()),
+            format!("{} has no matching decision in the coordinator's log", detail()),
         );
     };
     if !first.partitions.contains(partition) && !of_epoch.any(|d| d.partitions.contains(partition)) {
-        let what = format!("{} is in a partition that is not part of the transaction", what());
-        report.violation(super::t04_atomic::T4, partition, what);
+        let detail = format!("{} is in a partition that is not part of the transaction", detail());
+        report.violation(super::t04_atomic::T4, partition, detail);
     }
 }
 
@@ -276,7 +276,7 @@ pub(crate) const fn name(status: i8) -> &'static str {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::invariant::fixture::{entry, found};
+    use crate::invariant::fixture::{entry, violations};
 
     fn id() -> StrBytes {
         StrBytes::from_static_str("id")
@@ -293,31 +293,31 @@ pub(crate) mod tests {
         let mut states = States::default();
         for status in of {
             states.appended(&[(id(), Some(state(*status)))]);
-            states.became(&id(), Some(&state(*status)), Duration::ZERO, &mut Report::default());
+            states.on_state_committed(&id(), Some(&state(*status)), Duration::ZERO, &mut Report::default());
         }
         states
     }
 
     #[test]
-    fn a_decision_that_was_lost_leaves_a_doubt() {
+    fn lost_decision_leaves_transaction_in_doubt() {
         let abort = state(PREPARE_ABORT);
         let mut lost = states(&[EMPTY, ONGOING]);
         lost.appended(&[(id(), Some(abort.clone()))]);
         assert!(!lost.decided_in_doubt(7, 3), "there is only one decision");
         lost.appended(&[(id(), Some(state(PREPARE_COMMIT)))]);
         assert!(lost.decided_in_doubt(7, 3) && !lost.decided_in_doubt(7, 4));
-        found(|report| _ = lost.became(&id(), Some(&state(PREPARE_COMMIT)), Duration::ZERO, report));
+        violations(|report| _ = lost.on_state_committed(&id(), Some(&state(PREPARE_COMMIT)), Duration::ZERO, report));
         assert!(lost.decided_in_doubt(7, 3));
-        found(|report| _ = lost.became(&id(), Some(&abort), Duration::ZERO, report));
+        violations(|report| _ = lost.on_state_committed(&id(), Some(&abort), Duration::ZERO, report));
         assert!(!lost.decided_in_doubt(7, 3), "both decisions are committed, which T7 reports");
     }
 
     #[test]
-    fn a_state_that_does_not_follow_is_found() {
+    fn detects_invalid_state_transition() {
         let then = |before: &[i8], next| {
             let mut states = states(before);
-            found(|report| {
-                states.became(&id(), Some(&state(next)), Duration::ZERO, report);
+            violations(|report| {
+                states.on_state_committed(&id(), Some(&state(next)), Duration::ZERO, report);
             })
         };
         for (before, next) in [
@@ -338,19 +338,19 @@ pub(crate) mod tests {
         assert_eq!(then(&[EMPTY, ONGOING, PREPARE_COMMIT], PREPARE_ABORT), ["T7"]);
         assert_eq!(then(&[EMPTY, ONGOING, PREPARE_ABORT], COMPLETE_COMMIT), ["T7"]);
         let mut open = states(&[EMPTY, ONGOING]);
-        let ids = found(|report| {
-            open.became(&id(), None, Duration::ZERO, report);
+        let ids = violations(|report| {
+            open.on_state_committed(&id(), None, Duration::ZERO, report);
         });
         assert_eq!(ids, ["T6"], "the transaction is open");
     }
 
     #[test]
-    fn what_was_not_committed_in_time_may_be_forgotten() {
+    fn state_not_committed_in_time_may_be_discarded() {
         let mut states = states(&[EMPTY]);
         let mut then = |status, waited| {
             let state = state(status);
-            found(|report| {
-                states.became(&id(), Some(&state), Duration::from_secs(waited), report);
+            violations(|report| {
+                states.on_state_committed(&id(), Some(&state), Duration::from_secs(waited), report);
             })
         };
         assert!(then(ONGOING, 9).is_empty());
@@ -360,12 +360,12 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn of_several_that_were_not_committed_in_time_each_may_be_forgotten() {
+    fn each_of_several_late_states_may_be_discarded() {
         let mut states = states(&[EMPTY, ONGOING, PREPARE_ABORT]);
         let mut then = |status, waited| {
             let state = state(status);
-            found(|report| {
-                states.became(&id(), Some(&state), Duration::from_secs(waited), report);
+            violations(|report| {
+                states.on_state_committed(&id(), Some(&state), Duration::from_secs(waited), report);
             })
         };
         assert!(then(COMPLETE_ABORT, 9).is_empty());
@@ -375,8 +375,8 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn an_answer_before_its_decision_is_found() {
-        let ended = |of: &[i8], commit| found(|report| states(of).ended(&id(), commit, report));
+    fn detects_end_txn_success_before_decision() {
+        let ended = |of: &[i8], commit| violations(|report| states(of).on_end_txn(&id(), commit, report));
         assert!(ended(&[EMPTY, ONGOING, PREPARE_COMMIT], true).is_empty());
         assert!(ended(&[EMPTY, ONGOING, PREPARE_ABORT, COMPLETE_ABORT], false).is_empty());
         assert_eq!(ended(&[EMPTY, ONGOING], true), ["T7"]);
@@ -384,12 +384,12 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_marker_against_its_decision_is_found() {
+    fn detects_marker_that_contradicts_decision() {
         let here = TopicPartition::new("t", 0);
         let batch = Entry { producer_id: 7, producer_epoch: 3, control: true, ..entry(10, 10, 0) };
         let decided = states(&[EMPTY, ONGOING, PREPARE_COMMIT]);
         let check = |states, partition, entry, commit| {
-            found(|report| marker(states, partition, entry, commit, report))
+            violations(|report| marker(states, partition, entry, commit, report))
         };
         assert!(check(&decided, &here, &batch, true).is_empty());
         assert_eq!(check(&decided, &here, &batch, false), ["T7"]);

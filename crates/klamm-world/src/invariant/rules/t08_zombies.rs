@@ -1,7 +1,7 @@
 //! T8 and T11: fenced producers and coordinators cannot write.
 
-use crate::invariant::ghost::Entry;
-use crate::invariant::ghost::Partition;
+use crate::invariant::model::Entry;
+use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const T8: Invariant = Invariant {
@@ -24,11 +24,11 @@ pub(crate) const T11: Invariant = Invariant {
 pub(crate) fn written(partition: &Partition, entry: &Entry, fence: Option<i16>, report: &mut Report) {
     let marker = partition.txns.markers.get(&entry.producer_id).map(|(epoch, _)| *epoch);
     if let Some(newest) = fence.max(marker).filter(|newest| *newest > entry.producer_epoch) {
-        let what = format!(
+        let detail = format!(
             "offset {} was written by producer {}:{}, which is fenced by epoch {newest}",
             entry.base, entry.producer_id, entry.producer_epoch
         );
-        report.violation(T8, &partition.name, what);
+        report.violation(T8, &partition.name, detail);
     }
 }
 
@@ -37,40 +37,40 @@ pub(crate) fn marker(partition: &mut Partition, entry: &Entry, coordinator_epoch
     let now = (entry.producer_epoch, coordinator_epoch);
     let before = partition.txns.markers.insert(entry.producer_id, now);
     if let Some((_, before)) = before.filter(|(_, before)| *before > coordinator_epoch) {
-        let what = format!(
+        let detail = format!(
             "the marker of producer {} at offset {} has coordinator epoch {coordinator_epoch}, but \
              the previous one has {before}",
             entry.producer_id, entry.base
         );
-        report.violation(T11, &partition.name, what);
+        report.violation(T11, &partition.name, detail);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{entry, found, healthy};
+    use crate::invariant::fixture::{entry, violations, healthy};
 
     #[test]
-    fn a_zombie_is_found() {
+    fn detects_write_from_fenced_producer() {
         let mut partition = healthy();
         let batch =
             |epoch| Entry { producer_id: 7, producer_epoch: epoch, transactional: true, ..entry(10, 14, 0) };
         let write = |partition: &Partition, epoch, fence| {
-            found(|report| written(partition, &batch(epoch), fence, report))
+            violations(|report| written(partition, &batch(epoch), fence, report))
         };
         assert!(write(&partition, 3, None).is_empty() && write(&partition, 3, Some(3)).is_empty());
         assert_eq!(write(&partition, 3, Some(4)), ["T8"]);
-        found(|report| marker(&mut partition, &batch(4), 0, report));
+        violations(|report| marker(&mut partition, &batch(4), 0, report));
         assert_eq!(write(&partition, 3, None), ["T8"]);
         assert!(write(&partition, 4, None).is_empty());
     }
 
     #[test]
-    fn a_coordinator_that_was_overtaken_is_found() {
+    fn detects_marker_from_fenced_coordinator() {
         let mut partition = healthy();
         let batch = Entry { producer_id: 7, producer_epoch: 0, control: true, ..entry(10, 10, 0) };
-        let mut mark = |epoch| found(|report| marker(&mut partition, &batch, epoch, report));
+        let mut mark = |epoch| violations(|report| marker(&mut partition, &batch, epoch, report));
         assert!(mark(2).is_empty() && mark(2).is_empty() && mark(3).is_empty());
         assert_eq!(mark(2), ["T11"]);
     }

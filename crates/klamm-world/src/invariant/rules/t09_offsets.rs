@@ -25,7 +25,7 @@ pub(crate) struct Commit {
 
 /// An OffsetFetch request, with the group's offsets at the time it arrived.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Asked {
+pub(crate) struct PendingOffsetFetch {
     pub(crate) group: StrBytes,
     stable: bool,
     visible: SortedMap<TopicPartition, i64>,
@@ -93,44 +93,44 @@ impl Offsets {
     ) {
         for (from, offset) in read {
             if !self.processed.insert((id.clone(), *from, *offset)) {
-                let what =
+                let detail =
                     format!("{id} committed the output for offset {offset} of input partition {from} twice");
-                report.violation(T9, partition, what);
+                report.violation(T9, partition, detail);
             }
         }
     }
 
     /// Captures the group's offsets when an OffsetFetch request reaches the coordinator.
-    pub(crate) fn asked(&self, group: &StrBytes, stable: bool) -> Asked {
+    pub(crate) fn on_offset_fetch(&self, group: &StrBytes, stable: bool) -> PendingOffsetFetch {
         let of_group = |(key, (offset, _)): (&(StrBytes, TopicPartition), &(i64, i64))| {
             (key.0 == *group).then(|| (key.1.clone(), *offset))
         };
         let visible = self.visible.iter().filter_map(of_group).collect();
         let pending = self.pending.values().flatten().filter(|(_, commit)| commit.group == *group);
         let pending = pending.map(|(_, commit)| commit.partition.clone()).collect();
-        Asked { group: group.clone(), stable, visible, pending }
+        PendingOffsetFetch { group: group.clone(), stable, visible, pending }
     }
 
     /// Checks an offset in an OffsetFetch response. -1 means no offset.
-    pub(crate) fn told(&self, asked: &Asked, partition: &TopicPartition, offset: i64, report: &mut Report) {
-        if !self.groups.contains(&asked.group) {
+    pub(crate) fn check_fetched(&self, request: &PendingOffsetFetch, partition: &TopicPartition, offset: i64, report: &mut Report) {
+        if !self.groups.contains(&request.group) {
             return;
         }
-        let now = self.asked(&asked.group, asked.stable);
-        let visible = |asked: &Asked| asked.visible.get(partition).copied().unwrap_or(-1);
-        if offset != visible(&now) && offset != visible(asked) {
-            let what = format!(
+        let now = self.on_offset_fetch(&request.group, request.stable);
+        let visible = |request: &PendingOffsetFetch| request.visible.get(partition).copied().unwrap_or(-1);
+        if offset != visible(&now) && offset != visible(request) {
+            let detail = format!(
                 "OffsetFetch returned offset {offset} for {partition}, but the committed offset is {}",
                 visible(&now)
             );
-            report.violation(T9, &asked.group, what);
+            report.violation(T9, &request.group, detail);
         }
-        if asked.stable && asked.pending.contains(partition) && now.pending.contains(partition) {
-            let what = format!(
+        if request.stable && request.pending.contains(partition) && now.pending.contains(partition) {
+            let detail = format!(
                 "OffsetFetch returned offset {offset} for {partition} as stable while an open \
                  transaction changes it"
             );
-            report.violation(T9, &asked.group, what);
+            report.violation(T9, &request.group, detail);
         }
     }
 }
@@ -138,7 +138,7 @@ impl Offsets {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::found;
+    use crate::invariant::fixture::violations;
 
     fn here() -> TopicPartition {
         TopicPartition::new("t", 0)
@@ -153,36 +153,36 @@ mod tests {
     }
 
     #[test]
-    fn offsets_of_open_or_aborted_transactions_are_found() {
+    fn detects_offsets_from_open_or_aborted_transactions() {
         let mut offsets = Offsets::default();
-        let told = |offsets: &Offsets, offset, stable| {
-            let asked = offsets.asked(&group(), stable);
-            found(|report| offsets.told(&asked, &here(), offset, report))
+        let check_fetched = |offsets: &Offsets, offset, stable| {
+            let request = offsets.on_offset_fetch(&group(), stable);
+            violations(|report| offsets.check_fetched(&request, &here(), offset, report))
         };
         offsets.written(0, None, 0, &[commit(3)]);
-        assert!(told(&offsets, 3, true).is_empty());
+        assert!(check_fetched(&offsets, 3, true).is_empty());
         offsets.written(0, Some(7), 1, &[commit(5)]);
-        assert!(told(&offsets, 3, false).is_empty());
-        assert_eq!(told(&offsets, 3, true), ["T9"], "a transaction is open");
-        assert_eq!(told(&offsets, 5, false), ["T9"]);
+        assert!(check_fetched(&offsets, 3, false).is_empty());
+        assert_eq!(check_fetched(&offsets, 3, true), ["T9"], "a transaction is open");
+        assert_eq!(check_fetched(&offsets, 5, false), ["T9"]);
         let mut aborted = offsets.clone();
         aborted.ended(0, 7, false);
-        assert!(told(&aborted, 3, true).is_empty());
-        assert_eq!(told(&aborted, 5, true), ["T9"]);
+        assert!(check_fetched(&aborted, 3, true).is_empty());
+        assert_eq!(check_fetched(&aborted, 5, true), ["T9"]);
         offsets.ended(0, 7, true);
-        assert!(told(&offsets, 5, true).is_empty());
-        assert_eq!(told(&offsets, 3, true), ["T9"]);
+        assert!(check_fetched(&offsets, 5, true).is_empty());
+        assert_eq!(check_fetched(&offsets, 3, true), ["T9"]);
         offsets.written(0, Some(7), 2, &[commit(6)]);
         offsets.written(0, None, 3, &[commit(4)]);
         offsets.ended(0, 7, true);
-        assert!(told(&offsets, 4, true).is_empty(), "the later record wins");
+        assert!(check_fetched(&offsets, 4, true).is_empty(), "the later record wins");
     }
 
     #[test]
-    fn what_is_processed_twice_is_found() {
+    fn detects_input_processed_twice() {
         let mut offsets = Offsets::default();
         let mut process =
-            |read: &[(i32, u64)]| found(|report| offsets.processed(&group(), &here(), read, report));
+            |read: &[(i32, u64)]| violations(|report| offsets.processed(&group(), &here(), read, report));
         assert!(process(&[(0, 1), (0, 2)]).is_empty() && process(&[(1, 1)]).is_empty());
         assert_eq!(process(&[(0, 2)]), ["T9"]);
     }

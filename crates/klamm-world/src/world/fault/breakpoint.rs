@@ -5,7 +5,7 @@ use klamm_node::breakpoint::PausePoint;
 use klamm_node::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
-use crate::fault::armed::Only;
+use crate::fault::armed::ExtraFilter;
 use crate::fault::{Breakpoint, Fault, FaultId, RequestAction, RequestMatch, RequestOrigin};
 use crate::input::Output;
 use crate::node::Node;
@@ -34,7 +34,7 @@ impl World {
             | PausePoint::CoordinatorLoading => {
                 for slot in 0..self.slots.len() {
                     if node.is_none_or(|node| self.slots[slot].id == node) {
-                        self.arm_within(slot, id, at, partition.as_ref(), nth, out);
+                        self.arm_in_broker(slot, id, at, partition.as_ref(), nth, out);
                     }
                 }
                 return;
@@ -45,17 +45,17 @@ impl World {
         }
         on.skip = nth.saturating_sub(1);
         let (only, action) = match at {
-            PausePoint::AlterPartitionInFlight => (Only::All, RequestAction::Hold),
-            PausePoint::FollowerFetchAnswerInFlight => (Only::ReplicaFetchAnswers, RequestAction::HoldAnswer),
+            PausePoint::AlterPartitionInFlight => (ExtraFilter::All, RequestAction::Hold),
+            PausePoint::FollowerFetchAnswerInFlight => (ExtraFilter::ReplicaFetchResponses, RequestAction::HoldAnswer),
             PausePoint::AfterMetadataAppendBeforeReplication => {
-                (Only::QuorumFetchAnswers, RequestAction::HoldAnswer)
+                (ExtraFilter::QuorumFetchResponses, RequestAction::HoldAnswer)
             }
-            _ => (Only::All, RequestAction::HoldAnswer),
+            _ => (ExtraFilter::All, RequestAction::HoldAnswer),
         };
         self.arm_request(id, on, only, action);
     }
 
-    fn arm_within(
+    fn arm_in_broker(
         &mut self,
         slot: usize,
         id: FaultId,
@@ -90,25 +90,25 @@ impl World {
                     | PausePoint::BetweenTruncateAndFetch
                     | PausePoint::CoordinatorLoading
             ) {
-                self.arm_within(slot, id, at, partition.as_ref(), nth, out);
+                self.arm_in_broker(slot, id, at, partition.as_ref(), nth, out);
             }
         }
     }
 
     /// Handles a broker reaching an in-broker breakpoint.
-    pub(crate) fn reached(&mut self, node: NodeId, fault: u32, at: PausePoint, partition: &TopicPartition) {
+    pub(crate) fn on_breakpoint_reached(&mut self, node: NodeId, fault: u32, at: PausePoint, partition: &TopicPartition) {
         let id = FaultId(fault);
         self.fired(id, Some(node), || format!("{at} at {partition}"));
         if at == PausePoint::BetweenTruncateAndFetch && !self.faults.requests.iter().any(|rule| rule.id == id)
         {
             // The step continues, but the next fetch is held in transit.
             let fetches = RequestMatch::api(ApiKey::Fetch).from_node(node);
-            self.arm_request(id, fetches, Only::ReplicaFetches, RequestAction::Hold);
+            self.arm_request(id, fetches, ExtraFilter::ReplicaFetches, RequestAction::Hold);
         }
     }
 
     /// Returns the number of continuations that brokers hold for a breakpoint.
-    pub(crate) fn held_within(&self, id: FaultId) -> usize {
+    pub(crate) fn held_in_brokers(&self, id: FaultId) -> usize {
         let held = self.slots.iter().map(|slot| match &slot.node {
             Some(Node::Broker(broker)) => broker.held_by_breakpoint(id.0),
             _ => 0,

@@ -61,11 +61,11 @@ impl World {
     fn check_node_fault(&self, node: NodeId, fault: NodeFault) -> Result<(), FaultError> {
         self.check_node(node)?;
         let up = self.is_up(node);
-        let paused = self.slot(node).is_some_and(|slot| self.slots[slot].door.paused.is_some());
-        let must_be_up = |what| if up { Ok(()) } else { Err(FaultError::Down(node, what)) };
-        let broker = |what| {
+        let paused = self.slot(node).is_some_and(|slot| self.slots[slot].inbox.paused.is_some());
+        let must_be_up = |label| if up { Ok(()) } else { Err(FaultError::Down(node, label)) };
+        let broker = |label| {
             let is_controller = self.settings.controllers.contains(&node);
-            if is_controller { Err(FaultError::NotABroker(node, what)) } else { Ok(()) }
+            if is_controller { Err(FaultError::NotABroker(node, label)) } else { Ok(()) }
         };
         match fault {
             NodeFault::Start if up => Err(FaultError::Up(node)),
@@ -108,9 +108,9 @@ impl World {
             | NetworkFault::Reset { link } => self.check_link(link),
             NetworkFault::Bandwidth { link, bytes_per_second } => {
                 if *bytes_per_second == 0 {
-                    let why = "bandwidth must be at least 1 byte per second; use a cut to block the link"
+                    let reason = "bandwidth must be at least 1 byte per second; use a cut to block the link"
                         .to_owned();
-                    return Err(FaultError::Senseless(why));
+                    return Err(FaultError::Senseless(reason));
                 }
                 self.check_link(link)
             }
@@ -173,7 +173,7 @@ impl World {
         let Some(topic) = metadata.topics.by_name(&partition.topic) else {
             return Err(FaultError::NoTopic {
                 topic: partition.topic.clone(),
-                known: named("topics", metadata.topics.iter().map(|topic| &topic.name)),
+                known: list_known("topics", metadata.topics.iter().map(|topic| &topic.name)),
             });
         };
         let count = topic.iter().len();
@@ -185,11 +185,11 @@ impl World {
 }
 
 /// Formats up to 20 names for an error message, as in `known topics: a, b`.
-pub(super) fn named<'a>(what: &str, names: impl Iterator<Item = &'a StrBytes>) -> String {
+pub(super) fn list_known<'a>(label: &str, names: impl Iterator<Item = &'a StrBytes>) -> String {
     let names: Vec<_> = names.take(20).map(|name| &**name).collect();
     if names.is_empty() {
-        format!("there are no {what}")
+        format!("there are no {label}")
     } else {
-        format!("known {what}: {}", names.join(", "))
+        format!("known {label}: {}", names.join(", "))
     }
 }

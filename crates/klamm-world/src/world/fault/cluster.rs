@@ -5,8 +5,8 @@ use klamm_controller::{Controller, ForcedChangeError};
 use klamm_node::{NodeId, TopicPartition};
 use klamm_wire::{ApiKey, StrBytes};
 
-use super::check::named;
-use crate::fault::armed::Only;
+use super::check::list_known;
+use crate::fault::armed::ExtraFilter;
 use crate::fault::{ClusterFault, FaultError, FaultId, LogWork, RequestAction, RequestMatch};
 use crate::input::Output;
 use crate::node::Node;
@@ -17,17 +17,17 @@ const GROUP_METADATA_TOPIC: &str = "__consumer_offsets";
 
 impl World {
     /// Returns the active controller with the highest epoch among those that can step.
-    fn deciding_controller(&self) -> Option<(usize, &Controller)> {
+    fn responsive_controller(&self) -> Option<(usize, &Controller)> {
         let now = self.now();
-        let controllers = self.slots.iter().enumerate().filter_map(|(slot, place)| match &place.node {
-            Some(Node::Controller(controller)) if place.door.can_step(now) => Some((slot, &**controller)),
+        let controllers = self.slots.iter().enumerate().filter_map(|(slot, entry)| match &entry.node {
+            Some(Node::Controller(controller)) if entry.inbox.can_step(now) => Some((slot, &**controller)),
             _ => None,
         });
         controllers.filter(|(_, controller)| controller.is_active_and_writable()).max_by_key(|(_, c)| c.epoch())
     }
 
-    pub(crate) fn check_controller(&self, what: &'static str) -> Result<&Controller, FaultError> {
-        self.deciding_controller().map(|(_, controller)| controller).ok_or(FaultError::NoController(what))
+    pub(crate) fn check_controller(&self, action: &'static str) -> Result<&Controller, FaultError> {
+        self.responsive_controller().map(|(_, controller)| controller).ok_or(FaultError::NoController(action))
     }
 
     pub(crate) fn check_cluster_fault(&self, fault: &ClusterFault) -> Result<(), FaultError> {
@@ -41,26 +41,26 @@ impl World {
                 self.check_node(*to)?;
                 self.check_partition(partition)?;
                 let controller = self.check_controller("moved")?;
-                controller.can_move_leader(partition, *to).map_err(|why| unfit(partition, why))
+                controller.can_move_leader(partition, *to).map_err(|reason| unfit(partition, reason))
             }
             ClusterFault::MoveCoordinator { group, to } => {
                 self.check_node(*to)?;
                 let partition = self.partition_of_group(group)?;
                 let controller = self.check_controller("moved")?;
-                controller.can_move_leader(&partition, *to).map_err(|why| unfit(&partition, why))
+                controller.can_move_leader(&partition, *to).map_err(|reason| unfit(&partition, reason))
             }
             ClusterFault::HoldIsr { partition } => self.check_partition(partition),
             ClusterFault::AddController { node } => self.check_new_controller(*node),
             ClusterFault::Log { partition, work } => {
                 self.check_partition(partition)?;
                 let compacted = |broker: &Broker| broker.is_compacted(partition);
-                if *work == LogWork::Compact && !self.holders(partition).any(|(_, broker)| compacted(broker))
+                if *work == LogWork::Compact && !self.hosting_brokers(partition).any(|(_, broker)| compacted(broker))
                 {
-                    let why = format!(
+                    let reason = format!(
                         "cannot compact {partition}: it needs cleanup.policy=compact and a replica on \
                          a running broker"
                     );
-                    return Err(FaultError::Senseless(why));
+                    return Err(FaultError::Senseless(reason));
                 }
                 Ok(())
             }
@@ -71,13 +71,13 @@ impl World {
                     return Err(FaultError::Senseless("the ISR must have at least one member".to_owned()));
                 }
                 let controller = self.check_controller("changed")?;
-                controller.can_set_isr(partition, isr).map_err(|why| unfit(partition, why))
+                controller.can_set_isr(partition, isr).map_err(|reason| unfit(partition, reason))
             }
             ClusterFault::ForceRebalance { group } => {
                 let view = self.check_group(group)?;
                 if view.members.is_empty() {
-                    let why = format!("group {group} has no members, so it cannot be rebalanced");
-                    return Err(FaultError::Senseless(why));
+                    let reason = format!("group {group} has no members, so it cannot be rebalanced");
+                    return Err(FaultError::Senseless(reason));
                 }
                 Ok(())
             }
@@ -86,10 +86,10 @@ impl World {
     }
 
     /// Iterates over the brokers that host a replica of a partition and can step.
-    fn holders<'a>(&'a self, partition: &'a TopicPartition) -> impl Iterator<Item = (usize, &'a Broker)> {
+    fn hosting_brokers<'a>(&'a self, partition: &'a TopicPartition) -> impl Iterator<Item = (usize, &'a Broker)> {
         let now = self.now();
-        self.slots.iter().enumerate().filter_map(move |(slot, place)| match &place.node {
-            Some(Node::Broker(broker)) if place.door.can_step(now) && broker.hosts_replica(partition) => {
+        self.slots.iter().enumerate().filter_map(move |(slot, entry)| match &entry.node {
+            Some(Node::Broker(broker)) if entry.inbox.can_step(now) && broker.hosts_replica(partition) => {
                 Some((slot, &**broker))
             }
             _ => None,
@@ -100,7 +100,7 @@ impl World {
         let mut groups = self.groups();
         match groups.remove(group) {
             Some(status) => Ok(status.group),
-            None => Err(FaultError::NoGroup { group: group.clone(), known: named("groups", groups.keys()) }),
+            None => Err(FaultError::NoGroup { group: group.clone(), known: list_known("groups", groups.keys()) }),
         }
     }
 
@@ -111,7 +111,7 @@ impl World {
         found.map(|(id, _)| id.clone()).ok_or_else(|| FaultError::NoMember {
             group: group.clone(),
             member: member.clone(),
-            known: named("members", members.keys()),
+            known: list_known("members", members.keys()),
         })
     }
 
@@ -126,7 +126,7 @@ impl World {
     pub(crate) fn arm_cluster(&mut self, id: FaultId, fault: ClusterFault, out: &mut Vec<Output>) {
         if let ClusterFault::HoldIsr { partition } = &fault {
             let proposals = RequestMatch::api(ApiKey::AlterPartition).topic_partition(partition);
-            self.arm_request(id, proposals, Only::All, RequestAction::Hold);
+            self.arm_request(id, proposals, ExtraFilter::All, RequestAction::Hold);
             return;
         }
         self.faults.registry.disarm(id);
@@ -141,10 +141,10 @@ impl World {
                 }
             }
             ClusterFault::SetIsr { partition, isr } => {
-                self.by_controller(out, |controller, ctx| controller.set_isr(ctx, &partition, &isr));
+                self.step_controller(out, |controller, ctx| controller.set_isr(ctx, &partition, &isr));
             }
             ClusterFault::Log { partition, work } => {
-                let slots: Vec<_> = self.holders(&partition).map(|(slot, _)| slot).collect();
+                let slots: Vec<_> = self.hosting_brokers(&partition).map(|(slot, _)| slot).collect();
                 for slot in slots {
                     self.run_step(slot, out, |node, ctx| {
                         if let Node::Broker(broker) = node {
@@ -158,11 +158,11 @@ impl World {
                 }
             }
             ClusterFault::ForceRebalance { group } => {
-                self.by_coordinator(&group, out, |broker, ctx| broker.force_rebalance(ctx, &group));
+                self.step_coordinator(&group, out, |broker, ctx| broker.force_rebalance(ctx, &group));
             }
             ClusterFault::ExpireMember { group, member } => {
                 if let Ok(member) = self.member(&group, &member) {
-                    self.by_coordinator(&group, out, |broker, ctx| {
+                    self.step_coordinator(&group, out, |broker, ctx| {
                         broker.expire_member(ctx, &group, &member)
                     });
                 }
@@ -171,19 +171,19 @@ impl World {
     }
 
     fn move_leader(&mut self, partition: &TopicPartition, to: NodeId, out: &mut Vec<Output>) {
-        self.by_controller(out, |controller, ctx| controller.move_leader(ctx, partition, to));
+        self.step_controller(out, |controller, ctx| controller.move_leader(ctx, partition, to));
     }
 
     pub(crate) fn expire_session(&mut self, broker: NodeId, out: &mut Vec<Output>) {
-        self.by_controller(out, |controller, ctx| controller.expire_session(ctx, broker));
+        self.step_controller(out, |controller, ctx| controller.expire_session(ctx, broker));
     }
 
-    fn by_controller(
+    fn step_controller(
         &mut self,
         out: &mut Vec<Output>,
         step: impl FnOnce(&mut Controller, &mut klamm_node::Ctx<'_>),
     ) {
-        let Some(slot) = self.deciding_controller().map(|(slot, _)| slot) else { return };
+        let Some(slot) = self.responsive_controller().map(|(slot, _)| slot) else { return };
         self.run_step(slot, out, |node, ctx| {
             if let Node::Controller(controller) = node {
                 step(controller, ctx);
@@ -191,7 +191,7 @@ impl World {
         });
     }
 
-    fn by_coordinator(
+    fn step_coordinator(
         &mut self,
         group: &StrBytes,
         out: &mut Vec<Output>,

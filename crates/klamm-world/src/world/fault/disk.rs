@@ -32,32 +32,32 @@ impl World {
         let slot = self.slot(node).ok_or_else(no_disk)?;
         let disk = self.slots[slot].faulty_disk().ok_or_else(no_disk)?;
         if let DiskFault::BitRot { place, mask } = &fault {
-            let at = disk.rot(place, *mask).map_err(|why| FaultError::Disk { node, why })?;
-            self.inject_armed(id, crate::fault::Fault::Disk { node, fault });
+            let at = disk.flip_bits(place, *mask).map_err(|why| FaultError::Disk { node, why })?;
+            self.register_armed(id, crate::fault::Fault::Disk { node, fault });
             self.expect_corruption();
             self.faults.registry.disarm(id);
             self.fired(id, Some(node), || format!("bits of {at} flipped"));
             return Ok(());
         }
         disk.arm(id, fault.clone());
-        self.inject_armed(id, crate::fault::Fault::Disk { node, fault });
+        self.register_armed(id, crate::fault::Fault::Disk { node, fault });
         self.faults.disks = true;
-        self.faults.doors = true;
+        self.faults.inboxes = true;
         Ok(())
     }
 
     /// Enables CRC validation on all brokers, because stored bytes are about to be corrupted.
     /// Brokers otherwise trust data in memory.
     pub(crate) fn expect_corruption(&mut self) {
-        self.faults.corrupts = true;
+        self.faults.may_be_corrupt = true;
         for slot in 0..self.slots.len() {
-            self.check_checksums(slot);
+            self.update_crc_validation(slot);
         }
     }
 
     /// Enables CRC validation on a broker if bytes may have been corrupted.
-    pub(crate) fn check_checksums(&mut self, slot: usize) {
-        if self.faults.corrupts
+    pub(crate) fn update_crc_validation(&mut self, slot: usize) {
+        if self.faults.may_be_corrupt
             && let Some(Node::Broker(broker)) = &mut self.slots[slot].node
         {
             broker.set_verify_crcs(true);
@@ -74,17 +74,17 @@ impl World {
 
     /// Counts and traces the disk faults that fired in a step. Returns the time that they add to
     /// the step.
-    pub(crate) fn note_disk(&mut self, slot: usize) -> std::time::Duration {
+    pub(crate) fn collect_disk_faults(&mut self, slot: usize) -> std::time::Duration {
         let node = self.slots[slot].id;
-        let Some(deeds) = self.slots[slot].faulty_disk().map(FaultyDisk::take_deeds) else {
+        let Some(effects) = self.slots[slot].faulty_disk().map(FaultyDisk::take_fired) else {
             return std::time::Duration::ZERO;
         };
-        for (id, what) in deeds.fired {
-            self.fired(id, Some(node), || what);
+        for (id, detail) in effects.fired {
+            self.fired(id, Some(node), || detail);
         }
-        for id in deeds.over {
+        for id in effects.exhausted {
             self.faults.registry.disarm(id);
         }
-        deeds.cost
+        effects.cost
     }
 }

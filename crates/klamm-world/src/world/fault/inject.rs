@@ -2,7 +2,7 @@
 
 use klamm_node::{NodeId, Timestamp, TraceKind};
 
-use crate::fault::armed::Only;
+use crate::fault::armed::ExtraFilter;
 use crate::fault::{Fault, FaultError, FaultId, FaultStatus, NodeFault, RequestAction};
 use crate::input::{Command, Input, Output};
 use crate::world::World;
@@ -42,10 +42,10 @@ impl World {
     ) -> Result<(), FaultError> {
         let before = out.len();
         self.handle(now, Input::Command(command), out);
-        let refused = out[before..]
+        let rejected = out[before..]
             .iter()
             .position(|output| matches!(output, Output::FaultRefused { id, .. } if *id == of));
-        match refused.map(|at| out.remove(before + at)) {
+        match rejected.map(|at| out.remove(before + at)) {
             Some(Output::FaultRefused { error, .. }) => Err(error),
             _ => Ok(()),
         }
@@ -74,10 +74,10 @@ impl World {
             self.faults.requests.iter().filter(|rule| rule.id == id).map(|rule| rule.held.len()).sum();
         match fault {
             Fault::Node { node, fault: NodeFault::Pause } => {
-                self.slot(*node).map_or(0, |slot| self.slots[slot].door.waiting())
+                self.slot(*node).map_or(0, |slot| self.slots[slot].inbox.queued())
             }
             Fault::Network(_) => self.faults.network.held(id),
-            Fault::Breakpoint(_) => requests + self.held_within(id),
+            Fault::Breakpoint(_) => requests + self.held_in_brokers(id),
             _ => requests,
         }
     }
@@ -104,14 +104,14 @@ impl World {
             }
             return;
         }
-        self.inject_armed(id, fault.clone());
+        self.register_armed(id, fault.clone());
         if matches!(&fault, Fault::Request(fault) if matches!(fault.action, RequestAction::Corrupt { .. })) {
             self.expect_corruption();
         }
         match fault {
-            Fault::Request(fault) => self.arm_request(id, fault.on, Only::All, fault.action),
+            Fault::Request(fault) => self.arm_request(id, fault.on, ExtraFilter::All, fault.action),
             Fault::Node { node, fault } => {
-                self.faults.doors = true;
+                self.faults.inboxes = true;
                 self.arm_node(id, node, fault, out);
             }
             Fault::Network(fault) => self.arm_network(id, fault, out),
@@ -122,20 +122,20 @@ impl World {
     }
 
     /// Registers a fault as armed and records a `FaultArmed` trace event.
-    pub(crate) fn inject_armed(&mut self, id: FaultId, fault: Fault) {
+    pub(crate) fn register_armed(&mut self, id: FaultId, fault: Fault) {
         if self.trace.is_enabled() {
             let kind = TraceKind::FaultArmed { fault: id.0, text: fault.to_string() };
             self.trace.record(self.now(), None, kind);
-            self.follow_last();
+            self.set_cause_to_last_event();
         }
         self.faults.registry.arm(id, fault);
     }
 
     /// Makes the last trace event the cause of subsequent events.
-    fn follow_last(&mut self) {
+    fn set_cause_to_last_event(&mut self) {
         let cause = self.trace.effect();
         self.trace.begin(cause);
-        self.schedule.follow(cause);
+        self.schedule.set_cause(cause);
     }
 
     /// Increments the fault's fire count and records a `FaultFired` trace event.
@@ -173,7 +173,7 @@ impl World {
             return;
         }
         self.trace.record(self.now(), None, TraceKind::FaultHealed { fault: id.0 });
-        self.follow_last();
+        self.set_cause_to_last_event();
         match self.faults.registry.get(id).cloned() {
             Some(Fault::Request(_)) => self.disarm_request(id),
             Some(Fault::Node { node, fault }) => self.disarm_node(id, node, fault),

@@ -9,7 +9,7 @@ use crate::event::Event;
 use crate::fault::armed::{HeldMessage, Passage};
 use crate::fault::{Fate, FaultId, Link, Messages, NetworkFault};
 use crate::input::Output;
-use crate::network::{Body, Message, Name, client_of};
+use crate::network::{Body, Message, PeerName, client_of};
 use crate::world::World;
 
 impl World {
@@ -28,29 +28,29 @@ impl World {
     /// too.
     pub(super) fn disarm_network(&mut self, id: FaultId) {
         for HeldMessage { from, to, kind, event, .. } in self.faults.network.disarm(id) {
-            self.transmit_past_faults(from, to, kind, event);
+            self.transmit_with_faults(from, to, kind, event);
         }
     }
 
     /// Like [`World::transmit`], but applies network faults. Used once any has been armed.
-    pub(in crate::world) fn transmit_past_faults(
+    pub(in crate::world) fn transmit_with_faults(
         &mut self,
         from: NodeId,
         to: NodeId,
         kind: Messages,
         event: Event,
     ) {
-        let drawn = (self.now(), self.settings.seed);
-        match self.faults.network.passage(drawn, (from, to), kind, &event) {
-            Passage::Arrives(later) => {
-                let extra: Duration = later.iter().map(|(_, by)| *by).sum();
-                for (id, by) in later {
+        let now_and_seed = (self.now(), self.settings.seed);
+        match self.faults.network.passage(now_and_seed, (from, to), kind, &event) {
+            Passage::Arrives(delays) => {
+                let extra: Duration = delays.iter().map(|(_, by)| *by).sum();
+                for (id, by) in delays {
                     self.fired(id, None, || {
-                        format!("a message {} -> {} takes {by:?} longer", Name(from), Name(to))
+                        format!("a message {} -> {} takes {by:?} longer", PeerName(from), PeerName(to))
                     });
                 }
                 let at = self.network.arrival_after(self.now(), from, to, extra);
-                self.see(from, to, &event, Ok(at));
+                self.capture_message(from, to, &event, Ok(at));
                 self.schedule.push(self.now(), at, event);
             }
             Passage::Stopped(by, fate) => {
@@ -58,9 +58,9 @@ impl World {
                 let fate = if event.closes().is_some() { Fate::Held } else { fate };
                 self.fired(by, None, || {
                     let fate = if fate == Fate::Held { "held" } else { "lost" };
-                    format!("a message {} -> {} is {fate}", Name(from), Name(to))
+                    format!("a message {} -> {} is {fate}", PeerName(from), PeerName(to))
                 });
-                self.see(from, to, &event, Err(fate));
+                self.capture_message(from, to, &event, Err(fate));
                 if fate == Fate::Held {
                     self.faults.network.hold(HeldMessage { by, from, to, kind, event });
                 }
@@ -95,13 +95,13 @@ impl World {
         for (connection, broker) in self.connections.iter().collect::<Vec<_>>() {
             if link.joins(client_of(connection), broker) {
                 self.close_connection(connection, out);
-                self.tell_closed(connection, out);
+                self.notify_client_closed(connection, out);
             }
         }
     }
 
     /// Notifies a connection's client immediately that the connection is closed.
-    fn tell_closed(&mut self, connection: ConnectionId, out: &mut Vec<Output>) {
+    fn notify_client_closed(&mut self, connection: ConnectionId, out: &mut Vec<Output>) {
         match client::owner(connection) {
             Some(owner) => {
                 let event = Event::ToClient(owner, ClientEvent::Disconnected(connection));

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use klamm_node::{NodeId, Timestamp};
 
-use crate::fault::armed::Only;
+use crate::fault::armed::ExtraFilter;
 use crate::fault::{Fault, FaultId, NodeFault, RequestAction, RequestMatch, WrongCertificate};
 use crate::input::Output;
-use crate::node::End;
+use crate::node::ExitKind;
 use crate::world::World;
 
 impl World {
@@ -48,22 +48,22 @@ impl World {
                     self.start(node, out);
                 }
             }
-            NodeFault::Crash => self.end(node, End::Crash, out),
-            NodeFault::PowerLoss => self.end(node, End::PowerLoss, out),
-            NodeFault::Pause => self.slots[slot].door.paused = Some(id),
+            NodeFault::Crash => self.end(node, ExitKind::Crash, out),
+            NodeFault::PowerLoss => self.end(node, ExitKind::PowerLoss, out),
+            NodeFault::Pause => self.slots[slot].inbox.paused = Some(id),
             NodeFault::Resume => {
-                if let Some(pause) = self.slots[slot].door.paused {
+                if let Some(pause) = self.slots[slot].inbox.paused {
                     self.end_fault(pause, out);
                 }
             }
-            NodeFault::Slow { by } => self.slots[slot].door.slow.push((id, by)),
+            NodeFault::Slow { by } => self.slots[slot].inbox.slow.push((id, by)),
             NodeFault::WallClock { millis } => {
                 let skew = &mut self.slots[slot].clocks.wall_skew;
                 *skew = skew.saturating_add(millis);
             }
             NodeFault::MonotonicClock { by } => {
                 self.slots[slot].clocks.jump(by);
-                self.slots[slot].calls.hasten(by);
+                self.slots[slot].calls.advance_timeouts(by);
                 self.slots[slot].refresh_deadline();
             }
             NodeFault::Drift { ppm } => {
@@ -72,7 +72,7 @@ impl World {
             }
             NodeFault::Fence => {
                 let heartbeats = RequestMatch::api(klamm_wire::ApiKey::BrokerHeartbeat).from_node(node);
-                self.arm_request(id, heartbeats, Only::All, RequestAction::Drop);
+                self.arm_request(id, heartbeats, ExtraFilter::All, RequestAction::Drop);
                 self.expire_session(node, out);
             }
             NodeFault::ExpireSession => self.expire_session(node, out),
@@ -94,7 +94,7 @@ impl World {
     }
 
     /// Records that an invalid certificate was presented to a client.
-    pub(crate) fn show_wrong_certificate(&mut self, id: FaultId) {
+    pub(crate) fn on_invalid_certificate_presented(&mut self, id: FaultId) {
         if let Some(Fault::Node { node, fault: NodeFault::Certificate { wrong } }) =
             self.faults.registry.get(id).filter(|_| self.faults.registry.is_armed(id))
         {
@@ -109,7 +109,7 @@ impl World {
         let now = self.now();
         match fault {
             NodeFault::Pause => self.slots[slot].resume(now),
-            NodeFault::Slow { .. } => self.slots[slot].door.slow.retain(|(other, _)| *other != id),
+            NodeFault::Slow { .. } => self.slots[slot].inbox.slow.retain(|(other, _)| *other != id),
             NodeFault::WallClock { millis } => {
                 let skew = &mut self.slots[slot].clocks.wall_skew;
                 *skew = skew.saturating_sub(millis);
@@ -127,17 +127,17 @@ impl World {
     /// its own duration, or `None` if it takes no time.
     pub(crate) fn slow_down(&mut self, slot: usize) -> Option<(Timestamp, Duration)> {
         let now = self.now();
-        let disk = if self.faults.disks { self.note_disk(slot) } else { Duration::ZERO };
-        let place = &mut self.slots[slot];
-        let node = place.id;
-        let slowness = place.door.slowness();
+        let disk = if self.faults.disks { self.collect_disk_faults(slot) } else { Duration::ZERO };
+        let entry = &mut self.slots[slot];
+        let node = entry.id;
+        let slowness = entry.inbox.step_delay();
         let cost = slowness + disk;
         if cost.is_zero() {
             return None;
         }
-        let done = place.door.spend(now, cost);
-        place.requests.busy += cost;
-        for (id, by) in place.door.slow.clone() {
+        let done = entry.inbox.spend(now, cost);
+        entry.requests.busy += cost;
+        for (id, by) in entry.inbox.slow.clone() {
             self.fired(id, Some(node), || format!("a step takes {by:?} longer"));
         }
         Some((done, cost))

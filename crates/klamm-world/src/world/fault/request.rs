@@ -9,16 +9,16 @@ use klamm_wire::throttle::set_throttle_time;
 use klamm_wire::{ApiKey, FetchResponse, Request, Response, StrBytes};
 
 use crate::event::Event;
-use crate::fault::armed::{Held, Only, RequestRule, Struck};
+use crate::fault::armed::{Held, ExtraFilter, RequestRule, PendingResponseFault};
 use crate::fault::{Asked, FaultId, RequestAction, RequestMatch, RequestOrigin};
 use crate::input::{Damage, Output};
 use crate::world::World;
 
 impl World {
     /// Arms a request fault.
-    pub(crate) fn arm_request(&mut self, id: FaultId, on: RequestMatch, only: Only, action: RequestAction) {
-        let rule = RequestRule::new(self.settings.seed, id, on, only, action);
-        self.faults.looks_at_answers |= only.is_of_answers();
+    pub(crate) fn arm_request(&mut self, id: FaultId, on: RequestMatch, extra_filter: ExtraFilter, action: RequestAction) {
+        let rule = RequestRule::new(self.settings.seed, id, on, extra_filter, action);
+        self.faults.matches_responses |= extra_filter.matches_responses();
         let at = self.faults.requests.partition_point(|other| other.id < id);
         self.faults.requests.insert(at, rule);
     }
@@ -32,22 +32,22 @@ impl World {
                 Held::Request { node, incarnation, incoming } => {
                     Event::Handle { node, incarnation, incoming }
                 }
-                Held::Answer { node, to, response } => Event::Reply { node, to, response },
+                Held::Response { node, to, response } => Event::Reply { node, to, response },
             };
             self.schedule.push(self.now(), self.now(), event);
         }
-        self.faults.answers.retain(|_, struck| struck.id != id);
+        self.faults.responses.retain(|_, pending| pending.id != id);
     }
 
     /// Discards the pending response faults of the requests selected by `gone`, whose responses
     /// will never be sent.
-    pub(crate) fn forget_struck(&mut self, gone: impl Fn(NodeId, &ReplyTo) -> bool) {
-        self.faults.answers.retain(|to, struck| !gone(struck.node, to));
+    pub(crate) fn discard_response_faults(&mut self, gone: impl Fn(NodeId, &ReplyTo) -> bool) {
+        self.faults.responses.retain(|to, pending| !gone(pending.node, to));
     }
 
     /// Applies request faults to a request that arrives at a node. Returns the request if the node
     /// should handle it.
-    pub(crate) fn strike_request(
+    pub(crate) fn apply_request_faults(
         &mut self,
         node: NodeId,
         incoming: Box<Incoming>,
@@ -55,28 +55,28 @@ impl World {
     ) -> Option<Box<Incoming>> {
         let api = api_of(&incoming.request).key;
         let mut rules = std::mem::take(&mut self.faults.requests);
-        let mut struck = None;
+        let mut pending = None;
         for rule in &mut rules {
-            if !rule.is_used_up()
-                && !rule.only.is_of_answers()
-                && self.fits(rule, node, api, &incoming)
+            if !rule.is_exhausted()
+                && !rule.extra_filter.matches_responses()
+                && self.matches_request(rule, node, api, &incoming)
                 && rule.hits()
             {
-                struck = Some(Struck { id: rule.id, action: rule.action, api, node });
+                pending = Some(PendingResponseFault { id: rule.id, action: rule.action, api, node });
                 break;
             }
         }
-        let used_up = |rule: &RequestRule| rule.is_used_up() && !rule.holds();
-        for rule in rules.iter().filter(|rule| used_up(rule)) {
+        let is_exhausted = |rule: &RequestRule| rule.is_exhausted() && !rule.holds();
+        for rule in rules.iter().filter(|rule| is_exhausted(rule)) {
             self.faults.registry.disarm(rule.id);
         }
-        rules.retain(|rule| !used_up(rule));
+        rules.retain(|rule| !is_exhausted(rule));
         self.faults.requests = rules;
-        let Some(struck) = struck else { return Some(incoming) };
-        self.act_on_request(struck, incoming, out)
+        let Some(pending) = pending else { return Some(incoming) };
+        self.act_on_request(pending, incoming, out)
     }
 
-    fn fits(&self, rule: &RequestRule, node: NodeId, api: ApiKey, incoming: &Incoming) -> bool {
+    fn matches_request(&self, rule: &RequestRule, node: NodeId, api: ApiKey, incoming: &Incoming) -> bool {
         let (connection, from) = match &incoming.origin {
             Origin::Client { connection, .. } => (Some(*connection), None),
             Origin::Node(node) | Origin::Forwarded { by: node, .. } => (None, Some(*node)),
@@ -86,20 +86,20 @@ impl World {
             return false;
         }
         let is_controller = |node: NodeId| self.settings.controllers.contains(&node);
-        let is_only = match rule.only {
-            Only::All => true,
-            Only::ReplicaFetches => !is_controller(node) && from.is_some_and(|node| !is_controller(node)),
-            Only::ReplicaFetchAnswers | Only::QuorumFetchAnswers => false,
+        let passes_extra_filter = match rule.extra_filter {
+            ExtraFilter::All => true,
+            ExtraFilter::ReplicaFetches => !is_controller(node) && from.is_some_and(|node| !is_controller(node)),
+            ExtraFilter::ReplicaFetchResponses | ExtraFilter::QuorumFetchResponses => false,
         };
         let id_of = |topic: &StrBytes| self.metadata()?.topics.id(topic);
-        is_only
+        passes_extra_filter
             && (rule.on.is_about(&incoming.request, id_of)
-                || self.session_is_about(node, &incoming.request, &rule.on.topic, rule.on.partition))
+                || self.session_includes(node, &incoming.request, &rule.on.topic, rule.on.partition))
     }
 
     /// Returns `true` if the session of an incremental fetch includes a matching partition. The
     /// request itself lists only the partitions that changed.
-    fn session_is_about(
+    fn session_includes(
         &self,
         node: NodeId,
         request: &Request,
@@ -119,24 +119,24 @@ impl World {
 
     fn act_on_request(
         &mut self,
-        struck: Struck,
+        pending: PendingResponseFault,
         incoming: Box<Incoming>,
         out: &mut Vec<Output>,
     ) -> Option<Box<Incoming>> {
-        let Struck { id, action, api, node } = struck;
+        let PendingResponseFault { id, action, api, node } = pending;
         let Some(slot) = self.slot(node) else { return Some(incoming) };
         let incarnation = self.slots[slot].incarnation;
         let to = incoming.reply_to;
         if action.is_of_answer() {
-            self.faults.answers.insert(to, struck);
+            self.faults.responses.insert(to, pending);
             return Some(incoming);
         }
         match action {
             RequestAction::Error(error) => {
-                let is_answered =
+                let expects_response =
                     !matches!(&*incoming.request, Request::Produce(produce) if produce.acks == 0);
                 let response = error_response(&incoming.request, incoming.api_version, error);
-                match response.filter(|_| is_answered) {
+                match response.filter(|_| expects_response) {
                     Some(response) => self.reply(node, to, response, None, out),
                     // Kafka closes the connection when it cannot return the error in a response.
                     None => self.disconnect_caller(node, to, out),
@@ -156,24 +156,24 @@ impl World {
 
     /// Applies response faults to a response that a node sends. Returns the response if it should
     /// be sent unchanged.
-    pub(crate) fn strike_answer(
+    pub(crate) fn apply_response_faults(
         &mut self,
         node: NodeId,
         to: ReplyTo,
         mut response: Response,
         out: &mut Vec<Output>,
     ) -> Option<Response> {
-        let struck =
-            self.faults.answers.remove(&to).or_else(|| self.strike_fetch_answer(node, to, &response));
-        let Some(struck) = struck else { return Some(response) };
-        let Struck { id, action, api, node } = struck;
+        let pending =
+            self.faults.responses.remove(&to).or_else(|| self.match_fetch_response(node, to, &response));
+        let Some(pending) = pending else { return Some(response) };
+        let PendingResponseFault { id, action, api, node } = pending;
         match action {
             RequestAction::DelayAnswer(by) => {
                 let at = self.now() + by;
                 self.schedule.push(self.now(), at, Event::Reply { node, to, response });
             }
             RequestAction::HoldAnswer => {
-                self.hold(id, Held::Answer { node, to, response });
+                self.hold(id, Held::Response { node, to, response });
             }
             RequestAction::CloseAfter => self.disconnect_caller(node, to, out),
             RequestAction::Truncate { bytes } => match to {
@@ -203,7 +203,7 @@ impl World {
                 match to {
                     ReplyTo::Node { node: caller, .. } => {
                         let until = self.now() + by;
-                        self.faults.quiet.begin(caller, node, api, until);
+                        self.faults.throttled.throttle(caller, node, api, until);
                     }
                     ReplyTo::Client { .. } => self.mute(to, by),
                 }
@@ -221,25 +221,25 @@ impl World {
     }
 
     /// Returns the fault that matches on Fetch responses and fires on this one, if any.
-    fn strike_fetch_answer(&mut self, node: NodeId, to: ReplyTo, response: &Response) -> Option<Struck> {
+    fn match_fetch_response(&mut self, node: NodeId, to: ReplyTo, response: &Response) -> Option<PendingResponseFault> {
         let (Response::Fetch(fetch), ReplyTo::Node { node: fetcher, .. }) = (response, to) else {
             return None;
         };
         let is_controller = |node: NodeId| self.settings.controllers.contains(&node);
-        let only = match (is_controller(fetcher), is_controller(node)) {
-            (false, false) => Only::ReplicaFetchAnswers,
-            (true, true) => Only::QuorumFetchAnswers,
+        let extra_filter = match (is_controller(fetcher), is_controller(node)) {
+            (false, false) => ExtraFilter::ReplicaFetchResponses,
+            (true, true) => ExtraFilter::QuorumFetchResponses,
             _ => return None,
         };
         let mut rules = std::mem::take(&mut self.faults.requests);
         let rule =
-            rules.iter_mut().find(|rule| rule.only == only && self.fits_answer(rule, node, fetcher, fetch));
-        let struck = rule.and_then(|rule| rule.hits().then_some((rule.id, rule.action)));
+            rules.iter_mut().find(|rule| rule.extra_filter == extra_filter && self.matches_response(rule, node, fetcher, fetch));
+        let pending = rule.and_then(|rule| rule.hits().then_some((rule.id, rule.action)));
         self.faults.requests = rules;
-        struck.map(|(id, action)| Struck { id, action, api: ApiKey::Fetch, node })
+        pending.map(|(id, action)| PendingResponseFault { id, action, api: ApiKey::Fetch, node })
     }
 
-    fn fits_answer(&self, rule: &RequestRule, node: NodeId, fetcher: NodeId, fetch: &FetchResponse) -> bool {
+    fn matches_response(&self, rule: &RequestRule, node: NodeId, fetcher: NodeId, fetch: &FetchResponse) -> bool {
         let RequestMatch { from, to, topic, partition, .. } = &rule.on;
         if to.is_some_and(|to| to != node) || from.is_some_and(|from| from != RequestOrigin::Node(fetcher)) {
             return false;
@@ -254,11 +254,11 @@ impl World {
     }
 
     /// Returns `true` if a fault closes the connection after a request that has no response.
-    pub(crate) fn strike_no_answer(&mut self, to: ReplyTo) -> bool {
-        let Some(struck) = self.faults.answers.remove(&to) else { return false };
-        let closes = struck.action == RequestAction::CloseAfter;
+    pub(crate) fn closes_without_response(&mut self, to: ReplyTo) -> bool {
+        let Some(pending) = self.faults.responses.remove(&to) else { return false };
+        let closes = pending.action == RequestAction::CloseAfter;
         if closes {
-            self.fired(struck.id, Some(struck.node), || format!("{:?}: {}", struck.api, struck.action));
+            self.fired(pending.id, Some(pending.node), || format!("{:?}: {}", pending.api, pending.action));
         }
         closes
     }

@@ -12,147 +12,147 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Uuid};
 use klamm_world::fault::{Breakpoint, ClusterFault, Fate, Link, Messages, NetworkFault};
 use klamm_world::{Command, FaultId};
 
-use super::{once, partition, persistent};
-use crate::scripted::{Stage, TOPIC};
+use super::{without_retries, partition, with_retries};
+use crate::scripted::{Harness, TOPIC};
 
 const SECOND: Duration = Duration::from_secs(1);
 const MIN_ISR_2: &[(&str, &str)] = &[("replica.lag.time.max.ms", "2000"), ("min.insync.replicas", "2")];
 
-fn wait_for(stage: &mut Stage, id: FaultId) {
-    stage.run_until("the breakpoint", |world| world.fault(id).unwrap().held > 0);
+fn wait_for(harness: &mut Harness, id: FaultId) {
+    harness.run_until("the breakpoint", |world| world.fault(id).unwrap().held > 0);
 }
 
 #[test]
-fn after_append_before_ack() {
-    let mut stage = Stage::with_topic(1, &[]);
-    let producer = stage.warm_producer(once());
+fn breakpoint_holds_ack_after_append() {
+    let mut harness = Harness::with_topic(1, &[]);
+    let producer = harness.warm_producer(without_retries());
     let id =
-        stage.inject(Breakpoint::at(PausePoint::AfterAppendBeforeAck).partition(partition()).node(NodeId(1)));
-    let op = stage.send(producer, "a");
-    wait_for(&mut stage, id);
-    assert_eq!(stage.partition().high_watermark(), Some(2));
-    assert!(stage.world.client_op(producer, op).unwrap().ended.is_none());
-    stage.heal(id);
-    stage.result(producer, op).unwrap();
+        harness.inject(Breakpoint::at(PausePoint::AfterAppendBeforeAck).partition(partition()).node(NodeId(1)));
+    let op = harness.send(producer, "a");
+    wait_for(&mut harness, id);
+    assert_eq!(harness.partition().high_watermark(), Some(2));
+    assert!(harness.world.client_op(producer, op).unwrap().ended.is_none());
+    harness.heal(id);
+    harness.result(producer, op).unwrap();
 }
 
 /// Since Kafka 3.7, only this race returns `NOT_ENOUGH_REPLICAS_AFTER_APPEND`: the high watermark
 /// passes the records while the ISR is large enough, and the ISR shrinks before the purgatory
 /// checks the request.
 #[test]
-fn after_hw_advance_before_purgatory() {
-    let mut stage = Stage::with_topic(2, MIN_ISR_2);
-    let producer = stage.warm_producer(super::ScriptedProducerSpec {
+fn isr_shrink_after_high_watermark_advance_fails_produce() {
+    let mut harness = Harness::with_topic(2, MIN_ISR_2);
+    let producer = harness.warm_producer(super::ScriptedProducerSpec {
         idempotent: false,
         retries: 0,
         ..super::ScriptedProducerSpec::default()
     });
     let point =
         Breakpoint::at(PausePoint::AfterHwAdvanceBeforePurgatory).node(NodeId(1)).partition(partition());
-    let id = stage.inject(point);
-    let op = stage.send(producer, "a");
-    wait_for(&mut stage, id);
-    assert_eq!(stage.partition().logs[&NodeId(1)].high_watermark, 2, "the high watermark has advanced");
-    stage.run(SECOND);
+    let id = harness.inject(point);
+    let op = harness.send(producer, "a");
+    wait_for(&mut harness, id);
+    assert_eq!(harness.partition().logs[&NodeId(1)].high_watermark, 2, "the high watermark has advanced");
+    harness.run(SECOND);
     assert!(
-        stage.world.client_op(producer, op).unwrap().ended.is_none(),
+        harness.world.client_op(producer, op).unwrap().ended.is_none(),
         "the produce is not acknowledged yet"
     );
-    stage.crash(2);
-    stage.crash(3);
-    stage.run_until("an ISR of one", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 1);
-    stage.run(SECOND);
-    stage.heal(id);
-    let error = stage.result(producer, op).unwrap_err();
+    harness.crash(2);
+    harness.crash(3);
+    harness.run_until("an ISR of one", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 1);
+    harness.run(SECOND);
+    harness.heal(id);
+    let error = harness.result(producer, op).unwrap_err();
     assert_eq!(error.name(), "NOT_ENOUGH_REPLICAS_AFTER_APPEND");
-    assert_eq!(stage.fired(id), 1);
+    assert_eq!(harness.fired(id), 1);
 }
 
 #[test]
-fn a_proposed_isr_is_held_on_its_way_and_on_its_way_back() {
+fn breakpoints_hold_alter_partition_request_and_response() {
     for (at, seen) in [(PausePoint::AlterPartitionInFlight, 3), (PausePoint::AlterPartitionAnswerInFlight, 2)]
     {
-        let mut stage = Stage::with_topic(3, MIN_ISR_2);
-        stage.warm_producer(once());
-        let id = stage.inject(Breakpoint::at(at).node(NodeId(1)).partition(partition()));
-        stage.inject(NetworkFault::cut(Link::between(3, 1)));
-        let producer = stage.producer(persistent(true));
-        let op = stage.send(producer, "a");
-        wait_for(&mut stage, id);
-        assert_eq!(stage.partition().isr.len(), seen, "{at}: the controller's ISR");
-        stage.run(SECOND);
+        let mut harness = Harness::with_topic(3, MIN_ISR_2);
+        harness.warm_producer(without_retries());
+        let id = harness.inject(Breakpoint::at(at).node(NodeId(1)).partition(partition()));
+        harness.inject(NetworkFault::cut(Link::between(3, 1)));
+        let producer = harness.producer(with_retries(true));
+        let op = harness.send(producer, "a");
+        wait_for(&mut harness, id);
+        assert_eq!(harness.partition().isr.len(), seen, "{at}: the controller's ISR");
+        harness.run(SECOND);
         // The leader can also learn the controller's decision from the metadata log.
-        let ended = stage.world.client_op(producer, op).unwrap().ended.is_some();
+        let ended = harness.world.client_op(producer, op).unwrap().ended.is_some();
         assert_eq!(
             ended,
             at == PausePoint::AlterPartitionAnswerInFlight,
             "the leader waits for the maximal ISR"
         );
-        stage.heal(id);
-        stage.result(producer, op).unwrap();
+        harness.heal(id);
+        harness.result(producer, op).unwrap();
     }
 }
 
 #[test]
-fn between_truncate_and_fetch() {
-    let mut stage = Stage::with_topic(4, &[("replica.lag.time.max.ms", "60000")]);
-    let producer = stage.producer(super::ScriptedProducerSpec {
+fn breakpoint_holds_follower_between_truncate_and_fetch() {
+    let mut harness = Harness::with_topic(4, &[("replica.lag.time.max.ms", "60000")]);
+    let producer = harness.producer(super::ScriptedProducerSpec {
         acks: 1,
         idempotent: false,
         retries: 0,
         ..super::ScriptedProducerSpec::default()
     });
-    stage.sent(producer, "a");
-    stage.run(SECOND);
+    harness.sent(producer, "a");
+    harness.run(SECOND);
     // Broker 1 appends a record that is not replicated, then loses the leadership.
     let cuts = [2, 3].map(|node| {
         let link = Link::between(1, node);
-        stage.inject(NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost })
+        harness.inject(NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost })
     });
-    stage.sent(producer, "lost");
-    stage.inject(ClusterFault::MoveLeader { partition: partition(), to: NodeId(2) });
-    stage.run(SECOND);
-    let id = stage.inject(Breakpoint::at(PausePoint::BetweenTruncateAndFetch).node(NodeId(1)));
+    harness.sent(producer, "lost");
+    harness.inject(ClusterFault::MoveLeader { partition: partition(), to: NodeId(2) });
+    harness.run(SECOND);
+    let id = harness.inject(Breakpoint::at(PausePoint::BetweenTruncateAndFetch).node(NodeId(1)));
     for cut in cuts {
-        stage.heal(cut);
+        harness.heal(cut);
     }
-    wait_for(&mut stage, id);
-    let other = stage.producer(once());
-    let op = stage.send(other, "b");
-    stage.run(SECOND);
+    wait_for(&mut harness, id);
+    let other = harness.producer(without_retries());
+    let op = harness.send(other, "b");
+    harness.run(SECOND);
     assert_eq!(
-        stage.partition().logs[&NodeId(1)].log_end,
+        harness.partition().logs[&NodeId(1)].log_end,
         1,
         "the log is truncated and nothing has been fetched"
     );
-    assert_eq!(stage.partition().logs[&NodeId(2)].log_end, 2);
-    stage.heal(id);
-    let _ = stage.result(other, op);
-    stage.run_until("the logs to converge", |world| world.partition(TOPIC, 0).unwrap().is_settled());
-    assert_eq!(stage.partition().log_end(), Some(2));
+    assert_eq!(harness.partition().logs[&NodeId(2)].log_end, 2);
+    harness.heal(id);
+    let _ = harness.result(other, op);
+    harness.run_until("the logs to converge", |world| world.partition(TOPIC, 0).unwrap().is_settled());
+    assert_eq!(harness.partition().log_end(), Some(2));
 }
 
 #[test]
-fn a_followers_fetch_answer_is_held() {
-    let mut stage = Stage::with_topic(5, &[]);
-    let producer = stage.warm_producer(once());
-    stage.run(SECOND);
+fn breakpoint_holds_follower_fetch_response() {
+    let mut harness = Harness::with_topic(5, &[]);
+    let producer = harness.warm_producer(without_retries());
+    harness.run(SECOND);
     let point =
         Breakpoint::at(PausePoint::FollowerFetchAnswerInFlight).node(NodeId(2)).partition(partition());
-    let id = stage.inject(point);
-    let op = stage.send(producer, "a");
-    wait_for(&mut stage, id);
-    stage.run(Duration::from_millis(500));
-    assert_eq!(stage.partition().logs[&NodeId(2)].log_end, 1);
-    assert_eq!(stage.partition().logs[&NodeId(3)].log_end, 2);
-    stage.heal(id);
-    stage.result(producer, op).unwrap();
+    let id = harness.inject(point);
+    let op = harness.send(producer, "a");
+    wait_for(&mut harness, id);
+    harness.run(Duration::from_millis(500));
+    assert_eq!(harness.partition().logs[&NodeId(2)].log_end, 1);
+    assert_eq!(harness.partition().logs[&NodeId(3)].log_end, 2);
+    harness.heal(id);
+    harness.result(producer, op).unwrap();
 }
 
 const COORDINATORS: [&str; 3] = ["__transaction_state", "__consumer_offsets", "__share_group_state"];
 
 /// Sends a broker a request for the coordinator of `g`, and returns the error code.
-fn asked_as_coordinator(stage: &mut Stage, broker: i32, topic: &str) -> ErrorCode {
+fn coordinator_error(harness: &mut Harness, broker: i32, topic: &str) -> ErrorCode {
     let (key, request) = match topic {
         "__transaction_state" => {
             let id = Some(TransactionalId("g".into()));
@@ -170,10 +170,10 @@ fn asked_as_coordinator(stage: &mut Stage, broker: i32, topic: &str) -> ErrorCod
             (ApiKey::ReadShareGroupState, Request::ReadShareGroupState(request.with_topics(vec![topic])))
         }
     };
-    let code = match stage.request_of(broker, key, request) {
-        ResponseKind::InitProducerId(answer) => answer.error_code,
-        ResponseKind::DescribeGroups(answer) => answer.groups[0].error_code,
-        ResponseKind::ReadShareGroupState(answer) => answer.results[0].partitions[0].error_code,
+    let code = match harness.request_to(broker, key, request) {
+        ResponseKind::InitProducerId(response) => response.error_code,
+        ResponseKind::DescribeGroups(response) => response.groups[0].error_code,
+        ResponseKind::ReadShareGroupState(response) => response.results[0].partitions[0].error_code,
         other => panic!("{other:?}"),
     };
     ErrorCode::from_code(code).unwrap()
@@ -181,85 +181,85 @@ fn asked_as_coordinator(stage: &mut Stage, broker: i32, topic: &str) -> ErrorCod
 
 /// Returns a cluster in which broker 1 is the coordinator, and a breakpoint that holds broker 2
 /// when it is elected.
-fn with_coordinator(seed: u64, topic: &str) -> (Stage, FaultId) {
-    let mut stage = Stage::new(seed, &[]);
-    stage.create_topic(topic, &[&[1, 2, 3]]);
-    assert_eq!(asked_as_coordinator(&mut stage, 2, topic), ErrorCode::NotCoordinator);
-    let id = stage.inject(Breakpoint::at(PausePoint::CoordinatorLoading).node(NodeId(2)));
-    (stage, id)
+fn with_coordinator(seed: u64, topic: &str) -> (Harness, FaultId) {
+    let mut harness = Harness::new(seed, &[]);
+    harness.create_topic(topic, &[&[1, 2, 3]]);
+    assert_eq!(coordinator_error(&mut harness, 2, topic), ErrorCode::NotCoordinator);
+    let id = harness.inject(Breakpoint::at(PausePoint::CoordinatorLoading).node(NodeId(2)));
+    (harness, id)
 }
 
-fn elect(stage: &mut Stage, topic: &str, to: i32) {
+fn elect(harness: &mut Harness, topic: &str, to: i32) {
     let partition = TopicPartition::new(topic.to_owned(), 0);
-    stage.inject(ClusterFault::MoveLeader { partition, to: NodeId(to) });
-    stage.run(SECOND);
+    harness.inject(ClusterFault::MoveLeader { partition, to: NodeId(to) });
+    harness.run(SECOND);
 }
 
 /// `getTransactionState`, and `CoordinatorRuntime.withActiveContextOrThrow`.
 #[test]
-fn a_coordinator_that_has_not_read_its_log_says_so() {
+fn loading_coordinator_returns_load_in_progress() {
     for (seed, topic) in (7..).zip(COORDINATORS) {
-        let (mut stage, id) = with_coordinator(seed, topic);
-        elect(&mut stage, topic, 2);
-        assert_eq!((stage.held(id), stage.fired(id)), (1, 1));
-        assert_eq!(asked_as_coordinator(&mut stage, 1, topic), ErrorCode::NotCoordinator);
-        assert_eq!(asked_as_coordinator(&mut stage, 2, topic), ErrorCode::CoordinatorLoadInProgress);
-        stage.heal(id);
+        let (mut harness, id) = with_coordinator(seed, topic);
+        elect(&mut harness, topic, 2);
+        assert_eq!((harness.held(id), harness.fired(id)), (1, 1));
+        assert_eq!(coordinator_error(&mut harness, 1, topic), ErrorCode::NotCoordinator);
+        assert_eq!(coordinator_error(&mut harness, 2, topic), ErrorCode::CoordinatorLoadInProgress);
+        harness.heal(id);
         let loaded = match topic {
             "__transaction_state" => ErrorCode::None,
             "__consumer_offsets" => ErrorCode::GroupIdNotFound,
             // No share group has state for the partition.
             _ => ErrorCode::InvalidRequest,
         };
-        assert_eq!(asked_as_coordinator(&mut stage, 2, topic), loaded, "{topic}");
+        assert_eq!(coordinator_error(&mut harness, 2, topic), loaded, "{topic}");
     }
 }
 
 #[test]
-fn a_coordinator_is_found_while_it_loads() {
+fn find_coordinator_succeeds_while_coordinator_loads() {
     for (key_type, topic) in [(0, "__consumer_offsets"), (1, "__transaction_state")] {
-        let (mut stage, id) = with_coordinator(10, topic);
-        elect(&mut stage, topic, 2);
+        let (mut harness, id) = with_coordinator(10, topic);
+        elect(&mut harness, topic, 2);
         let find = FindCoordinatorRequest::default().with_key_type(key_type);
         let find = Request::FindCoordinator(find.with_coordinator_keys(vec!["g".into()]));
-        let ResponseKind::FindCoordinator(found) = stage.request(ApiKey::FindCoordinator, find) else {
+        let ResponseKind::FindCoordinator(found) = harness.request(ApiKey::FindCoordinator, find) else {
             panic!("unexpected response")
         };
         let found = &found.coordinators[0];
         assert_eq!((found.error_code, found.node_id.0), (0, 2));
-        assert_eq!(stage.held(id), 1);
+        assert_eq!(harness.held(id), 1);
     }
 }
 
 #[test]
-fn a_coordinator_that_resigns_gives_its_load_up() {
+fn resigning_coordinator_cancels_its_load() {
     for (seed, topic) in (11..).zip(COORDINATORS) {
-        let (mut stage, id) = with_coordinator(seed, topic);
-        elect(&mut stage, topic, 2);
-        elect(&mut stage, topic, 3);
-        assert_eq!(stage.held(id), 0, "{topic}");
-        assert_eq!(asked_as_coordinator(&mut stage, 2, topic), ErrorCode::NotCoordinator);
+        let (mut harness, id) = with_coordinator(seed, topic);
+        elect(&mut harness, topic, 2);
+        elect(&mut harness, topic, 3);
+        assert_eq!(harness.held(id), 0, "{topic}");
+        assert_eq!(coordinator_error(&mut harness, 2, topic), ErrorCode::NotCoordinator);
         // The breakpoint is reached again at the next election, and again in the next incarnation.
-        elect(&mut stage, topic, 2);
-        assert_eq!((stage.held(id), stage.fired(id)), (1, 2));
-        stage.command(Command::Stop(NodeId(2)));
-        stage.run(10 * SECOND);
-        assert_eq!(stage.held(id), 0);
-        stage.start(2);
-        stage.run(10 * SECOND);
-        elect(&mut stage, topic, 2);
-        assert_eq!((stage.held(id), stage.fired(id)), (1, 3));
-        assert_eq!(asked_as_coordinator(&mut stage, 2, topic), ErrorCode::CoordinatorLoadInProgress);
+        elect(&mut harness, topic, 2);
+        assert_eq!((harness.held(id), harness.fired(id)), (1, 2));
+        harness.command(Command::Stop(NodeId(2)));
+        harness.run(10 * SECOND);
+        assert_eq!(harness.held(id), 0);
+        harness.start(2);
+        harness.run(10 * SECOND);
+        elect(&mut harness, topic, 2);
+        assert_eq!((harness.held(id), harness.fired(id)), (1, 3));
+        assert_eq!(coordinator_error(&mut harness, 2, topic), ErrorCode::CoordinatorLoadInProgress);
         // Releasing the breakpoint after the broker has resigned does not resume the load.
-        elect(&mut stage, topic, 3);
-        stage.heal(id);
-        stage.run(SECOND);
-        assert_eq!(asked_as_coordinator(&mut stage, 2, topic), ErrorCode::NotCoordinator);
+        elect(&mut harness, topic, 3);
+        harness.heal(id);
+        harness.run(SECOND);
+        assert_eq!(coordinator_error(&mut harness, 2, topic), ErrorCode::NotCoordinator);
     }
 }
 
 #[test]
-fn metadata_that_no_other_controller_has_is_not_committed() {
+fn unreplicated_metadata_is_not_committed() {
     let settings = crate::quorum::settings(6, 1);
     let mut cluster = crate::quorum::Cluster::ready(settings);
     let active = cluster.world.quorum().into_iter().find(|(_, view)| view.state == "Leader").unwrap().0;

@@ -8,16 +8,16 @@ mod network;
 mod nodes;
 mod property;
 mod requests;
-mod wrong;
+mod invalid;
 
 use klamm_node::{NodeId, TopicPartition};
 use klamm_world::fault::{DiskFault, NodeFault};
 use klamm_world::{ClientId, Command, Fault, FaultError, FaultId};
 
-use crate::scripted::{CONTROLLER, Stage, TOPIC};
+use crate::scripted::{CONTROLLER, Harness, TOPIC};
 use klamm_world::scripted::{ClientSettings, ScriptedProducerSpec};
 
-impl Stage {
+impl Harness {
     pub(crate) fn inject(&mut self, fault: impl Into<Fault>) -> FaultId {
         self.try_inject(fault).unwrap()
     }
@@ -60,7 +60,7 @@ fn partition() -> TopicPartition {
 }
 
 /// Returns a producer without retries and with a 2 s request timeout.
-fn once() -> ScriptedProducerSpec {
+fn without_retries() -> ScriptedProducerSpec {
     let client = ClientSettings {
         request_timeout: std::time::Duration::from_secs(2),
         ..ClientSettings::named("once")
@@ -69,7 +69,7 @@ fn once() -> ScriptedProducerSpec {
 }
 
 /// Returns a producer with retries and a 2 s request timeout.
-fn persistent(idempotent: bool) -> ScriptedProducerSpec {
+fn with_retries(idempotent: bool) -> ScriptedProducerSpec {
     let client = ClientSettings {
         request_timeout: std::time::Duration::from_secs(2),
         ..ClientSettings::named("persistent")

@@ -6,87 +6,87 @@ use klamm_node::{ConnectionId, NodeId};
 use klamm_world::fault::{Fate, Link, Messages, NetworkFault, Peer};
 use klamm_world::{Command, Input, Output};
 
-use super::{once, persistent};
-use crate::scripted::{CONTROLLER, Stage, TOPIC};
+use super::{without_retries, with_retries};
+use crate::scripted::{CONTROLLER, Harness, TOPIC};
 
 const SECOND: Duration = Duration::from_secs(1);
 const LAG: &[(&str, &str)] = &[("replica.lag.time.max.ms", "5000"), ("min.insync.replicas", "2")];
 
 #[test]
-fn a_follower_that_is_cut_off_leaves_the_isr_and_comes_back() {
+fn disconnected_follower_leaves_and_rejoins_isr() {
     for fate in [Fate::Held, Fate::Lost] {
-        let mut stage = Stage::with_topic(1, LAG);
-        let producer = stage.warm_producer(once());
+        let mut harness = Harness::with_topic(1, LAG);
+        let producer = harness.warm_producer(without_retries());
         let link = Link::between(3, 1);
-        let cut = stage.inject(NetworkFault::Cut { link, messages: Messages::All, fate });
-        let op = stage.send(producer, "a");
-        stage.run_until("a smaller ISR", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 2);
-        let _ = stage.result(producer, op);
-        assert!(stage.fired(cut) > 0);
-        assert_eq!(stage.held(cut) > 0, fate == Fate::Held);
-        stage.heal(cut);
-        stage.run_until("the follower to rejoin", |world| world.partition(TOPIC, 0).unwrap().is_settled());
+        let cut = harness.inject(NetworkFault::Cut { link, messages: Messages::All, fate });
+        let op = harness.send(producer, "a");
+        harness.run_until("a smaller ISR", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 2);
+        let _ = harness.result(producer, op);
+        assert!(harness.fired(cut) > 0);
+        assert_eq!(harness.held(cut) > 0, fate == Fate::Held);
+        harness.heal(cut);
+        harness.run_until("the follower to rejoin", |world| world.partition(TOPIC, 0).unwrap().is_settled());
     }
 }
 
 #[test]
-fn a_one_way_cut_loses_requests_or_answers() {
+fn one_way_cut_drops_requests_or_responses() {
     // The leader cannot reach the controller, but the controller can reach it. It is fenced while
     // it still acts as leader.
-    let mut stage = Stage::with_topic(2, LAG);
+    let mut harness = Harness::with_topic(2, LAG);
     let link = Link::one_way(1, CONTROLLER);
-    let cut = stage.inject(NetworkFault::cut(link));
-    stage.run_until("another leader", |world| world.partition(TOPIC, 0).unwrap().leader == Some(NodeId(2)));
-    stage.heal(cut);
-    stage.run_until("the broker to rejoin", |world| world.partition(TOPIC, 0).unwrap().is_settled());
+    let cut = harness.inject(NetworkFault::cut(link));
+    harness.run_until("another leader", |world| world.partition(TOPIC, 0).unwrap().leader == Some(NodeId(2)));
+    harness.heal(cut);
+    harness.run_until("the broker to rejoin", |world| world.partition(TOPIC, 0).unwrap().is_settled());
 
     // Responses to clients are dropped, so the acknowledgement is lost.
-    let producer = stage.producer(persistent(true));
-    stage.sent(producer, "b");
-    let leader = stage.partition().leader.unwrap();
-    let end = stage.partition().log_end().unwrap();
+    let producer = harness.producer(with_retries(true));
+    harness.sent(producer, "b");
+    let leader = harness.partition().leader.unwrap();
+    let end = harness.partition().log_end().unwrap();
     let link = Link::between(leader, Peer::Clients);
-    let lost = stage.inject(NetworkFault::Cut { link, messages: Messages::Answers, fate: Fate::Lost });
-    let op = stage.send(producer, "c");
-    stage.run(SECOND);
-    assert_eq!(stage.partition().log_end(), Some(end + 1), "the request was delivered");
-    assert!(stage.world.client_op(producer, op).unwrap().ended.is_none());
-    stage.heal(lost);
-    stage.result(producer, op).unwrap();
-    assert_eq!(stage.partition().log_end(), Some(end + 1), "the retry wrote no duplicate");
-    assert!(stage.fired(lost) > 0);
+    let lost = harness.inject(NetworkFault::Cut { link, messages: Messages::Answers, fate: Fate::Lost });
+    let op = harness.send(producer, "c");
+    harness.run(SECOND);
+    assert_eq!(harness.partition().log_end(), Some(end + 1), "the request was delivered");
+    assert!(harness.world.client_op(producer, op).unwrap().ended.is_none());
+    harness.heal(lost);
+    harness.result(producer, op).unwrap();
+    assert_eq!(harness.partition().log_end(), Some(end + 1), "the retry wrote no duplicate");
+    assert!(harness.fired(lost) > 0);
 }
 
 #[test]
-fn a_partitioned_minority_loses_its_leadership() {
-    let mut stage = Stage::with_topic(3, LAG);
+fn partitioned_minority_loses_leadership() {
+    let mut harness = Harness::with_topic(3, LAG);
     let majority = vec![NodeId(2).into(), NodeId(3).into(), CONTROLLER.into(), Peer::Clients];
     let groups = vec![vec![NodeId(1).into()], majority];
-    let partition = stage.inject(NetworkFault::Partition { groups, fate: Fate::Held });
-    stage.run_until("another leader", |world| world.partition(TOPIC, 0).unwrap().leader == Some(NodeId(2)));
-    assert!(stage.fired(partition) > 0);
-    stage.heal(partition);
-    stage.run_until("the cluster to recover", |world| {
+    let partition = harness.inject(NetworkFault::Partition { groups, fate: Fate::Held });
+    harness.run_until("another leader", |world| world.partition(TOPIC, 0).unwrap().leader == Some(NodeId(2)));
+    assert!(harness.fired(partition) > 0);
+    harness.heal(partition);
+    harness.run_until("the cluster to recover", |world| {
         world.is_ready() && world.partition(TOPIC, 0).unwrap().is_settled()
     });
 }
 
 #[test]
-fn latency_jitter_and_bandwidth_take_time() {
+fn latency_jitter_and_bandwidth_delay_messages() {
     let took = |fault: Option<NetworkFault>| {
-        let mut stage = Stage::with_topic(4, &[]);
-        let producer = stage.warm_producer(once());
-        let fault = fault.map(|fault| stage.inject(fault));
-        let asked = stage.world.now();
-        let op = stage.send(producer, "a");
-        stage.result(producer, op).unwrap();
+        let mut harness = Harness::with_topic(4, &[]);
+        let producer = harness.warm_producer(without_retries());
+        let fault = fault.map(|fault| harness.inject(fault));
+        let sent_at = harness.world.now();
+        let op = harness.send(producer, "a");
+        harness.result(producer, op).unwrap();
         if let Some(fault) = fault {
-            assert!(stage.fired(fault) > 0);
-            stage.heal(fault);
-            stage.run(5 * SECOND);
-            assert!(stage.partition().is_settled());
+            assert!(harness.fired(fault) > 0);
+            harness.heal(fault);
+            harness.run(5 * SECOND);
+            assert!(harness.partition().is_settled());
         }
-        stage.ended_at(producer, op).since(asked).as_millis()
+        harness.ended_at(producer, op).since(sent_at).as_millis()
     };
     let link = Link::between(1, Peer::Clients);
     let plain = took(None);
@@ -103,62 +103,62 @@ fn latency_jitter_and_bandwidth_take_time() {
 }
 
 #[test]
-fn what_was_slowed_is_not_overtaken_by_what_comes_later() {
-    let mut stage = Stage::with_topic(5, &[]);
-    let producer = stage.warm_producer(persistent(true));
+fn delayed_message_is_not_overtaken() {
+    let mut harness = Harness::with_topic(5, &[]);
+    let producer = harness.warm_producer(with_retries(true));
     let link = Link::one_way(Peer::Clients, 1);
-    let slow = stage.inject(NetworkFault::Latency { link, by: SECOND });
-    let first = stage.send(producer, "a");
-    stage.heal(slow);
-    let second = stage.send(producer, "b");
+    let slow = harness.inject(NetworkFault::Latency { link, by: SECOND });
+    let first = harness.send(producer, "a");
+    harness.heal(slow);
+    let second = harness.send(producer, "b");
     let offsets =
-        [first, second].map(|op| stage.result(producer, op).unwrap().produced().unwrap().base_offset);
+        [first, second].map(|op| harness.result(producer, op).unwrap().produced().unwrap().base_offset);
     assert_eq!(offsets, [Some(1), Some(2)]);
 }
 
 #[test]
-fn a_reset_is_told_to_both_ends_at_once() {
-    let mut stage = Stage::with_topic(6, &[]);
-    let producer = stage.warm_producer(persistent(true));
+fn reset_notifies_both_ends_immediately() {
+    let mut harness = Harness::with_topic(6, &[]);
+    let producer = harness.warm_producer(with_retries(true));
     let link = Link::between(1, Peer::Clients);
-    let slow = stage.inject(NetworkFault::Latency { link, by: SECOND });
-    let op = stage.send(producer, "a");
-    let before = stage.world.connections();
-    let reset = stage.inject(NetworkFault::Reset { link });
-    assert!(stage.world.connections() < before);
-    stage.heal(slow);
-    let produced = stage.result(producer, op).unwrap().produced().unwrap().clone();
-    assert_eq!((produced.base_offset, produced.attempts, stage.fired(reset)), (Some(1), 2, 1));
-    let nodes = stage.inject(NetworkFault::Reset { link: Link::between(1, 2) });
-    stage.sent(producer, "b");
-    stage.run(2 * SECOND);
-    assert_eq!(stage.fired(nodes), 1);
-    assert!(stage.partition().is_settled());
+    let slow = harness.inject(NetworkFault::Latency { link, by: SECOND });
+    let op = harness.send(producer, "a");
+    let before = harness.world.connections();
+    let reset = harness.inject(NetworkFault::Reset { link });
+    assert!(harness.world.connections() < before);
+    harness.heal(slow);
+    let produced = harness.result(producer, op).unwrap().produced().unwrap().clone();
+    assert_eq!((produced.base_offset, produced.attempts, harness.fired(reset)), (Some(1), 2, 1));
+    let nodes = harness.inject(NetworkFault::Reset { link: Link::between(1, 2) });
+    harness.sent(producer, "b");
+    harness.run(2 * SECOND);
+    assert_eq!(harness.fired(nodes), 1);
+    assert!(harness.partition().is_settled());
 }
 
 /// Otherwise the client would wait forever on a socket that is no longer served.
 #[test]
-fn a_client_hears_in_the_end_that_its_broker_closed_the_connection() {
+fn connection_close_reaches_client_despite_network_faults() {
     let link = Link::between(1, Peer::Clients);
     let lost = NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost };
     let slow = NetworkFault::Latency { link, by: SECOND };
     for (fault, is_reset) in [(lost, false), (NetworkFault::cut(link), true), (slow, true)] {
-        let mut stage = Stage::with_topic(7, &[]);
-        let (now, mut out) = (stage.world.now(), Vec::new());
+        let mut harness = Harness::with_topic(7, &[]);
+        let (now, mut out) = (harness.world.now(), Vec::new());
         let connection = ConnectionId(1);
         let connect = Input::Connect { connection, broker: NodeId(1), host: "test".into(), login: None };
-        stage.world.handle(now, connect, &mut out);
-        let fault = stage.inject(fault);
-        stage.world.handle(now, Input::Command(Command::Crash(NodeId(1))), &mut out);
+        harness.world.handle(now, connect, &mut out);
+        let fault = harness.inject(fault);
+        harness.world.handle(now, Input::Command(Command::Crash(NodeId(1))), &mut out);
         let closed = Output::Close { connection };
         assert!(!out.contains(&closed), "{out:?}");
         if is_reset {
-            stage.world.inject(now, NetworkFault::Reset { link }, &mut out).unwrap();
+            harness.world.inject(now, NetworkFault::Reset { link }, &mut out).unwrap();
         } else {
-            stage.world.handle(now, Input::Command(Command::Heal(fault)), &mut out);
+            harness.world.handle(now, Input::Command(Command::Heal(fault)), &mut out);
         }
-        while let Some(at) = stage.world.next_deadline().filter(|at| *at <= now + SECOND / 2) {
-            stage.world.handle(at, Input::Tick, &mut out);
+        while let Some(at) = harness.world.next_deadline().filter(|at| *at <= now + SECOND / 2) {
+            harness.world.handle(at, Input::Tick, &mut out);
         }
         assert_eq!(out.iter().filter(|output| **output == closed).count(), 1, "{out:?}");
     }

@@ -12,8 +12,8 @@ use klamm_world::fault::{
 use klamm_world::{ClientSpec, Command, Fault, ProducerSpec};
 
 use super::{CONTROLLER, partition};
-use crate::scripted::{Stage, TOPIC};
-use crate::{leave, seeds};
+use crate::scripted::{Harness, TOPIC};
+use crate::{save_trace, seeds};
 
 fn random_fault(rng: &mut Rng) -> Fault {
     let millis = |rng: &mut Rng, below| Duration::from_millis(rng.below(below));
@@ -85,8 +85,8 @@ fn random_fault(rng: &mut Rng) -> Fault {
 
 fn run(seed: u64) -> (u64, String) {
     let mut rng = Rng::stream(seed, "faults");
-    let mut stage = Stage::with_topic(seed, &[("replica.lag.time.max.ms", "5000")]);
-    let producer = stage.add(ClientSpec::Producer(ProducerSpec {
+    let mut harness = Harness::with_topic(seed, &[("replica.lag.time.max.ms", "5000")]);
+    let producer = harness.add(ClientSpec::Producer(ProducerSpec {
         topic: TOPIC.into(),
         acks: -1,
         idempotent: true,
@@ -97,33 +97,33 @@ fn run(seed: u64) -> (u64, String) {
     }));
     for _ in 0..12 {
         // Invalid faults are rejected, which is fine here.
-        let _ = stage.try_inject(random_fault(&mut rng));
-        stage.run(Duration::from_millis(rng.below(4_000)));
+        let _ = harness.try_inject(random_fault(&mut rng));
+        harness.run(Duration::from_millis(rng.below(4_000)));
         if rng.below(3) == 0 {
-            stage.command(Command::HealAll);
+            harness.command(Command::HealAll);
         }
     }
-    stage.command(Command::HealAll);
+    harness.command(Command::HealAll);
     for node in [CONTROLLER.0, 1, 2, 3] {
-        stage.start(node);
+        harness.start(node);
     }
-    stage.run(Duration::from_secs(300));
-    let status = stage.partition();
-    let all = stage.world.producer(producer).unwrap().acknowledged.len();
-    if !(stage.world.is_ready() && status.is_settled()) {
-        let path = leave(&stage.story(), seed);
+    harness.run(Duration::from_secs(300));
+    let status = harness.partition();
+    let all = harness.world.producer(producer).unwrap().acknowledged.len();
+    if !(harness.world.is_ready() && status.is_settled()) {
+        let path = save_trace(&harness.trace_text(), seed);
         panic!(
             "seed {seed}: the cluster did not recover; trace in {path}\n{}{:?}",
-            stage.world.status(),
-            stage.world.faults()
+            harness.world.status(),
+            harness.world.faults()
         );
     }
-    assert!(stage.world.faults().iter().all(|fault| fault.held == 0 && !fault.armed));
-    (stage.world.trace().hash(), format!("{status} {all}"))
+    assert!(harness.world.faults().iter().all(|fault| fault.held == 0 && !fault.armed));
+    (harness.world.trace().hash(), format!("{status} {all}"))
 }
 
 #[test]
-fn random_faults_that_are_healed_leave_one_cluster_and_the_same_story_twice() {
+fn cluster_recovers_from_random_faults_deterministically() {
     for seed in seeds(0..40) {
         let first = run(seed);
         if seed % 8 == 0 {
@@ -133,29 +133,29 @@ fn random_faults_that_are_healed_leave_one_cluster_and_the_same_story_twice() {
 }
 
 #[test]
-fn a_world_without_faults_does_not_notice_that_there_could_be_some() {
-    let story = |with_healed: bool| {
-        let mut stage = Stage::with_topic(7, &[]);
+fn faults_that_never_fire_do_not_change_the_trace() {
+    let trace_text = |with_healed: bool| {
+        let mut harness = Harness::with_topic(7, &[]);
         if with_healed {
             let on = RequestMatch::any().nth(1_000_000);
             let ids = [
-                stage.inject(on.then(RequestAction::Drop)),
-                stage.inject(NetworkFault::Latency { link: Link::between(1, 2), by: Duration::from_secs(1) }),
+                harness.inject(on.then(RequestAction::Drop)),
+                harness.inject(NetworkFault::Latency { link: Link::between(1, 2), by: Duration::from_secs(1) }),
             ];
             for id in ids {
-                stage.heal(id);
+                harness.heal(id);
             }
         }
-        let producer = stage.warm_producer(super::once());
+        let producer = harness.warm_producer(super::without_retries());
         for value in ["a", "b", "c"] {
-            stage.sent(producer, value);
+            harness.sent(producer, value);
         }
-        let events = stage.story();
+        let events = harness.trace_text();
         events
             .lines()
             .filter(|line| !line.contains("fault #"))
             .map(|line| format!("{line}\n"))
             .collect::<String>()
     };
-    assert_eq!(story(false), story(true));
+    assert_eq!(trace_text(false), trace_text(true));
 }

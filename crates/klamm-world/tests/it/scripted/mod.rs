@@ -26,13 +26,13 @@ pub(crate) const CONTROLLER: NodeId = NodeId(WorldSettings::FIRST_CONTROLLER);
 pub(crate) const TOPIC: &str = "t";
 
 /// A running cluster with an admin client.
-pub(crate) struct Stage {
+pub(crate) struct Harness {
     pub(crate) world: World,
     pub(crate) admin: ClientId,
     clients: u32,
 }
 
-impl Stage {
+impl Harness {
     /// Starts three brokers, with 1 ms links.
     pub(crate) fn new(seed: u64, config: &[(&str, &str)]) -> Self {
         Self::of_release(KafkaVersion::NEWEST, seed, config)
@@ -57,22 +57,22 @@ impl Stage {
             ..WorldSettings::default()
         };
         let settings = settings.of_release(release);
-        let mut stage =
+        let mut harness =
             Self { world: World::new(settings, SortedMap::new()), admin: ClientId(0), clients: 0 };
         for node in [CONTROLLER, NodeId(1), NodeId(2), NodeId(3)] {
-            stage.command(Command::Start(node));
+            harness.command(Command::Start(node));
         }
-        stage.run(Duration::from_secs(1));
-        assert!(stage.world.is_ready(), "{}", stage.world.status());
-        stage.admin = stage.add(ClientSpec::Admin(AdminSpec { client: ClientSettings::named("admin") }));
-        stage
+        harness.run(Duration::from_secs(1));
+        assert!(harness.world.is_ready(), "{}", harness.world.status());
+        harness.admin = harness.add(ClientSpec::Admin(AdminSpec { client: ClientSettings::named("admin") }));
+        harness
     }
 
     /// Like `new`, and creates the topic `t` with one partition, replicas 1, 2 and 3, and leader 1.
     pub(crate) fn with_topic(seed: u64, config: &[(&str, &str)]) -> Self {
-        let mut stage = Self::new(seed, config);
-        stage.create_topic(TOPIC, &[&[1, 2, 3]]);
-        stage
+        let mut harness = Self::new(seed, config);
+        harness.create_topic(TOPIC, &[&[1, 2, 3]]);
+        harness
     }
 
     pub(crate) fn create_topic(&mut self, topic: &str, assignment: &[&[i32]]) {
@@ -98,16 +98,16 @@ impl Stage {
 
     /// Sends a request with the admin client and returns the response, even if it has errors.
     pub(crate) fn request(&mut self, key: ApiKey, request: Request) -> ResponseKind {
-        self.answer(RequestOp::any(key, request))
+        self.run_request(RequestOp::any(key, request))
     }
 
     /// Like `request`, but sends it to a specific broker.
-    pub(crate) fn request_of(&mut self, broker: i32, key: ApiKey, request: Request) -> ResponseKind {
-        self.answer(RequestOp::any(key, request).to(NodeId(broker)))
+    pub(crate) fn request_to(&mut self, broker: i32, key: ApiKey, request: Request) -> ResponseKind {
+        self.run_request(RequestOp::any(key, request).to(NodeId(broker)))
     }
 
-    fn answer(&mut self, request: RequestOp) -> ResponseKind {
-        let op = self.ask(self.admin, ClientOp::Request(request));
+    fn run_request(&mut self, request: RequestOp) -> ResponseKind {
+        let op = self.start_op(self.admin, ClientOp::Request(request));
         match self.result(self.admin, op) {
             Ok(OpValue::Response(response)) => match *response {
                 Response::Other(response) => *response,
@@ -142,13 +142,13 @@ impl Stage {
     }
 
     /// Runs until a condition is true, for at most an hour.
-    pub(crate) fn run_until(&mut self, what: &str, mut holds: impl FnMut(&World) -> bool) {
+    pub(crate) fn run_until(&mut self, description: &str, mut condition: impl FnMut(&World) -> bool) {
         let end = self.world.now() + Duration::from_secs(3600);
         let mut out = Vec::new();
-        while !holds(&self.world) {
+        while !condition(&self.world) {
             let at = self.world.next_deadline().filter(|at| *at <= end);
             let at = at.unwrap_or_else(|| {
-                panic!("timed out waiting for {what}\n{}{}", self.story(), self.world.status())
+                panic!("timed out waiting for {description}\n{}{}", self.trace_text(), self.world.status())
             });
             self.world.handle(at, Input::Tick, &mut out);
             fail_on(&self.world, &out);
@@ -171,7 +171,7 @@ impl Stage {
         self.add(ClientSpec::ScriptedConsumer(spec))
     }
 
-    pub(crate) fn ask(&mut self, client: ClientId, op: ClientOp) -> OpId {
+    pub(crate) fn start_op(&mut self, client: ClientId, op: ClientOp) -> OpId {
         let id = self.world.next_client_op(client).unwrap();
         self.command(Command::Client { client, op: Box::new(op) });
         id
@@ -186,7 +186,7 @@ impl Stage {
     }
 
     pub(crate) fn send(&mut self, client: ClientId, value: &'static str) -> OpId {
-        self.ask(client, ClientOp::Send(SendOp::new(TOPIC, 0, [value])))
+        self.start_op(client, ClientOp::Send(SendOp::new(TOPIC, 0, [value])))
     }
 
     /// Sends a value and returns the acknowledgement.
@@ -196,7 +196,7 @@ impl Stage {
     }
 
     /// Sends a value that must fail, and returns the error's name.
-    pub(crate) fn refused(&mut self, client: ClientId, value: &'static str) -> &'static str {
+    pub(crate) fn send_error(&mut self, client: ClientId, value: &'static str) -> &'static str {
         let op = self.send(client, value);
         self.result(client, op).unwrap_err().name()
     }
@@ -210,14 +210,14 @@ impl Stage {
         self.world.client_op(client, op).unwrap().ended.as_ref().unwrap().0
     }
 
-    pub(crate) fn story(&self) -> String {
+    pub(crate) fn trace_text(&self) -> String {
         self.world.trace().events().map(|event| format!("{event}\n")).collect()
     }
 }
 
 fn fail_on(world: &World, out: &[Output]) {
-    let wrong = out.iter().find(|output| {
+    let failure = out.iter().find(|output| {
         matches!(output, Output::Stalled(_) | Output::NodeFailed { .. } | Output::FaultRefused { .. })
     });
-    assert!(wrong.is_none(), "{wrong:?} at {}", world.now());
+    assert!(failure.is_none(), "{failure:?} at {}", world.now());
 }

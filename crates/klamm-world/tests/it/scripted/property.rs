@@ -9,7 +9,7 @@ use klamm_sorted::SortedMap;
 use klamm_world::scripted::{ClientError, ClientOp, HistoryEvent, OpId, ScriptedProducerSpec, SendOp};
 use klamm_world::{ClientSpec, Command, ConsumerSpec, LinkSettings, PartitionStatus};
 
-use super::{CONTROLLER, Stage, TOPIC};
+use super::{CONTROLLER, Harness, TOPIC};
 use crate::seeds;
 
 const PARTITIONS: i32 = 3;
@@ -19,11 +19,11 @@ fn value(partition: i32, number: u64) -> [u8; 8] {
 }
 
 /// Runs one seed and returns the problems found.
-fn wrong(seed: u64) -> Vec<String> {
+fn problems(seed: u64) -> Vec<String> {
     let mut rng = Rng::stream(seed, "test");
     let config = [("min.insync.replicas", "2"), ("replica.lag.time.max.ms", "3000")];
-    let mut stage = Stage::new(seed, &config);
-    stage.create_topic(TOPIC, &[&[1, 2, 3], &[2, 3, 1], &[3, 1, 2]]);
+    let mut harness = Harness::new(seed, &config);
+    harness.create_topic(TOPIC, &[&[1, 2, 3], &[2, 3, 1], &[3, 1, 2]]);
     let delivery_timeout = Duration::from_secs(if rng.chance(0.5) { 120 } else { 15 });
     let mut client = klamm_world::scripted::ClientSettings::named("p");
     client.request_timeout = Duration::from_secs(5);
@@ -33,8 +33,8 @@ fn wrong(seed: u64) -> Vec<String> {
         max_in_flight: 1 + rng.below(5) as usize,
         ..ScriptedProducerSpec::default()
     };
-    let producer = stage.producer(spec);
-    let reader = stage.add(ClientSpec::Consumer(ConsumerSpec {
+    let producer = harness.producer(spec);
+    let reader = harness.add(ClientSpec::Consumer(ConsumerSpec {
         topic: TOPIC.into(),
         max_wait_ms: 500,
         read_committed: false,
@@ -52,56 +52,56 @@ fn wrong(seed: u64) -> Vec<String> {
                 Bytes::copy_from_slice(&value(partition, number)),
             );
             let send = SendOp { records: vec![record], ..SendOp::new(TOPIC, partition, ["x"]) };
-            let op = stage.ask(producer, ClientOp::Send(send));
+            let op = harness.start_op(producer, ClientOp::Send(send));
             sends.insert(op, (partition, number));
         }
-        stage.run(Duration::from_millis(rng.below(800)));
+        harness.run(Duration::from_millis(rng.below(800)));
         let node = NodeId(1 + rng.below(3) as i32);
         match rng.below(12) {
-            0 | 1 => stage.command(Command::Crash(node)),
-            2 => stage.command(Command::Stop(node)),
-            3 => stage.command(Command::Crash(CONTROLLER)),
+            0 | 1 => harness.command(Command::Crash(node)),
+            2 => harness.command(Command::Stop(node)),
+            3 => harness.command(Command::Crash(CONTROLLER)),
             4 => {
-                let to = stage.world.client_node(producer).unwrap();
+                let to = harness.world.client_node(producer).unwrap();
                 let latency = Duration::from_millis(rng.below(3) * 4_000);
-                stage.command(Command::SetLink {
+                harness.command(Command::SetLink {
                     from: node,
                     to,
                     link: LinkSettings { latency, jitter: Duration::from_millis(5) },
                 });
             }
             5..8 => {
-                stage.command(Command::Start(CONTROLLER));
-                stage.command(Command::Start(node));
+                harness.command(Command::Start(CONTROLLER));
+                harness.command(Command::Start(node));
             }
             _ => {}
         }
     }
     for _ in 0..2 {
         for node in [CONTROLLER, NodeId(1), NodeId(2), NodeId(3)] {
-            stage.command(Command::Start(node));
-            let to = stage.world.client_node(producer).unwrap();
-            stage.command(Command::SetLink { from: node, to, link: LinkSettings::default() });
+            harness.command(Command::Start(node));
+            let to = harness.world.client_node(producer).unwrap();
+            harness.command(Command::SetLink { from: node, to, link: LinkSettings::default() });
         }
-        stage.run(Duration::from_secs(200));
+        harness.run(Duration::from_secs(200));
     }
-    let mut wrong = Vec::new();
-    let world = &stage.world;
+    let mut problems = Vec::new();
+    let world = &harness.world;
     let logs: Vec<Vec<u64>> = (0..PARTITIONS)
         .map(|partition| {
             let status = world.partition(TOPIC, partition);
             if !status.as_ref().is_some_and(PartitionStatus::is_settled) {
-                wrong.push(format!("{TOPIC}-{partition} is not settled: {status:?}"));
+                problems.push(format!("{TOPIC}-{partition} is not settled: {status:?}"));
             }
             let report = world.consumer(reader).unwrap();
             let records = report.records.get(&partition).into_iter().flatten();
             records.map(|record| record.number & 0xffff_ffff).collect()
         })
         .collect();
-    wrong.extend(world.consumer(reader).unwrap().contradictions.iter().cloned());
+    problems.extend(world.consumer(reader).unwrap().contradictions.iter().cloned());
     for (partition, log) in logs.iter().enumerate() {
         if !log.is_sorted_by(|a, b| a < b) {
-            wrong.push(format!("{TOPIC}-{partition} has duplicates, or is out of order: {log:?}"));
+            problems.push(format!("{TOPIC}-{partition} has duplicates, or is out of order: {log:?}"));
         }
     }
     let doubtful: Vec<_> = world
@@ -117,32 +117,32 @@ fn wrong(seed: u64) -> Vec<String> {
             Some(Ok(value)) => {
                 let offset = value.produced().unwrap().base_offset;
                 if at.is_none() || offset.is_some_and(|offset| offset != at.unwrap() as i64) {
-                    wrong.push(format!(
+                    problems.push(format!(
                         "{number} was acknowledged at {offset:?} of {partition}, but is at {at:?}"
                     ));
                 }
             }
             Some(Err(ClientError::DeliveryTimedOut)) => {
                 if at.is_some() && !doubtful.contains(op) {
-                    wrong.push(format!(
+                    problems.push(format!(
                         "{number} of {partition} failed with a definite error, but is at {at:?}"
                     ));
                 }
             }
-            other => wrong.push(format!("{number} of {partition}: {other:?}")),
+            other => problems.push(format!("{number} of {partition}: {other:?}")),
         }
     }
-    wrong.truncate(10);
-    if !wrong.is_empty() {
-        wrong.push(format!("the full trace is in {}", crate::leave(&stage.story(), seed)));
+    problems.truncate(10);
+    if !problems.is_empty() {
+        problems.push(format!("the full trace is in {}", crate::save_trace(&harness.trace_text(), seed)));
     }
-    wrong
+    problems
 }
 
 #[test]
-fn an_idempotent_producer_neither_loses_nor_doubles_nor_reorders() {
+fn idempotent_producer_never_loses_duplicates_or_reorders() {
     for seed in seeds(0..20) {
-        let wrong = wrong(seed);
-        assert!(wrong.is_empty(), "KLAMM_SEED={seed}: {wrong:#?}");
+        let problems = problems(seed);
+        assert!(problems.is_empty(), "KLAMM_SEED={seed}: {problems:#?}");
     }
 }

@@ -1,0 +1,120 @@
+//! Explains what holds back a high watermark, since when, and what will release it.
+
+use klamm_broker::{FollowerReasons, LeaderReasons};
+use klamm_node::trace::phrases::{replicas, seconds};
+use klamm_node::{EventKind, NodeId, TopicPartition};
+
+use super::{Explainer, ago, replicas_are};
+
+impl Explainer<'_> {
+    pub(super) fn high_watermark(&mut self, at: &TopicPartition) -> Option<()> {
+        let prefix = format!("The high watermark of {at} cannot advance");
+        let Some((leader, facts)) = self.leader_state(at, &prefix)? else { return Some(()) };
+        let LeaderReasons { high_watermark, log_end, .. } = facts;
+        let moved = self.last_of(EventKind::HighWatermarkMoved, at);
+        if high_watermark == log_end {
+            self.add_with_event(
+                format!(
+                    "The high watermark of {at} is {high_watermark}, which equals the log end offset \
+                     of its leader (broker {leader}): all records are committed."
+                ),
+                moved,
+            );
+        } else if facts.is_high_watermark_stalled {
+            self.add_with_event(
+                format!(
+                    "The high watermark of {at} is stuck at {high_watermark}, because only {} in the \
+                     ISR and min.insync.replicas is {}.",
+                    replicas_are(&facts.isr),
+                    facts.min_isr
+                ),
+                self.last_of(EventKind::IsrChanged, at),
+            );
+            self.explain_missing_replicas(at, leader, &facts);
+        } else {
+            self.explain_slowest_followers(at, leader, &facts);
+        }
+        Some(())
+    }
+
+    /// Explains which replicas of the maximal ISR are furthest behind.
+    fn explain_slowest_followers(&mut self, at: &TopicPartition, leader: NodeId, facts: &LeaderReasons) {
+        let LeaderReasons { high_watermark, log_end, .. } = *facts;
+        let counts = |follower: &&FollowerReasons| follower.limits_high_watermark && follower.log_end < log_end;
+        let behind = facts.followers.iter().filter(counts);
+        let least = behind.clone().map(|follower| follower.log_end).min();
+        let slowest: Vec<_> = behind.filter(|follower| Some(follower.log_end) == least).collect();
+        let Some(first) = slowest.first() else {
+            return self.add(format!(
+                "The high watermark of {at} is {high_watermark}, and the leader (broker {leader}) is \
+                 about to advance it to {log_end}."
+            ));
+        };
+        let ids: Vec<_> = slowest.iter().map(|follower| follower.id).collect();
+        let (which, has) = match &ids[..] {
+            [id] if facts.isr.contains(id) => ("which is in the ISR", "has"),
+            [_] => ("which is about to join the ISR", "has"),
+            ids if ids.iter().all(|id| facts.isr.contains(id)) => ("which are in the ISR", "have"),
+            _ => ("which are in the ISR or about to join it", "have"),
+        };
+        let cause = if first.log_end < 0 {
+            format!("the leader (broker {leader}) has not received a fetch from {}, {which}", replicas(&ids))
+        } else {
+            format!("{}, {which}, {has} not replicated offset {} yet", replicas(&ids), first.log_end)
+        };
+        let appended = self.last_of(EventKind::Appended, at);
+        self.add_with_event(
+            format!(
+                "The high watermark of {at} is {high_watermark}, because {cause}. The log end offset of \
+                 the leader (broker {leader}) is {log_end}."
+            ),
+            appended,
+        );
+        for follower in slowest {
+            self.explain_lagging_follower(at, leader, facts, follower);
+        }
+        let left = facts.isr.iter().filter(|id| !ids.contains(id)).count();
+        if left < facts.min_isr && facts.stops_below_min_isr {
+            self.add(format!(
+                "Even after the ISR shrinks, the high watermark will not advance, because the ISR \
+                 will have fewer members than min.insync.replicas ({}).",
+                facts.min_isr
+            ));
+        }
+    }
+
+    /// Explains how long a follower has been lagging, why, and when it will leave the ISR.
+    fn explain_lagging_follower(
+        &mut self,
+        at: &TopicPartition,
+        leader: NodeId,
+        facts: &LeaderReasons,
+        follower: &FollowerReasons,
+    ) {
+        let id = follower.id;
+        if let Some(behind) = follower.behind_for {
+            self.add(format!("Replica {id} was last caught up {}.", ago(behind)));
+        }
+        self.explain_fetch_failure(at, id, leader);
+        let fenced_in = self.explain_fencing(id);
+        if let Some(proposed) = facts.proposed.as_ref().filter(|proposed| !proposed.contains(&id)) {
+            return self.add_with_event(
+                format!(
+                    "The leader has proposed an ISR of {} and is waiting for the controller's response.",
+                    replicas(proposed)
+                ),
+                self.last_of(EventKind::IsrProposed, at),
+            );
+        }
+        let Some(leaves_at) = follower.leaves_at else { return };
+        let left = self.until(leader, leaves_at);
+        if fenced_in.is_none_or(|fenced_in| left < fenced_in) {
+            self.add(format!(
+                "Unless replica {id} catches up, the leader will remove it from the ISR in {}, \
+                 because it will have lagged for longer than replica.lag.time.max.ms ({}).",
+                seconds(left),
+                seconds(facts.max_lag)
+            ));
+        }
+    }
+}

@@ -1,0 +1,165 @@
+//! Explanations of a cluster's state in plain sentences: what holds back a high watermark, why a
+//! partition has no leader, why a consumer does not see a record.
+//!
+//! This module implements none of Kafka's rules. Brokers and controllers expose the state that
+//! their decisions are based on (`leader_reasons`, `candidates`), the trace provides the history,
+//! and this module puts both into words.
+
+mod brokers;
+mod consume;
+mod group;
+mod high_watermark;
+mod isr;
+mod leader;
+mod produce;
+
+use std::fmt;
+use std::time::Duration;
+
+use klamm_node::idle::IdleClock;
+use klamm_node::trace::phrases::{replicas, seconds};
+use klamm_node::{EventId, EventKind, NodeId, Timestamp, TopicPartition, TraceEvent, TracePattern};
+use klamm_wire::StrBytes;
+
+use crate::world::World;
+
+/// A question about the cluster's current state.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Question {
+    /// Why is a partition's high watermark at its current offset?
+    HighWatermark(TopicPartition),
+    /// Why does a partition have its current leader, or no leader?
+    Leader(TopicPartition),
+    /// Why is a replica in or out of the ISR? `None` covers every replica that is out of it.
+    Isr(TopicPartition, Option<NodeId>),
+    /// Why is a Produce request with `acks=all` waiting or being rejected?
+    Produce(TopicPartition),
+    /// Why does a consumer not see a record?
+    Consume {
+        partition: TopicPartition,
+        /// The record's offset, or `None` to explain how far consumers can read.
+        offset: Option<i64>,
+        /// Whether the consumer has `isolation.level=read_committed`.
+        read_committed: bool,
+    },
+    /// Why is a group rebalancing or stalled?
+    Group(StrBytes),
+}
+
+/// One sentence of an explanation.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Reason {
+    pub sentence: String,
+    /// The trace events that support the sentence, if they are still in the trace.
+    pub events: Vec<EventId>,
+}
+
+/// The explanation for a [`Question`]. Times in it are relative to the time of the question.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Explanation {
+    /// The sentences, starting with the conclusion.
+    pub reasons: Vec<Reason>,
+}
+
+/// Prints one sentence per line.
+impl fmt::Display for Explanation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (at, reason) in self.reasons.iter().enumerate() {
+            write!(f, "{}{}", if at > 0 { "\n" } else { "" }, reason.sentence)?;
+        }
+        Ok(())
+    }
+}
+
+impl World {
+    /// Explains an aspect of the current state. Returns `None` if the partition or group does not
+    /// exist.
+    pub fn why(&self, question: &Question) -> Option<Explanation> {
+        let mut explainer = Explainer { world: self, reasons: Vec::new() };
+        match question {
+            Question::HighWatermark(at) => explainer.high_watermark(at)?,
+            Question::Leader(at) => explainer.leader(at)?,
+            Question::Isr(at, replica) => explainer.isr(at, *replica)?,
+            Question::Produce(at) => explainer.produce(at)?,
+            Question::Consume { partition, offset, read_committed } => {
+                explainer.consume(partition, *offset, *read_committed)?;
+            }
+            Question::Group(group) => explainer.group(group)?,
+        }
+        // Remove duplicates, which occur when the same sentence applies to two replicas.
+        let mut reasons: Vec<Reason> = Vec::new();
+        for reason in explainer.reasons {
+            if !reasons.iter().any(|existing| existing.sentence == reason.sentence) {
+                reasons.push(reason);
+            }
+        }
+        Some(Explanation { reasons })
+    }
+}
+
+/// A builder for an explanation.
+struct Explainer<'a> {
+    world: &'a World,
+    reasons: Vec<Reason>,
+}
+
+impl<'a> Explainer<'a> {
+    fn add(&mut self, sentence: impl Into<String>) {
+        self.add_with_event(sentence, None);
+    }
+
+    /// Adds a sentence that is supported by `event`, if the trace still has it.
+    fn add_with_event(&mut self, sentence: impl Into<String>, event: Option<&TraceEvent>) {
+        let events = event.map(|event| event.id).into_iter().collect();
+        self.reasons.push(Reason { sentence: sentence.into(), events });
+    }
+
+    /// Adds an event's own description, prefixed with how long ago it happened.
+    fn add_event(&mut self, event: Option<&TraceEvent>) {
+        let Some(event) = event else { return };
+        let controllers = &self.world.settings().controllers;
+        let is_controller = event.node.is_some_and(|node| controllers.contains(&node));
+        let mut sentence = event.sentence_by(if is_controller { "controller" } else { "broker" });
+        if let Some(first) = sentence.get_mut(..1) {
+            first.make_ascii_lowercase();
+        }
+        let mut ago = ago(self.world.now().since(event.at));
+        if let Some(first) = ago.get_mut(..1) {
+            first.make_ascii_uppercase();
+        }
+        self.add_with_event(format!("{ago}, {sentence}"), Some(event));
+    }
+
+    /// Returns the latest event of a kind that satisfies `matches`.
+    fn last(&self, kind: EventKind, matches: impl Fn(&TraceEvent) -> bool) -> Option<&'a TraceEvent> {
+        self.world.trace().events().rev().find(|event| event.kind.kind() == kind && matches(event))
+    }
+
+    /// Returns the latest event of a kind for a partition.
+    fn last_of(&self, kind: EventKind, at: &TopicPartition) -> Option<&'a TraceEvent> {
+        let of = TracePattern::kind(kind).partition(&*at.topic, at.partition);
+        self.last(kind, |event| of.matches(event))
+    }
+
+    /// Returns a node's clock readings.
+    fn clock(&self, node: NodeId) -> Option<IdleClock> {
+        let slot = self.world.slot(node)?;
+        Some(self.world.slots[slot].idle_clock(self.world.now()))
+    }
+
+    /// Returns the world time remaining until a node's monotonic clock reads `at`.
+    fn until(&self, node: NodeId, at: Timestamp) -> Duration {
+        let clocks = self.world.slot(node).map(|slot| self.world.slots[slot].clocks);
+        clocks.map_or(Duration::ZERO, |clocks| clocks.to_world(at).since(self.world.now()))
+    }
+}
+
+/// Formats a duration as `9.5 s ago` or `just now`.
+fn ago(time: Duration) -> String {
+    if time < Duration::from_millis(1) { "just now".to_owned() } else { format!("{} ago", seconds(time)) }
+}
+
+/// Formats ids as `replica 1 is` or `replicas 1 and 2 are`.
+fn replicas_are(ids: &[NodeId]) -> String {
+    format!("{} {}", replicas(ids), if ids.len() == 1 { "is" } else { "are" })
+}

@@ -1,0 +1,39 @@
+//! Checks the transactional results that clients receive: `read_committed` fetches and transaction
+//! outcomes.
+
+use klamm_node::NodeId;
+use klamm_wire::FetchResponse;
+
+use super::Checker;
+use crate::invariant::rules::t01_read_committed;
+use crate::world::World;
+
+impl Checker {
+    /// Checks a response to a `read_committed` fetch.
+    pub(super) fn check_read_committed_fetch(&mut self, node: NodeId, response: &FetchResponse) {
+        if self.transactions.is_disabled() {
+            return;
+        }
+        for topic in &response.topics {
+            for fetched in topic.partitions.iter().filter(|partition| !partition.records.is_empty()) {
+                if let Some(index) = self.locate(&topic.topic, topic.topic_id, fetched.partition) {
+                    t01_read_committed::check_fetch(&self.partitions[index], node, fetched, &mut self.report);
+                }
+            }
+        }
+    }
+
+    /// Compares the outcomes reported to transactional producers with the logs, once all
+    /// transactions are complete.
+    pub(super) fn check_transaction_outcomes(&mut self, world: &World) {
+        if self.transactions.is_disabled() {
+            return;
+        }
+        self.transactions.exclude_open(&self.partitions);
+        for client in world.clients() {
+            if let Some(outcomes) = client.transactional() {
+                self.transactions.tags.check_outcomes(client.id().0, outcomes, &mut self.report);
+            }
+        }
+    }
+}

@@ -1,0 +1,408 @@
+//! The model of one partition: what was committed, acknowledged and consumed, and whether the
+//! faults so far make data loss expected.
+
+use klamm_sorted::SortedSet;
+use std::sync::Arc;
+
+use klamm_metadata::{LeaderRecoveryState, PartitionRegistration};
+use klamm_node::{NodeId, TopicPartition};
+use klamm_sorted::SortedMap;
+use klamm_wire::Uuid;
+
+use super::{Entry, LogModel, NewestByKey, Replica, Txns};
+
+/// A topic's retention settings.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Retention {
+    /// Whether `cleanup.policy` includes `delete`.
+    pub(crate) deletes: bool,
+    /// `retention.ms`. Negative means unlimited.
+    pub(crate) ms: i64,
+    /// `retention.bytes`. Negative means unlimited.
+    pub(crate) bytes: i64,
+}
+
+/// A batch that a broker acknowledged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Ack {
+    /// The batch as sent, at the offsets given in the response.
+    pub(crate) entry: Entry,
+    /// `acks`: 1 or -1.
+    pub(crate) level: i16,
+    /// The broker that acknowledged it.
+    pub(crate) by: NodeId,
+}
+
+/// The model of one partition.
+#[derive(Debug, Clone)]
+pub(crate) struct Partition {
+    pub(crate) name: TopicPartition,
+    pub(crate) topic_id: Uuid,
+    /// The metadata offset after the record that created the partition.
+    pub(crate) since: i64,
+    /// The registration committed by the controller, or `None` once the topic is deleted.
+    pub(crate) registration: Option<Arc<PartitionRegistration>>,
+    /// The smaller of `min.insync.replicas` and the replica count, according to the controller.
+    pub(crate) min_isr: usize,
+    /// Whether a leader may be elected from outside the ISR and the ELR.
+    pub(crate) unclean_allowed: bool,
+    /// Whether eligible leader replicas are enabled (KIP-966).
+    pub(crate) elr_enabled: bool,
+    /// Whether the durability guarantee of eligible leader replicas is checked.
+    pub(crate) elr_guaranteed: bool,
+    /// The highest high watermark reached by a leader that the controller considered current.
+    pub(crate) true_hw: i64,
+    /// The highest high watermark reached by any leader, including stale ones.
+    pub(crate) led_hw: i64,
+    /// The batches that were below `true_hw` when it was reached.
+    pub(crate) committed: LogModel,
+    /// The broker that appended records in each leader epoch.
+    pub(crate) writers: SortedMap<i32, NodeId>,
+    /// The acknowledged batches.
+    pub(crate) acked: Vec<Ack>,
+    /// The batches returned to consumers, by base offset.
+    pub(crate) consumed: SortedMap<i64, Entry>,
+    /// The largest latest offset returned by ListOffsets in each leader epoch.
+    pub(crate) reported_latest_offsets: SortedMap<i32, i64>,
+    /// The leader epoch of the last expected loss. Offsets reported by leaders of earlier epochs
+    /// belong to a discarded history.
+    pub(crate) last_loss_epoch: i32,
+    pub(crate) replicas: SortedMap<NodeId, Replica>,
+    /// The reason why a leader without all committed records was elected, in a case that Kafka
+    /// allows. Reset to `None` once the partition has recovered.
+    pub(crate) unclean: Option<&'static str>,
+    /// The brokers that lost power since they last had all committed records.
+    pub(crate) lossy: SortedSet<NodeId>,
+    /// The leader and leader epoch whose log was last searched for acknowledged and consumed
+    /// batches.
+    pub(crate) searched: Option<(NodeId, i32)>,
+    /// For each producer with committed records: its epoch, its last sequence number, and that
+    /// record's offset.
+    pub(crate) producers: SortedMap<i64, (i16, i32, i64)>,
+    pub(crate) retention: Retention,
+    /// The highest offset given in a DeleteRecords request.
+    pub(crate) delete_requested: i64,
+    /// The newest record of each key, if the partition is compacted.
+    pub(crate) newest: NewestByKey,
+    /// The transactions in the committed part of the log.
+    pub(crate) txns: Txns,
+}
+
+impl Partition {
+    pub(crate) const fn new(name: TopicPartition, topic_id: Uuid) -> Self {
+        Self {
+            name,
+            topic_id,
+            since: 0,
+            registration: None,
+            min_isr: 1,
+            unclean_allowed: false,
+            elr_enabled: true,
+            elr_guaranteed: true,
+            true_hw: 0,
+            led_hw: 0,
+            committed: LogModel::EMPTY,
+            writers: SortedMap::new(),
+            acked: Vec::new(),
+            consumed: SortedMap::new(),
+            reported_latest_offsets: SortedMap::new(),
+            last_loss_epoch: 0,
+            replicas: SortedMap::new(),
+            unclean: None,
+            lossy: SortedSet::new(),
+            searched: None,
+            producers: SortedMap::new(),
+            retention: Retention { deletes: false, ms: -1, bytes: -1 },
+            delete_requested: 0,
+            newest: NewestByKey::EMPTY,
+            txns: Txns::EMPTY,
+        }
+    }
+
+    /// Returns the leader chosen by the controller, if it is running and knows that it is the
+    /// leader.
+    pub(crate) fn current_leader(&self) -> Option<(NodeId, &Replica)> {
+        let registration = self.registration.as_ref()?;
+        let replica = self.replicas.get(&registration.leader)?;
+        let current = replica.running
+            && replica.view.leading.is_some()
+            && replica.view.leader_epoch == registration.leader_epoch;
+        current.then_some((registration.leader, replica))
+    }
+
+    /// Returns `true` if compaction may remove records.
+    pub(crate) fn is_compacted(&self) -> bool {
+        self.replicas.values().any(|replica| replica.view.compacted)
+    }
+
+    /// Returns `true` if compaction removed committed batches in `from..to`.
+    pub(crate) fn has_compaction_gaps(&self, from: i64, to: i64) -> bool {
+        let mut next = from;
+        let is_complete = self.committed.range(from, to).iter().all(|entry| {
+            let follows = entry.base <= next;
+            next = entry.last + 1;
+            follows
+        });
+        self.is_compacted() && !(is_complete && next >= to)
+    }
+
+    /// Iterates over the running replicas in the ISR and the ELR.
+    pub(crate) fn candidates(&self) -> impl Iterator<Item = (NodeId, &Replica)> {
+        let registration = self.registration.as_deref();
+        let ids = registration.into_iter().flat_map(|r| r.isr.iter().chain(&r.elr));
+        ids.filter_map(|id| Some((*id, self.replicas.get(id)?))).filter(|(_, replica)| replica.running)
+    }
+
+    /// Returns the reason why Kafka currently does not guarantee durability, or `None` if it does.
+    pub(crate) fn loss_cause(&self) -> Option<String> {
+        if let Some(unclean) = self.unclean {
+            return Some(unclean.to_owned());
+        }
+        if self.lossy.len() >= self.min_isr {
+            let lost: Vec<_> = self.lossy.iter().map(|id| id.0).collect();
+            return Some(format!("brokers {lost:?} lost power and min.insync.replicas is {}", self.min_isr));
+        }
+        let last = self.lost_last_member()?;
+        Some(format!("broker {last}, the last ISR member, lost power and ELR is disabled"))
+    }
+
+    /// Returns `true` if Kafka currently does not guarantee durability.
+    pub(crate) fn is_loss_expected(&self) -> bool {
+        self.unclean.is_some() || self.lossy.len() >= self.min_isr || self.lost_last_member().is_some()
+    }
+
+    /// Returns the last ISR member if it lost power and the ELR guarantee does not apply.
+    fn lost_last_member(&self) -> Option<NodeId> {
+        let [last] = self.registration.as_ref()?.isr[..] else { return None };
+        (!self.elr_guaranteed && self.lossy.contains(&last)).then_some(last)
+    }
+
+    /// Truncates the model of a replica's log to `offset`, as the replica did.
+    pub(crate) fn truncate_replica(&mut self, node: NodeId, offset: i64) {
+        if let Some(replica) = self.replicas.get_mut(&node) {
+            replica.log.truncate(offset);
+            replica.matches_to = replica.matches_to.min(replica.log.end());
+            // A log truncated below its start offset restarts there (`UnifiedLog.truncateTo`), and
+            // later batches count again.
+            replica.epochs.log_start = replica.epochs.log_start.min(offset);
+            replica.prune_tolerated();
+        }
+    }
+
+    /// Records the batches that a follower keeps in a gap of its leader's log. The follower's log
+    /// ended at `end`, and it continues fetching from there.
+    ///
+    /// A leader that replicated a compacted log knows an epoch only from its first remaining batch
+    /// (`UnifiedLog.appendAsFollower`). It assumes that the previous epoch lasted until that
+    /// offset, so the follower's log does not appear to diverge
+    /// (`LeaderEpochFileCache.endOffsetFor`).
+    pub(crate) fn track_kept_in_gap(&mut self, node: NodeId, end: i64) {
+        if !self.is_compacted() {
+            return;
+        }
+        let Some((leader_id, leader)) = self.current_leader() else { return };
+        let Some(replica) = self.replicas.get(&node).filter(|_| node != leader_id) else { return };
+        let is_gap = |entry: &&Entry| leader.log.range(entry.base, entry.last + 1).is_empty();
+        let lasted = |entry: &&Entry| {
+            let epochs = &leader.view.epochs;
+            let position = epochs.iter().position(|cached| cached.epoch == entry.epoch);
+            // The last epoch extends to the end of the log.
+            let lasts =
+                |position: usize| epochs.get(position + 1).is_none_or(|next| entry.last < next.start_offset);
+            position.is_some_and(lasts)
+        };
+        let own = replica.log.range(replica.matches_to.max(replica.start_offset()), end).iter();
+        let own = own.filter(|entry| entry.last < leader.log.end());
+        let new = own.filter(|entry| !replica.kept_in_gap.contains(entry));
+        let new: Vec<_> = new.filter(is_gap).filter(lasted).copied().collect();
+        if let Some(replica) = self.replicas.get_mut(&node) {
+            replica.kept_in_gap.extend(new);
+        }
+    }
+
+    /// Detects a new leader whose log differs from the committed one in batches that were tolerated
+    /// while it was a follower. The records committed at those offsets are lost.
+    pub(crate) fn detect_divergent_leader(&mut self) {
+        let Some((id, leader)) = self.current_leader() else { return };
+        let differs = |entry: &&Entry| {
+            let end = self.true_hw.min(entry.last + 1);
+            leader.log.first_difference(&self.committed, entry.base, end, self.is_compacted()).is_some()
+        };
+        let early = leader.early_writes.iter().find(differs).map(|entry| entry.base);
+        let kept = leader.kept_in_gap.iter().find(differs).map(|entry| entry.base);
+        let Some(first) = early.into_iter().chain(kept).min() else { return };
+        self.unclean = Some(match early {
+            Some(_) => "the election of a broker that wrote before it was registered",
+            None => {
+                "the election of a broker that kept uncommitted records in a gap of its leader's \
+                 compacted log"
+            }
+        });
+        if let Some(leader) = self.replicas.get_mut(&id) {
+            leader.matches_to = leader.matches_to.min(first);
+        }
+    }
+
+    /// Updates the offset up to which each replica's log matches the committed log.
+    pub(crate) fn compare_replicas(&mut self) {
+        let sparse = self.is_compacted();
+        let leader = self.current_leader().map(|(id, _)| id);
+        let (committed, true_hw) = (&self.committed, self.true_hw);
+        for (id, replica) in self.replicas.iter_mut().filter(|(_, replica)| replica.running) {
+            let from = replica.matches_to.max(replica.start_offset());
+            let to = true_hw.min(replica.log.end());
+            if from < to {
+                let differs = match leader == Some(*id) {
+                    true => replica.log.first_difference(committed, from, to, sparse),
+                    false => replica.differs_from_committed(committed, from, to, sparse),
+                };
+                replica.matches_to = differs.unwrap_or(to);
+            }
+        }
+        let is_complete = |replica: &Replica| replica.running && replica.matches_to >= true_hw;
+        self.lossy.retain(|id| !self.replicas.get(id).is_some_and(is_complete));
+        for replica in self.replicas.values_mut().filter(|replica| is_complete(replica)) {
+            replica.after_loss = false;
+        }
+    }
+
+    /// Advances `true_hw` to the current leader's high watermark. Returns `true` if it moved.
+    pub(crate) fn advance_high_watermark(&mut self) -> bool {
+        let leaders =
+            self.replicas.values().filter(|replica| replica.running && replica.view.leading.is_some());
+        let led_hw = leaders.map(|leader| leader.view.high_watermark).max();
+        self.led_hw = self.led_hw.max(led_hw.unwrap_or(0));
+        let Some((id, leader)) = self.current_leader() else { return false };
+        let reached = leader.view.high_watermark;
+        if reached <= self.true_hw {
+            return false;
+        }
+        let committed: Vec<_> = leader.log.range(self.true_hw, reached).to_vec();
+        for entry in committed {
+            if entry.base >= self.committed.end() {
+                self.committed.push(entry);
+            }
+        }
+        let before = std::mem::replace(&mut self.true_hw, reached);
+        if let Some(leader) = self.replicas.get_mut(&id)
+            && leader.matches_to >= before
+        {
+            leader.matches_to = reached;
+        }
+        true
+    }
+
+    /// Adopts the leader's log as the committed log after an expected loss. Returns the lost
+    /// offsets.
+    pub(crate) fn rebase(&mut self) -> Option<std::ops::Range<i64>> {
+        let (_, leader) = self.current_leader()?;
+        if leader.matches_to >= self.true_hw || leader.view.log_start >= self.true_hw {
+            return None;
+        }
+        let (from, to) = (leader.matches_to, self.true_hw);
+        self.last_loss_epoch = leader.view.leader_epoch;
+        self.committed.truncate(from);
+        let from = self.committed.end().min(from);
+        (self.true_hw, self.led_hw) = (from, from);
+        self.consumed.retain(|_, entry| entry.last < from);
+        self.reported_latest_offsets.clear();
+        self.acked.retain(|ack| ack.level != -1 || ack.entry.last < from);
+        for replica in self.replicas.values_mut() {
+            replica.matches_to = replica.matches_to.min(from);
+        }
+        self.producers.clear();
+        self.newest.reset_to(from);
+        for entry in self.committed.entries() {
+            // Markers and a coordinator's transactional offset commits have no sequence number.
+            if entry.producer_id >= 0 && entry.sequence >= 0 {
+                let last = entry.sequence.wrapping_add((entry.last - entry.base) as i32);
+                self.producers.insert(entry.producer_id, (entry.producer_epoch, last, entry.last));
+            }
+        }
+        Some(from..to)
+    }
+
+    /// While loss is expected, discards the acknowledged and consumed batches that a new leader
+    /// does not have, because a stale leader may have acknowledged them. Returns a description of
+    /// what was lost.
+    ///
+    /// Each new leader's log is searched once, and again when loss stops being expected
+    /// (`loss_window_ended`). Offset commits and transactions are acknowledged without a Produce
+    /// request, so a stale leader's high watermark is used to determine which of those it
+    /// committed.
+    pub(crate) fn discard_lost(&mut self, loss_window_ended: bool) -> Option<String> {
+        let (id, leader) = self.current_leader()?;
+        let now = Some((id, leader.view.leader_epoch));
+        if !loss_window_ended && now == self.searched {
+            return None;
+        }
+        let (log, start) = (leader.log.clone(), leader.view.log_start);
+        self.searched = now;
+        let (acked, consumed) = (self.acked.len(), self.consumed.len());
+        self.acked.retain(|ack| {
+            ack.level != -1
+                || ack.entry.base < start
+                || log.at(ack.entry.base).is_some_and(|entry| entry.is_same_send(&ack.entry))
+        });
+        self.consumed.retain(|base, fetched| *base < start || log.at(*base) == Some(fetched));
+        let (acked, consumed) = (acked - self.acked.len(), consumed - self.consumed.len());
+        let committed = self.led_hw - log.end().max(start);
+        self.led_hw = self.led_hw.min(log.end().max(start));
+        (acked > 0 || consumed > 0 || committed > 0).then(|| {
+            let committed = committed.max(0);
+            format!(
+                "lost {acked} acknowledged batches, {consumed} consumed batches, and {committed} \
+                 records that a stale leader committed"
+            )
+        })
+    }
+
+    /// Clears the unclean election once every replica is in sync and has all committed records. It
+    /// is not cleared while a broker that was removed from the replica set, and does not know it
+    /// yet, can still serve the lost records.
+    pub(crate) fn clear_unclean_if_recovered(&mut self) {
+        let Some(registration) = self.registration.as_ref().filter(|_| self.unclean.is_some()) else {
+            return;
+        };
+        let is_complete = |id: &NodeId| {
+            registration.isr.contains(id)
+                && self.replicas.get(id).is_some_and(|replica| {
+                    replica.running
+                        && replica.view.high_watermark == self.true_hw
+                        && replica.matches_to >= self.true_hw
+                })
+        };
+        let agrees = |replica: &Replica| {
+            !replica.running || replica.matches_to >= replica.view.high_watermark.min(self.true_hw)
+        };
+        if registration.leader_recovery_state == LeaderRecoveryState::Recovered
+            && registration.replicas.iter().all(is_complete)
+            && self.replicas.values().all(agrees)
+        {
+            self.unclean = None;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::invariant::fixture::{FOLLOWER, LEADER, healthy, replica_mut, registration};
+
+    #[test]
+    fn records_committed_by_stale_leader_are_reported_as_lost() {
+        let mut partition = healthy();
+        registration(&mut partition).leader_epoch = 1;
+        let stale = replica_mut(&mut partition, LEADER);
+        (stale.view.high_watermark, stale.view.log_end) = (12, 12);
+        partition.advance_high_watermark();
+        assert_eq!((partition.true_hw, partition.led_hw), (10, 12));
+        registration(&mut partition).leader = FOLLOWER;
+        let leading = replica_mut(&mut partition, LEADER).view.leading.take();
+        let next = replica_mut(&mut partition, FOLLOWER);
+        (next.view.leading, next.view.leader_epoch) = (leading, 1);
+        assert!(partition.clone().rebase().is_none(), "no record that is known to be committed was lost");
+        let lost = partition.discard_lost(false).expect("two records are lost");
+        assert!(lost.contains("and 2 records that a stale leader committed"), "{lost}");
+        assert_eq!(partition.discard_lost(true), None, "once");
+    }
+}

@@ -1,0 +1,34 @@
+//! The world's API for message capture.
+
+use klamm_node::{NodeId, Timestamp};
+
+use super::World;
+use crate::event::Event;
+use crate::fault::Fate;
+use crate::capture::CapturedMessage;
+
+impl World {
+    /// Starts capturing network messages. Traffic in skipped idle time ([`World::skip_idle`]) is
+    /// not captured.
+    pub fn watch_network(&mut self) {
+        self.capture.get_or_insert_default();
+    }
+
+    /// Stops capturing messages and discards those already captured.
+    pub fn ignore_network(&mut self) {
+        self.capture = None;
+    }
+
+    /// Drains the messages captured since the last call. If there were too many, only the newest
+    /// are kept. The result is empty unless [`World::watch_network`] was called.
+    pub fn take_flights(&mut self) -> Vec<CapturedMessage> {
+        self.capture.as_mut().map(|capture| std::mem::take(&mut capture.messages).into()).unwrap_or_default()
+    }
+
+    pub(crate) fn capture_message(&mut self, from: NodeId, to: NodeId, event: &Event, arrives: Result<Timestamp, Fate>) {
+        let now = self.now();
+        if let Some(capture) = &mut self.capture {
+            capture.capture(now, arrives, (from, to), event);
+        }
+    }
+}

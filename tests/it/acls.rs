@@ -6,7 +6,7 @@ use klamm_tests::tools::{Tool, Tools};
 use klamm_tests::{java, toolchain};
 
 #[test]
-fn acls_of_kafkas_tool_outlive_the_cluster() {
+fn acls_created_by_kafka_acls_survive_restart() {
     if toolchain::skip("ACLs", &java::PROGRAMS) {
         return;
     }
@@ -40,7 +40,7 @@ fn acls_of_kafkas_tool_outlive_the_cluster() {
     let serve = start("User:root");
     let mut tools = Tools::start(serve.bootstrap()).unwrap();
     tools.until(Tool::Acls, &["--list"], has_all).unwrap();
-    let answer = tools.run(Tool::Acls, &["--remove", "--force", "--topic", "ord"]).unwrap();
-    assert!(answer.text.contains("ClusterAuthorizationException"), "{answer:?}");
+    let response = tools.run(Tool::Acls, &["--remove", "--force", "--topic", "ord"]).unwrap();
+    assert!(response.text.contains("ClusterAuthorizationException"), "{response:?}");
     assert!(serve.stop().unwrap().success());
 }

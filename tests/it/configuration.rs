@@ -11,7 +11,7 @@ use klamm::blocking::Cluster;
 use klamm_tests::process::Running;
 use klamm_tests::serve::{Serve, binary};
 use klamm_tests::tools::{Tool, Tools};
-use klamm_tests::{PATIENCE, java, toolchain, wait_until, workspace};
+use klamm_tests::{TIMEOUT, java, toolchain, wait_until, workspace};
 use klamm_wire::api::{RequestHeader, decode_response, encode_request};
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::{DescribeConfigsRequest, ResponseKind};
@@ -47,7 +47,7 @@ fn serve(arguments: &[&str]) -> (Running, serde_json::Value) {
     command.args(["serve", "--json"]).args(arguments);
     let name = format!("configuration-{}-{:?}", std::process::id(), std::thread::current().id());
     let process = Running::start(&name, command, &workspace::cache().join("logs")).unwrap();
-    let line = wait_until(PATIENCE, || Some(process.stdout()).filter(|said| said.contains('\n')));
+    let line = wait_until(TIMEOUT, || Some(process.stdout()).filter(|output| output.contains('\n')));
     let line =
         line.unwrap_or_else(|| panic!("klamm serve printed nothing on stdout; stderr: {}", process.stderr()));
     (process, serde_json::from_str(&line).unwrap())
@@ -63,7 +63,7 @@ fn describe(address: &str, broker: &str) -> BTreeMap<String, (Option<String>, bo
     let request = Request::DescribeConfigs(DescribeConfigsRequest::default().with_resources(vec![resource]));
     let header = RequestHeader { api_key, api_version, correlation_id: 1, client_id: None };
     let mut stream = TcpStream::connect(address).unwrap();
-    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
     stream.write_all(&encode_request(&header, &request).unwrap()).unwrap();
     let mut size = [0; 4];
     stream.read_exact(&mut size).unwrap();
@@ -79,9 +79,9 @@ fn describe(address: &str, broker: &str) -> BTreeMap<String, (Option<String>, bo
 }
 
 #[test]
-fn a_file_that_was_written_for_kafka_starts_a_cluster() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("server.properties");
+fn kafka_server_properties_file_starts_a_cluster() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("server.properties");
     // Find two consecutive free ports, one per broker.
     let port = (33_000..35_000_u16)
         .step_by(7)
@@ -118,43 +118,43 @@ fn a_file_that_was_written_for_kafka_starts_a_cluster() {
          broker.rack: all 2 brokers are in rack zürich; log.dirs: ignored, because logs are kept in \
          memory\n"
     );
-    process.terminate(PATIENCE).unwrap();
+    process.terminate(TIMEOUT).unwrap();
 }
 
 #[test]
-fn what_is_wrong_is_said_in_one_line() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("server.properties");
+fn invalid_configuration_is_reported_in_one_line() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("server.properties");
     let file = file.to_str().unwrap();
-    let refused = |arguments: &[&str]| {
+    let rejected = |arguments: &[&str]| {
         let output = Command::new(binary().unwrap()).arg("serve").args(arguments).output().unwrap();
         assert_eq!(output.status.code(), Some(2), "{output:?}");
         String::from_utf8(output.stderr).unwrap()
     };
     assert_eq!(
-        refused(&["--properties", file]),
+        rejected(&["--properties", file]),
         format!("klamm: {file}: cannot read the properties file: No such file or directory\n")
     );
     std::fs::write(file, "node.id=0\n\nnum.partition=4\n").unwrap();
     assert_eq!(
-        refused(&["--properties", file]),
+        rejected(&["--properties", file]),
         format!("klamm: {file}: line 3: unknown config key num.partition; did you mean num.partitions?\n")
     );
     std::fs::write(file, "listeners=SSL://:9093\n").unwrap();
-    let said = refused(&["--properties", file]);
+    let output = rejected(&["--properties", file]);
     let why = "listener SSL uses TLS: ssl.keystore.location: TLS requires a private key and a certificate, \
          but none is configured";
-    assert!(said.contains(why), "{said}");
+    assert!(output.contains(why), "{output}");
     assert_eq!(
-        refused(&["--racks", "a,b,c", "--brokers", "2"]),
+        rejected(&["--racks", "a,b,c", "--brokers", "2"]),
         "klamm: --racks lists 3 racks, but --brokers is 2\n"
     );
 }
 
 #[test]
-fn a_test_takes_the_same_file_and_any_ids() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("server.properties");
+fn builder_accepts_properties_file_and_any_broker_ids() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("server.properties");
     std::fs::write(&file, "node.id=99\nlisteners=PLAINTEXT://:9092\nnum.partitions=4\nnum.io.threads=2\n")
         .unwrap();
     let build =
@@ -170,12 +170,12 @@ fn a_test_takes_the_same_file_and_any_ids() {
 }
 
 #[test]
-fn a_console_and_a_consumer_with_a_rack_find_what_the_command_line_says() {
+fn command_line_configuration_reaches_tools_and_rack_aware_consumer() {
     if toolchain::skip("configuration", &java::PROGRAMS) {
         return;
     }
-    let folder = tempfile::tempdir().unwrap();
-    let recording = folder.path().join("run");
+    let directory = tempfile::tempdir().unwrap();
+    let recording = directory.path().join("run");
     let serve = Serve::start(&[
         "--first-broker-id",
         "0",

@@ -5,16 +5,16 @@ use klamm_conformance::subjects::SUBJECTS;
 use klamm_conformance::{Transcript, golden, klamm_arguments, run, unexpected};
 use klamm_tests::serve::Serve;
 
-fn answers_as_kafka_did(subject: &str) {
+fn assert_matches_kafka(subject: &str) {
     let subject = SUBJECTS.iter().find(|known| known.name == subject).unwrap();
     let recorded = Transcript::parse(&std::fs::read_to_string(golden(subject.name)).unwrap());
     let arguments = klamm_arguments(subject);
     let klamm = Serve::start(&arguments.iter().map(String::as_str).collect::<Vec<_>>()).unwrap();
-    let said = run(subject, klamm.bootstrap(), klamm.listener("LOGIN")).unwrap();
+    let actual = run(subject, klamm.bootstrap(), klamm.listener("LOGIN")).unwrap();
     assert!(klamm.stop().unwrap().success());
-    let (differences, stale) = unexpected(subject.name, recorded.compare(&said));
-    let told: Vec<String> = differences.iter().map(ToString::to_string).collect();
-    assert!(differences.is_empty(), "{} differences\n{}", differences.len(), told.join("\n"));
+    let (differences, stale) = unexpected(subject.name, recorded.compare(&actual));
+    let lines: Vec<String> = differences.iter().map(ToString::to_string).collect();
+    assert!(differences.is_empty(), "{} differences\n{}", differences.len(), lines.join("\n"));
     assert!(stale.is_empty(), "these known differences no longer occur: {stale:?}");
 }
 
@@ -22,7 +22,7 @@ macro_rules! subjects {
     ($($name:ident)*) => {
         $(#[test]
         fn $name() {
-            answers_as_kafka_did(stringify!($name));
+            assert_matches_kafka(stringify!($name));
         })*
 
         #[test]
@@ -84,7 +84,7 @@ subjects! {
 
 /// Checks that the comparison can fail: it detects a transcript with one changed field.
 #[test]
-fn a_changed_answer_is_found() {
+fn changed_response_is_detected() {
     let text = std::fs::read_to_string(golden("list_offsets")).unwrap();
     let changed = text.replacen("error_code: NONE", "error_code: UNKNOWN_SERVER_ERROR", 1);
     assert_ne!(text, changed);

@@ -4,16 +4,16 @@ use klamm::blocking::Cluster;
 use klamm_tests::{clients, toolchain};
 
 /// Runs a program from a client's directory against a cluster with short heartbeat intervals.
-fn passes(neighbour: &str, program: &'static str) {
-    let client = clients::find(neighbour).unwrap();
+fn passes(client_name: &str, program: &'static str) {
+    let client = clients::find(client_name).unwrap();
     if toolchain::skip(program, client.toolchain()) {
         return;
     }
     let cluster = start();
     let started = std::time::Instant::now();
-    let running = clients::start_beside(neighbour, program, &[&cluster.bootstrap_servers()]).unwrap();
+    let running = clients::start_extra(client_name, program, &[&cluster.bootstrap_servers()]).unwrap();
     let finished = running.finish(clients::DEADLINE).unwrap();
-    eprintln!("{}", clients::judge(program, &finished, started.elapsed()).unwrap());
+    eprintln!("{}", clients::check_result(program, &finished, started.elapsed()).unwrap());
 }
 
 fn start() -> Cluster {

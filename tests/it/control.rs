@@ -1,20 +1,20 @@
 //! Tests the control API of `klamm serve --http` over HTTP, alongside real clients.
 
 mod certificates;
-mod described;
-mod page;
+mod openapi;
+mod documented_session;
 mod recording;
 mod report;
 mod requests;
 mod steps;
-mod words;
-mod wrong;
+mod keywords;
+mod errors;
 
 use std::ffi::OsStr;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
-use klamm_tests::PATIENCE;
+use klamm_tests::TIMEOUT;
 use klamm_tests::serve::Serve;
 use serde_json::Value;
 
@@ -27,13 +27,13 @@ pub(crate) struct Api {
 
 /// An HTTP response.
 #[derive(Debug)]
-struct Answer {
+struct HttpResponse {
     status: u16,
     head: String,
     body: Vec<u8>,
 }
 
-impl Answer {
+impl HttpResponse {
     /// Parses the body as JSON.
     fn json(&self) -> Value {
         serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error}: {self:?}"))
@@ -42,10 +42,10 @@ impl Answer {
     /// Asserts that this is an error response with `status`, and returns the error's name and
     /// message.
     #[track_caller]
-    fn refused(&self, status: u16) -> (String, String) {
-        let said = self.json();
-        assert_eq!(self.status, status, "{said}");
-        let text = |name: &str| said[name].as_str().unwrap().to_owned();
+    fn expect_error(&self, status: u16) -> (String, String) {
+        let body = self.json();
+        assert_eq!(self.status, status, "{body}");
+        let text = |name: &str| body[name].as_str().unwrap().to_owned();
         (text("error"), text("message"))
     }
 }
@@ -66,7 +66,7 @@ impl Api {
     /// Sends a request with the given request line, headers and body, and returns the connection.
     fn send(&self, line: &str, headers: &str, body: &[u8]) -> TcpStream {
         let mut stream = TcpStream::connect(&self.address).unwrap();
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
         // With HTTP/1.0, the response body ends when the connection closes.
         let head = format!("{line} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n", body.len());
         stream.write_all(head.as_bytes()).unwrap();
@@ -75,68 +75,68 @@ impl Api {
     }
 
     /// Like [`Api::send`], but adds the `Host` header.
-    fn begin(&self, line: &str, headers: &str, body: &[u8]) -> TcpStream {
+    fn start_request(&self, line: &str, headers: &str, body: &[u8]) -> TcpStream {
         self.send(line, &format!("Host: {}\r\n{headers}", self.address), body)
     }
 
-    fn ask(&self, line: &str, headers: &str, body: &[u8]) -> Answer {
-        read(self.begin(line, headers, body))
+    fn request_raw(&self, line: &str, headers: &str, body: &[u8]) -> HttpResponse {
+        read(self.start_request(line, headers, body))
     }
 
     /// Returns the body of `GET path` as a string.
     #[track_caller]
     pub(crate) fn text(&self, path: &str) -> String {
-        let answer = self.ask(&format!("GET {path}"), "", b"");
-        let text = String::from_utf8(answer.body).unwrap();
-        assert_eq!(answer.status, 200, "{path}: {text}");
+        let response = self.request_raw(&format!("GET {path}"), "", b"");
+        let text = String::from_utf8(response.body).unwrap();
+        assert_eq!(response.status, 200, "{path}: {text}");
         text
     }
 
     /// Sends a request with a JSON body, or with no body if `body` is null.
-    fn request(&self, line: &str, body: &Value) -> Answer {
+    fn request(&self, line: &str, body: &Value) -> HttpResponse {
         let body = if body.is_null() { String::new() } else { body.to_string() };
-        self.ask(line, "Content-Type: application/json\r\n", body.as_bytes())
+        self.request_raw(line, "Content-Type: application/json\r\n", body.as_bytes())
     }
 
     /// Like [`Api::request`], but asserts status 200 and returns the JSON body.
     #[track_caller]
-    fn done(&self, line: &str, body: &Value) -> Value {
-        let answer = self.request(line, body);
-        assert_eq!(answer.status, 200, "{line}: {}", String::from_utf8_lossy(&answer.body));
-        answer.json()
+    fn request_ok(&self, line: &str, body: &Value) -> Value {
+        let response = self.request(line, body);
+        assert_eq!(response.status, 200, "{line}: {}", String::from_utf8_lossy(&response.body));
+        response.json()
     }
 
     #[track_caller]
     pub(crate) fn get(&self, path: &str) -> Value {
-        self.done(&format!("GET {path}"), &Value::Null)
+        self.request_ok(&format!("GET {path}"), &Value::Null)
     }
 
     #[track_caller]
     fn post(&self, path: &str) -> Value {
-        self.done(&format!("POST {path}"), &Value::Null)
+        self.request_ok(&format!("POST {path}"), &Value::Null)
     }
 
     /// Posts steps in scenario syntax, with the content type that curl uses.
-    fn steps(&self, text: &str) -> Answer {
-        self.ask("POST /v1/steps", "Content-Type: application/x-www-form-urlencoded\r\n", text.as_bytes())
+    fn steps(&self, text: &str) -> HttpResponse {
+        self.request_raw("POST /v1/steps", "Content-Type: application/x-www-form-urlencoded\r\n", text.as_bytes())
     }
 
     /// Runs steps and asserts that they pass.
     #[track_caller]
-    pub(crate) fn held(&self, text: &str) -> Value {
-        let answer = self.steps(text);
-        let said = answer.json();
-        assert!(answer.status == 200 && said["held"] == true, "{text}: {said:#}");
-        said
+    pub(crate) fn run_steps(&self, text: &str) -> Value {
+        let response = self.steps(text);
+        let body = response.json();
+        assert!(response.status == 200 && body["held"] == true, "{text}: {body:#}");
+        body
     }
 }
 
 /// Reads a response until the connection closes.
-fn read(mut stream: TcpStream) -> Answer {
+fn read(mut stream: TcpStream) -> HttpResponse {
     let mut all = Vec::new();
     stream.read_to_end(&mut all).unwrap();
     let end = all.windows(4).position(|four| four == b"\r\n\r\n").unwrap();
     let head = String::from_utf8(all[..end].to_vec()).unwrap();
     let status = head.split(' ').nth(1).unwrap().parse().unwrap();
-    Answer { status, head, body: all[end + 4..].to_vec() }
+    HttpResponse { status, head, body: all[end + 4..].to_vec() }
 }

@@ -6,14 +6,14 @@ use klamm_tests::{java, toolchain};
 
 /// Panics unless `text` contains all of `parts`.
 #[track_caller]
-fn says(text: &str, parts: &[&str]) {
+fn assert_contains_all(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "no {part:?} in:\n{text}");
     }
 }
 
 #[test]
-fn kafkas_tools_ask_controllers() -> Result<()> {
+fn kafka_tools_work_with_bootstrap_controller() -> Result<()> {
     if toolchain::skip("bootstrap-controller", &java::PROGRAMS) {
         return Ok(());
     }
@@ -22,18 +22,18 @@ fn kafkas_tools_ask_controllers() -> Result<()> {
 
     let leader = cluster.active_controller().expect("a new cluster has an active controller");
     let status = tools.ok(Tool::MetadataQuorum, &["describe", "--status"])?;
-    says(&status, &[&format!("LeaderId:               {leader}")]);
+    assert_contains_all(&status, &[&format!("LeaderId:               {leader}")]);
     let addresses = [100, 101, 102].map(|id| cluster.controller(id).map(|controller| controller.address()));
     let addresses = addresses.into_iter().collect::<Result<Vec<_>, _>>()?;
     for address in &addresses {
-        says(&status, &[&format!("\"endpoints\": [\"CONTROLLER://{address}\"]")]);
+        assert_contains_all(&status, &[&format!("\"endpoints\": [\"CONTROLLER://{address}\"]")]);
     }
 
     let cluster_id = cluster.look(|world| world.cluster_id().to_string());
-    says(&tools.ok(Tool::Cluster, &["cluster-id"])?, &[&cluster_id]);
+    assert_contains_all(&tools.ok(Tool::Cluster, &["cluster-id"])?, &[&cluster_id]);
     let endpoints = tools.ok(Tool::Cluster, &["list-endpoints"])?;
     assert_eq!(endpoints.matches("controller").count(), 3, "{endpoints}");
-    says(
+    assert_contains_all(
         &tools.ok(Tool::Features, &["describe"])?,
         &["Feature: metadata.version", "FinalizedVersionLevel: 4."],
     );
@@ -52,8 +52,8 @@ fn kafkas_tools_ask_controllers() -> Result<()> {
     tools.until(Tool::MetadataQuorum, &["describe", "--status"], |text| {
         text.lines().any(|line| line.starts_with("LeaderId:") && line.ends_with(&next))
     })?;
-    let wrong = tools.run(Tool::Topics, &["--list"])?;
-    assert_eq!(wrong.code, 1, "kafka-topics supports only brokers: {wrong:?}");
+    let output = tools.run(Tool::Topics, &["--list"])?;
+    assert_eq!(output.code, 1, "kafka-topics supports only brokers: {output:?}");
     cluster.stop();
     Ok(())
 }

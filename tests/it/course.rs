@@ -3,7 +3,7 @@
 use klamm_tests::{browser, engine, studio, toolchain};
 
 #[test]
-fn a_learner_takes_the_course_and_reads_the_manual() {
+fn course_and_manual_work_in_browser() {
     if toolchain::skip("course", &browser::PROGRAMS) {
         return;
     }
@@ -11,5 +11,5 @@ fn a_learner_takes_the_course_and_reads_the_manual() {
     let home = tempfile::tempdir().unwrap();
     let site = home.path().join("a folder");
     studio::site(&page, &site).unwrap();
-    assert_eq!(browser::take_course(&site).unwrap(), "OK");
+    assert_eq!(browser::test_course(&site).unwrap(), "OK");
 }

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use klamm_tests::serve::{Serve, binary};
-use klamm_tests::{PATIENCE, wait_until};
+use klamm_tests::{TIMEOUT, wait_until};
 
 /// Runs a `klamm` subcommand against a cluster and returns its stdout.
 fn klamm(serve: &Serve, command: &[&str], input: &str) -> String {
@@ -31,10 +31,10 @@ fn start(data: &Path, more: &[&str]) -> Serve {
 }
 
 /// Returns the error of a start that must fail quickly.
-fn refused(data: &Path, more: &[&str]) -> String {
-    let begun = Instant::now();
+fn start_error(data: &Path, more: &[&str]) -> String {
+    let started = Instant::now();
     let error = Serve::start(&[&["--data-dir", data.to_str().unwrap()], more].concat()).err().unwrap();
-    assert!(begun.elapsed() < Duration::from_secs(20), "after {:?}: {error}", begun.elapsed());
+    assert!(started.elapsed() < Duration::from_secs(20), "after {:?}: {error}", started.elapsed());
     error.to_string()
 }
 
@@ -56,8 +56,8 @@ fn renamed(data: &Path) -> Vec<String> {
 }
 
 #[test]
-fn the_metadata_goes_from_one_controller_to_three_and_back() {
-    for in_order in [true, false] {
+fn metadata_survives_changing_controller_count() {
+    for graceful in [true, false] {
         let dir = tempfile::tempdir().unwrap();
         let mut expected = Vec::new();
         for (run, controllers) in ["1", "3", "1", "3"].into_iter().enumerate() {
@@ -69,9 +69,9 @@ fn the_metadata_goes_from_one_controller_to_three_and_back() {
             expected.push(value);
             // A broker learns about a new topic slightly later.
             let topics = || klamm(&serve, &["topics"], "").lines().skip(1).count();
-            let all = wait_until(PATIENCE, || (topics() == run + 2).then_some(()));
+            let all = wait_until(TIMEOUT, || (topics() == run + 2).then_some(()));
             assert!(all.is_some(), "there are {} topics in run {run}", topics());
-            if in_order {
+            if graceful {
                 assert!(serve.stop().unwrap().success());
             } else {
                 serve.kill().unwrap();
@@ -82,7 +82,7 @@ fn the_metadata_goes_from_one_controller_to_three_and_back() {
 }
 
 #[test]
-fn other_settings_work_or_are_told() {
+fn changed_settings_apply_or_log_a_warning() {
     let dir = tempfile::tempdir().unwrap();
     // One partition of "spread" is on each broker.
     let topics = ["--topic", "orders:2:3", "--topic", "spread:3:1"];
@@ -127,28 +127,28 @@ fn other_settings_work_or_are_told() {
 }
 
 #[test]
-fn what_cannot_be_is_refused_at_once_and_changes_nothing() {
+fn incompatible_start_fails_fast_and_changes_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let serve = start(dir.path(), &["--brokers", "1", "--topic", "orders:1"]);
     klamm(&serve, &["produce", "orders"], "one\n");
-    let said = refused(dir.path(), &["--brokers", "1"]);
-    assert!(said.contains(&format!("already in use by another cluster (process {})", serve.pid())), "{said}");
+    let output = start_error(dir.path(), &["--brokers", "1"]);
+    assert!(output.contains(&format!("already in use by another cluster (process {})", serve.pid())), "{output}");
     assert!(serve.stop().unwrap().success());
 
     for release in ["3.9", "4.3"] {
-        let said = refused(dir.path(), &["--brokers", "1", "--kafka-version", release]);
+        let output = start_error(dir.path(), &["--brokers", "1", "--kafka-version", release]);
         let expected = format!(
             "metadata.version 33, which Kafka {release} does not support; start it as Kafka 4.4, or use another directory"
         );
-        assert!(said.contains(&expected), "{said}");
+        assert!(output.contains(&expected), "{output}");
     }
 
     // Without the controller's directory, the logs have no metadata.
     let (controller, away) = (dir.path().join("node-100"), dir.path().join("away"));
     std::fs::rename(&controller, &away).unwrap();
     for controllers in ["1", "3"] {
-        let said = refused(dir.path(), &["--brokers", "1", "--controllers", controllers]);
-        assert!(said.contains("it contains topic logs (orders) but no metadata"), "{said}");
+        let output = start_error(dir.path(), &["--brokers", "1", "--controllers", controllers]);
+        assert!(output.contains("it contains topic logs (orders) but no metadata"), "{output}");
     }
     std::fs::remove_dir_all(&controller).ok();
     std::fs::rename(&away, &controller).unwrap();
@@ -158,7 +158,7 @@ fn what_cannot_be_is_refused_at_once_and_changes_nothing() {
 }
 
 #[test]
-fn logs_that_older_metadata_does_not_know_are_set_aside() {
+fn logs_missing_from_metadata_are_renamed_as_stray() {
     let dir = tempfile::tempdir().unwrap();
     let (controller, old) = (dir.path().join("node-100"), dir.path().join("old"));
     let serve = start(dir.path(), &["--brokers", "1", "--topic", "first:1"]);

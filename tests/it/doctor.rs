@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use klamm::blocking::Cluster;
 use klamm_doctor::{Finding, Level, Observed, Thresholds, CollectOptions, findings, collect, score};
-use klamm_tests::{PATIENCE, wait_until};
+use klamm_tests::{TIMEOUT, wait_until};
 
 /// Returns a builder for a cluster with no findings.
 fn healthy() -> klamm::Builder {
@@ -24,16 +24,16 @@ fn limits() -> Thresholds {
     Thresholds { disk_percent: 100, ..Thresholds::default() }
 }
 
-/// Inspects the cluster, sampling its groups for the duration `watch`.
-fn seen(bootstrap: &str, watch: Duration) -> Observed {
-    let wishes =
-        CollectOptions { sample_duration: watch, timeout: PATIENCE, max_transaction_age: Duration::from_secs(60), ..CollectOptions::default() };
-    collect(bootstrap, &wishes).unwrap()
+/// Inspects the cluster, sampling its groups for the duration `sample_duration`.
+fn observe(bootstrap: &str, sample_duration: Duration) -> Observed {
+    let options =
+        CollectOptions { sample_duration, timeout: TIMEOUT, max_transaction_age: Duration::from_secs(60), ..CollectOptions::default() };
+    collect(bootstrap, &options).unwrap()
 }
 
 /// Returns the findings of a single inspection.
-fn wrong(bootstrap: &str, limits: &Thresholds) -> Vec<Finding> {
-    findings(&seen(bootstrap, Duration::ZERO), limits)
+fn diagnose(bootstrap: &str, limits: &Thresholds) -> Vec<Finding> {
+    findings(&observe(bootstrap, Duration::ZERO), limits)
 }
 
 fn kinds(findings: &[Finding]) -> Vec<&'static str> {
@@ -50,8 +50,8 @@ fn find(cluster: &Cluster, kind: &str) -> Finding {
 #[track_caller]
 fn find_with(cluster: &Cluster, kind: &str, limits: &Thresholds) -> Finding {
     let mut last = Vec::new();
-    let found = wait_until(PATIENCE, || {
-        last = wrong(&up(cluster), limits);
+    let found = wait_until(TIMEOUT, || {
+        last = diagnose(&up(cluster), limits);
         last.iter().find(|finding| finding.kind == kind).cloned()
     });
     match found {
@@ -71,15 +71,15 @@ fn names(finding: &Finding) -> Vec<&str> {
 }
 
 #[test]
-fn nothing_is_wrong_with_a_healthy_cluster() {
+fn healthy_cluster_has_no_findings() {
     let cluster = healthy().controllers(3).start_blocking().unwrap();
     let mut member = client::Member::join(&cluster.bootstrap_servers(), "billing", "orders", 6);
     client::produce(&cluster.bootstrap_servers(), "orders", 0, 5);
     member.commit("orders", 0, 5);
     let mut last = (Vec::new(), Vec::new());
-    let found = wait_until(PATIENCE, || {
-        let seen = seen(&cluster.bootstrap_servers(), Duration::from_millis(200));
-        last = (findings(&seen, &limits()), seen.gaps);
+    let found = wait_until(TIMEOUT, || {
+        let observe = observe(&cluster.bootstrap_servers(), Duration::from_millis(200));
+        last = (findings(&observe, &limits()), observe.gaps);
         // The state of a voter is unknown until its first fetch.
         (last.0.is_empty() && last.1.is_empty()).then_some(())
     });
@@ -89,7 +89,7 @@ fn nothing_is_wrong_with_a_healthy_cluster() {
 }
 
 #[test]
-fn the_manual_tells_the_thresholds() {
+fn documented_thresholds_match_defaults() {
     let page = std::fs::read_to_string(klamm_tests::workspace::root().join("docs/guides/doctor.md")).unwrap();
     let (_, rest) = page.split_once("```kdl\n").unwrap();
     let (file, _) = rest.split_once("```").unwrap();

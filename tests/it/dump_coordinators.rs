@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use klamm::blocking::Cluster;
-use klamm_tests::{PATIENCE, java, toolchain};
+use klamm_tests::{TIMEOUT, java, toolchain};
 use serde_json::{Value, json};
 
 const GROUP: &str = "readers";
@@ -38,7 +38,7 @@ fn dump(dir: &Path, topic: &str, decoder: &str) -> Vec<(Value, Value)> {
 }
 
 #[test]
-fn kafkas_tool_decodes_committed_offsets() {
+fn kafka_dump_log_decodes_committed_offsets() {
     if toolchain::skip("dump-offsets", &java::PROGRAMS) {
         return;
     }
@@ -47,8 +47,8 @@ fn kafkas_tool_decodes_committed_offsets() {
     let bootstrap = cluster.bootstrap_servers();
     let set = ["--bootstrap-server", &bootstrap, "--group", GROUP, "--topic", "orders"];
     let reset = [&set[..], &["--reset-offsets", "--to-earliest", "--execute"]].concat();
-    let said = tool("org.apache.kafka.tools.consumer.group.ConsumerGroupCommand", &reset);
-    assert!(said.contains(GROUP) && said.contains("orders"), "{said}");
+    let output = tool("org.apache.kafka.tools.consumer.group.ConsumerGroupCommand", &reset);
+    assert!(output.contains(GROUP) && output.contains("orders"), "{output}");
     cluster.stop();
 
     let dump = dump(dir.path(), "__consumer_offsets", "--offsets-decoder");
@@ -60,7 +60,7 @@ fn kafkas_tool_decodes_committed_offsets() {
     }
 
     let cluster = start(dir.path());
-    cluster.wait_until_for(PATIENCE, |world| world.groups().contains_key(GROUP.as_bytes())).unwrap();
+    cluster.wait_until_for(TIMEOUT, |world| world.groups().contains_key(GROUP.as_bytes())).unwrap();
     let group = cluster.look(|world| world.groups().remove(GROUP.as_bytes())).unwrap();
     let offsets: Vec<_> = group.group.offsets.iter().map(|(p, offset)| format!("{p} at {offset}")).collect();
     assert_eq!(offsets, ["orders-0 at 0", "orders-1 at 0"]);
@@ -68,7 +68,7 @@ fn kafkas_tool_decodes_committed_offsets() {
 }
 
 #[test]
-fn kafkas_tool_decodes_transactions_and_what_share_groups_read() {
+fn kafka_dump_log_decodes_transaction_and_share_state() {
     if toolchain::skip("dump-coordinators", &java::PROGRAMS) {
         return;
     }
@@ -82,7 +82,7 @@ fn kafkas_tool_decodes_transactions_and_what_share_groups_read() {
     let group = ["--bootstrap-server", &bootstrap, "--entity-type", "groups", "--entity-name", GROUP];
     let begin = [&group[..], &["--alter", "--add-config", "share.auto.offset.reset=earliest"]].concat();
     tool("org.apache.kafka.tools.ConfigCommand", &begin);
-    let timeout = PATIENCE.as_millis().to_string();
+    let timeout = TIMEOUT.as_millis().to_string();
     let read = ["--bootstrap-server", &bootstrap, "--topic", "orders", "--group", GROUP];
     let read = [&read[..], &["--max-messages", "40", "--timeout-ms", &timeout]].concat();
     tool("org.apache.kafka.tools.consumer.ConsoleShareConsumer", &read);

@@ -175,10 +175,10 @@ fn dump(files: &[PathBuf], options: &[&str]) -> String {
     tool.arg("org.apache.kafka.tools.DumpLogSegments").args(options).arg("--files").arg(list.join(","));
     let output = tool.output().unwrap();
     let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    let complaints = complaints(&err);
+    let warnings = warnings(&err);
     assert!(
-        output.status.success() && complaints.is_empty(),
-        "kafka-dump-log {options:?}: {complaints:#?}\n{out}"
+        output.status.success() && warnings.is_empty(),
+        "kafka-dump-log {options:?}: {warnings:#?}\n{out}"
     );
     assert!(!out.contains("invalid bytes at the end"), "{out}");
     out.into_owned()
@@ -186,7 +186,7 @@ fn dump(files: &[PathBuf], options: &[&str]) -> String {
 
 /// Returns the unexpected lines of stderr. The tool warns about offset gaps at the start of every
 /// segment, where it counts from -1, and in compacted logs.
-fn complaints(err: &str) -> Vec<&str> {
+fn warnings(err: &str) -> Vec<&str> {
     let mut in_compacted = false;
     let mut out = Vec::new();
     for line in err.lines().filter(|line| !line.trim().is_empty()) {
@@ -200,7 +200,7 @@ fn complaints(err: &str) -> Vec<&str> {
 }
 
 #[test]
-fn kafkas_tool_reads_every_file() {
+fn kafka_dump_log_reads_every_file() {
     if toolchain::skip("dump-log", &java::PROGRAMS) {
         return;
     }
@@ -238,7 +238,7 @@ fn kafkas_tool_reads_every_file() {
 }
 
 #[test]
-fn kafkas_tool_reads_what_a_crash_left() {
+fn kafka_dump_log_reads_files_after_crash() {
     if toolchain::skip("dump-log", &java::PROGRAMS) {
         return;
     }

@@ -4,9 +4,9 @@
 
 use klamm::blocking::Cluster;
 use klamm::{NodeId, World};
-use klamm_tests::{PATIENCE, clients, process, toolchain, wait_until};
+use klamm_tests::{TIMEOUT, clients, process, toolchain, wait_until};
 
-use crate::faults_harness::last;
+use crate::faults_harness::last_reported;
 
 const TOPIC: &str = "orders";
 const CRASHES: usize = 5;
@@ -18,14 +18,14 @@ fn leader(cluster: &Cluster, _crash: usize) -> i32 {
 }
 
 /// Picks brokers round-robin, which covers leaders, the coordinator and brokers that are neither.
-pub(crate) fn each_in_turn(_cluster: &Cluster, crash: usize) -> i32 {
+pub(crate) fn round_robin(_cluster: &Cluster, crash: usize) -> i32 {
     i32::try_from(crash % BROKERS).unwrap() + 1
 }
 
 /// A client program that must keep running while brokers crash.
-pub(crate) struct Survivor {
+pub(crate) struct FailoverTest {
     /// The client whose directory contains the program.
-    pub(crate) neighbour: &'static str,
+    pub(crate) client_name: &'static str,
     pub(crate) program: &'static str,
     /// Picks the next broker to crash.
     pub(crate) victim: fn(&Cluster, usize) -> i32,
@@ -41,11 +41,11 @@ pub(crate) struct Survivor {
 
 /// Runs `program`, from the given client's directory, through five crashes of the brokers that
 /// `victim` picks.
-fn survives_crashes(neighbour: &'static str, program: &'static str, victim: fn(&Cluster, usize) -> i32) {
+fn survives_crashes(client_name: &'static str, program: &'static str, victim: fn(&Cluster, usize) -> i32) {
     // The producer writes round-robin with at most 2,000 records in flight, so it cannot get 6,000
     // more acknowledgements until all of the broker's partitions have new leaders.
-    survives(&Survivor {
-        neighbour,
+    survives(&FailoverTest {
+        client_name,
         program,
         victim,
         crashes: CRASHES,
@@ -55,9 +55,9 @@ fn survives_crashes(neighbour: &'static str, program: &'static str, victim: fn(&
     });
 }
 
-pub(crate) fn survives(survivor: &Survivor) {
-    let Survivor { neighbour, program, victim, crashes, step, while_down, config } = *survivor;
-    let client = clients::find(neighbour).unwrap();
+pub(crate) fn survives(test: &FailoverTest) {
+    let FailoverTest { client_name, program, victim, crashes, step, while_down, config } = *test;
+    let client = clients::find(client_name).unwrap();
     if toolchain::skip(program, client.toolchain()) {
         return;
     }
@@ -73,20 +73,20 @@ pub(crate) fn survives(survivor: &Survivor) {
         .config("broker.heartbeat.interval.ms", "200")
         .start_blocking()
         .unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let stop = folder.path().join("stop");
+    let directory = tempfile::tempdir().unwrap();
+    let stop = directory.path().join("stop");
     let arguments = [&cluster.bootstrap_servers(), TOPIC, &stop.display().to_string()];
     let started = std::time::Instant::now();
-    let mut running = clients::start_beside(neighbour, program, &arguments).unwrap();
+    let mut running = clients::start_extra(client_name, program, &arguments).unwrap();
     let mut acked_reaches = |count: u64| {
-        let found = wait_until(PATIENCE, || {
-            let acked: u64 = last(&mut running, "ACKED ")?.parse().unwrap();
+        let found = wait_until(TIMEOUT, || {
+            let acked: u64 = last_reported(&mut running, "ACKED ")?.parse().unwrap();
             (acked >= count).then_some(acked)
         });
         found.unwrap_or_else(|| {
             let state = cluster.look(|world| world.status().to_string());
-            let (said, errors) = (process::tail(&running.stdout()), process::tail(&running.stderr()));
-            panic!("timed out waiting for {count} acknowledgements\n{said}\n{errors}\n{state}")
+            let (output, errors) = (process::tail(&running.stdout()), process::tail(&running.stderr()));
+            panic!("timed out waiting for {count} acknowledgements\n{output}\n{errors}\n{state}")
         })
     };
 
@@ -104,12 +104,12 @@ pub(crate) fn survives(survivor: &Survivor) {
             let moved = |world: &World| {
                 (0..3).all(|p| world.partition(TOPIC, p).is_some_and(|p| p.leader != Some(id)))
             };
-            cluster.wait_until_for(PATIENCE, moved).unwrap();
+            cluster.wait_until_for(TIMEOUT, moved).unwrap();
         }
         assert!(!led || epoch() > before, "a leader crash bumps the leader epoch");
         cluster.broker(victim).unwrap().restart().unwrap();
         cluster
-            .wait_until_for(PATIENCE, |world| {
+            .wait_until_for(TIMEOUT, |world| {
                 (0..3).all(|p| world.partition(TOPIC, p).is_some_and(|status| status.isr.len() == 3))
             })
             .unwrap();
@@ -119,31 +119,31 @@ pub(crate) fn survives(survivor: &Survivor) {
     }
     std::fs::write(&stop, "").unwrap();
     let finished = running.finish(clients::DEADLINE).unwrap();
-    let line = clients::judge(program, &finished, started.elapsed()).unwrap();
+    let line = clients::check_result(program, &finished, started.elapsed()).unwrap();
     eprintln!("{line}");
 }
 
 #[test]
-fn librdkafka() {
+fn librdkafka_producer_survives_leader_crashes() {
     survives_crashes("confluent-kafka", "confluent_failover.py", leader);
 }
 
 #[test]
-fn java() {
+fn java_producer_survives_leader_crashes() {
     survives_crashes("java", "JavaFailover", leader);
 }
 
 #[test]
-fn a_group_of_librdkafka() {
-    survives_crashes("confluent-kafka", "confluent_group_failover.py", each_in_turn);
+fn librdkafka_group_survives_broker_crashes() {
+    survives_crashes("confluent-kafka", "confluent_group_failover.py", round_robin);
 }
 
 /// Runs a program that copies records in transactions, with at most 3,000 in flight.
-fn copies_exactly_once(neighbour: &'static str, program: &'static str, crashes: usize) {
-    survives(&Survivor {
-        neighbour,
+fn copies_exactly_once(client_name: &'static str, program: &'static str, crashes: usize) {
+    survives(&FailoverTest {
+        client_name,
         program,
-        victim: each_in_turn,
+        victim: round_robin,
         crashes,
         step: 4000,
         while_down: false,
@@ -152,22 +152,22 @@ fn copies_exactly_once(neighbour: &'static str, program: &'static str, crashes: 
 }
 
 #[test]
-fn transactions_of_librdkafka() {
+fn librdkafka_transactions_are_exactly_once() {
     copies_exactly_once("confluent-kafka", "confluent_transactions.py", CRASHES);
 }
 
 #[test]
-fn transactions_of_java() {
+fn java_transactions_are_exactly_once() {
     copies_exactly_once("java", "JavaTransactions", CRASHES);
 }
 
 #[test]
-fn transactions_of_franz_go() {
+fn franz_go_transactions_are_exactly_once() {
     copies_exactly_once("franz-go", "franz-transactions", CRASHES);
 }
 
 #[test]
-fn transactions_of_kafka_python() {
+fn kafka_python_transactions_are_exactly_once() {
     // Each crash costs this client several seconds, because it waits for requests that it has
     // dropped.
     copies_exactly_once("kafka-python", "kafka_python_transactions.py", BROKERS);

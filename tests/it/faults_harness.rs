@@ -8,7 +8,7 @@ use klamm::blocking::Cluster;
 use klamm_node::NodeId;
 use klamm_tests::clients::{self, DEADLINE};
 use klamm_tests::process::Running;
-use klamm_tests::{PATIENCE, toolchain, wait_until};
+use klamm_tests::{TIMEOUT, toolchain, wait_until};
 use klamm_wire::StrBytes;
 use klamm_world::fault::{Fault, NodeFault};
 use klamm_world::{Command, FaultId};
@@ -29,11 +29,11 @@ pub(crate) enum Consumer {
 }
 
 /// The cluster and its two clients.
-pub(crate) struct Stage {
+pub(crate) struct Harness {
     pub(crate) cluster: Cluster,
     pub(crate) producer: Running,
     pub(crate) consumer: Running,
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
     started: Instant,
 }
 
@@ -41,26 +41,26 @@ pub(crate) struct Stage {
 pub(crate) type Entry = (i32, i64, u64);
 
 /// The acknowledged and the consumed records, in the order the clients logged them.
-pub(crate) struct Story {
+pub(crate) struct ClientLogs {
     pub(crate) acked: Vec<Entry>,
     pub(crate) read: Vec<Entry>,
 }
 
-impl Stage {
+impl Harness {
     /// Starts three brokers, the topic `orders` with replication factor 3, a producer with the
     /// given `acks`, and a consumer. Returns once both make progress, or `None` if the clients
     /// cannot run.
-    pub(crate) fn begin(
+    pub(crate) fn start(
         partitions: i32,
         config: &[(&str, &str)],
         acks: &str,
         consumer: Consumer,
     ) -> Option<Self> {
-        Self::begin_with(1, partitions, config, acks, consumer)
+        Self::start_with(1, partitions, config, acks, consumer)
     }
 
     /// Like `start`, with the given number of controllers.
-    pub(crate) fn begin_with(
+    pub(crate) fn start_with(
         controllers: u16,
         partitions: i32,
         config: &[(&str, &str)],
@@ -85,18 +85,18 @@ impl Stage {
             builder = builder.config(*key, *value);
         }
         let cluster = builder.start_blocking().unwrap();
-        let folder = tempfile::tempdir().unwrap();
-        let path = |name: &str| folder.path().join(name).display().to_string();
+        let directory = tempfile::tempdir().unwrap();
+        let path = |name: &str| directory.path().join(name).display().to_string();
         let bootstrap = cluster.bootstrap_servers();
         let arguments = [&bootstrap, TOPIC, &path("stop"), &path("acked"), acks];
         let started = Instant::now();
-        let producer = clients::start_beside("confluent-kafka", "confluent_faults.py", &arguments).unwrap();
+        let producer = clients::start_extra("confluent-kafka", "confluent_faults.py", &arguments).unwrap();
         let mode = if consumer == Consumer::Group { "group" } else { "assign" };
         let arguments = [&bootstrap, TOPIC, &path("ends"), &path("read"), mode];
-        let consumer = clients::start_beside("java", "JavaFaults", &arguments).unwrap();
-        let mut stage = Self { cluster, producer, consumer, folder, started };
-        stage.flows("at the beginning");
-        Some(stage)
+        let consumer = clients::start_extra("java", "JavaFaults", &arguments).unwrap();
+        let mut harness = Self { cluster, producer, consumer, directory, started };
+        harness.wait_for_progress("at the beginning");
+        Some(harness)
     }
 
     pub(crate) fn inject(&self, fault: Fault) -> FaultId {
@@ -107,7 +107,7 @@ impl Stage {
     }
 
     /// Injects a node fault.
-    pub(crate) fn to_node(&self, node: NodeId, fault: NodeFault) -> FaultId {
+    pub(crate) fn inject_node_fault(&self, node: NodeId, fault: NodeFault) -> FaultId {
         self.inject(Fault::Node { node, fault })
     }
 
@@ -124,20 +124,20 @@ impl Stage {
     }
 
     /// Waits until a partition has a leader other than `old`.
-    pub(crate) fn moved(&self, partition: i32, old: NodeId) {
+    pub(crate) fn wait_for_new_leader(&self, partition: i32, old: NodeId) {
         let other = |leader: Option<NodeId>| leader.is_some_and(|leader| leader != old);
         self.cluster
-            .wait_until_for(PATIENCE, |world| {
+            .wait_until_for(TIMEOUT, |world| {
                 world.partition(TOPIC, partition).is_some_and(|status| other(status.leader))
             })
             .unwrap();
     }
 
     /// Waits until every replica of every partition is in sync.
-    pub(crate) fn whole(&self) {
+    pub(crate) fn wait_for_full_isr(&self) {
         let partitions = self.cluster.look(|world| world.topics()[&StrBytes::from_static_str(TOPIC)]);
         self.cluster
-            .wait_until_for(PATIENCE, |world| {
+            .wait_until_for(TIMEOUT, |world| {
                 (0..partitions).all(|p| world.partition(TOPIC, p).is_some_and(|it| it.isr.len() == 3))
             })
             .unwrap();
@@ -145,63 +145,63 @@ impl Stage {
 
     /// Returns the number of acknowledged records per partition that the producer last reported.
     pub(crate) fn acked(&mut self) -> Vec<u64> {
-        let said = last(&mut self.producer, "ACKED ").unwrap_or_default();
-        said.split_whitespace().map(|count| count.parse().unwrap()).collect()
+        let output = last_reported(&mut self.producer, "ACKED ").unwrap_or_default();
+        output.split_whitespace().map(|count| count.parse().unwrap()).collect()
     }
 
     /// Returns the consumer's last reported count with the prefix `what`.
     pub(crate) fn counted(&mut self, what: &str) -> u64 {
-        last(&mut self.consumer, what).map_or(0, |count| count.trim().parse().unwrap())
+        last_reported(&mut self.consumer, what).map_or(0, |count| count.trim().parse().unwrap())
     }
 
     /// Waits until every partition has more acknowledged records, and the consumer has read past
     /// everything acknowledged so far. The consumer may have had a large lag.
-    pub(crate) fn flows(&mut self, when: &str) {
+    pub(crate) fn wait_for_progress(&mut self, when: &str) {
         let acked = self.acked();
         let read = self.counted("READ ").max(acked.iter().sum());
-        let flows = wait_until(PATIENCE, || {
+        let wait_for_progress = wait_until(TIMEOUT, || {
             let more = self.acked();
             let produced = !more.is_empty()
                 && more.iter().enumerate().all(|(p, n)| *n >= acked.get(p).copied().unwrap_or(0) + MORE);
             (produced && self.counted("READ ") >= read + MORE).then_some(())
         });
         let state = || self.cluster.look(|world| world.status().to_string());
-        assert!(flows.is_some(), "{when}, the clients make no progress\n{}", state());
+        assert!(wait_for_progress.is_some(), "{when}, the clients make no progress\n{}", state());
     }
 
     /// Stops the clients and returns their logs.
-    pub(crate) fn end(self) -> Story {
-        let Self { cluster, producer, consumer, folder, started } = self;
-        std::fs::write(folder.path().join("stop"), "").unwrap();
+    pub(crate) fn end(self) -> ClientLogs {
+        let Self { cluster, producer, consumer, directory, started } = self;
+        std::fs::write(directory.path().join("stop"), "").unwrap();
         let finished = producer.finish(DEADLINE).unwrap();
-        eprintln!("{}", clients::judge("confluent-faults", &finished, started.elapsed()).unwrap());
+        eprintln!("{}", clients::check_result("confluent-faults", &finished, started.elapsed()).unwrap());
         let partitions = cluster.look(|world| world.topics()[&StrBytes::from_static_str(TOPIC)]);
         // Records acknowledged with `acks=all` are already replicated. Wait for the rest.
         let settled = |status: klamm::PartitionStatus| status.high_watermark() == status.log_end();
         cluster
-            .wait_until_for(PATIENCE, |world| {
+            .wait_until_for(TIMEOUT, |world| {
                 (0..partitions).all(|p| world.partition(TOPIC, p).is_some_and(settled))
             })
             .unwrap();
         let end = |p| cluster.partition(TOPIC, p).unwrap().log_end().unwrap();
         let ends: Vec<_> = (0..partitions).map(|p| format!("{}\n", end(p))).collect();
         // Write the file atomically.
-        std::fs::write(folder.path().join("ends.new"), ends.concat()).unwrap();
-        std::fs::rename(folder.path().join("ends.new"), folder.path().join("ends")).unwrap();
+        std::fs::write(directory.path().join("ends.new"), ends.concat()).unwrap();
+        std::fs::rename(directory.path().join("ends.new"), directory.path().join("ends")).unwrap();
         let finished = consumer.finish(DEADLINE).unwrap();
-        eprintln!("{}", clients::judge("java-faults", &finished, started.elapsed()).unwrap());
+        eprintln!("{}", clients::check_result("java-faults", &finished, started.elapsed()).unwrap());
         let entries = |name| {
-            let text = std::fs::read_to_string(folder.path().join(name)).unwrap();
+            let text = std::fs::read_to_string(directory.path().join(name)).unwrap();
             text.lines().map(entry).collect()
         };
-        Story { acked: entries("acked"), read: entries("read") }
+        ClientLogs { acked: entries("acked"), read: entries("read") }
     }
 }
 
-impl Story {
+impl ClientLogs {
     /// Asserts that every acknowledged record was read at its acknowledged offset, that no record
     /// was read twice, and that records of a key were read in the order sent.
-    pub(crate) fn is_complete_and_in_order(&self) {
+    pub(crate) fn assert_complete_and_in_order(&self) {
         let mut read: BTreeMap<i32, Vec<(i64, u64)>> = BTreeMap::new();
         for (partition, offset, number) in &self.read {
             read.entry(*partition).or_default().push((*offset, *number));
@@ -227,10 +227,10 @@ fn entry(line: &str) -> Entry {
 
 /// Returns the text after `prefix` in the client's last complete line with that prefix. Panics if
 /// the client has exited.
-pub(crate) fn last(client: &mut Running, prefix: &str) -> Option<String> {
+pub(crate) fn last_reported(client: &mut Running, prefix: &str) -> Option<String> {
     let ended = client.try_wait().unwrap();
     assert!(ended.is_none(), "a client ended early: {}\n{}", client.stdout(), client.stderr());
-    let said = client.stdout();
-    let finished = said.rfind('\n').map_or("", |end| &said[..end]);
+    let output = client.stdout();
+    let finished = output.rfind('\n').map_or("", |end| &output[..end]);
     finished.lines().rev().find_map(|line| Some(line.strip_prefix(prefix)?.to_owned()))
 }

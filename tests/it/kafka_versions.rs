@@ -38,12 +38,12 @@ fn the_java_client_works_with_kafka_3_9() {
 /// The client starts with ApiVersions v4, which 3.8 does not support. (Its admin client does not
 /// work with brokers before 3.7.)
 #[test]
-fn a_client_that_asks_in_too_new_a_version_finds_its_way() {
+fn client_falls_back_from_unsupported_api_versions_request() {
     passes("kafka-python", "3.8");
 }
 
 #[test]
-fn a_release_or_switch_that_is_not_known_fails_the_start() {
+fn unknown_release_or_legacy_behavior_fails_start() {
     let why = |builder: klamm::Builder| match builder.start_blocking() {
         Err(Error::Start(error)) => error.to_string(),
         other => panic!("{other:?}"),

@@ -24,14 +24,14 @@ fn gofmt_and_vet_find_nothing() {
     if toolchain::skip("the tests' programs in Go: lint", &["go", "gofmt"]) {
         return;
     }
-    for folder in ["tests/clients/go", "xtask/bench/peers/kfake"] {
+    for directory in ["tests/clients/go", "xtask/bench/peers/kfake"] {
         let run = |program: &str, arguments: &[&str]| {
             let mut command = Command::new(program);
-            command.args(arguments).current_dir(workspace::root().join(folder));
+            command.args(arguments).current_dir(workspace::root().join(directory));
             let logs = workspace::cache().join("logs");
             process::run(&format!("lint-{program}"), command, &logs, Duration::from_secs(420)).unwrap()
         };
-        assert_eq!(run("gofmt", &["-l", "."]), "", "these files in {folder} need gofmt");
+        assert_eq!(run("gofmt", &["-l", "."]), "", "these files in {directory} need gofmt");
         run("go", &["vet", "./..."]);
     }
 }

@@ -37,7 +37,7 @@ impl Driver {
         step(&mut ctx)
     }
 
-    fn ask(&mut self, controller: &mut Controller, api_version: i16, request: impl Into<Request>) {
+    fn send(&mut self, controller: &mut Controller, api_version: i16, request: impl Into<Request>) {
         let incoming = Incoming {
             reply_to: ReplyTo::Node { node: NodeId(1), call: CallId(0) },
             origin: Origin::Node(NodeId(1)),
@@ -73,12 +73,12 @@ impl Driver {
             .with_current_metadata_offset(controller.high_watermark() - 1)
             .with_want_fence(fence)
             .with_want_shut_down(shut_down);
-        self.ask(controller, 1, request);
+        self.send(controller, 1, request);
     }
 }
 
 /// Drives the controller so that it writes every kind of record.
-fn live(controller: &mut Controller, driver: &mut Driver) {
+fn write_every_record_kind(controller: &mut Controller, driver: &mut Driver) {
     for broker in 1..=3 {
         let feature = |feature: &klamm_metadata::SupportedFeature| {
             Feature::default()
@@ -96,7 +96,7 @@ fn live(controller: &mut Controller, driver: &mut Driver) {
             .with_features(SUPPORTED_FEATURES.iter().map(feature).collect())
             .with_rack(Some("rack".into()))
             .with_log_dirs(vec![Uuid::from_u128(8000 + broker as u128)]);
-        driver.ask(controller, 4, request);
+        driver.send(controller, 4, request);
         driver.heartbeat(controller, broker, false, false);
     }
     let config =
@@ -108,9 +108,9 @@ fn live(controller: &mut Controller, driver: &mut Driver) {
             .with_replication_factor(3)
             .with_configs(vec![config.clone()])
     };
-    driver.ask(controller, 7, CreateTopicsRequest::default().with_topics(vec![topic("a"), topic("b")]));
+    driver.send(controller, 7, CreateTopicsRequest::default().with_topics(vec![topic("a"), topic("b")]));
     let epoch = controller.image().cluster.epoch(NodeId(2)).unwrap();
-    driver.ask(
+    driver.send(
         controller,
         0,
         AllocateProducerIdsRequest::default().with_broker_id(2.into()).with_broker_epoch(epoch),
@@ -119,11 +119,11 @@ fn live(controller: &mut Controller, driver: &mut Driver) {
     driver.heartbeat(controller, 3, false, true);
     let id = controller.image().topics.id("b").unwrap();
     let gone = DeleteTopicState::default().with_name(None).with_topic_id(id);
-    driver.ask(controller, 6, DeleteTopicsRequest::default().with_topics(vec![gone]));
+    driver.send(controller, 6, DeleteTopicsRequest::default().with_topics(vec![gone]));
 }
 
 #[test]
-fn kafkas_tool_decodes_the_metadata_log() {
+fn kafka_dump_log_decodes_metadata_log() {
     if toolchain::skip("dump-log", &java::PROGRAMS) {
         return;
     }
@@ -133,7 +133,7 @@ fn kafkas_tool_decodes_the_metadata_log() {
     let disk = Box::new(FileDisk::open(dir.path()).unwrap());
     let mut controller = driver.step(|ctx| Controller::boot(settings.clone(), disk, ctx)).unwrap();
     driver.flush(&mut controller);
-    live(&mut controller, &mut driver);
+    write_every_record_kind(&mut controller, &mut driver);
     driver.step(|ctx| controller.shut_down(ctx));
     // Start a new leader epoch on the existing log.
     let disk = controller.into_disk();

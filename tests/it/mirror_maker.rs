@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::time::Instant;
 
 use klamm_tests::process::Running;
-use klamm_tests::{PATIENCE, java, toolchain, wait_until, workspace};
+use klamm_tests::{TIMEOUT, java, toolchain, wait_until, workspace};
 use serde_json::{Value, json};
 
 use crate::control::Api;
@@ -24,9 +24,9 @@ second.plugin.discovery=service_load
 ";
 
 fn secured(more: &[&str]) -> Api {
-    let login = ["--secure", "sasl_ssl", "--user", "alice:secret"];
+    let security = ["--secure", "sasl_ssl", "--user", "alice:secret"];
     let scram = ["--config", "sasl.enabled.mechanisms=SCRAM-SHA-512"];
-    Api::start(&[&login[..], &scram, more].concat())
+    Api::start(&[&security[..], &scram, more].concat())
 }
 
 /// Returns alice's generated client properties, prefixed with the cluster alias `name`.
@@ -45,12 +45,12 @@ fn a_topic_and_a_groups_offsets_are_mirrored() {
         return;
     }
     let (first, second) = (secured(&["--topic", "orders:1:3"]), secured(&[]));
-    first.held(
+    first.run_steps(
         "producer p\nproduce p a b c\nconsumer c group=billing reset=earliest\nsubscribe c orders\n\
          poll c at-least=3 within=20s\ncommit c\nproduce p d",
     );
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("mm2.properties");
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("mm2.properties");
     std::fs::write(&file, [FLOW, &settings("first", &first), &settings("second", &second)].concat()).unwrap();
     let started = Instant::now();
     let mut command = java::mirror_maker().unwrap();
@@ -58,7 +58,7 @@ fn a_topic_and_a_groups_offsets_are_mirrored() {
     let mut mirror = Running::start("mirror-maker", command, &workspace::cache().join("logs")).unwrap();
     let wanted = json!([{ "topic": "first.orders", "partition": 0, "offset": 3 }]);
     let mut groups = Value::Null;
-    let arrived = wait_until(PATIENCE, || {
+    let arrived = wait_until(TIMEOUT, || {
         assert!(
             mirror.try_wait().unwrap().is_none(),
             "MirrorMaker exited\n{}\n{}",

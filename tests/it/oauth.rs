@@ -35,7 +35,7 @@ fn sign() -> (String, String) {
 }
 
 /// Starts a cluster that accepts signed JWTs, with the JWKS in `dir`. Also returns a valid token.
-fn taking_signed(dir: &Path) -> (Serve, String) {
+fn start_with_jwks(dir: &Path) -> (Serve, String) {
     let (keys, token) = sign();
     let file = dir.join("keys.json");
     std::fs::write(&file, keys).unwrap();
@@ -54,33 +54,33 @@ fn taking_signed(dir: &Path) -> (Serve, String) {
     (Serve::start(&[&TOKENS[..], &signed].concat()).unwrap(), token)
 }
 
-fn log_in(served: &Serve, token: &[&str]) {
+fn authenticate(served: &Serve, token: &[&str]) {
     let arguments = [&[served.bootstrap()], token].concat();
     let started = Instant::now();
-    let running = clients::start_beside("confluent-kafka", "confluent_oauth.py", &arguments).unwrap();
+    let running = clients::start_extra("confluent-kafka", "confluent_oauth.py", &arguments).unwrap();
     let finished = running.finish(clients::DEADLINE).unwrap();
-    eprintln!("{}", clients::judge("confluent-oauth", &finished, started.elapsed()).unwrap());
+    eprintln!("{}", clients::check_result("confluent-oauth", &finished, started.elapsed()).unwrap());
 }
 
 #[test]
-fn librdkafka_and_kafka_python_log_in_with_tokens() {
+fn librdkafka_and_kafka_python_authenticate_with_tokens() {
     if toolchain::skip("oauth", clients::find("confluent-kafka").unwrap().toolchain()) {
         return;
     }
     let served = Serve::start(&TOKENS).unwrap();
-    log_in(&served, &[]);
+    authenticate(&served, &[]);
     let log = served.log();
     assert!(log.contains("its token is refused: its claim sub names nobody"), "{log}");
 
     let dir = tempfile::tempdir().unwrap();
-    let (served, token) = taking_signed(dir.path());
-    log_in(&served, &[&token]);
+    let (served, token) = start_with_jwks(dir.path());
+    authenticate(&served, &[&token]);
     let log = served.log();
     assert!(log.contains("its signature is wrong") && !log.contains(&token[..token.len() - 8]), "{log}");
 }
 
 #[test]
-fn kafkas_tools_log_in_with_tokens() {
+fn kafka_tools_authenticate_with_unsigned_tokens() {
     if toolchain::skip("oauth", &java::PROGRAMS) {
         return;
     }
@@ -103,17 +103,17 @@ fn kafkas_tools_log_in_with_tokens() {
     let text = tools.ok(Tool::Topics, &["--command-config", &alice, "--list"]).unwrap();
     assert!(text.lines().any(|line| line == "t"), "{text}");
     let stranger = file("stranger", "");
-    let answer = tools.run(Tool::Topics, &["--command-config", &stranger, "--list"]).unwrap();
-    assert!(answer.code == 1 && answer.text.contains("insufficient_scope"), "{answer:?}");
+    let response = tools.run(Tool::Topics, &["--command-config", &stranger, "--list"]).unwrap();
+    assert!(response.code == 1 && response.text.contains("insufficient_scope"), "{response:?}");
 }
 
 #[test]
-fn kafkas_tools_log_in_with_signed_tokens() {
+fn kafka_tools_authenticate_with_signed_tokens() {
     if toolchain::skip("oauth", &java::PROGRAMS) {
         return;
     }
     let dir = tempfile::tempdir().unwrap();
-    let (served, token) = taking_signed(dir.path());
+    let (served, token) = start_with_jwks(dir.path());
     let (_, forged) = sign();
     let write = |name: &str, text: &str| {
         let path = dir.path().join(name);
@@ -135,8 +135,8 @@ fn kafkas_tools_log_in_with_signed_tokens() {
     let mut tools = Tools::on_java_with(&[&allowed], served.bootstrap()).unwrap();
     let text = tools.ok(Tool::Topics, &["--command-config", &alice, "--list"]).unwrap();
     assert!(text.lines().any(|line| line == "t"), "{text}");
-    let answer = tools.run(Tool::Topics, &["--command-config", &forger, "--list"]).unwrap();
-    assert!(answer.code == 1 && answer.text.contains("invalid_token"), "{answer:?}");
+    let response = tools.run(Tool::Topics, &["--command-config", &forger, "--list"]).unwrap();
+    assert!(response.code == 1 && response.text.contains("invalid_token"), "{response:?}");
     let log = served.log();
     assert!(log.contains("its signature is wrong"), "{log}");
 }

@@ -5,5 +5,5 @@ mod bad_input;
 mod client;
 mod control;
 mod faults;
-mod pass;
+mod forwarding;
 mod real;

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use klamm::blocking::Cluster;
 use klamm_tests::serve::Serve;
-use klamm_tests::{PATIENCE, java, toolchain, wait_until};
+use klamm_tests::{TIMEOUT, java, toolchain, wait_until};
 use klamm_world::fault::{Fate, NetworkFault, Peer};
 use klamm_world::{Command, FaultId};
 
@@ -30,7 +30,7 @@ fn field<'a>(text: &'a str, name: &str) -> &'a str {
 }
 
 #[test]
-fn kafkas_tool_describes_the_quorum() {
+fn kafka_metadata_quorum_describes_quorum() {
     if toolchain::skip("metadata-quorum", &java::PROGRAMS) {
         return;
     }
@@ -67,7 +67,7 @@ fn kafkas_tool_describes_the_quorum() {
 /// Follows the operator's procedure: upgrade `kraft.version`, start a controller, add it with its
 /// properties file, and remove another.
 #[test]
-fn kafkas_tool_changes_the_voters() {
+fn kafka_metadata_quorum_changes_voters() {
     if toolchain::skip("metadata-quorum-changes", &java::PROGRAMS) {
         return;
     }
@@ -80,7 +80,7 @@ fn kafkas_tool_changes_the_voters() {
     let line = features.lines().find(|line| line.contains("kraft.version")).unwrap();
     assert!(line.contains("FinalizedVersionLevel: 1"), "{features}");
     cluster.faults().add_controller(103).unwrap();
-    cluster.wait_until_for(PATIENCE, |world| world.is_ready()).unwrap();
+    cluster.wait_until_for(TIMEOUT, |world| world.is_ready()).unwrap();
     let directory = |of: &str| {
         let replication = describe(&bootstrap, "--replication");
         let mut rows = replication.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
@@ -108,7 +108,7 @@ fn kafkas_tool_changes_the_voters() {
     let remove = ["remove-controller", "--controller-id", "100", "--controller-directory-id", &gone];
     let removed = tool(QUORUM, &[&server[..], &remove].concat());
     assert!(removed.contains("Removed KRaft controller 100"), "{removed}");
-    cluster.wait_until_for(PATIENCE, |world| world.active_controller().is_some()).unwrap();
+    cluster.wait_until_for(TIMEOUT, |world| world.active_controller().is_some()).unwrap();
     let status = describe(&bootstrap, "--status");
     let voters = field(&status, "CurrentVoters");
     assert_eq!(voters.matches("\"id\"").count(), 3, "{status}");
@@ -119,7 +119,7 @@ fn kafkas_tool_changes_the_voters() {
 }
 
 #[test]
-fn a_controller_fails_in_the_middle_of_a_topics_creation() {
+fn topic_creation_survives_controller_failover() {
     if toolchain::skip("controller-failover", &java::PROGRAMS) {
         return;
     }
@@ -144,7 +144,7 @@ fn a_controller_fails_in_the_middle_of_a_topics_creation() {
     create.args(["--partitions", "3", "--replication-factor", "3"]);
     let running =
         create.stdout(std::process::Stdio::piped()).stderr(std::process::Stdio::piped()).spawn().unwrap();
-    let written = wait_until(PATIENCE, || uncommitted(&cluster).then_some(()));
+    let written = wait_until(TIMEOUT, || uncommitted(&cluster).then_some(()));
     assert!(
         written.is_some(),
         "the topic was not written:\n{}",
@@ -163,14 +163,14 @@ fn a_controller_fails_in_the_middle_of_a_topics_creation() {
     assert!(!listed.contains("Leader: none"), "{listed}");
     cluster.command(Command::HealAll);
     cluster.controller(leader).unwrap().restart().unwrap();
-    cluster.wait_until_for(PATIENCE, |world| world.is_ready()).unwrap();
+    cluster.wait_until_for(TIMEOUT, |world| world.is_ready()).unwrap();
     let status = describe(&bootstrap, "--status");
     assert_eq!(field(&status, "LeaderId"), now.0.to_string(), "{status}");
     cluster.stop();
 }
 
 #[test]
-fn kafkas_tool_decodes_snapshots_of_the_metadata() {
+fn kafka_dump_log_decodes_metadata_snapshots() {
     if toolchain::skip("metadata-snapshot", &java::PROGRAMS) {
         return;
     }
@@ -186,7 +186,7 @@ fn kafkas_tool_decodes_snapshots_of_the_metadata() {
     };
     let cluster = start(dir.path());
     let taken = |cluster: &Cluster| cluster.controller(100).unwrap().quorum().unwrap().latest_snapshot;
-    let snapshot = wait_until(PATIENCE, || taken(&cluster)).expect("no snapshot was taken");
+    let snapshot = wait_until(TIMEOUT, || taken(&cluster)).expect("no snapshot was taken");
     cluster.stop();
     let name = format!("{:020}-{:010}.checkpoint", snapshot.0, snapshot.1);
     let file = dir.path().join("node-100/logs/__cluster_metadata-0").join(name);

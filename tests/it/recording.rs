@@ -3,17 +3,17 @@
 use std::process::Command;
 
 use klamm::blocking::Cluster;
-use klamm_tests::{PATIENCE, clients, process, serve, toolchain};
+use klamm_tests::{TIMEOUT, clients, process, serve, toolchain};
 
 #[test]
-fn a_run_of_real_clients_replays_to_the_state_it_ended_in() {
+fn run_with_real_clients_replays_to_final_state() {
     let names = ["confluent-kafka", "java", "franz-go"];
     let chosen = names.map(|name| clients::find(name).unwrap());
     if chosen.iter().any(|client| toolchain::skip("recording", client.toolchain())) {
         return;
     }
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("run");
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("run");
     let cluster = Cluster::builder().brokers(3).record(&file).start_blocking().unwrap();
     // Run the clients concurrently, so that only the recording determines the order of their
     // requests.
@@ -26,7 +26,7 @@ fn a_run_of_real_clients_replays_to_the_state_it_ended_in() {
     });
 
     // Nothing may happen between the end of the recording and the snapshot of the live state.
-    cluster.wait_until_for(PATIENCE, |world| world.connections() == 0).unwrap();
+    cluster.wait_until_for(TIMEOUT, |world| world.connections() == 0).unwrap();
     cluster.clock().pause();
     cluster.end_recording();
     let live = cluster.look(|world| world.status().to_string());
@@ -36,6 +36,6 @@ fn a_run_of_real_clients_replays_to_the_state_it_ended_in() {
 
     let mut replay = Command::new(serve::binary().unwrap());
     replay.arg("replay").arg(&file);
-    let said = process::run("klamm-replay", replay, folder.path(), 2 * PATIENCE).unwrap();
-    assert_eq!(said.trim_end(), live.trim_end());
+    let output = process::run("klamm-replay", replay, directory.path(), 2 * TIMEOUT).unwrap();
+    assert_eq!(output.trim_end(), live.trim_end());
 }

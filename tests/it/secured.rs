@@ -7,15 +7,15 @@ use std::time::Instant;
 
 use klamm_tests::serve::Serve;
 use klamm_tests::tools::{Tool, Tools};
-use klamm_tests::{PATIENCE, clients, java, process, toolchain, workspace};
+use klamm_tests::{TIMEOUT, clients, java, process, toolchain, workspace};
 
 /// A user name with characters that configuration files must escape.
 const ALICE: &str = r#"Älice "the 1st" O'Neil, \x=#y. 𝄞"#;
 
 /// Starts a cluster with the topic `t`. Also returns the path prefix of the user's files.
 fn served(protocol: &str, user: &str, more: &[&str]) -> (Serve, String) {
-    let login = format!("{user}:a secret, \"quoted\"");
-    let arguments = ["--secure", protocol, "--user", &login, "--topic", "t:1"];
+    let credentials = format!("{user}:a secret, \"quoted\"");
+    let arguments = ["--secure", protocol, "--user", &credentials, "--topic", "t:1"];
     let served = Serve::start(&[&arguments, more].concat()).unwrap();
     let ready = served.ready().clone();
     assert_eq!(ready["client"]["security.protocol"], protocol.to_uppercase());
@@ -33,13 +33,13 @@ fn librdkafka_and_kafka_python_load_their_settings() {
         let (served, files) = served(protocol, ALICE, &[]);
         let started = Instant::now();
         let arguments = [served.bootstrap(), &files];
-        let running = clients::start_beside("confluent-kafka", "secured.py", &arguments).unwrap();
+        let running = clients::start_extra("confluent-kafka", "secured.py", &arguments).unwrap();
         let finished = running.finish(clients::DEADLINE).unwrap();
-        eprintln!("{protocol}: {}", clients::judge("secured", &finished, started.elapsed()).unwrap());
-        let folder = served.ready()["folder"].as_str().unwrap().to_owned();
-        assert!(Path::new(&folder).exists());
+        eprintln!("{protocol}: {}", clients::check_result("secured", &finished, started.elapsed()).unwrap());
+        let directory = served.ready()["folder"].as_str().unwrap().to_owned();
+        assert!(Path::new(&directory).exists());
         served.stop().unwrap();
-        assert!(!Path::new(&folder).exists(), "{folder} was not deleted");
+        assert!(!Path::new(&directory).exists(), "{directory} was not deleted");
     }
 }
 
@@ -53,8 +53,8 @@ fn kcat_loads_its_settings() {
         let mut kcat = Command::new("kcat");
         kcat.args(["-F", &format!("{files}-kcat.conf"), "-L", "-t", "t"]);
         let logs = workspace::cache().join("logs");
-        let told = process::run(&format!("secured-kcat-{protocol}"), kcat, &logs, PATIENCE).unwrap();
-        assert!(told.contains("topic \"t\" with 1 partitions"), "{told}");
+        let output = process::run(&format!("secured-kcat-{protocol}"), kcat, &logs, TIMEOUT).unwrap();
+        assert!(output.contains("topic \"t\" with 1 partitions"), "{output}");
         served.stop().unwrap();
     }
 }
@@ -75,7 +75,7 @@ fn kafkas_tools_load_their_settings() {
 }
 
 #[test]
-fn go_programs_have_their_settings_as_a_file() {
+fn go_clients_compile_with_generated_settings() {
     if toolchain::skip("secured", &["go"]) {
         return;
     }
@@ -92,14 +92,14 @@ fn go_programs_have_their_settings_as_a_file() {
 
 /// Builds and runs a program that prints the topic's name.
 fn go_program(files: &str, client: &str, program: &str) {
-    let folder = tempfile::tempdir().unwrap();
-    let [main, settings] = ["main.go", "settings.go"].map(|name| folder.path().join(name));
+    let directory = tempfile::tempdir().unwrap();
+    let [main, settings] = ["main.go", "settings.go"].map(|name| directory.path().join(name));
     std::fs::write(&main, program).unwrap();
     std::fs::copy(format!("{files}-{client}.go"), &settings).unwrap();
     let mut go = Command::new("go");
     go.arg("run").args([main, settings]).current_dir(workspace::clients().join("go"));
-    let said = process::run("secured-go", go, &workspace::cache().join("logs"), clients::DEADLINE).unwrap();
-    assert_eq!(said.trim(), "t", "{client}");
+    let output = process::run("secured-go", go, &workspace::cache().join("logs"), clients::DEADLINE).unwrap();
+    assert_eq!(output.trim(), "t", "{client}");
 }
 
 const FRANZ: &str = r#"package main

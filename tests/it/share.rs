@@ -3,7 +3,7 @@
 use klamm::blocking::Cluster;
 use klamm_tests::{clients, toolchain};
 
-use crate::failover::{BROKERS, Survivor, each_in_turn, survives};
+use crate::failover::{BROKERS, FailoverTest, round_robin, survives};
 
 #[test]
 fn java_share_consumers() {
@@ -20,19 +20,19 @@ fn java_share_consumers() {
         .start_blocking()
         .unwrap();
     let started = std::time::Instant::now();
-    let running = clients::start_beside("java", "JavaShare", &[&cluster.bootstrap_servers()]).unwrap();
+    let running = clients::start_extra("java", "JavaShare", &[&cluster.bootstrap_servers()]).unwrap();
     let finished = running.finish(clients::DEADLINE).unwrap();
-    eprintln!("{}", clients::judge("JavaShare", &finished, started.elapsed()).unwrap());
+    eprintln!("{}", clients::check_result("JavaShare", &finished, started.elapsed()).unwrap());
 }
 
 /// Crashes leaders, share coordinators and the group coordinator. No record is lost or accepted
 /// twice, and the delivery counts of released records survive.
 #[test]
 fn java_share_consumers_survive_crashes() {
-    survives(&Survivor {
-        neighbour: "java",
+    survives(&FailoverTest {
+        client_name: "java",
         program: "JavaShareFailover",
-        victim: each_in_turn,
+        victim: round_robin,
         crashes: BROKERS,
         step: 1500,
         while_down: true,

@@ -11,10 +11,10 @@ use klamm::blocking::Cluster;
 use klamm_node::config::STANDARD_AUTHORIZER;
 use klamm_tests::process::Running;
 use klamm_tests::tools::{Tool, Tools};
-use klamm_tests::{PATIENCE, clients, toolchain, wait_until};
+use klamm_tests::{TIMEOUT, clients, toolchain, wait_until};
 
 use crate::control::Api;
-use crate::faults_harness::last;
+use crate::faults_harness::last_reported;
 
 const LINES: &str = "lines";
 const COUNTS: &str = "counts";
@@ -24,12 +24,12 @@ const REPARTITION: &str = "word-count-by-word-repartition";
 
 /// Returns the word count that the application last reported.
 fn counted(application: &mut Running) -> u64 {
-    last(application, "COUNTED ").map_or(0, |count| count.parse().unwrap())
+    last_reported(application, "COUNTED ").map_or(0, |count| count.parse().unwrap())
 }
 
-fn flows(cluster: &Cluster, application: &mut Running, when: &str) {
+fn wait_for_progress(cluster: &Cluster, application: &mut Running, when: &str) {
     let before = counted(application);
-    let more = wait_until(PATIENCE, || (counted(application) >= before + 200).then_some(()));
+    let more = wait_until(TIMEOUT, || (counted(application) >= before + 200).then_some(()));
     let state = || cluster.look(|world| world.status().to_string());
     assert!(more.is_some(), "{when}, nothing is counted\n{}\n{}", application.stderr(), state());
 }
@@ -55,31 +55,31 @@ fn counts_words(guarantee: &str, protocol: &str) {
         .config("broker.heartbeat.interval.ms", "200")
         .start_blocking()
         .unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let path = |name: &str| folder.path().join(name).display().to_string();
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name).display().to_string();
     let bootstrap = cluster.bootstrap_servers();
     let arguments = [&bootstrap, LINES, COUNTS, &path("stop"), &path("state"), guarantee, protocol];
     let started = Instant::now();
-    let mut application = clients::start_beside("java", "StreamsWordCount", &arguments).unwrap();
-    flows(&cluster, &mut application, "at the beginning");
+    let mut application = clients::start_extra("java", "StreamsWordCount", &arguments).unwrap();
+    wait_for_progress(&cluster, &mut application, "at the beginning");
     for broker in 1..=3 {
         cluster.broker(broker).unwrap().crash().unwrap();
-        flows(&cluster, &mut application, &format!("without broker {broker}"));
+        wait_for_progress(&cluster, &mut application, &format!("without broker {broker}"));
         cluster.broker(broker).unwrap().restart().unwrap();
-        let whole = |topic, world: &klamm::World| {
+        let fully_replicated = |topic, world: &klamm::World| {
             (0..PARTITIONS).all(|p| world.partition(topic, p).is_some_and(|status| status.isr.len() == 3))
         };
         cluster
-            .wait_until_for(PATIENCE, |world| [LINES, COUNTS, REPARTITION].iter().all(|it| whole(it, world)))
+            .wait_until_for(TIMEOUT, |world| [LINES, COUNTS, REPARTITION].iter().all(|it| fully_replicated(it, world)))
             .unwrap();
     }
-    flows(&cluster, &mut application, "with all brokers back");
+    wait_for_progress(&cluster, &mut application, "with all brokers back");
     if protocol == "streams" {
-        a_running_group_is_described(&bootstrap).unwrap();
+        check_running_group(&bootstrap).unwrap();
     }
     std::fs::write(path("stop"), "").unwrap();
     let finished = application.finish(clients::DEADLINE).unwrap();
-    eprintln!("{}", clients::judge("streams-word-count", &finished, started.elapsed()).unwrap());
+    eprintln!("{}", clients::check_result("streams-word-count", &finished, started.elapsed()).unwrap());
     // Kafka Streams deletes consumed records from the repartition topic.
     let purged = |p| {
         let status = cluster.partition(REPARTITION, p).unwrap();
@@ -87,14 +87,14 @@ fn counts_words(guarantee: &str, protocol: &str) {
     };
     assert!((0..PARTITIONS).any(purged), "nothing was deleted from {REPARTITION}");
     if protocol == "streams" {
-        a_group_without_members_is_reset_and_deleted(&bootstrap).unwrap();
+        check_empty_group(&bootstrap).unwrap();
     }
 }
 
 /// The application id, which is also the group id.
 const GROUP: &str = "word-count";
 
-fn a_running_group_is_described(bootstrap: &str) -> anyhow::Result<()> {
+fn check_running_group(bootstrap: &str) -> anyhow::Result<()> {
     let mut tools = Tools::start(bootstrap)?;
     let listed = tools.ok(Tool::StreamsGroups, &["--list"])?;
     assert!(listed.lines().any(|line| line.trim() == GROUP), "{listed}");
@@ -104,12 +104,12 @@ fn a_running_group_is_described(bootstrap: &str) -> anyhow::Result<()> {
     assert!(members.contains("ACTIVE") && members.contains("STANDBY"), "{members}");
     let offsets = tools.ok(Tool::StreamsGroups, &describe("--offsets"))?;
     assert!(offsets.contains(LINES) && offsets.contains(REPARTITION), "{offsets}");
-    let refused = tools.run(Tool::StreamsGroups, &["--delete", "--group", GROUP])?;
-    assert!(refused.text.contains("not EMPTY") || refused.text.contains("is not empty"), "{refused:?}");
+    let rejected = tools.run(Tool::StreamsGroups, &["--delete", "--group", GROUP])?;
+    assert!(rejected.text.contains("not EMPTY") || rejected.text.contains("is not empty"), "{rejected:?}");
     Ok(())
 }
 
-fn a_group_without_members_is_reset_and_deleted(bootstrap: &str) -> anyhow::Result<()> {
+fn check_empty_group(bootstrap: &str) -> anyhow::Result<()> {
     let mut tools = Tools::start(bootstrap)?;
     let state = ["--describe", "--group", GROUP, "--state"];
     tools.until(Tool::StreamsGroups, &state, |text| text.contains("Empty"))?;
@@ -135,17 +135,17 @@ fn exactly_once() {
 }
 
 #[test]
-fn at_least_once_with_the_protocol_of_kafka_streams() {
+fn at_least_once_with_streams_protocol() {
     counts_words("at_least_once", "streams");
 }
 
 #[test]
-fn exactly_once_with_the_protocol_of_kafka_streams() {
+fn exactly_once_with_streams_protocol() {
     counts_words("exactly_once_v2", "streams");
 }
 
 /// The application's ACLs, followed by those for producing its input and consuming its output.
-const RIGHTS: &str = "create-acl allow alice Read topic=lines
+const ACLS: &str = "create-acl allow alice Read topic=lines
 create-acl allow alice Write topic=counts
 create-acl allow alice Create Read Write Delete DescribeConfigs topic=word-count- prefixed=#true
 create-acl allow alice Read group=word-count
@@ -154,7 +154,7 @@ create-acl allow alice Write topic=lines
 create-acl allow alice Read topic=counts";
 
 #[test]
-fn a_user_with_few_rights_counts_over_tls() {
+fn word_count_runs_over_tls_with_minimal_acls() {
     if toolchain::skip("streams", clients::find("java").unwrap().toolchain()) {
         return;
     }
@@ -170,19 +170,19 @@ fn a_user_with_few_rights_counts_over_tls() {
     let topics = ["--topic", "lines:2:3", "--topic", "counts:2:3"];
     let settings = settings.into_iter().flat_map(|setting| ["--config", setting]);
     let api = Api::start(&users.into_iter().chain(topics).chain(settings).collect::<Vec<_>>());
-    api.held(RIGHTS);
+    api.run_steps(ACLS);
     let files = api.serve.ready()["client_files"]["alice"].as_str().unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let path = |name: &str| folder.path().join(name).display().to_string();
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name).display().to_string();
     let (stop, state) = (path("stop"), path("state"));
     let arguments = [api.serve.bootstrap(), LINES, COUNTS, &stop, &state, "exactly_once_v2", "streams"];
     let started = Instant::now();
-    let login = [("KLAMM_CLIENT_SETTINGS", files)];
-    let mut application = clients::start_beside_with("java", "StreamsWordCount", &arguments, &login).unwrap();
+    let environment = [("KLAMM_CLIENT_SETTINGS", files)];
+    let mut application = clients::start_extra_with("java", "StreamsWordCount", &arguments, &environment).unwrap();
     // By this count, one stream thread has failed.
-    let enough = wait_until(PATIENCE, || (counted(&mut application) >= 500).then_some(()));
+    let enough = wait_until(TIMEOUT, || (counted(&mut application) >= 500).then_some(()));
     assert!(enough.is_some(), "too few words were counted\n{}", application.stderr());
     std::fs::write(stop, "").unwrap();
     let finished = application.finish(clients::DEADLINE).unwrap();
-    eprintln!("{}", clients::judge("streams-word-count", &finished, started.elapsed()).unwrap());
+    eprintln!("{}", clients::check_result("streams-word-count", &finished, started.elapsed()).unwrap());
 }

@@ -8,21 +8,21 @@ use klamm_tests::{browser, engine, serve, studio, toolchain};
 use crate::control::Api;
 
 #[test]
-fn its_linter_and_its_types_agree() {
+fn lint_and_type_check_pass() {
     if !toolchain::skip("studio: lint", &studio::PROGRAMS) {
         studio::check().unwrap();
     }
 }
 
 #[test]
-fn a_learner_predicts_breaks_goes_back_and_takes_the_text_along() {
+fn interactive_session_exports_runnable_scenario() {
     if toolchain::skip("studio", &browser::PROGRAMS) {
         return;
     }
     let page = studio::build(engine::TESTS).unwrap();
     let home = tempfile::tempdir().unwrap();
     let mine = home.path().join("mine.kdl");
-    assert_eq!(browser::learn(&page, &mine).unwrap(), "OK");
+    assert_eq!(browser::test_studio(&page, &mine).unwrap(), "OK");
     let mut klamm = Command::new(serve::binary().unwrap());
     let output = klamm.args(["scenario", "run"]).arg(&mine).output().unwrap();
     let told = String::from_utf8_lossy(&output.stdout);
@@ -31,16 +31,16 @@ fn a_learner_predicts_breaks_goes_back_and_takes_the_text_along() {
 }
 
 #[test]
-fn a_running_cluster_is_followed_in_its_page() {
+fn studio_follows_live_cluster() {
     if toolchain::skip("studio", &browser::PROGRAMS) {
         return;
     }
     let page = studio::build(engine::TESTS).unwrap();
-    assert_eq!(browser::follow(&serve::binary().unwrap(), &page).unwrap(), "OK");
+    assert_eq!(browser::test_live_view(&serve::binary().unwrap(), &page).unwrap(), "OK");
 }
 
 #[test]
-fn a_recorded_run_is_looked_at_and_goes_another_way() {
+fn recording_can_be_inspected_and_branched() {
     if toolchain::skip("studio", &browser::PROGRAMS) {
         return;
     }
@@ -48,10 +48,10 @@ fn a_recorded_run_is_looked_at_and_goes_another_way() {
     let home = tempfile::tempdir().unwrap();
     let recording = home.path().join("run.klamm");
     let api = Api::start(&["--record", recording.to_str().unwrap()]);
-    api.held("create-topic orders replicas=\"1,2,3\"");
+    api.run_steps("create-topic orders replicas=\"1,2,3\"");
     // Advance first: a broker that does not know the topic yet returns an error, which the web UI
     // would show first.
-    api.held("advance 1s\nproducer p acks=all\nproduce p a b\nadvance 1s\ncrash 1\nadvance 20s");
+    api.run_steps("advance 1s\nproducer p acks=all\nproduce p a b\nadvance 1s\ncrash 1\nadvance 20s");
     assert!(api.serve.stop().unwrap().success());
-    assert_eq!(browser::look_back(&page, &recording).unwrap(), "OK");
+    assert_eq!(browser::test_recording_view(&page, &recording).unwrap(), "OK");
 }

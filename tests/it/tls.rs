@@ -12,42 +12,42 @@ use crate::authority::Authority;
 /// A broker that requires client certificates, with the files for the client alice.
 struct Secured {
     served: Serve,
-    folder: TempDir,
+    directory: TempDir,
 }
 
 impl Secured {
     fn start() -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let authority = Authority::new();
+        let directory = tempfile::tempdir().unwrap();
+        let ca = Authority::new();
         let write = |name: &str, text: &str| {
-            let path = folder.path().join(name);
+            let path = directory.path().join(name);
             std::fs::write(&path, text).unwrap();
             path.display().to_string()
         };
-        let broker = authority.sign("broker", &["localhost", "127.0.0.1"]);
-        let alice = authority.sign("alice", &[]);
+        let broker = ca.sign("broker", &["localhost", "127.0.0.1"]);
+        let alice = ca.sign("alice", &[]);
         let broker = write("broker.pem", &format!("{}{}", broker.key, broker.pem));
-        let authority = write("ca.pem", &authority.pem);
+        let ca = write("ca.pem", &ca.pem);
         write("alice.pem", &alice.pem);
         write("alice.key", &alice.key);
         let both = write("both.pem", &format!("{}{}", alice.key, alice.pem));
         let stores =
-            format!("ssl.truststore.type=PEM\nssl.truststore.location={authority}\nssl.keystore.type=PEM\n");
+            format!("ssl.truststore.type=PEM\nssl.truststore.location={ca}\nssl.keystore.type=PEM\n");
         let protocol = "security.protocol=SSL\ndefault.api.timeout.ms=30000\n";
         write("client.properties", &format!("{protocol}{stores}ssl.keystore.location={both}\n"));
         let server = format!("listeners=SSL://127.0.0.1:0\nssl.client.auth=required\n{stores}");
         let server = write("server.properties", &format!("{server}ssl.keystore.location={broker}\n"));
         let served = Serve::start(&["--properties", &server, "--brokers", "1", "--topic", "t:1"]).unwrap();
-        Self { served, folder }
+        Self { served, directory }
     }
 
     fn file(&self, name: &str) -> String {
-        self.folder.path().join(name).display().to_string()
+        self.directory.path().join(name).display().to_string()
     }
 }
 
 #[test]
-fn librdkafka_and_kafka_python_speak_tls() {
+fn librdkafka_and_kafka_python_connect_with_tls() {
     if toolchain::skip("tls", clients::find("confluent-kafka").unwrap().toolchain()) {
         return;
     }
@@ -55,15 +55,15 @@ fn librdkafka_and_kafka_python_speak_tls() {
     let files = ["ca.pem", "alice.pem", "alice.key"].map(|name| secured.file(name));
     let arguments = [secured.served.bootstrap(), &files[0], &files[1], &files[2]];
     let started = Instant::now();
-    let running = clients::start_beside("confluent-kafka", "confluent_tls.py", &arguments).unwrap();
+    let running = clients::start_extra("confluent-kafka", "confluent_tls.py", &arguments).unwrap();
     let finished = running.finish(clients::DEADLINE).unwrap();
-    eprintln!("{}", clients::judge("confluent-tls", &finished, started.elapsed()).unwrap());
+    eprintln!("{}", clients::check_result("confluent-tls", &finished, started.elapsed()).unwrap());
     let log = secured.served.log();
     assert!(log.contains("TLS handshake failed") && log.contains("sent no certificates"), "{log}");
 }
 
 #[test]
-fn kafkas_tools_speak_tls() {
+fn kafka_tools_connect_with_tls() {
     if toolchain::skip("tls", &java::PROGRAMS) {
         return;
     }

@@ -10,7 +10,7 @@ use klamm_tests::{clients, java, toolchain};
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
 #[test]
-fn clients_log_in_with_a_token_until_it_ends() {
+fn clients_authenticate_with_delegation_token_until_it_expires() {
     if toolchain::skip("tokens", &java::PROGRAMS) {
         return;
     }
@@ -62,23 +62,23 @@ fn with_a_token(cluster: &Cluster) -> Result<()> {
     let text = tools.ok(Tool::Topics, &list)?;
     ensure!(text.lines().any(|line| line == "t"), "{text}");
     let create = ["--command-config", &by_token, "--create", "--max-life-time-period", "-1"];
-    let refused = tools.run(Tool::DelegationTokens, &create)?;
+    let rejected = tools.run(Tool::DelegationTokens, &create)?;
     ensure!(
-        refused.code == 1 && refused.text.contains("Delegation Token requests are not allowed"),
-        "{refused:?}"
+        rejected.code == 1 && rejected.text.contains("Delegation Token requests are not allowed"),
+        "{rejected:?}"
     );
 
     let franz = clients::find("franz-go")?;
     if !toolchain::skip("tokens", franz.toolchain()) {
         let started = Instant::now();
         let bootstrap = cluster.bootstrap_servers();
-        let running = clients::start_beside("franz-go", "franz-token", &[&bootstrap, id, hmac])?;
-        clients::judge("franz-token", &running.finish(clients::DEADLINE)?, started.elapsed())?;
+        let running = clients::start_extra("franz-go", "franz-token", &[&bootstrap, id, hmac])?;
+        clients::check_result("franz-token", &running.finish(clients::DEADLINE)?, started.elapsed())?;
     }
 
     cluster.clock().advance(DAY + DAY / 12);
-    let refused = tools.run(Tool::Topics, &list)?;
+    let rejected = tools.run(Tool::Topics, &list)?;
     let why = "Authentication failed during authentication due to invalid credentials with SASL mechanism SCRAM-SHA-256";
-    ensure!(refused.code == 1 && refused.text.contains(why), "{refused:?}");
+    ensure!(rejected.code == 1 && rejected.text.contains(why), "{rejected:?}");
     Ok(())
 }

@@ -7,14 +7,14 @@ use klamm_conformance::walks::{GRACE, first_unmeant, klamm_arguments, read, reco
 use klamm_tests::serve::Serve;
 
 #[test]
-fn recorded_walks_are_answered_as_kafka_did() {
+fn recorded_walks_match_kafka() {
     let arguments = klamm_arguments();
     let klamm = Serve::start(&arguments.iter().map(String::as_str).collect::<Vec<_>>()).unwrap();
     let mut paths: Vec<_> = recorded().read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     assert!(!paths.is_empty(), "no walk is recorded");
     // Run the walks in parallel: they are independent and mostly wait.
-    let wrong: Vec<String> = std::thread::scope(|scope| {
+    let differences: Vec<String> = std::thread::scope(|scope| {
         let bootstrap = klamm.bootstrap();
         let walking = paths.iter().zip(0..);
         let walking = walking.map(|(path, number)| scope.spawn(move || replay(path, number, bootstrap)));
@@ -22,14 +22,14 @@ fn recorded_walks_are_answered_as_kafka_did() {
         walking.into_iter().filter_map(|walk| walk.join().unwrap()).collect()
     });
     assert!(klamm.stop().unwrap().success());
-    assert!(wrong.is_empty(), "{} of {} walks differ\n{}", wrong.len(), paths.len(), wrong.join("\n"));
+    assert!(differences.is_empty(), "{} of {} walks differ\n{}", differences.len(), paths.len(), differences.join("\n"));
 }
 
 /// Replays a walk and returns the first difference from Kafka, if any.
 fn replay(path: &Path, number: i32, bootstrap: &str) -> Option<String> {
     let (plan, kafka) = read(path).unwrap();
     // On a busy machine, even an immediate response may take a while.
-    let said = walk(&plan, bootstrap, &format!("walks-{number}"), GRACE * 5).unwrap();
-    let first = first_unmeant(&kafka, &said.answers).0.map(|first| first.to_string());
-    said.stopped.or(first).map(|wrong| format!("{}: {wrong}", path.display()))
+    let output = walk(&plan, bootstrap, &format!("walks-{number}"), GRACE * 5).unwrap();
+    let first = first_unmeant(&kafka, &output.answers).0.map(|first| first.to_string());
+    output.stopped.or(first).map(|differences| format!("{}: {differences}", path.display()))
 }

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use anyhow::{Context as _, Result};
 
-use crate::{PATIENCE, clients, process, toolchain, workspace};
+use crate::{TIMEOUT, clients, process, toolchain, workspace};
 
 /// The programs that have to be on `PATH`.
 pub const PROGRAMS: [&str; 3] = ["chromium", "node", "npm"];
@@ -18,7 +18,7 @@ pub const PROGRAMS: [&str; 3] = ["chromium", "node", "npm"];
 ///
 /// Fails if a program is missing or the report differs from the JSON. The error includes the
 /// output's tail.
-pub fn step_through(page: &Path, json: &Path) -> Result<String> {
+pub fn test_scenario_report(page: &Path, json: &Path) -> Result<String> {
     run("page", &[page, json])
 }
 
@@ -38,7 +38,7 @@ pub fn run_scenarios(module: &Path, root: &Path, json: &Path) -> Result<String> 
 /// # Errors
 ///
 /// Fails if a program is missing or a check fails. The error includes the output's tail.
-pub fn learn(page: &Path, mine: &Path) -> Result<String> {
+pub fn test_studio(page: &Path, mine: &Path) -> Result<String> {
     run("studio", &[page, mine])
 }
 
@@ -48,7 +48,7 @@ pub fn learn(page: &Path, mine: &Path) -> Result<String> {
 /// # Errors
 ///
 /// Fails if a program is missing or a check fails. The error includes the output's tail.
-pub fn watch(page: &Path) -> Result<String> {
+pub fn test_cluster_view(page: &Path) -> Result<String> {
     run("stage", &[page])
 }
 
@@ -58,7 +58,7 @@ pub fn watch(page: &Path) -> Result<String> {
 /// # Errors
 ///
 /// Fails if a program is missing or a check fails.
-pub fn follow(klamm: &Path, page: &Path) -> Result<String> {
+pub fn test_live_view(klamm: &Path, page: &Path) -> Result<String> {
     run("served", &[klamm, page])
 }
 
@@ -67,7 +67,7 @@ pub fn follow(klamm: &Path, page: &Path) -> Result<String> {
 /// # Errors
 ///
 /// Fails if a program is missing or a check fails.
-pub fn look_back(page: &Path, recording: &Path) -> Result<String> {
+pub fn test_recording_view(page: &Path, recording: &Path) -> Result<String> {
     run("recorded", &[page, recording])
 }
 
@@ -87,7 +87,7 @@ pub fn open_report(page: &Path) -> Result<String> {
 /// # Errors
 ///
 /// Fails if a program is missing or a check fails. The error includes the output's tail.
-pub fn take_course(site: &Path) -> Result<String> {
+pub fn test_course(site: &Path) -> Result<String> {
     run("course", &[site])
 }
 
@@ -106,6 +106,6 @@ fn run(script: &str, arguments: &[&Path]) -> Result<String> {
     node.arg(home.join(script).with_extension("js")).arg(chromium).args(arguments);
     let name = format!("{script}-{}", clients::unique());
     let finished =
-        process::Running::start(&name, node, &workspace::cache().join("logs"))?.finish(3 * PATIENCE)?;
-    clients::judge(script, &finished, started.elapsed())
+        process::Running::start(&name, node, &workspace::cache().join("logs"))?.finish(3 * TIMEOUT)?;
+    clients::check_result(script, &finished, started.elapsed())
 }

@@ -14,7 +14,7 @@ pub const DEADLINE: Duration = Duration::from_secs(440);
 
 /// The environment variable for a program's own timeout in seconds (default 200), and the value
 /// used here.
-const GIVES_UP: (&str, &str) = ("KLAMM_CLIENT_DEADLINE", "400");
+const TIMEOUT_VARIABLE: (&str, &str) = ("KLAMM_CLIENT_DEADLINE", "400");
 
 /// The timeout for installing one language's packages, which may compile librdkafka while other
 /// tests run.
@@ -150,7 +150,7 @@ impl Client {
         let mut command = self.command(bootstrap)?;
         command.envs(environment.iter().copied());
         let finished = process::Running::start(&name, command, &logs)?.finish(DEADLINE)?;
-        judge(self.name, &finished, started.elapsed())
+        check_result(self.name, &finished, started.elapsed())
     }
 }
 
@@ -160,8 +160,8 @@ impl Client {
 /// # Errors
 ///
 /// See [`Client::prepare`].
-pub fn start_beside(neighbour: &str, program: &'static str, arguments: &[&str]) -> Result<process::Running> {
-    start_beside_with(neighbour, program, arguments, &[])
+pub fn start_extra(client_name: &str, program: &'static str, arguments: &[&str]) -> Result<process::Running> {
+    start_extra_with(client_name, program, arguments, &[])
 }
 
 /// Starts an extra program with environment variables. `KLAMM_CLIENT_DEADLINE` sets its timeout in
@@ -170,13 +170,13 @@ pub fn start_beside(neighbour: &str, program: &'static str, arguments: &[&str]) 
 /// # Errors
 ///
 /// See [`Client::prepare`].
-pub fn start_beside_with(
-    neighbour: &str,
+pub fn start_extra_with(
+    client_name: &str,
     program: &'static str,
     arguments: &[&str],
     environment: &[(&str, &str)],
 ) -> Result<process::Running> {
-    let client = find(neighbour)?;
+    let client = find(client_name)?;
     client.prepare()?;
     let (first, rest) = arguments.split_first().context("a program needs at least the bootstrap address")?;
     let mut command = command(client.language, program, first)?;
@@ -189,7 +189,7 @@ pub fn start_beside_with(
 /// # Errors
 ///
 /// Fails if the program failed or its last line is not `OK`. The error includes the output's tail.
-pub fn judge(name: &str, finished: &process::Finished, elapsed: Duration) -> Result<String> {
+pub fn check_result(name: &str, finished: &process::Finished, elapsed: Duration) -> Result<String> {
     let line = finished.stdout.lines().last().unwrap_or_default().to_owned();
     if finished.status.success() && (line == "OK" || line.starts_with("OK ")) {
         return Ok(line);
@@ -228,8 +228,8 @@ fn command(language: Language, program: &str, bootstrap: &str) -> Result<Command
         Language::Rust => Command::new(cache.join("rust/debug").join(program)),
     };
     command.arg(bootstrap);
-    if std::env::var_os(GIVES_UP.0).is_none() {
-        command.env(GIVES_UP.0, GIVES_UP.1);
+    if std::env::var_os(TIMEOUT_VARIABLE.0).is_none() {
+        command.env(TIMEOUT_VARIABLE.0, TIMEOUT_VARIABLE.1);
     }
     Ok(command)
 }

@@ -31,22 +31,22 @@ pub fn add_target() -> Result<()> {
 
 /// A build variant: the Cargo profile and the output directory under `target`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Audience {
+pub struct BuildVariant {
     profile: &'static str,
-    folder: &'static str,
+    directory: &'static str,
 }
 
 /// The release build, optimized for download size.
-pub const READERS: Audience = Audience { profile: "page", folder: "studio" };
+pub const RELEASE: BuildVariant = BuildVariant { profile: "page", directory: "studio" };
 /// The test build, which compiles faster.
-pub const TESTS: Audience = Audience { profile: "page-test", folder: "studio-test" };
+pub const TESTS: BuildVariant = BuildVariant { profile: "page-test", directory: "studio-test" };
 
 /// Builds the engine and returns the path of `klamm.wasm`.
 ///
 /// # Errors
 ///
 /// Fails if compilation fails.
-pub fn build(audience: Audience) -> Result<PathBuf> {
+pub fn build(variant: BuildVariant) -> Result<PathBuf> {
     add_target()?;
     let root = workspace::root();
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
@@ -56,7 +56,7 @@ pub fn build(audience: Audience) -> Result<PathBuf> {
         "--target",
         TARGET,
         "--profile",
-        audience.profile,
+        variant.profile,
         "--message-format=json-render-diagnostics",
     ]);
     // Without this the linker pads relocations, which take up a fifteenth of the module.
@@ -69,9 +69,9 @@ pub fn build(audience: Audience) -> Result<PathBuf> {
         files.map(PathBuf::from).find(|file| file.extension().is_some_and(|extension| extension == "wasm"))
     });
     let module = module.context("cargo reported no .wasm artifact")?;
-    let folder = root.join("target").join(audience.folder);
-    std::fs::create_dir_all(&folder)?;
-    let to = folder.join("klamm.wasm");
+    let directory = root.join("target").join(variant.directory);
+    std::fs::create_dir_all(&directory)?;
+    let to = directory.join("klamm.wasm");
     replace(&to, &module)?;
     Ok(to)
 }
@@ -86,9 +86,9 @@ fn replace(old: &Path, file: &Path) -> Result<()> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn tests_of_one_process_put_the_engine_in_its_place_at_once() {
-        let folder = tempfile::tempdir().unwrap();
-        let (old, file) = (folder.path().join("klamm.wasm"), folder.path().join("built"));
+    fn concurrent_replacements_succeed() {
+        let directory = tempfile::tempdir().unwrap();
+        let (old, file) = (directory.path().join("klamm.wasm"), directory.path().join("built"));
         std::fs::write(&file, "engine").unwrap();
         std::thread::scope(|scope| {
             for _ in 0..4 {

@@ -114,8 +114,8 @@ fn classes() -> PathBuf {
 ///
 /// Fails if javac is missing or compilation fails.
 pub fn compile() -> Result<()> {
-    let folder = workspace::clients().join("java");
-    let mut sources: Vec<PathBuf> = std::fs::read_dir(&folder)?
+    let directory = workspace::clients().join("java");
+    let mut sources: Vec<PathBuf> = std::fs::read_dir(&directory)?
         .filter_map(|entry| Some(entry.ok()?.path()))
         .filter(|path| path.extension().is_some_and(|extension| extension == "java"))
         .collect();

@@ -54,7 +54,7 @@ impl Default for KafkaSettings {
 pub struct ApacheKafka {
     nodes: Vec<Running>,
     bootstrap: String,
-    login: Option<String>,
+    sasl: Option<String>,
     dir: PathBuf,
     _temporary: Option<tempfile::TempDir>,
 }
@@ -86,7 +86,7 @@ impl ApacheKafka {
 
         let mut kafka = Self {
             nodes: Vec::new(),
-            login: has_login(settings).then(|| format!("127.0.0.1:{}", ports[0].login)),
+            sasl: has_sasl_listener(settings).then(|| format!("127.0.0.1:{}", ports[0].sasl)),
             bootstrap: ports
                 .iter()
                 .map(|ports| format!("127.0.0.1:{}", ports.clients))
@@ -124,8 +124,8 @@ impl ApacheKafka {
             );
         }
         if ready.is_none() {
-            let said: Vec<String> = self.nodes.iter().map(|node| process::tail(&node.stderr())).collect();
-            bail!("Kafka was not ready after {:?}:\n{}", settings.deadline, said.join("\n"));
+            let output: Vec<String> = self.nodes.iter().map(|node| process::tail(&node.stderr())).collect();
+            bail!("Kafka was not ready after {:?}:\n{}", settings.deadline, output.join("\n"));
         }
         Ok(())
     }
@@ -137,8 +137,8 @@ impl ApacheKafka {
 
     /// Returns the address of node 1's SASL listener `LOGIN`, which exists if any
     /// `listener.name.login.…` property is set.
-    pub fn login(&self) -> Option<&str> {
-        self.login.as_deref()
+    pub fn sasl(&self) -> Option<&str> {
+        self.sasl.as_deref()
     }
 
     /// The process id of each node, in the order of their ids.
@@ -176,22 +176,22 @@ impl ApacheKafka {
 struct Ports {
     clients: u16,
     controller: u16,
-    login: u16,
+    sasl: u16,
 }
 
 /// Allocates distinct ports for all nodes, by keeping each bound until all are known.
 fn free_ports(nodes: u16) -> Result<Vec<Ports>> {
     let bind = || TcpListener::bind((Ipv4Addr::LOCALHOST, 0));
-    let held = (0..nodes).map(|_| Ok([bind()?, bind()?, bind()?])).collect::<Result<Vec<_>>>()?;
+    let listeners = (0..nodes).map(|_| Ok([bind()?, bind()?, bind()?])).collect::<Result<Vec<_>>>()?;
     let port = |listener: &TcpListener| anyhow::Ok(listener.local_addr()?.port());
-    let ports = |[clients, controller, login]: &[TcpListener; 3]| {
-        Ok(Ports { clients: port(clients)?, controller: port(controller)?, login: port(login)? })
+    let ports = |[clients, controller, sasl]: &[TcpListener; 3]| {
+        Ok(Ports { clients: port(clients)?, controller: port(controller)?, sasl: port(sasl)? })
     };
-    held.iter().map(ports).collect()
+    listeners.iter().map(ports).collect()
 }
 
 /// Returns whether a SASL listener is configured.
-fn has_login(settings: &KafkaSettings) -> bool {
+fn has_sasl_listener(settings: &KafkaSettings) -> bool {
     settings.properties.keys().any(|key| key.starts_with("listener.name.login."))
 }
 
@@ -209,7 +209,7 @@ fn properties(settings: &KafkaSettings, dir: &Path, node: u16, ports: &[Ports]) 
         .zip(1..)
         .map(|(ports, id): (_, u16)| format!("{id}@127.0.0.1:{}", ports.controller))
         .collect();
-    let Ports { clients: port, controller: controller_port, login } = ports[usize::from(node) - 1];
+    let Ports { clients: port, controller: controller_port, sasl } = ports[usize::from(node) - 1];
     let internal = settings.brokers.min(3).to_string();
     let mut all: BTreeMap<String, String> = [
         ("process.roles", "broker,controller".to_owned()),
@@ -239,10 +239,10 @@ fn properties(settings: &KafkaSettings, dir: &Path, node: u16, ports: &[Ports]) 
     {
         all.extend(KNOWN_NODES.map(|(key, value)| (key.to_owned(), value.to_owned())));
     }
-    if has_login(settings) {
+    if has_sasl_listener(settings) {
         for (key, further) in [
-            ("listeners", format!(",LOGIN://127.0.0.1:{login}")),
-            ("advertised.listeners", format!(",LOGIN://127.0.0.1:{login}")),
+            ("listeners", format!(",LOGIN://127.0.0.1:{sasl}")),
+            ("advertised.listeners", format!(",LOGIN://127.0.0.1:{sasl}")),
             ("listener.security.protocol.map", ",LOGIN:SASL_PLAINTEXT".to_owned()),
         ] {
             all.entry(key.to_owned()).or_default().push_str(&further);
@@ -281,7 +281,7 @@ fn format_storage(settings: &KafkaSettings, dir: &Path, class_path: &str) -> Res
         "kafka.tools.StorageTool",
     ]);
     format.args(["format", "--cluster-id", CLUSTER_ID, "--config"]).arg(properties_file(dir, 1));
-    process::run("kafka-format", format, dir, crate::PATIENCE)?;
+    process::run("kafka-format", format, dir, crate::TIMEOUT)?;
     let formatted = log_dir(dir, 1);
     let meta = std::fs::read_to_string(formatted.join("meta.properties"))
         .context("StorageTool did not write meta.properties")?;

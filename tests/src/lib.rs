@@ -23,7 +23,7 @@ use std::time::{Duration, Instant};
 
 /// The default timeout in tests. It is generous so that only a hang reaches it, even on a busy
 /// machine.
-pub const PATIENCE: Duration = Duration::from_secs(100);
+pub const TIMEOUT: Duration = Duration::from_secs(100);
 
 /// Polls `condition` until it returns a value, or returns `None` after `deadline`.
 ///

@@ -67,7 +67,7 @@ impl Running {
     /// Fails if the exit status cannot be read.
     pub fn try_wait(&mut self) -> Result<Option<ExitStatus>> {
         // The process group ID cannot be reused until the process is reaped.
-        if has_ended(self.child.id()) {
+        if has_exited(self.child.id()) {
             signal_group(self.child.id(), libc::SIGKILL);
         }
         Ok(self.child.try_wait()?)
@@ -97,7 +97,7 @@ impl Running {
     }
 
     /// Sends SIGTERM without waiting.
-    pub fn ask_to_end(&self) {
+    pub fn request_shutdown(&self) {
         signal(self.child.id(), libc::SIGTERM);
     }
 
@@ -207,14 +207,14 @@ fn signal_group(pid: u32, signal_number: i32) {
 }
 
 /// Returns whether a child has exited but is not reaped yet.
-fn has_ended(pid: u32) -> bool {
+fn has_exited(pid: u32) -> bool {
     // SAFETY: all zeroes is a valid `siginfo_t`, which is plain data.
     let mut info: libc::siginfo_t = unsafe { std::mem::zeroed() };
     let options = libc::WEXITED | libc::WNOHANG | libc::WNOWAIT;
     // SAFETY: `waitid` writes no more than the `siginfo_t` that it is given.
-    let asked = unsafe { libc::waitid(libc::P_PID, pid, &raw mut info, options) };
+    let result = unsafe { libc::waitid(libc::P_PID, pid, &raw mut info, options) };
     // SAFETY: `waitid` filled in the fields of a child's end, or left zeroes.
-    asked == 0 && unsafe { info.si_pid() } != 0
+    result == 0 && unsafe { info.si_pid() } != 0
 }
 
 fn read_lossy(path: &Path) -> String {
@@ -232,16 +232,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_process_leaves_behind_ends_with_it() {
+    fn children_are_killed_when_process_exits() {
         let logs = tempfile::tempdir().unwrap();
         let mut shell = Command::new("sh");
         // The child redirects its output, as a console consumer does. The shell prints its PID and
         // fails.
         shell.args(["-c", "sleep 600 >/dev/null & echo $!; exit 1"]);
-        let finished = Running::start("leaver", shell, logs.path()).unwrap().finish(crate::PATIENCE).unwrap();
+        let finished = Running::start("leaver", shell, logs.path()).unwrap().finish(crate::TIMEOUT).unwrap();
         assert!(!finished.status.success());
         let left: u32 = finished.stdout.trim().parse().unwrap();
-        let gone = crate::wait_until(crate::PATIENCE, || (!is_running(left)).then_some(()));
+        let gone = crate::wait_until(crate::TIMEOUT, || (!is_running(left)).then_some(()));
         assert!(gone.is_some(), "process {left} is still running");
     }
 

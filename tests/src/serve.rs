@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 
 use crate::process::{self, Running};
-use crate::{PATIENCE, wait_until, workspace};
+use crate::{TIMEOUT, wait_until, workspace};
 
 /// A running `klamm serve`; dropping it kills the process.
 #[derive(Debug)]
@@ -38,10 +38,10 @@ impl Serve {
         command.args(["serve", "--json", "--port", "0"]).args(arguments).envs(environment.iter().copied());
         let name = format!("klamm-{}-{:?}", std::process::id(), std::thread::current().id());
         let mut process = Running::start(&name, command, &workspace::cache().join("logs"))?;
-        let line = wait_until(PATIENCE, || {
-            let said = process.stdout();
-            if said.contains('\n') {
-                return Some(said);
+        let line = wait_until(TIMEOUT, || {
+            let output = process.stdout();
+            if output.contains('\n') {
+                return Some(output);
             }
             (!matches!(process.try_wait(), Ok(None))).then(String::new)
         })
@@ -101,7 +101,7 @@ impl Serve {
     ///
     /// Fails if the shutdown times out.
     pub fn stop(self) -> Result<ExitStatus> {
-        self.process.terminate(PATIENCE)?.context("klamm serve did not stop on SIGTERM")
+        self.process.terminate(TIMEOUT)?.context("klamm serve did not stop on SIGTERM")
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 
-use crate::engine::{self, Audience};
+use crate::engine::{self, BuildVariant};
 use crate::{clients, process, toolchain, workspace};
 
 /// The programs that have to be on `PATH`.
@@ -15,14 +15,14 @@ pub const PROGRAMS: [&str; 2] = ["node", "npm"];
 /// The timeout for an installation or tool.
 const DEADLINE: Duration = Duration::from_secs(420);
 
-fn folder() -> PathBuf {
+fn directory() -> PathBuf {
     workspace::root().join("studio")
 }
 
 /// Runs a program in `studio/`.
 fn run(name: &str, program: &str, arguments: &[&str]) -> Result<()> {
     let mut command = Command::new(program);
-    command.args(arguments).current_dir(folder());
+    command.args(arguments).current_dir(directory());
     process::run(&format!("studio-{name}"), command, &workspace::cache().join("logs"), DEADLINE).map(drop)
 }
 
@@ -34,9 +34,9 @@ fn install() -> Result<()> {
     std::fs::create_dir_all(workspace::cache())?;
     let lock = std::fs::File::create(workspace::cache().join("studio.lock"))?;
     lock.lock()?;
-    let pinned = ["package.json", "package-lock.json"].map(|name| folder().join(name));
+    let pinned = ["package.json", "package-lock.json"].map(|name| directory().join(name));
     // The stamp is deleted together with the packages.
-    clients::once(&folder().join("node_modules/.klamm-stamp"), &pinned, || {
+    clients::once(&directory().join("node_modules/.klamm-stamp"), &pinned, || {
         run("install", "npm", &["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"])
     })
 }
@@ -57,14 +57,14 @@ pub fn check() -> Result<()> {
 /// # Errors
 ///
 /// Fails if the linter reports a problem.
-pub fn lint(folder: &Path) -> Result<()> {
+pub fn lint(directory: &Path) -> Result<()> {
     install()?;
-    let folder = folder.to_string_lossy();
-    let rules = format!("--config-path={folder}");
+    let directory = directory.to_string_lossy();
+    let rules = format!("--config-path={directory}");
     run(
         "lint-others",
         "node",
-        &["node_modules/@biomejs/biome/bin/biome", "lint", "--error-on-warnings", &rules, &folder],
+        &["node_modules/@biomejs/biome/bin/biome", "lint", "--error-on-warnings", &rules, &directory],
     )
 }
 
@@ -74,7 +74,7 @@ pub fn lint(folder: &Path) -> Result<()> {
 /// # Errors
 ///
 /// Fails if a program is missing or compilation fails.
-pub fn build(audience: Audience) -> Result<PathBuf> {
+pub fn build(audience: BuildVariant) -> Result<PathBuf> {
     install()?;
     let module = engine::build(audience)?;
     let page = module.with_file_name("index.html");
@@ -82,11 +82,11 @@ pub fn build(audience: Audience) -> Result<PathBuf> {
     let next = page.with_extension(format!("{}.next", std::process::id()));
     let (module, to) = (module.to_string_lossy(), next.to_string_lossy());
     let mut arguments = vec!["build.js", &*module, &*to];
-    if audience == engine::READERS {
+    if audience == engine::RELEASE {
         arguments.push("--small");
     }
     run("build", "node", &arguments)?;
-    if audience == engine::READERS {
+    if audience == engine::RELEASE {
         std::fs::rename(next.with_added_extension("gz"), page.with_added_extension("gz"))?;
     }
     std::fs::rename(&next, &page)?;
@@ -99,6 +99,6 @@ pub fn build(audience: Audience) -> Result<PathBuf> {
 /// # Errors
 ///
 /// Fails if a link is broken. The error includes the output's tail.
-pub fn site(page: &Path, folder: &Path) -> Result<()> {
-    run("site", "node", &["site.js", &page.to_string_lossy(), &folder.to_string_lossy()])
+pub fn site(page: &Path, directory: &Path) -> Result<()> {
+    run("site", "node", &["site.js", &page.to_string_lossy(), &directory.to_string_lossy()])
 }

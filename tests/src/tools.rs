@@ -7,7 +7,7 @@ use std::sync::mpsc::{Receiver, channel};
 
 use anyhow::{Context as _, Result, bail, ensure};
 
-use crate::{PATIENCE, clients, java, process, wait_until, workspace};
+use crate::{TIMEOUT, clients, java, process, wait_until, workspace};
 
 /// A tool of Kafka's, by the script that starts it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -66,14 +66,14 @@ impl Tool {
 pub struct Tools {
     child: Child,
     stdin: ChildStdin,
-    answers: Receiver<Answer>,
+    responses: Receiver<ToolOutput>,
     /// The bootstrap option and its value.
     bootstrap: [String; 2],
 }
 
 /// The exit code and output of a tool.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answer {
+pub struct ToolOutput {
     /// Its exit code.
     pub code: i32,
     /// The combined stdout and stderr.
@@ -119,16 +119,16 @@ impl Tools {
         let mut child = command.spawn().context("cannot start java")?;
         let stdin = child.stdin.take().context("no stdin")?;
         let stdout = child.stdout.take().context("no stdout")?;
-        let (send, answers) = channel();
+        let (send, responses) = channel();
         std::thread::spawn(move || {
             let mut stdout = BufReader::new(stdout);
-            while let Ok(answer) = read(&mut stdout) {
-                if send.send(answer).is_err() {
+            while let Ok(response) = read(&mut stdout) {
+                if send.send(response).is_err() {
                     return;
                 }
             }
         });
-        Ok(Self { child, stdin, answers, bootstrap: [option, bootstrap].map(str::to_owned) })
+        Ok(Self { child, stdin, responses, bootstrap: [option, bootstrap].map(str::to_owned) })
     }
 
     /// Runs a tool as its script would.
@@ -136,7 +136,7 @@ impl Tools {
     /// # Errors
     ///
     /// Fails if it times out.
-    pub fn run(&mut self, tool: Tool, arguments: &[&str]) -> Result<Answer> {
+    pub fn run(&mut self, tool: Tool, arguments: &[&str]) -> Result<ToolOutput> {
         let mut words = vec![tool.class()];
         let bootstrap = self.bootstrap.iter().map(String::as_str);
         match (tool, arguments.split_first()) {
@@ -157,7 +157,7 @@ impl Tools {
         );
         writeln!(self.stdin, "{}", words.join("\t"))?;
         self.stdin.flush()?;
-        self.answers.recv_timeout(PATIENCE).with_context(|| format!("{tool:?} {arguments:?} timed out"))
+        self.responses.recv_timeout(TIMEOUT).with_context(|| format!("{tool:?} {arguments:?} timed out"))
     }
 
     /// Runs a tool and returns its output.
@@ -166,7 +166,7 @@ impl Tools {
     ///
     /// Fails if the exit code is not 0. The error includes the output.
     pub fn ok(&mut self, tool: Tool, arguments: &[&str]) -> Result<String> {
-        let Answer { code, text } = self.run(tool, arguments)?;
+        let ToolOutput { code, text } = self.run(tool, arguments)?;
         if code != 0 {
             bail!("{tool:?} {} exited with {code}:\n{text}", arguments.join(" "));
         }
@@ -185,7 +185,7 @@ impl Tools {
         mut condition: impl FnMut(&str) -> bool,
     ) -> Result<String> {
         let mut last = Ok(String::new());
-        let found = wait_until(PATIENCE, || {
+        let found = wait_until(TIMEOUT, || {
             last = self.ok(tool, arguments);
             last.as_ref().ok().filter(|text| condition(text)).cloned()
         });
@@ -203,11 +203,11 @@ impl Drop for Tools {
     }
 }
 
-fn read(from: &mut impl std::io::BufRead) -> Result<Answer> {
+fn read(from: &mut impl std::io::BufRead) -> Result<ToolOutput> {
     let mut line = String::new();
     from.read_line(&mut line)?;
     let (code, length) = line.trim_end().split_once(' ').context("no response")?;
     let mut bytes = vec![0; length.parse()?];
     from.read_exact(&mut bytes)?;
-    Ok(Answer { code: code.parse()?, text: String::from_utf8_lossy(&bytes).into_owned() })
+    Ok(ToolOutput { code: code.parse()?, text: String::from_utf8_lossy(&bytes).into_owned() })
 }

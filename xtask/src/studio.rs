@@ -18,7 +18,7 @@ pub(crate) struct Arguments {
 
 #[expect(clippy::print_stdout, reason = "the web UI's path is this command's output")]
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
-    let page = studio::build(engine::READERS)?;
+    let page = studio::build(engine::RELEASE)?;
     let packed = fs::read(page.with_added_extension("gz"))?;
     let (size, whole) = (packed.len(), fs::metadata(&page)?.len());
     println!(

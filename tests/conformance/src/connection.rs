@@ -45,7 +45,7 @@ impl Connection {
         socket.connect(&to.into()).with_context(|| format!("cannot connect to {address}"))?;
         let stream = TcpStream::from(socket);
         stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(klamm_tests::PATIENCE))?;
+        stream.set_read_timeout(Some(klamm_tests::TIMEOUT))?;
         Ok(Self { stream, correlation_id: 0 })
     }
 
@@ -81,7 +81,7 @@ impl Connection {
     pub(crate) fn is_answered(&self, within: Duration) -> io::Result<bool> {
         self.stream.set_read_timeout(Some(within))?;
         let seen = self.stream.peek(&mut [0]);
-        self.stream.set_read_timeout(Some(klamm_tests::PATIENCE))?;
+        self.stream.set_read_timeout(Some(klamm_tests::TIMEOUT))?;
         Ok(!matches!(seen.as_ref().map_err(silence::<()>), Err(Outcome::Silence)))
     }
 

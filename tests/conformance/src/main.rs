@@ -118,7 +118,7 @@ fn ask_kafka(
         let kafka = ApacheKafka::start(&KafkaSettings { properties, user, ..KafkaSettings::default() })?;
         for subject in subjects {
             println!("Kafka: {}", subject.name);
-            match run(subject, kafka.bootstrap(), kafka.login()) {
+            match run(subject, kafka.bootstrap(), kafka.sasl()) {
                 Ok(transcript) => {
                     answers.insert(subject.name, transcript);
                 }

@@ -454,7 +454,7 @@ impl Session {
         let before = self.broker;
         let mut id = Uuid::nil();
         for broker in [1, 2, 3] {
-            let found = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+            let found = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
                 let metadata = self.on(broker).metadata(name).ok()?;
                 let topic = metadata.topics.first().filter(|topic| topic.error_code == 0)?;
                 let led = topic.partitions.iter().all(|partition| {
@@ -498,7 +498,7 @@ impl Session {
     pub(crate) fn forget(&mut self, name: &str) -> anyhow::Result<()> {
         let before = self.broker;
         for broker in [1, 2, 3] {
-            klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+            klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
                 let metadata = self.on(broker).metadata(name).ok()?;
                 metadata.topics.first().filter(|topic| topic.error_code == 3).map(drop)
             })
@@ -524,14 +524,14 @@ impl Session {
     /// Switches to the group's coordinator and waits until it has loaded.
     pub(crate) fn coordinate(&mut self, name: &str) -> anyhow::Result<&mut Self> {
         let request = FindCoordinatorRequest::default().with_key(text(name)).with_key_type(0);
-        let coordinator = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+        let coordinator = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
             let answer: FindCoordinatorResponse = self.quiet(3, &request).ok()?;
             (answer.error_code == 0).then_some(answer.node_id.0)
         })
         .context("timed out finding the coordinator")?;
         let fetch = OffsetFetchRequest::default().with_group_id(group(name)).with_topics(None);
         self.on(coordinator);
-        klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+        klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
             let answer = self.quiet(5, &fetch).ok()?;
             (answer.error_code == 0).then_some(())
         })

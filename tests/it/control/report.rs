@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::process::{Command, Stdio};
 
 use klamm_tests::serve::binary;
-use klamm_tests::{PATIENCE, process};
+use klamm_tests::{TIMEOUT, process};
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 
@@ -27,36 +27,36 @@ fn reporting(page: &NamedTempFile) -> Api {
 
 /// Returns the output of `klamm replay` for the report's recording.
 fn replayed(api: &Api) -> String {
-    let recording = api.ask("GET /v1/report/recording", "", b"");
+    let recording = api.request_raw("GET /v1/report/recording", "", b"");
     assert_eq!(recording.status, 200, "{recording:?}");
     let home = tempfile::tempdir().unwrap();
     let file = home.path().join("life.klamm");
     std::fs::write(&file, &recording.body).unwrap();
     let mut replay = Command::new(binary().unwrap());
     replay.arg("replay").arg(&file);
-    process::run("replay", replay, home.path(), PATIENCE).unwrap()
+    process::run("replay", replay, home.path(), TIMEOUT).unwrap()
 }
 
 #[test]
-fn a_report_has_the_life_of_the_cluster_until_now() {
+fn report_contains_cluster_history_so_far() {
     let page = page();
     let api = reporting(&page);
-    api.held("producer p\nproduce p a b\ncrash 1\nadvance 12s");
-    let said = "expected </script> 3";
-    let answer = api.request("POST /v1/report", &json!({ "name": "orders survive", "said": said }));
-    let html = String::from_utf8(answer.body).unwrap();
-    assert!(answer.head.to_lowercase().contains("content-type: text/html"), "{}", answer.head);
+    api.run_steps("producer p\nproduce p a b\ncrash 1\nadvance 12s");
+    let failure_message = "expected </script> 3";
+    let response = api.request("POST /v1/report", &json!({ "name": "orders survive", "said": failure_message }));
+    let html = String::from_utf8(response.body).unwrap();
+    assert!(response.head.to_lowercase().contains("content-type: text/html"), "{}", response.head);
     let start = html.strip_prefix("<title>a page</title>").unwrap();
     let start = start.split_once('>').unwrap().1.strip_suffix("</script>").unwrap();
     assert!(!start.contains('<'), "markup is escaped: {start}");
     let start: Value = serde_json::from_str(start).unwrap();
-    assert_eq!((&start["name"], &start["said"]), (&"orders survive".into(), &said.into()));
+    assert_eq!((&start["name"], &start["said"]), (&"orders survive".into(), &failure_message.into()));
     assert!(start["recording"].as_str().unwrap().starts_with("H4s"), "{start}");
 
     // Recording continues, so each report shows the current state.
     let row = |state: &str| state.lines().find(|line| line.contains("orders-0")).unwrap().to_owned();
     let after_two = replayed(&api);
-    api.held("produce p c d e");
+    api.run_steps("produce p c d e");
     let after_five = replayed(&api);
     assert!(row(&after_two).contains('2') && row(&after_five).contains('5'), "{after_two}\n{after_five}");
     // A reset starts a new recording.
@@ -65,17 +65,17 @@ fn a_report_has_the_life_of_the_cluster_until_now() {
 }
 
 #[test]
-fn where_there_is_no_report_the_answer_says_why() {
-    let ask = |api: &Api| api.request("POST /v1/report", &json!({ "name": "t" })).refused(409);
+fn unavailable_report_returns_error_with_reason() {
+    let request_report = |api: &Api| api.request("POST /v1/report", &json!({ "name": "t" })).expect_error(409);
     let api = Api::start(&["--brokers", "1"]);
-    let (error, message) = ask(&api);
+    let (error, message) = request_report(&api);
     assert!(error == "REPORT_OFF" && message.contains("--report"), "{message}");
-    assert_eq!(api.request("GET /v1/report/recording", &Value::Null).refused(409).0, "REPORT_OFF");
+    assert_eq!(api.request("GET /v1/report/recording", &Value::Null).expect_error(409).0, "REPORT_OFF");
 
     let page = page();
     std::fs::write(page.path(), "another page").unwrap();
     let api = reporting(&page);
-    let (error, message) = ask(&api);
+    let (error, message) = request_report(&api);
     assert!(error == "PAGE_MISSING" && message.contains("is not klamm's studio"), "{message}");
     assert!(replayed(&api).contains("orders-0"), "the recording is still available");
 
@@ -87,9 +87,9 @@ fn where_there_is_no_report_the_answer_says_why() {
     (0..40).for_each(|_| lines.write_all(&line).unwrap());
     drop(lines);
     assert!(produce.wait().unwrap().success());
-    let (error, message) = ask(&api);
+    let (error, message) = request_report(&api);
     assert!(error == "REPORT_TOO_LARGE" && message.contains("32 MiB"), "{message}");
-    assert_eq!(api.request("GET /v1/report/recording", &Value::Null).refused(409).0, "REPORT_TOO_LARGE");
+    assert_eq!(api.request("GET /v1/report/recording", &Value::Null).expect_error(409).0, "REPORT_TOO_LARGE");
     api.post("/v1/reset");
-    assert_eq!(ask(&api).0, "PAGE_MISSING", "a reset starts a new recording");
+    assert_eq!(request_report(&api).0, "PAGE_MISSING", "a reset starts a new recording");
 }

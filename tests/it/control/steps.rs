@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use klamm_tests::{PATIENCE, process, toolchain, wait_until, workspace};
+use klamm_tests::{TIMEOUT, process, toolchain, wait_until, workspace};
 use serde_json::{Value, json};
 
 use super::{Api, read};
@@ -17,12 +17,12 @@ fn kcat(api: &Api, arguments: &[&str], input: &str) -> String {
     if !input.is_empty() {
         kcat.args(["-P", "-l"]).arg(file.path());
     }
-    process::run(&format!("kcat-{}", api.serve.pid()), kcat, &workspace::cache().join("logs"), PATIENCE)
+    process::run(&format!("kcat-{}", api.serve.pid()), kcat, &workspace::cache().join("logs"), TIMEOUT)
         .unwrap()
 }
 
 #[test]
-fn a_leader_crashes_beside_a_real_client() {
+fn real_client_survives_leader_crash_step() {
     if toolchain::skip("control", &["kcat"]) {
         return;
     }
@@ -32,12 +32,12 @@ fn a_leader_crashes_beside_a_real_client() {
     let others: Vec<_> =
         (1..=3).filter(|broker| *broker != leader).map(|broker| broker.to_string()).collect();
     // Without `advance`, the leader's broker session would not expire in time.
-    let said = api.held(&format!(
+    let output = api.run_steps(&format!(
         "crash {leader}\nadvance 121s\nexpect-eventually within=30s {{ partition orders-0 isr=\"{}\"; }}",
         others.join(",")
     ));
-    assert_eq!(said["steps"][0]["text"], format!("crash {leader}"));
-    assert_eq!(said["message"], Value::Null);
+    assert_eq!(output["steps"][0]["text"], format!("crash {leader}"));
+    assert_eq!(output["message"], Value::Null);
     let next = api.get("/v1/topics/orders/partitions/0")["leader"].as_i64().unwrap();
     assert_ne!(next, leader);
     kcat(&api, &["-X", "acks=all"], "three\n");
@@ -47,24 +47,24 @@ fn a_leader_crashes_beside_a_real_client() {
 #[test]
 fn a_lost_acknowledgement_is_retried() {
     let api = Api::start(&["--topic", "orders:1:3"]);
-    let said = api.held(
+    let output = api.run_steps(
         "fault Produce nth=1 do=drop-answer as=lost\nproducer p retries=5 request-timeout=1s\nproduce p a b\n\
          expect { fired lost times=1; log 1 2 3 \"a@0\" \"b@0\"; }",
     );
-    assert_eq!(said["steps"].as_array().unwrap().len(), 4);
+    assert_eq!(output["steps"].as_array().unwrap().len(), 4);
     assert_eq!(api.post("/v1/steps/end"), json!({ "held": true, "failures": [], "message": null }));
 }
 
 #[test]
-fn an_expectation_that_fails_says_what_is_so() {
+fn failed_expectation_reports_actual_value() {
     let api = Api::start(&["--topic", "orders:1:3"]);
-    let said =
+    let output =
         api.steps("producer p\nproduce p a\nexpect { partition orders-0 high-watermark=2; }\ncrash 1").json();
-    assert_eq!(said["held"], false);
-    let steps = said["steps"].as_array().unwrap();
+    assert_eq!(output["held"], false);
+    let steps = output["steps"].as_array().unwrap();
     assert_eq!(steps.len(), 3, "later steps do not run");
     assert_eq!(steps[2]["failures"][0]["expected"], "high watermark 2");
-    let message = said["message"].as_str().unwrap();
+    let message = output["message"].as_str().unwrap();
     for part in ["line 3: ", "expected  high watermark 2", "actual    high watermark 1", "orders-0  leader "]
     {
         assert!(message.contains(part), "{part}:\n{message}");
@@ -73,15 +73,15 @@ fn an_expectation_that_fails_says_what_is_so() {
 }
 
 #[test]
-fn the_end_tells_of_faults_that_never_fired_and_frees_names() {
+fn ending_steps_reports_unfired_faults_and_releases_names() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     for _ in 0..2 {
-        api.held("producer p\nconsumer c\nfault Produce nth=9 do=drop as=late\nfault Produce nth=9 do=drop may-not-fire=#true");
+        api.run_steps("producer p\nconsumer c\nfault Produce nth=9 do=drop as=late\nfault Produce nth=9 do=drop may-not-fire=#true");
         // Faults count regardless of how they were injected, even if they have been healed.
-        api.ask("POST /v1/faults", "", b"fault Fetch topic=orders nth=99 do=drop as=healed");
-        api.ask("POST /v1/faults", "", b"fault Fetch topic=orders nth=99 do=drop may-not-fire=#true");
-        api.ask("POST /v1/faults", "", b"hold-isr orders-0 as=held");
-        api.done("DELETE /v1/faults", &Value::Null);
+        api.request_raw("POST /v1/faults", "", b"fault Fetch topic=orders nth=99 do=drop as=healed");
+        api.request_raw("POST /v1/faults", "", b"fault Fetch topic=orders nth=99 do=drop may-not-fire=#true");
+        api.request_raw("POST /v1/faults", "", b"hold-isr orders-0 as=held");
+        api.request_ok("DELETE /v1/faults", &Value::Null);
         let end = api.post("/v1/steps/end");
         assert_eq!(end["held"], false);
         let failures: Vec<_> = end["failures"]
@@ -103,9 +103,9 @@ fn the_end_tells_of_faults_that_never_fired_and_frees_names() {
 }
 
 #[test]
-fn clients_of_steps_leave_their_groups_at_the_end() {
+fn ending_steps_makes_clients_leave_their_groups() {
     let api = Api::start(&["--topic", "orders:1:3"]);
-    api.held(
+    api.run_steps(
         "consumer c group=classic\nsubscribe c orders\npoll c within=4s\n\
          consumer n group=new protocol=consumer\nsubscribe n orders\npoll n within=4s\n\
          share-consumer s group=shared\nshare-join s orders",
@@ -114,30 +114,30 @@ fn clients_of_steps_leave_their_groups_at_the_end() {
     let groups = ["classic", "new", "shared"];
     assert_eq!(groups.map(members), [1, 1, 1]);
     let elapsed = || api.get("/v1/clock")["elapsed_ms"].as_f64().unwrap();
-    let began = elapsed();
+    let started = elapsed();
     api.post("/v1/steps/end");
-    let left = wait_until(PATIENCE, || (groups.map(members) == [0, 0, 0]).then_some(()));
+    let left = wait_until(TIMEOUT, || (groups.map(members) == [0, 0, 0]).then_some(()));
     assert!(left.is_some(), "{:?}", groups.map(members));
-    assert!(elapsed() - began < 30_000.0, "no session had to expire");
-    let closed = wait_until(PATIENCE, || (api.get("/v1/snapshot")["connections"] == 0).then_some(()));
+    assert!(elapsed() - started < 30_000.0, "no session had to expire");
+    let closed = wait_until(TIMEOUT, || (api.get("/v1/snapshot")["connections"] == 0).then_some(()));
     assert!(closed.is_some(), "their connections are closed");
 }
 
 #[test]
-fn a_load_goes_on_between_two_requests() {
+fn load_continues_between_requests() {
     let api = Api::start(&["--topic", "orders:1:3"]);
-    api.held("producer p retries=10\nload p every=5ms");
+    api.run_steps("producer p retries=10\nload p every=5ms");
     let end = || api.get("/v1/topics/orders/partitions/0")["log_end"].as_i64().unwrap_or(0);
     let before = end();
-    assert!(wait_until(PATIENCE, || (end() > before + 20).then_some(())).is_some());
-    api.held("end-load p\nexpect { load p at-least=20 failed=0 lost=0; }");
+    assert!(wait_until(TIMEOUT, || (end() > before + 20).then_some(())).is_some());
+    api.run_steps("end-load p\nexpect { load p at-least=20 failed=0 lost=0; }");
 }
 
 #[test]
-fn who_only_looks_does_not_wait_for_a_step() {
+fn running_step_does_not_block_other_requests() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     let waits = b"expect-eventually within=1h { partition orders-0 high-watermark=1; }";
-    let mut step = api.begin("POST /v1/steps", "", waits);
+    let mut step = api.start_request("POST /v1/steps", "", waits);
     // Neither reads nor node operations wait for the step.
     for path in ["/v1/cluster", "/v1/snapshot", "/v1/topics", "/v1/groups", "/v1/clock", "/v1/faults"] {
         api.get(path);
@@ -145,38 +145,38 @@ fn who_only_looks_does_not_wait_for_a_step() {
     api.post("/v1/nodes/1/restart");
     // Disconnect two clients: one whose step is running, and one whose step is queued.
     for _ in 0..20 {
-        let turn = api.begin("POST /v1/steps", "", b"crash 2");
+        let turn = api.start_request("POST /v1/steps", "", b"crash 2");
         drop(turn);
         // The queued step would run as soon as the step before it is cancelled.
-        step = api.begin("POST /v1/steps", "", waits);
+        step = api.start_request("POST /v1/steps", "", waits);
     }
     drop(step);
-    let began = Instant::now();
-    api.held("producer p\nproduce p a");
-    assert!(began.elapsed() < Duration::from_secs(60), "{:?}", began.elapsed());
+    let started = Instant::now();
+    api.run_steps("producer p\nproduce p a");
+    assert!(started.elapsed() < Duration::from_secs(60), "{:?}", started.elapsed());
     assert_eq!(api.get("/v1/nodes/2")["up"], true, "the step of a disconnected client does not run");
 }
 
 #[test]
-fn it_ends_at_once_whatever_is_asked() {
+fn shutdown_does_not_wait_for_pending_requests() {
     let api = Api::start(&["--topic", "orders:1:3"]);
-    let step = api.begin(
+    let step = api.start_request(
         "POST /v1/steps",
         "",
         b"expect-eventually within=1h { partition orders-0 high-watermark=1; }",
     );
-    let trace = api.begin("GET /v1/trace?kind=Nothing&follow=true", "", b"");
+    let trace = api.start_request("GET /v1/trace?kind=Nothing&follow=true", "", b"");
     api.post("/v1/nodes/100/pause");
     api.post("/v1/clock/pause");
     let Api { serve, .. } = api;
-    let began = Instant::now();
+    let started = Instant::now();
     assert!(serve.stop().unwrap().success());
-    assert!(began.elapsed() < Duration::from_secs(5), "{:?}", began.elapsed());
+    assert!(started.elapsed() < Duration::from_secs(5), "{:?}", started.elapsed());
     drop((step, trace));
 }
 
 #[test]
-fn steps_are_text_or_values() {
+fn steps_are_accepted_as_string_or_objects() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     let line = |word: &str, args: Value, props: Value| json!({ "word": word, "args": args, "props": props });
     let mut expect = line("expect", json!([]), json!({}));
@@ -186,29 +186,29 @@ fn steps_are_text_or_values() {
         line("produce", json!(["p", "say \"hi\" {}"]), json!({})),
         expect,
     ] });
-    assert_eq!(api.done("POST /v1/steps", &steps)["held"], true);
+    assert_eq!(api.request_ok("POST /v1/steps", &steps)["held"], true);
     assert_eq!(
-        api.done("POST /v1/steps", &json!({ "steps": "advance 1s\nadvance 2s" }))["steps"][1]["line"],
+        api.request_ok("POST /v1/steps", &json!({ "steps": "advance 1s\nadvance 2s" }))["steps"][1]["line"],
         2
     );
     // A JSON body is recognized without a `Content-Type` header.
-    let said = read(api.begin("POST /v1/steps", "", br#"{"steps": "advance 1s"}"#));
-    assert_eq!((said.status, &said.json()["held"]), (200, &json!(true)));
+    let output = read(api.start_request("POST /v1/steps", "", br#"{"steps": "advance 1s"}"#));
+    assert_eq!((output.status, &output.json()["held"]), (200, &json!(true)));
 }
 
 #[test]
-fn steps_get_into_a_secured_cluster() {
+fn step_clients_authenticate_to_secured_cluster() {
     let scram = ["--config", "sasl.enabled.mechanisms=SCRAM-SHA-512", "--listener", "OPEN=127.0.0.1:0"];
     for (protocol, who) in
         [("ssl", "User:CN=alice with a certificate"), ("sasl_ssl", "User:alice with SCRAM-SHA-512")]
     {
         let secured = ["--brokers", "1", "--topic", "t:1:1", "--secure", protocol, "--user", "alice:secret"];
         let api = Api::start(&[&secured[..], &scram[..2]].concat());
-        api.held("producer p\nproduce p a");
-        let logins = api.text("/v1/trace?kind=ClientLoggedIn");
-        assert!(logins.contains(&format!("client authenticated as {who}")), "{logins}");
+        api.run_steps("producer p\nproduce p a");
+        let events = api.text("/v1/trace?kind=ClientLoggedIn");
+        assert!(events.contains(&format!("client authenticated as {who}")), "{events}");
         // Steps also work if the cluster has a listener without TLS.
         let api = Api::start(&[&secured[..], &scram].concat());
-        api.held("producer p\nproduce p a");
+        api.run_steps("producer p\nproduce p a");
     }
 }

@@ -6,13 +6,13 @@ use klamm::blocking::Cluster;
 use klamm_doctor::{Severity, Thresholds, CollectOptions, findings, collect};
 use klamm_tests::serve::Serve;
 
-use super::{find, find_with, healthy, kinds, limits, names, wrong};
+use super::{find, find_with, healthy, kinds, limits, names, diagnose};
 
 /// Longer than both the broker session timeout and the maximum replica lag time.
 const LONG: Duration = Duration::from_secs(40);
 
 #[test]
-fn a_broker_that_is_away_and_what_it_takes_with_it() {
+fn offline_broker_and_affected_partitions_are_reported() {
     let cluster = healthy().topic("alone", 3, 1).start_blocking().unwrap();
     let one = find(&cluster, "one-replica");
     assert_eq!(names(&one), ["alone"]);
@@ -38,7 +38,7 @@ fn a_broker_that_is_away_and_what_it_takes_with_it() {
 }
 
 #[test]
-fn a_leader_that_is_not_the_preferred_one() {
+fn non_preferred_leader_is_reported() {
     let cluster = healthy().config("auto.leader.rebalance.enable", "false").start_blocking().unwrap();
     let leader = cluster.partition("orders", 2).unwrap().leader.unwrap();
     let other = (1..=3).find(|id| *id != leader.0).unwrap();
@@ -50,7 +50,7 @@ fn a_leader_that_is_not_the_preferred_one() {
 }
 
 #[test]
-fn how_many_replicas_must_be_in_sync() {
+fn too_high_and_too_low_min_isr_are_reported() {
     let topic =
         |name: &str, minimum: &str| klamm::TopicSpec::new(name, 1, 3).config("min.insync.replicas", minimum);
     let cluster = healthy().topic_spec(topic("brittle", "3")).topic_spec(topic("lax", "1"));
@@ -62,9 +62,9 @@ fn how_many_replicas_must_be_in_sync() {
 }
 
 #[test]
-fn leaders_that_are_all_on_one_broker() {
+fn leader_skew_is_reported() {
     let cluster = healthy().config("auto.leader.rebalance.enable", "false").start_blocking().unwrap();
-    assert_eq!(kinds(&wrong(&cluster.bootstrap_servers(), &limits())), [""; 0]);
+    assert_eq!(kinds(&diagnose(&cluster.bootstrap_servers(), &limits())), [""; 0]);
     for partition in 0..6 {
         if cluster.partition("orders", partition).unwrap().leader.unwrap().0 != 1 {
             cluster.faults().move_leader("orders", partition, 1).unwrap();
@@ -75,7 +75,7 @@ fn leaders_that_are_all_on_one_broker() {
 }
 
 #[test]
-fn controllers_that_do_not_keep_up_or_do_not_answer() {
+fn lagging_and_unavailable_controllers_are_reported() {
     let cluster = healthy().controllers(3).start_blocking().unwrap();
     let leader = cluster.active_controller().unwrap();
     let cut_off = (100..103).find(|id| *id != leader.0).unwrap();
@@ -85,25 +85,25 @@ fn controllers_that_do_not_keep_up_or_do_not_answer() {
     assert_eq!(names(&late), [format!("controller {cut_off}")]);
 
     (100..103).for_each(|id| cluster.controller(id).unwrap().crash().unwrap());
-    let wishes = CollectOptions { sample_duration: Duration::ZERO, timeout: Duration::from_secs(1), ..CollectOptions::default() };
-    let seen = collect(&cluster.bootstrap_servers(), &wishes).unwrap();
+    let options = CollectOptions { sample_duration: Duration::ZERO, timeout: Duration::from_secs(1), ..CollectOptions::default() };
+    let seen = collect(&cluster.bootstrap_servers(), &options).unwrap();
     assert_eq!(findings(&seen, &limits())[0].kind, "no-controller", "{seen:?}");
 }
 
 /// The most common problem: the bootstrap broker responds, but advertises an address that is
 /// unreachable or belongs to another broker.
 #[test]
-fn addresses_that_lead_nowhere_or_to_somebody_else() {
+fn bad_advertised_addresses_are_reported() {
     // Nothing listens on port 1.
-    let (_served, door) = told("127.0.0.1:1");
-    let found = wrong(&door, &limits());
+    let (_served, listener) = start_advertising("127.0.0.1:1");
+    let found = diagnose(&listener, &limits());
     assert_eq!(found[0].kind, "unreachable");
     assert!(found[0].subjects[0].detail.starts_with("127.0.0.1:1: cannot connect to a broker"), "{found:?}");
 
     let other = Cluster::builder().brokers(2).start_blocking().unwrap();
     let second = other.broker(2).unwrap().address().to_owned();
-    let (_served, door) = told(&second);
-    let found = wrong(&door, &limits());
+    let (_served, listener) = start_advertising(&second);
+    let found = diagnose(&listener, &limits());
     assert_eq!(
         found[0].subjects[0].detail,
         format!("{second}: a different broker is listening at this address")
@@ -111,16 +111,16 @@ fn addresses_that_lead_nowhere_or_to_somebody_else() {
 }
 
 /// Starts a broker that advertises `address`. Also returns the address that it really listens on.
-fn told(address: &str) -> (Serve, String) {
+fn start_advertising(address: &str) -> (Serve, String) {
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let served = Serve::start(&["--brokers", "1", "--listener", &format!("out={free}@{address}")]);
     (served.unwrap(), free.to_string())
 }
 
 #[test]
-fn a_cluster_of_one_broker() {
+fn single_broker_cluster_is_reported() {
     let cluster = Cluster::builder().brokers(1).topic("orders", 6, 1).start_blocking().unwrap();
-    let found = wrong(&cluster.bootstrap_servers(), &limits());
+    let found = diagnose(&cluster.bootstrap_servers(), &limits());
     assert_eq!((kinds(&found), names(&found[0])), (vec!["one-broker"], vec!["broker 1"]));
     assert_eq!(found[0].subjects[0].detail, cluster.bootstrap_servers());
     assert_eq!(klamm_doctor::score(&found).level, klamm_doctor::Level::Healthy);
@@ -130,5 +130,5 @@ fn a_cluster_of_one_broker() {
     cluster.broker(2).unwrap().crash().unwrap();
     cluster.clock().advance(LONG);
     find(&cluster, "broker-away");
-    assert!(!kinds(&wrong(&cluster.bootstrap_servers(), &limits())).contains(&"one-broker"));
+    assert!(!kinds(&diagnose(&cluster.bootstrap_servers(), &limits())).contains(&"one-broker"));
 }

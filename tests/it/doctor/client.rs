@@ -2,7 +2,7 @@
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use klamm_doctor::client::{Cluster, check_error};
-use klamm_tests::{PATIENCE, wait_until};
+use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
 use klamm_wire::messages::join_group_request::JoinGroupRequestProtocol;
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
@@ -48,8 +48,8 @@ fn send(
         .with_transactional_id(id)
         .with_topic_data(vec![data]);
     // Up to version 11, Produce does not implicitly add the partition to the transaction.
-    let answer = cluster.broker(leader)?.send(11, &request)?;
-    check_error(answer.responses[0].partition_responses[0].error_code, None)
+    let response = cluster.broker(leader)?.send(11, &request)?;
+    check_error(response.responses[0].partition_responses[0].error_code, None)
 }
 
 /// A member of a classic group that is assigned every partition of a topic.
@@ -67,7 +67,7 @@ impl Member {
         let mut cluster = Cluster::connect(bootstrap).unwrap();
         let name = GroupId(text(group));
         // FindCoordinator may return a coordinator that is still loading.
-        let joined = wait_until(PATIENCE, || {
+        let joined = wait_until(TIMEOUT, || {
             let coordinator = cluster.coordinator(group).ok()?;
             let joined = cluster.broker(coordinator).unwrap().send(3, &join(&name)).unwrap();
             (joined.error_code == 0).then_some((coordinator, joined))
@@ -92,7 +92,7 @@ impl Member {
     }
 
     /// Joins a second member. This member never rejoins, so the rebalance does not complete.
-    pub(super) fn is_disturbed(&self, bootstrap: &str) -> std::thread::JoinHandle<()> {
+    pub(super) fn start_rebalance(&self, bootstrap: &str) -> std::thread::JoinHandle<()> {
         let (group, coordinator, bootstrap) = (self.group.clone(), self.coordinator, bootstrap.to_owned());
         std::thread::spawn(move || {
             let mut cluster = Cluster::connect(&bootstrap).unwrap();
@@ -125,9 +125,9 @@ fn assignment(topic: &str, partitions: i32) -> Bytes {
 }
 
 /// Commits an offset for a group that has no members.
-pub(super) fn position(bootstrap: &str, group: &str, topic: &str, offset: i64) {
+pub(super) fn commit_without_member(bootstrap: &str, group: &str, topic: &str, offset: i64) {
     let mut cluster = Cluster::connect(bootstrap).unwrap();
-    let done = wait_until(PATIENCE, || {
+    let done = wait_until(TIMEOUT, || {
         let coordinator = cluster.coordinator(group).ok()?;
         let (member, at) = ((&text(""), -1), (topic, 0, offset));
         (commit(&mut cluster, coordinator, &GroupId(text(group)), member, at) == 0).then_some(())
@@ -153,31 +153,31 @@ fn commit(
         .with_member_id(member.clone())
         .with_generation_id_or_member_epoch(generation)
         .with_topics(vec![topic]);
-    let answer = cluster.broker(coordinator).unwrap().send(8, &request).unwrap();
-    answer.topics[0].partitions[0].error_code
+    let response = cluster.broker(coordinator).unwrap().send(8, &request).unwrap();
+    response.topics[0].partitions[0].error_code
 }
 
 /// Whether the producer sends AddPartitionsToTxn before it writes.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Manners {
-    Good,
-    Bad,
+pub(super) enum AddPartitions {
+    Send,
+    Skip,
 }
 
 /// Starts a transaction, writes a record to partition 0 and leaves the transaction open.
-pub(super) fn begin_transaction(bootstrap: &str, id: &str, topic: &str, manners: Manners) {
+pub(super) fn begin_transaction(bootstrap: &str, id: &str, topic: &str, add_partitions: AddPartitions) {
     let mut cluster = Cluster::connect(bootstrap).unwrap();
     let transactional_id = TransactionalId(text(id));
     let coordinator = transaction_coordinator(&mut cluster, id);
     let request = InitProducerIdRequest::default()
         .with_transactional_id(Some(transactional_id.clone()))
         .with_transaction_timeout_ms(900_000);
-    let producer = wait_until(PATIENCE, || {
-        let answer = cluster.broker(coordinator).unwrap().send(4, &request).unwrap();
-        (answer.error_code == 0).then_some(answer)
+    let producer = wait_until(TIMEOUT, || {
+        let response = cluster.broker(coordinator).unwrap().send(4, &request).unwrap();
+        (response.error_code == 0).then_some(response)
     });
     let producer = producer.unwrap();
-    if manners == Manners::Good {
+    if add_partitions == AddPartitions::Send {
         let topic =
             AddPartitionsToTxnTopic::default().with_name(TopicName(text(topic))).with_partitions(vec![0]);
         let request = AddPartitionsToTxnRequest::default()
@@ -185,8 +185,8 @@ pub(super) fn begin_transaction(bootstrap: &str, id: &str, topic: &str, manners:
             .with_v3_and_below_producer_id(producer.producer_id)
             .with_v3_and_below_producer_epoch(producer.producer_epoch)
             .with_v3_and_below_topics(vec![topic]);
-        let answer = cluster.broker(coordinator).unwrap().send(3, &request).unwrap();
-        check_error(answer.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code, None)
+        let response = cluster.broker(coordinator).unwrap().send(3, &request).unwrap();
+        check_error(response.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code, None)
             .unwrap();
     }
     let mut batch =
@@ -197,9 +197,9 @@ pub(super) fn begin_transaction(bootstrap: &str, id: &str, topic: &str, manners:
 
 fn transaction_coordinator(cluster: &mut Cluster, id: &str) -> i32 {
     let request = klamm_wire::messages::FindCoordinatorRequest::default().with_key(text(id)).with_key_type(1);
-    let found = wait_until(PATIENCE, || {
-        let answer = cluster.send(3, &request).unwrap();
-        (answer.error_code == 0).then_some(answer.node_id.0)
+    let found = wait_until(TIMEOUT, || {
+        let response = cluster.send(3, &request).unwrap();
+        (response.error_code == 0).then_some(response.node_id.0)
     });
     found.unwrap()
 }

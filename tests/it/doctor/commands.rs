@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use klamm::blocking::Cluster;
 use klamm_doctor::{Finding, Thresholds, findings};
-use klamm_tests::{PATIENCE, java, process, toolchain, wait_until};
+use klamm_tests::{TIMEOUT, java, process, toolchain, wait_until};
 use klamm_world::fault::{DiskFault, DiskScope};
 
-use super::client::{Manners, Member, begin_transaction, position, produce};
-use super::{find, find_with, healthy, kinds, limits, seen, up, wrong};
+use super::client::{AddPartitions, Member, begin_transaction, commit_without_member, produce};
+use super::{find, find_with, healthy, kinds, limits, observe, up, diagnose};
 
 /// The name and main class of each Kafka script.
 const SCRIPTS: [(&str, &str); 9] = [
@@ -59,12 +59,12 @@ impl Shell {
         let path = format!("{}:{}", self.dir.path().display(), std::env::var("PATH")?);
         let mut bash = Command::new("bash");
         bash.args(["-o", "pipefail", "-c", command]).env("PATH", path).current_dir(self.dir.path());
-        process::run("command", bash, self.dir.path(), PATIENCE)
+        process::run("command", bash, self.dir.path(), TIMEOUT)
     }
 
     /// Runs a finding's commands and waits until the finding is gone.
     #[track_caller]
-    fn mend(&self, cluster: &Cluster, finding: &Finding, limits: &Thresholds) {
+    fn fix(&self, cluster: &Cluster, finding: &Finding, limits: &Thresholds) {
         assert!(!finding.commands.is_empty(), "{finding:?}");
         for command in &finding.commands {
             self.run(command);
@@ -82,15 +82,15 @@ fn write_script(path: &Path, text: &str) {
 #[track_caller]
 fn gone(cluster: &Cluster, kind: &str, limits: &Thresholds) {
     let mut last = Vec::new();
-    let gone = wait_until(PATIENCE, || {
-        last = wrong(&up(cluster), limits);
+    let gone = wait_until(TIMEOUT, || {
+        last = diagnose(&up(cluster), limits);
         last.iter().all(|finding| finding.kind != kind).then_some(())
     });
     assert!(gone.is_some(), "{last:?}");
 }
 
 #[test]
-fn topics_are_mended() {
+fn commands_fix_topic_findings() {
     let Some(shell) = Shell::open("doctor topics") else { return };
     let minimum =
         |name: &str, minimum: &str| klamm::TopicSpec::new(name, 1, 3).config("min.insync.replicas", minimum);
@@ -100,13 +100,13 @@ fn topics_are_mended() {
     let leader = cluster.partition("orders", 2).unwrap().leader.unwrap();
     cluster.faults().move_leader("orders", 2, (1..=3).find(|id| *id != leader.0).unwrap()).unwrap();
     for kind in ["unpreferred-leader", "one-replica", "min-isr-too-high", "min-isr-too-low"] {
-        shell.mend(&cluster, &find(&cluster, kind), &limits());
+        shell.fix(&cluster, &find(&cluster, kind), &limits());
     }
-    assert_eq!(kinds(&wrong(&cluster.bootstrap_servers(), &limits())), [""; 0]);
+    assert_eq!(kinds(&diagnose(&cluster.bootstrap_servers(), &limits())), [""; 0]);
 }
 
 #[test]
-fn what_is_on_one_broker_is_spread() {
+fn commands_fix_size_and_leader_skew() {
     let Some(shell) = Shell::open("doctor balance") else { return };
     let cluster = healthy().config("auto.leader.rebalance.enable", "false").start_blocking().unwrap();
     let at = cluster.bootstrap_servers();
@@ -117,28 +117,28 @@ fn what_is_on_one_broker_is_spread() {
     let limits =
         Thresholds { size_skew_mib: 0, size_skew_percent: 40, leader_skew_partitions: 3, ..limits() };
     let leaders = find_with(&cluster, "leaders-uneven", &limits);
-    shell.mend(&cluster, &find_with(&cluster, "sizes-uneven", &limits), &limits);
+    shell.fix(&cluster, &find_with(&cluster, "sizes-uneven", &limits), &limits);
     let Some((elect, _)) = leaders.commands.split_last() else { panic!("{leaders:?}") };
-    let elected = wait_until(PATIENCE, || shell.try_run(elect).ok());
+    let elected = wait_until(TIMEOUT, || shell.try_run(elect).ok());
     assert!(elected.is_some(), "{elect}");
     gone(&cluster, "leaders-uneven", &limits);
 }
 
 #[test]
-fn transactions_are_ended() {
+fn commands_end_long_and_hanging_transactions() {
     let Some(shell) = Shell::open("doctor transactions") else { return };
     let cluster = healthy().config("transaction.partition.verification.enable", "false");
     let cluster = cluster.start_blocking().unwrap();
     let at = cluster.bootstrap_servers();
-    begin_transaction(&at, "it's late", "orders", Manners::Good);
+    begin_transaction(&at, "it's late", "orders", AddPartitions::Send);
     cluster.clock().advance(Duration::from_secs(61));
-    shell.mend(&cluster, &find(&cluster, "transaction-long"), &limits());
-    begin_transaction(&at, "copier", "orders", Manners::Bad);
-    shell.mend(&cluster, &find(&cluster, "transaction-hangs"), &limits());
+    shell.fix(&cluster, &find(&cluster, "transaction-long"), &limits());
+    begin_transaction(&at, "copier", "orders", AddPartitions::Skip);
+    shell.fix(&cluster, &find(&cluster, "transaction-hangs"), &limits());
 }
 
 #[test]
-fn groups_go_on_or_are_deleted() {
+fn commands_advance_or_delete_groups() {
     let Some(shell) = Shell::open("doctor groups") else { return };
     // The records are from 1970.
     let cluster = healthy().config("log.retention.ms", "-1").start_blocking().unwrap();
@@ -146,7 +146,7 @@ fn groups_go_on_or_are_deleted() {
     let mut member = Member::join(&at, "it's billing", "orders", 6);
     produce(&at, "orders", 1, 20);
     member.commit("orders", 1, 5);
-    let found = findings(&seen(&at, Duration::from_millis(300)), &Thresholds { lag_records: 14, ..limits() });
+    let found = findings(&observe(&at, Duration::from_millis(300)), &Thresholds { lag_records: 14, ..limits() });
     let [behind, still] = &found[..] else { panic!("{found:?}") };
     assert_eq!((behind.kind, still.kind), ("group-behind", "group-stands-still"));
     assert!(shell.run(&behind.commands[0]).contains("orders"));
@@ -157,14 +157,14 @@ fn groups_go_on_or_are_deleted() {
     let text = shell.run(&still.commands[0]);
     assert!(text.lines().any(|line| line.split_whitespace().last() == Some("6")), "{text}");
     assert_eq!(find(&cluster, "group-abandoned").subjects[0].detail, "14 records behind");
-    shell.mend(&cluster, &abandoned, &limits());
-    position(&at, "done", "orders", 0);
-    shell.mend(&cluster, &find(&cluster, "group-empty"), &limits());
-    assert_eq!(kinds(&wrong(&at, &limits())), [""; 0]);
+    shell.fix(&cluster, &abandoned, &limits());
+    commit_without_member(&at, "done", "orders", 0);
+    shell.fix(&cluster, &find(&cluster, "group-empty"), &limits());
+    assert_eq!(kinds(&diagnose(&at, &limits())), [""; 0]);
 }
 
 #[test]
-fn a_broker_is_started_or_forgotten() {
+fn commands_start_or_unregister_broker() {
     let Some(shell) = Shell::open("doctor brokers") else { return };
     let cluster = healthy().brokers(4).start_blocking().unwrap();
     let long = Duration::from_secs(40);
@@ -193,7 +193,7 @@ fn a_broker_is_started_or_forgotten() {
 
 /// Findings that need manual work suggest a command that shows more detail.
 #[test]
-fn what_only_looks_shows_what_was_found() {
+fn diagnostic_commands_show_the_problem() {
     let Some(shell) = Shell::open("doctor looks") else { return };
     let cluster = healthy().controllers(3).log_dirs(["/d0", "/d1"]).start_blocking().unwrap();
     let full = DiskFault::Full { scope: DiskScope::Path("d1".to_owned()), after_bytes: 1_000_000 };

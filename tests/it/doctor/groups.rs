@@ -3,39 +3,39 @@
 use std::time::Duration;
 
 use klamm_doctor::{Thresholds, findings};
-use klamm_tests::{PATIENCE, wait_until};
+use klamm_tests::{TIMEOUT, wait_until};
 
-use super::client::{Member, position, produce};
-use super::{find, healthy, kinds, limits, names, seen, wrong};
+use super::client::{Member, commit_without_member, produce};
+use super::{find, healthy, kinds, limits, names, observe, diagnose};
 
 const WATCH: Duration = Duration::from_millis(300);
 
 #[test]
-fn a_group_that_is_behind_and_stands_still() {
+fn lagging_and_stuck_group_is_reported() {
     let cluster = healthy().start_blocking().unwrap();
     let at = cluster.bootstrap_servers();
     let mut member = Member::join(&at, "billing", "orders", 6);
     produce(&at, "orders", 1, 20);
     member.commit("orders", 1, 5);
     // The lag is small, and a single sample cannot show whether the group makes progress.
-    assert_eq!(kinds(&wrong(&at, &limits())), [""; 0]);
+    assert_eq!(kinds(&diagnose(&at, &limits())), [""; 0]);
     let strict = Thresholds { lag_records: 14, ..limits() };
-    let found = wrong(&at, &strict);
+    let found = diagnose(&at, &strict);
     assert_eq!((kinds(&found), names(&found[0])), (vec!["group-behind"], vec!["billing"]));
     assert_eq!(found[0].subjects[0].detail, "15 records behind");
-    let found = findings(&seen(&at, WATCH), &limits());
+    let found = findings(&observe(&at, WATCH), &limits());
     assert_eq!((kinds(&found), names(&found[0])), (vec!["group-stands-still"], vec!["billing in orders-1"]));
     assert!(found[0].subjects[0].detail.starts_with("stuck at offset 5 with lag 15, assigned to klamm "));
 }
 
 #[test]
-fn a_group_that_rebalances_again_and_again() {
+fn constantly_rebalancing_group_is_reported() {
     let cluster = healthy().start_blocking().unwrap();
     let at = cluster.bootstrap_servers();
     let member = Member::join(&at, "billing", "orders", 6);
-    let other = member.is_disturbed(&at);
-    let found = wait_until(PATIENCE, || {
-        findings(&seen(&at, WATCH), &limits()).into_iter().find(|finding| finding.kind == "group-rebalances")
+    let other = member.start_rebalance(&at);
+    let found = wait_until(TIMEOUT, || {
+        findings(&observe(&at, WATCH), &limits()).into_iter().find(|finding| finding.kind == "group-rebalances")
     });
     assert_eq!(found.unwrap().subjects[0].detail, "PreparingRebalance, rebalanced in 3 of 3 samples");
     drop(cluster);
@@ -43,12 +43,12 @@ fn a_group_that_rebalances_again_and_again() {
 }
 
 #[test]
-fn groups_without_members() {
+fn groups_without_members_are_reported() {
     let cluster = healthy().start_blocking().unwrap();
     let at = cluster.bootstrap_servers();
     produce(&at, "orders", 0, 7);
-    position(&at, "it's done", "orders", 7);
-    position(&at, "given up", "orders", 0);
+    commit_without_member(&at, "it's done", "orders", 7);
+    commit_without_member(&at, "given up", "orders", 0);
     let abandoned = find(&cluster, "group-abandoned");
     assert_eq!(names(&abandoned), ["given up"]);
     assert!(abandoned.commands[0].ends_with("--delete --group 'given up'"), "{abandoned:?}");

@@ -5,12 +5,12 @@ use std::time::Duration;
 use klamm_doctor::client::Cluster;
 use klamm_doctor::{findings, collect_groups};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
-use klamm_tests::{PATIENCE, toolchain, wait_until};
+use klamm_tests::{TIMEOUT, toolchain, wait_until};
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::{CreateTopicsRequest, TopicName};
 
-use super::client::{Manners, Member, begin_transaction, position, produce};
-use super::{kinds, limits, names, seen, wrong};
+use super::client::{AddPartitions, Member, begin_transaction, commit_without_member, produce};
+use super::{kinds, limits, names, observe, diagnose};
 
 fn create(bootstrap: &str, name: &str, replicas: i16) {
     let topic = CreatableTopic::default()
@@ -18,12 +18,12 @@ fn create(bootstrap: &str, name: &str, replicas: i16) {
         .with_num_partitions(3)
         .with_replication_factor(replicas);
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
-    let answer = Cluster::connect(bootstrap).unwrap().send(7, &request).unwrap();
-    assert_eq!(answer.topics[0].error_code, 0, "{answer:?}");
+    let response = Cluster::connect(bootstrap).unwrap().send(7, &request).unwrap();
+    assert_eq!(response.topics[0].error_code, 0, "{response:?}");
 }
 
 #[test]
-fn a_healthy_kafka_and_one_that_is_not() {
+fn apache_kafka_has_findings_only_when_unhealthy() {
     if toolchain::skip("doctor-kafka", &["java", "javac", "mvn"]) {
         return;
     }
@@ -36,19 +36,19 @@ fn a_healthy_kafka_and_one_that_is_not() {
     produce(at, "orders", 0, 5);
     member.commit("orders", 0, 5);
     let mut last = (Vec::new(), Vec::new());
-    let found = wait_until(PATIENCE, || {
-        let seen = seen(at, Duration::from_millis(300));
+    let found = wait_until(TIMEOUT, || {
+        let seen = observe(at, Duration::from_millis(300));
         last = (findings(&seen, &limits()), seen.gaps);
         (last.0.is_empty() && last.1.is_empty()).then_some(())
     });
     assert!(found.is_some(), "{last:?}");
 
     create(at, "alone", 1);
-    position(at, "given up", "orders", 0);
-    begin_transaction(at, "copier", "orders", Manners::Bad);
+    commit_without_member(at, "given up", "orders", 0);
+    begin_transaction(at, "copier", "orders", AddPartitions::Skip);
     let mut last = Vec::new();
-    let found = wait_until(PATIENCE, || {
-        last = wrong(at, &limits());
+    let found = wait_until(TIMEOUT, || {
+        last = diagnose(at, &limits());
         (kinds(&last) == ["transaction-hangs", "one-replica", "group-abandoned"]).then_some(())
     });
     assert!(found.is_some(), "{last:?}");
@@ -59,7 +59,7 @@ fn a_healthy_kafka_and_one_that_is_not() {
 }
 
 #[test]
-fn a_kafka_that_names_an_address_where_nobody_is() {
+fn unreachable_advertised_listener_of_kafka_is_reported() {
     if toolchain::skip("doctor-kafka-address", &["java", "javac", "mvn"]) {
         return;
     }
@@ -68,7 +68,7 @@ fn a_kafka_that_names_an_address_where_nobody_is() {
     let properties = properties.map(|(key, value)| (key.to_owned(), value)).into();
     let settings = KafkaSettings { brokers: 1, properties, ..KafkaSettings::default() };
     let kafka = ApacheKafka::start(&settings).unwrap();
-    let found = wrong(kafka.bootstrap(), &limits());
+    let found = diagnose(kafka.bootstrap(), &limits());
     assert_eq!(found[0].kind, "unreachable", "{found:?}");
     assert!(
         found[0].subjects[0].detail.starts_with(&format!("127.0.0.1:{port}: cannot connect")),

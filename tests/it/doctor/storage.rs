@@ -4,10 +4,10 @@ use klamm_doctor::Thresholds;
 use klamm_world::fault::{DiskFault, DiskScope};
 
 use super::client::{produce, try_produce};
-use super::{find, find_with, healthy, kinds, limits, names, wrong};
+use super::{find, find_with, healthy, kinds, limits, names, diagnose};
 
 #[test]
-fn a_log_directory_that_failed() {
+fn failed_log_directory_is_reported() {
     let cluster = healthy().log_dirs(["/d0", "/d1"]).start_blocking().unwrap();
     let lost = DiskFault::LostDirectory { scope: DiskScope::Path("d1".to_owned()) };
     let fault = cluster.broker(2).unwrap().disk(lost).unwrap();
@@ -23,7 +23,7 @@ fn a_log_directory_that_failed() {
 }
 
 #[test]
-fn data_that_is_in_one_place() {
+fn size_skew_is_reported() {
     let cluster = healthy().topic("alone", 1, 1).log_dirs(["/d0", "/d1"]).start_blocking().unwrap();
     produce(&cluster.bootstrap_servers(), "alone", 0, 8_000);
     let limits = Thresholds { size_skew_mib: 0, size_skew_percent: 50, ..limits() };
@@ -34,14 +34,14 @@ fn data_that_is_in_one_place() {
 }
 
 #[test]
-fn a_disk_that_is_nearly_full() {
+fn nearly_full_disk_is_reported() {
     let cluster = healthy().log_dirs(["/d0", "/d1"]).start_blocking().unwrap();
     let at = cluster.bootstrap_servers();
     let limits = Thresholds::default();
     let full = DiskFault::Full { scope: DiskScope::Path("d1".to_owned()), after_bytes: 1_000_000 };
     let fault = cluster.broker(2).unwrap().disk(full).unwrap();
     // With 1 MB free, usage stays below the threshold up to 9 MB of data.
-    assert_eq!(kinds(&wrong(&at, &limits)), [""; 0]);
+    assert_eq!(kinds(&diagnose(&at, &limits)), [""; 0]);
     (0..6).for_each(|partition| produce(&at, "orders", partition, 2_000));
     let finding = find_with(&cluster, "disk-full", &Thresholds { disk_percent: 40, ..limits });
     assert_eq!(names(&finding), ["/d1 of broker 2"]);
@@ -49,5 +49,5 @@ fn a_disk_that_is_nearly_full() {
     assert!(detail.contains("% used, ") && detail.ends_with(" KiB free"), "{detail}");
     // Healing is like installing a larger disk.
     fault.heal();
-    assert_eq!(kinds(&wrong(&at, &Thresholds { disk_percent: 0, ..limits })), [""; 0]);
+    assert_eq!(kinds(&diagnose(&at, &Thresholds { disk_percent: 0, ..limits })), [""; 0]);
 }

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use super::client::{Manners, begin_transaction};
-use super::{find, healthy, kinds, limits, names, wrong};
+use super::client::{AddPartitions, begin_transaction};
+use super::{find, healthy, kinds, limits, names, diagnose};
 
 #[test]
-fn a_transaction_that_is_open_for_long() {
+fn long_running_transaction_is_reported() {
     let cluster = healthy().start_blocking().unwrap();
     let at = cluster.bootstrap_servers();
-    begin_transaction(&at, "copier", "orders", Manners::Good);
-    assert_eq!(kinds(&wrong(&at, &limits())), [""; 0]);
+    begin_transaction(&at, "copier", "orders", AddPartitions::Send);
+    assert_eq!(kinds(&diagnose(&at, &limits())), [""; 0]);
     cluster.clock().advance(Duration::from_secs(61));
     let long = find(&cluster, "transaction-long");
     assert_eq!(names(&long), ["copier"]);
@@ -19,10 +19,10 @@ fn a_transaction_that_is_open_for_long() {
 }
 
 #[test]
-fn a_transaction_that_nobody_will_end() {
+fn hanging_transaction_is_reported() {
     let cluster = healthy().config("transaction.partition.verification.enable", "false");
     let cluster = cluster.start_blocking().unwrap();
-    begin_transaction(&cluster.bootstrap_servers(), "copier", "orders", Manners::Bad);
+    begin_transaction(&cluster.bootstrap_servers(), "copier", "orders", AddPartitions::Skip);
     let hanging = find(&cluster, "transaction-hangs");
     assert_eq!(names(&hanging), ["orders-0"]);
     assert!(

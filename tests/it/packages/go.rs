@@ -11,16 +11,16 @@ const STATICCHECK: &str = "honnef.co/go/tools/cmd/staticcheck@v0.8.2";
 const DEADLINE: Duration = Duration::from_secs(600);
 
 /// Builds a command that runs in a directory of the package.
-pub(super) fn command(folder: &str, program: &str, arguments: &[&str]) -> Command {
+pub(super) fn command(directory: &str, program: &str, arguments: &[&str]) -> Command {
     let mut command = Command::new(program);
-    command.args(arguments).current_dir(workspace::root().join("packages/go").join(folder));
+    command.args(arguments).current_dir(workspace::root().join("packages/go").join(directory));
     command.env("KLAMM", serve::binary().unwrap());
     command
 }
 
 /// Runs a command and returns its output.
-fn run(folder: &str, program: &str, arguments: &[&str]) -> String {
-    let command = command(folder, program, arguments);
+fn run(directory: &str, program: &str, arguments: &[&str]) -> String {
+    let command = command(directory, program, arguments);
     let name = format!("go-package-{}", arguments[0]);
     process::run(&name, command, &workspace::cache().join("logs"), DEADLINE).unwrap()
 }
@@ -33,10 +33,10 @@ fn the_go_module_passes_its_tests() {
     assert_eq!(run("", "gofmt", &["-l", "."]), "", "these files need gofmt");
     // `shop` is a separate module, so that users of klamm do not depend on the client that its
     // tests use.
-    for folder in ["", "shop"] {
-        run(folder, "go", &["vet", "./..."]);
-        run(folder, "go", &["run", STATICCHECK, "./..."]);
-        let said = run(folder, "go", &["test", "-count=1", "./..."]);
-        assert!(said.contains("ok  \t"), "Go ran no test:\n{said}");
+    for directory in ["", "shop"] {
+        run(directory, "go", &["vet", "./..."]);
+        run(directory, "go", &["run", STATICCHECK, "./..."]);
+        let output = run(directory, "go", &["test", "-count=1", "./..."]);
+        assert!(output.contains("ok  \t"), "Go ran no test:\n{output}");
     }
 }

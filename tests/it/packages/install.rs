@@ -37,26 +37,26 @@ fn write(dist: &Path) -> Result<()> {
 }
 
 #[test]
-fn the_wheel() {
+fn wheel_installs() {
     installs("the wheel", &[], install::pip_wheel);
 }
 
 #[test]
-fn the_python_package_from_its_git_address() {
+fn python_package_installs_from_git() {
     installs("the Python package", &["git"], |_| install::pip_git(Some(&serve::binary()?)));
 }
 
 #[test]
-fn the_npm_packages() {
+fn npm_packages_install() {
     installs("the npm packages", &[], install::npm);
 }
 
 #[test]
-fn the_jars() {
+fn jars_install() {
     installs("the jars", &[], install::maven);
 }
 
 #[test]
-fn the_go_module() {
+fn go_module_installs() {
     installs("the Go module", &["go"], |_| install::go_replace(&serve::binary()?));
 }

@@ -16,6 +16,6 @@ fn the_java_package_passes_its_tests() {
     let (mut maven, _alone) = java::package().unwrap();
     maven.args(["-B", "-ntp", "verify"]);
     maven.env("KLAMM", serve::binary().unwrap());
-    let said = process::run("java-package", maven, &workspace::cache().join("logs"), DEADLINE).unwrap();
-    assert!(said.contains("Tests run: "), "Maven ran no test:\n{}", process::tail(&said));
+    let output = process::run("java-package", maven, &workspace::cache().join("logs"), DEADLINE).unwrap();
+    assert!(output.contains("Tests run: "), "Maven ran no test:\n{}", process::tail(&output));
 }

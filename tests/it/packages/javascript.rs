@@ -10,14 +10,14 @@ use klamm_tests::{clients, process, serve, toolchain, workspace};
 /// The timeout for an installation or a tool.
 const DEADLINE: Duration = Duration::from_secs(420);
 
-fn folder() -> PathBuf {
+fn directory() -> PathBuf {
     workspace::root().join("packages/javascript")
 }
 
 /// Builds a command that runs in the package's directory.
 fn command(program: &str, arguments: &[&str]) -> anyhow::Result<Command> {
     let mut command = Command::new(program);
-    command.args(arguments).current_dir(folder()).env("KLAMM", serve::binary()?);
+    command.args(arguments).current_dir(directory()).env("KLAMM", serve::binary()?);
     Ok(command)
 }
 
@@ -33,9 +33,9 @@ static BUILT: LazyLock<()> = LazyLock::new(|| {
     std::fs::create_dir_all(&cache).unwrap();
     let lock = std::fs::File::create(cache.join("package-javascript.lock")).unwrap();
     lock.lock().unwrap();
-    let pinned = ["package.json", "package-lock.json"].map(|name| folder().join(name));
+    let pinned = ["package.json", "package-lock.json"].map(|name| directory().join(name));
     // The stamp is deleted together with `node_modules`.
-    clients::once(&folder().join("node_modules/.klamm-stamp"), &pinned, || {
+    clients::once(&directory().join("node_modules/.klamm-stamp"), &pinned, || {
         run("install", "npm", &["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"])
     })
     .unwrap();
@@ -58,23 +58,23 @@ fn passes(name: &str, arguments: &[&str]) {
 }
 
 #[test]
-fn its_linter_and_its_types_agree() {
+fn lint_and_type_check_pass() {
     passes("lint", &["node_modules/@biomejs/biome/bin/biome", "ci"]);
 }
 
 #[test]
-fn its_tests_pass() {
+fn package_tests_pass() {
     let tests =
         ["clients", "cluster", "report", "runners", "secured"].map(|name| format!("tests/{name}.test.js"));
-    let known = std::fs::read_dir(folder().join("tests")).unwrap();
+    let known = std::fs::read_dir(directory().join("tests")).unwrap();
     let is_test = |entry: &std::fs::DirEntry| entry.path().to_string_lossy().ends_with(".test.js");
     assert_eq!(known.flatten().filter(is_test).count(), tests.len(), "a test file is missing from the list");
     passes("test", &[&["--test"], &tests.each_ref().map(String::as_str)[..]].concat());
 }
 
 #[test]
-fn it_has_the_version_of_the_binary() {
-    let package = std::fs::read_to_string(folder().join("package.json")).unwrap();
+fn package_version_matches_binary() {
+    let package = std::fs::read_to_string(directory().join("package.json")).unwrap();
     let version = format!("\"version\": \"{}\"", env!("CARGO_PKG_VERSION"));
     assert!(package.contains(&version), "packages/javascript/package.json must contain {version}");
 }

@@ -9,7 +9,7 @@ use klamm_tests::{clients, process, serve, toolchain, workspace};
 /// The timeout for an installation or a tool.
 const DEADLINE: Duration = Duration::from_secs(420);
 
-fn folder() -> PathBuf {
+fn directory() -> PathBuf {
     workspace::root().join("packages/python")
 }
 
@@ -20,15 +20,15 @@ fn environment() -> PathBuf {
     let lock = std::fs::File::create(cache.join("package-python.lock")).unwrap();
     lock.lock().unwrap();
     let home = cache.join("package-python");
-    let requirements = folder().join("tests/requirements.txt");
-    let sources = [requirements.clone(), folder().join("pyproject.toml")];
+    let requirements = directory().join("tests/requirements.txt");
+    let sources = [requirements.clone(), directory().join("pyproject.toml")];
     clients::once(&cache.join("package-python.stamp"), &sources, || {
         let mut venv = Command::new("python3");
         venv.args(["-m", "venv", "--clear"]).arg(&home);
         process::run("package-python-venv", venv, &cache.join("logs"), DEADLINE)?;
         let mut pip = Command::new(home.join("bin/pip"));
         pip.args(["install", "--quiet", "--disable-pip-version-check", "--requirement"]).arg(&requirements);
-        pip.arg("--editable").arg(folder());
+        pip.arg("--editable").arg(directory());
         process::run("package-python-pip", pip, &cache.join("logs"), DEADLINE).map(drop)
     })
     .unwrap();
@@ -38,7 +38,7 @@ fn environment() -> PathBuf {
 /// Builds a command that runs in the package's directory.
 pub(super) fn command(tool: &str, arguments: &[&str]) -> Command {
     let mut command = Command::new(environment().join("bin").join(tool));
-    command.args(arguments).current_dir(folder()).env("KLAMM", serve::binary().unwrap());
+    command.args(arguments).current_dir(directory()).env("KLAMM", serve::binary().unwrap());
     command
 }
 
@@ -53,28 +53,28 @@ pub(crate) fn passes(name: &str, tool: &str, arguments: &[&str]) {
 }
 
 #[test]
-fn it_is_formatted() {
+fn format_check_passes() {
     passes("format", "ruff", &["format", "--no-cache", "--check", "--diff"]);
 }
 
 #[test]
-fn its_linter_finds_nothing() {
+fn lint_passes() {
     passes("lint", "ruff", &["check", "--no-cache"]);
 }
 
 #[test]
-fn its_types_agree() {
+fn type_check_passes() {
     passes("types", "mypy", &["--cache-dir=/dev/null"]);
 }
 
 #[test]
-fn its_tests_pass() {
+fn package_tests_pass() {
     passes("test", "pytest", &["-p", "no:cacheprovider", "-n", "2"]);
 }
 
 #[test]
-fn it_has_the_version_of_the_binary() {
-    let project = std::fs::read_to_string(folder().join("pyproject.toml")).unwrap();
+fn package_version_matches_binary() {
+    let project = std::fs::read_to_string(directory().join("pyproject.toml")).unwrap();
     let version = format!("\nversion = \"{}\"\n", env!("CARGO_PKG_VERSION"));
     assert!(project.contains(&version), "packages/python/pyproject.toml must contain{version}");
 }

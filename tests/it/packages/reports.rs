@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use klamm::blocking::Cluster;
 use klamm_node::NodeId;
-use klamm_tests::{PATIENCE, browser, engine, java, process, serve, studio, toolchain, workspace};
+use klamm_tests::{TIMEOUT, browser, engine, java, process, serve, studio, toolchain, workspace};
 
 use super::{go, javascript, python};
 
@@ -26,12 +26,12 @@ fn skip(language: &str, programs: &[&str]) -> bool {
 
 /// Runs a test that must fail, and opens the report that it writes.
 fn opens(language: &str, mut test: Command) {
-    let folder = tempfile::tempdir().unwrap();
-    test.env("KLAMM_PAGE", &*PAGE).env("KLAMM_REPORT", "1").env("KLAMM_REPORT_DIR", folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    test.env("KLAMM_PAGE", &*PAGE).env("KLAMM_REPORT", "1").env("KLAMM_REPORT_DIR", directory.path());
     let name = format!("report-{language}");
     let failing = process::Running::start(&name, test, &workspace::cache().join("logs")).unwrap();
     let failed = failing.finish(DEADLINE).unwrap();
-    let left: Vec<_> = folder.path().read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
+    let left: Vec<_> = directory.path().read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
     let [page] = &left[..] else { panic!("{language} wrote {left:?}: {failed:?}") };
     assert!(!failed.status.success(), "{language}: {failed:?}");
     if let Err(error) = browser::open_report(page) {
@@ -43,7 +43,7 @@ fn opens(language: &str, mut test: Command) {
 const FAILS: &str = "KLAMM_TEST_FAILS";
 
 #[test]
-fn of_rust() {
+fn rust_failure_writes_report() {
     if !skip("Rust", &["kcat"]) {
         let mut test = Command::new(std::env::current_exe().unwrap());
         test.args(["--exact", "packages::reports::the_cake"]).env(FAILS, "1");
@@ -64,7 +64,7 @@ fn the_cake() {
     let order = home.path().join("order");
     std::fs::write(&order, "tea").unwrap();
     kcat.args(["-P", "-b", &cluster.bootstrap_servers(), "-t", "orders", "-p", "0"]).arg(order);
-    process::run("the-cake", kcat, home.path(), PATIENCE).unwrap();
+    process::run("the-cake", kcat, home.path(), TIMEOUT).unwrap();
     // Simulate a slow exit of kcat: its record gets its own step, and the last step has no
     // messages.
     cluster.clock().advance(Duration::from_millis(260));
@@ -75,21 +75,21 @@ fn the_cake() {
 }
 
 #[test]
-fn of_python() {
+fn python_failure_writes_report() {
     if !skip("Python", &["python3"]) {
         opens("python", python::command("pytest", &["-p", "no:cacheprovider", "tests/lost_order.py"]));
     }
 }
 
 #[test]
-fn of_javascript() {
+fn javascript_failure_writes_report() {
     if !skip("JavaScript", &[]) {
         opens("javascript", javascript::node(&["--test", "tests/lost_order.js"]));
     }
 }
 
 #[test]
-fn of_vitest() {
+fn vitest_failure_writes_report() {
     if !skip("vitest", &[]) {
         let vitest = ["node_modules/vitest/vitest.mjs", "run", "--config", "tests/runners/vitest.config.js"];
         opens("vitest", javascript::node(&[&vitest[..], &["runners/lost_order.js"]].concat()));
@@ -97,7 +97,7 @@ fn of_vitest() {
 }
 
 #[test]
-fn of_jest() {
+fn jest_failure_writes_report() {
     if !skip("jest", &[]) {
         let config = r#"{"rootDir": ".", "testMatch": ["**/runners/lost_order.cjs"], "transform": {}}"#;
         let jest = ["node_modules/jest/bin/jest.js", "--cache=false", "--config", config];
@@ -106,7 +106,7 @@ fn of_jest() {
 }
 
 #[test]
-fn of_java() {
+fn java_failure_writes_report() {
     if !skip("Java", &java::PROGRAMS) {
         let (mut maven, _alone) = java::package().unwrap();
         maven.args(["-B", "-ntp", "test", "-Dtest=LostOrder"]).env("KLAMM", serve::binary().unwrap());
@@ -115,7 +115,7 @@ fn of_java() {
 }
 
 #[test]
-fn of_go() {
+fn go_failure_writes_report() {
     if !skip("Go", &["go"]) {
         let mut test = go::command("shop", "go", &["test", "-count=1", "-run=^TestFailures$", "."]);
         test.env("KLAMM_TEST_FAILING", "a lost order");

@@ -4,17 +4,17 @@ use std::io::Write as _;
 use std::net::TcpListener;
 
 use klamm_proxy::{Proxy, ProxySettings};
-use klamm_tests::PATIENCE;
+use klamm_tests::TIMEOUT;
 use klamm_wire::messages::MetadataRequest;
 
-use super::client::{Client, Heard, address, begin};
+use super::client::{Client, Received, address, start};
 
 #[test]
-fn a_client_that_sends_rubbish_is_closed_and_others_are_served() {
-    let (_cluster, proxy) = begin();
+fn malformed_request_closes_only_its_connection() {
+    let (_cluster, proxy) = start();
     let place = address(&proxy, 1);
     let mut other = Client::to(&place);
-    let rubbish: [&[u8]; 6] = [
+    let malformed: [&[u8]; 6] = [
         // A 1 GiB frame, a negative length, a truncated header, an unknown API key and version, and
         // an HTTP request.
         b"\x40\0\0\0\0\x03",
@@ -24,21 +24,21 @@ fn a_client_that_sends_rubbish_is_closed_and_others_are_served() {
         b"\0\0\0\x0a\0\x03\x03\xe8\0\0\0\0\xff\xff",
         b"GET / HTTP/1.1\r\n\r\n",
     ];
-    for bytes in rubbish {
+    for bytes in malformed {
         let mut client = Client::to(&place);
         client.stream.write_all(bytes).unwrap();
-        assert_eq!(client.hear(PATIENCE), Heard::Closed, "{bytes:?}");
-        other.ask(9, MetadataRequest::default()).answer();
+        assert_eq!(client.receive(TIMEOUT), Received::Closed, "{bytes:?}");
+        other.request(9, MetadataRequest::default()).into_response();
     }
 }
 
 #[test]
-fn a_proxy_needs_a_kafka_behind_it_and_a_port_of_its_own() {
-    let refused = |settings: &ProxySettings| Proxy::start(settings).unwrap_err().to_string();
+fn start_fails_without_kafka_or_free_port() {
+    let start_error = |settings: &ProxySettings| Proxy::start(settings).unwrap_err().to_string();
     for address in ["", "here", "here:", ":9092", "here:http"] {
-        let said = refused(&ProxySettings::new(address));
+        let output = start_error(&ProxySettings::new(address));
         assert_eq!(
-            said,
+            output,
             format!("invalid address {address:?}: expected HOST:PORT, or a comma-separated list of them")
         );
     }
@@ -49,21 +49,21 @@ fn a_proxy_needs_a_kafka_behind_it_and_a_port_of_its_own() {
         let (mut stream, _) = listener.accept().unwrap();
         stream.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n").unwrap();
     });
-    let said = refused(&ProxySettings::new(&*at));
+    let output = start_error(&ProxySettings::new(&*at));
     web.join().unwrap();
     assert!(
-        said.starts_with(&format!("cannot connect to a Kafka broker at {at}: invalid frame size")),
-        "{said}"
+        output.starts_with(&format!("cannot connect to a Kafka broker at {at}: invalid frame size")),
+        "{output}"
     );
-    let said = refused(&ProxySettings::new(&*at));
+    let output = start_error(&ProxySettings::new(&*at));
     assert!(
-        said.starts_with(&format!("cannot connect to a Kafka broker at {at}: Connection refused")),
-        "{said}"
+        output.starts_with(&format!("cannot connect to a Kafka broker at {at}: Connection refused")),
+        "{output}"
     );
 
-    let (cluster, proxy) = begin();
+    let (cluster, proxy) = start();
     let taken = proxy.brokers()[0].port;
     let settings = ProxySettings { port: taken, ..ProxySettings::new(cluster.bootstrap_servers()) };
-    let said = refused(&settings);
-    assert!(said.starts_with(&format!("cannot listen on 127.0.0.1:{taken}: ")), "{said}");
+    let output = start_error(&settings);
+    assert!(output.starts_with(&format!("cannot listen on 127.0.0.1:{taken}: ")), "{output}");
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use klamm::blocking::Cluster;
 use klamm_proxy::{Proxy, ProxySettings};
-use klamm_tests::{PATIENCE, wait_until};
+use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use klamm_wire::messages::{ProduceRequest, ResponseKind, TopicName};
@@ -20,7 +20,7 @@ pub(super) const TOPIC: &str = "orders";
 const SILENCE: Duration = Duration::from_millis(300);
 
 /// Starts three klamm brokers and a proxy in front of them.
-pub(super) fn begin() -> (Cluster, Proxy) {
+pub(super) fn start() -> (Cluster, Proxy) {
     let cluster = Cluster::builder().brokers(3).topic(TOPIC, 3, 1).start_blocking().unwrap();
     let proxy = Proxy::start(&ProxySettings::new(cluster.bootstrap_servers())).unwrap();
     (cluster, proxy)
@@ -35,23 +35,23 @@ pub(super) fn address(proxy: &Proxy, broker: i32) -> String {
 /// Waits until a fault has fired at least `times` times.
 pub(super) fn fires(proxy: &Proxy, fault: FaultId, times: u64) {
     let fired = || proxy.fault(fault).filter(|fault| fault.fired >= times).map(drop);
-    assert!(wait_until(PATIENCE, fired).is_some(), "{}", proxy.fault(fault).unwrap());
+    assert!(wait_until(TIMEOUT, fired).is_some(), "{}", proxy.fault(fault).unwrap());
 }
 
 /// The outcome of reading from a connection.
 #[derive(Debug, PartialEq)]
-pub(super) enum Heard {
-    Answer(Box<ResponseKind>),
+pub(super) enum Received {
+    Response(Box<ResponseKind>),
     /// A frame that is not a valid response to the request.
-    Garbage(Bytes),
-    Silence,
+    Malformed(Bytes),
+    Timeout,
     Closed,
 }
 
-impl Heard {
-    pub(super) fn answer(self) -> ResponseKind {
+impl Received {
+    pub(super) fn into_response(self) -> ResponseKind {
         match self {
-            Self::Answer(answer) => *answer,
+            Self::Response(response) => *response,
             other => panic!("expected a response, got {other:?}"),
         }
     }
@@ -59,23 +59,23 @@ impl Heard {
 
 pub(super) struct Client {
     pub(super) stream: TcpStream,
-    asked: Option<(ApiKey, i16)>,
+    last_request: Option<(ApiKey, i16)>,
     correlation_id: i32,
 }
 
 impl Client {
     pub(super) fn to(address: &str) -> Self {
         let stream = TcpStream::connect(address).unwrap();
-        Self { stream, asked: None, correlation_id: 0 }
+        Self { stream, last_request: None, correlation_id: 0 }
     }
 
     /// Sends a request and waits for the response or for the connection to close.
-    pub(super) fn ask(&mut self, version: i16, request: impl Into<Request>) -> Heard {
-        self.tell(version, request);
-        self.hear(PATIENCE)
+    pub(super) fn request(&mut self, version: i16, request: impl Into<Request>) -> Received {
+        self.send(version, request);
+        self.receive(TIMEOUT)
     }
 
-    pub(super) fn tell(&mut self, version: i16, request: impl Into<Request>) {
+    pub(super) fn send(&mut self, version: i16, request: impl Into<Request>) {
         let request = request.into();
         self.correlation_id += 1;
         let api_key = klamm_wire::api::api_of(&request).key;
@@ -85,17 +85,17 @@ impl Client {
             correlation_id: self.correlation_id,
             client_id: Some("tester".to_owned().into()),
         };
-        self.asked = Some((api_key, version));
+        self.last_request = Some((api_key, version));
         // The next read detects a closed connection.
         let _ = self.stream.write_all(&encode_request(&header, &request).unwrap());
     }
 
     /// Returns whether nothing arrives within `SILENCE`.
     pub(super) fn is_silent(&mut self) -> bool {
-        self.hear(SILENCE) == Heard::Silence
+        self.receive(SILENCE) == Received::Timeout
     }
 
-    pub(super) fn hear(&mut self, within: Duration) -> Heard {
+    pub(super) fn receive(&mut self, within: Duration) -> Received {
         self.stream.set_read_timeout(Some(within)).unwrap();
         let mut size = [0; 4];
         match self.stream.read_exact(&mut size) {
@@ -103,19 +103,19 @@ impl Client {
             Err(error)
                 if matches!(error.kind(), std::io::ErrorKind::WouldBlock | std::io::ErrorKind::TimedOut) =>
             {
-                return Heard::Silence;
+                return Received::Timeout;
             }
-            Err(_) => return Heard::Closed,
+            Err(_) => return Received::Closed,
         }
         let mut frame = vec![0; u32::from_be_bytes(size) as usize];
         if self.stream.read_exact(&mut frame).is_err() {
-            return Heard::Closed;
+            return Received::Closed;
         }
         let frame = Bytes::from(frame);
-        let (api, version) = self.asked.unwrap();
+        let (api, version) = self.last_request.unwrap();
         match decode_response(api, version, frame.clone()) {
-            Ok((id, answer)) if id == self.correlation_id => Heard::Answer(Box::new(answer)),
-            _ => Heard::Garbage(frame),
+            Ok((id, response)) if id == self.correlation_id => Received::Response(Box::new(response)),
+            _ => Received::Malformed(frame),
         }
     }
 }

@@ -8,21 +8,21 @@ use klamm_proxy::{Proxy, ProxySettings};
 use klamm_tests::clients::{self, DEADLINE};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use klamm_tests::process::Running;
-use klamm_tests::{PATIENCE, toolchain, wait_until};
+use klamm_tests::{TIMEOUT, toolchain, wait_until};
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::{CreateTopicsRequest, ResponseKind, TopicName};
 use klamm_wire::{ApiKey, ErrorCode};
 use klamm_world::fault::{Link, NetworkFault, Peer, RequestAction, RequestMatch};
 
 use super::client::{Client, TOPIC, address, fires};
-use crate::faults_harness::last;
+use crate::faults_harness::last_reported;
 
 /// The programs from `tests/clients` to run: one for each major protocol implementation.
 const PROGRAMS: [&str; 4] = ["java", "confluent-kafka", "franz-go", "kafkajs"];
 
 /// Starts three Apache Kafka brokers and a proxy in front of them. Returns `None` if a toolchain is
 /// missing.
-fn begin(programs: &[&str]) -> Option<(ApacheKafka, Proxy)> {
+fn start(programs: &[&str]) -> Option<(ApacheKafka, Proxy)> {
     let programs = programs.iter().map(|name| (*name, clients::find(name).unwrap().toolchain()));
     let needed = programs.chain([("apache-kafka", &["java", "javac", "mvn"][..])]);
     for (name, toolchain) in needed {
@@ -36,8 +36,8 @@ fn begin(programs: &[&str]) -> Option<(ApacheKafka, Proxy)> {
 }
 
 #[test]
-fn client_programs_pass_as_they_do_without_it() {
-    let Some((kafka, proxy)) = begin(&PROGRAMS) else { return };
+fn client_programs_pass_through_proxy() {
+    let Some((kafka, proxy)) = start(&PROGRAMS) else { return };
     for program in PROGRAMS {
         eprintln!("{}", clients::find(program).unwrap().run(&proxy.bootstrap_servers()).unwrap());
     }
@@ -46,14 +46,14 @@ fn client_programs_pass_as_they_do_without_it() {
 
 /// Returns the number of acknowledged records per partition.
 fn acked(producer: &mut Running) -> Vec<u64> {
-    let said = last(producer, "ACKED ").unwrap_or_default();
-    said.split_whitespace().map(|count| count.parse().unwrap()).collect()
+    let output = last_reported(producer, "ACKED ").unwrap_or_default();
+    output.split_whitespace().map(|count| count.parse().unwrap()).collect()
 }
 
 /// Waits until more records of every partition are acknowledged.
-fn flows(producer: &mut Running, when: &str) {
+fn wait_for_progress(producer: &mut Running, when: &str) {
     let before = acked(producer);
-    let more = wait_until(PATIENCE, || {
+    let more = wait_until(TIMEOUT, || {
         let now = acked(producer);
         let more =
             now.iter().enumerate().all(|(at, count)| *count > before.get(at).copied().unwrap_or(0) + 20);
@@ -63,24 +63,24 @@ fn flows(producer: &mut Running, when: &str) {
 }
 
 #[test]
-fn a_librdkafka_producer_meets_every_fault_and_loses_nothing() {
-    let Some((kafka, proxy)) = begin(&["confluent-kafka"]) else { return };
+fn librdkafka_producer_survives_every_fault() {
+    let Some((kafka, proxy)) = start(&["confluent-kafka"]) else { return };
     let topic = CreatableTopic::default()
         .with_name(TopicName(TOPIC.to_owned().into()))
         .with_num_partitions(3)
         .with_replication_factor(3);
     let create = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
-    let ResponseKind::CreateTopics(created) = Client::to(&address(&proxy, 1)).ask(7, create).answer() else {
+    let ResponseKind::CreateTopics(created) = Client::to(&address(&proxy, 1)).request(7, create).into_response() else {
         panic!("unexpected response type");
     };
     assert_eq!(created.topics[0].error_code, 0, "{created:?}");
 
-    let folder = tempfile::tempdir().unwrap();
-    let path = |name: &str| folder.path().join(name).display().to_string();
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name).display().to_string();
     let arguments = [&proxy.bootstrap_servers(), TOPIC, &path("stop"), &path("acked"), "all"];
     let started = Instant::now();
-    let mut producer = clients::start_beside("confluent-kafka", "confluent_faults.py", &arguments).unwrap();
-    flows(&mut producer, "at the beginning");
+    let mut producer = clients::start_extra("confluent-kafka", "confluent_faults.py", &arguments).unwrap();
+    wait_for_progress(&mut producer, "at the beginning");
 
     let produce = || RequestMatch::api(ApiKey::Produce).client_id("producer").topic(TOPIC);
     let by = Duration::from_millis(400);
@@ -93,31 +93,31 @@ fn a_librdkafka_producer_meets_every_fault_and_loses_nothing() {
     ] {
         let fault = proxy.inject(produce().first(2).then(action)).unwrap();
         fires(&proxy, fault, 2);
-        flows(&mut producer, &format!("after {action}"));
+        wait_for_progress(&mut producer, &format!("after {action}"));
     }
 
     // If the client could bypass the proxy, records would still be acknowledged.
     let cut = proxy.inject(NetworkFault::cut(Link::between(Peer::Clients, Peer::Anyone))).unwrap();
     fires(&proxy, cut, 3);
     // In-flight records have drained once the counts stay unchanged for two seconds.
-    let silent = wait_until(PATIENCE, || {
+    let silent = wait_until(TIMEOUT, || {
         let (before, began) = (acked(&mut producer), Instant::now());
         let more = wait_until(Duration::from_secs(2), || (acked(&mut producer) != before).then_some(()));
         (more.is_none() && began.elapsed() >= Duration::from_secs(2)).then_some(())
     });
     assert!(silent.is_some(), "records are acknowledged to a client that is cut from every broker");
     proxy.heal(cut).unwrap();
-    flows(&mut producer, "after the cut");
+    wait_for_progress(&mut producer, "after the cut");
 
     for broker in 1..=3 {
         let link = Link::between(Peer::Clients, NodeId(broker));
         proxy.inject(NetworkFault::Reset { link }).unwrap();
     }
-    flows(&mut producer, "after every connection was reset");
+    wait_for_progress(&mut producer, "after every connection was reset");
 
     std::fs::write(path("stop"), "").unwrap();
     let finished = producer.finish(DEADLINE).unwrap();
-    eprintln!("{}", clients::judge("confluent-faults", &finished, started.elapsed()).unwrap());
+    eprintln!("{}", clients::check_result("confluent-faults", &finished, started.elapsed()).unwrap());
     let written = std::fs::read_to_string(path("acked")).unwrap();
     let places: Vec<_> = written.lines().map(|line| line.rsplit_once(' ').unwrap().0).collect();
     assert_eq!(

@@ -15,7 +15,7 @@ use klamm_node::era::{Era, Eras};
 use klamm_scenario::ClusterSpec;
 use klamm_tests::kafka::copy_bootstrap;
 use klamm_tests::process::{self, Running};
-use klamm_tests::{PATIENCE, java};
+use klamm_tests::{TIMEOUT, java};
 use klamm_wire::KafkaVersion;
 
 use crate::door;
@@ -154,7 +154,7 @@ impl Nodes {
     /// Requests a graceful shutdown without waiting for it.
     pub(crate) fn ask_to_end(&self, node: NodeId) {
         if let Some(running) = self.running.get(&node) {
-            running.ask_to_end();
+            running.request_shutdown();
         }
     }
 
@@ -323,7 +323,7 @@ fn format_storage(
     if let Some(elr) = elr {
         format.arg("--feature").arg(format!("eligible.leader.replicas.version={}", i32::from(elr)));
     }
-    process::run("kafka-format", format, dir, PATIENCE)?;
+    process::run("kafka-format", format, dir, TIMEOUT)?;
     let formatted = log_dir(dir, *first);
     let meta = fs::read_to_string(formatted.join("meta.properties"))
         .context("StorageTool did not write meta.properties")?;

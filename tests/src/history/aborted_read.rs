@@ -5,18 +5,18 @@
 
 use super::anomaly::{Anomaly, Kind};
 use super::event::Outcome;
-use super::known::{Fate, Known};
+use super::index::{Visibility, HistoryIndex};
 
-pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
+pub(super) fn find(known: &HistoryIndex<'_>, found: &mut Vec<Anomaly>) {
     for read in &known.reads {
         let Some(send) = known.sends.get(&read.value) else { continue };
-        if known.fate(send) != Fate::Aborted {
+        if known.visibility(send) != Visibility::Aborted {
             continue;
         }
         let failed = send.outcome == Outcome::Failed;
         let why = if failed { "failed" } else { "was aborted" };
         let what =
-            format!("{} read {} at {}@{}, which {why}", read.who, read.value, read.partition, read.offset);
+            format!("{} read {} at {}@{}, which {why}", read.client, read.value, read.partition, read.offset);
         let allowed = !failed && !read.read_committed;
         let allowed = allowed.then_some("read_uncommitted includes aborted records");
         found.push(Anomaly::new(Kind::AbortedRead, what, allowed));

@@ -7,24 +7,24 @@ use std::fmt;
 pub struct Anomaly {
     pub kind: Kind,
     /// A human-readable description.
-    pub what: String,
+    pub description: String,
     /// The reason that Kafka allows this anomaly, or `None` if it is a violation.
     pub allowed: Option<&'static str>,
 }
 
 impl Anomaly {
-    pub(super) fn forbidden(kind: Kind, what: String) -> Self {
-        Self { kind, what, allowed: None }
+    pub(super) fn forbidden(kind: Kind, description: String) -> Self {
+        Self { kind, description, allowed: None }
     }
 
-    pub(super) fn new(kind: Kind, what: String, allowed: Option<&'static str>) -> Self {
-        Self { kind, what, allowed }
+    pub(super) fn new(kind: Kind, description: String, allowed: Option<&'static str>) -> Self {
+        Self { kind, description, allowed }
     }
 }
 
 impl fmt::Display for Anomaly {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.kind, self.what)?;
+        write!(f, "{}: {}", self.kind, self.description)?;
         self.allowed.map_or(Ok(()), |why| write!(f, " (allowed: {why})"))
     }
 }

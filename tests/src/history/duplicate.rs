@@ -1,14 +1,14 @@
 //! Duplicates: one value at two offsets, or in two partitions.
 
 use super::anomaly::{Anomaly, Kind};
-use super::known::Known;
+use super::index::HistoryIndex;
 
-pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
-    for (value, places) in known.places.iter().filter(|(_, places)| places.len() > 1) {
-        let places: Vec<_> =
-            places.iter().map(|(partition, offset)| format!("{partition}@{offset}")).collect();
-        let who = known.sends.get(value).map_or("nobody", |send| send.who);
-        let what = format!("{value} of {who} is at {}", places.join(" and at "));
+pub(super) fn find(known: &HistoryIndex<'_>, found: &mut Vec<Anomaly>) {
+    for (value, locations) in known.locations.iter().filter(|(_, locations)| locations.len() > 1) {
+        let locations: Vec<_> =
+            locations.iter().map(|(partition, offset)| format!("{partition}@{offset}")).collect();
+        let client = known.sends.get(value).map_or("nobody", |send| send.client);
+        let what = format!("{value} of {client} is at {}", locations.join(" and at "));
         found.push(Anomaly::new(Kind::Duplicate, what, known.may_repeat(&[*value])));
     }
 }

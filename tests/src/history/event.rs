@@ -10,12 +10,12 @@ pub struct History {
     pub events: Vec<Event>,
 }
 
-/// One history line. `who` identifies a producer or consumer instance.
+/// One history line. `client` identifies a producer or consumer instance.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
     /// A producer was created.
     Producer {
-        who: String,
+        client: String,
         /// Whether it uses `acks=all`.
         acks_all: bool,
         /// Whether it is idempotent.
@@ -23,14 +23,14 @@ pub enum Event {
     },
     /// A consumer was created.
     Consumer {
-        who: String,
+        client: String,
         /// Whether its isolation level is `read_committed`.
         read_committed: bool,
     },
     /// A producer is about to send a value.
     Send {
         /// The producer.
-        who: String,
+        client: String,
         /// The value, unique across all sends.
         value: u64,
         /// The partition, as `topic-0`.
@@ -43,10 +43,10 @@ pub enum Event {
     /// An idempotent producer bumped its epoch, so pending retries are no longer deduplicated.
     Bumped {
         /// The producer.
-        who: String,
+        client: String,
     },
     /// A producer is about to commit or abort a transaction.
-    Asked {
+    EndRequested {
         transaction: String,
         /// `true` for a commit, `false` for an abort.
         commit: bool,
@@ -55,22 +55,22 @@ pub enum Event {
     Ended { transaction: String, end: End },
     /// A consumer's position in these partitions was reset by an assignment, a revocation or an
     /// upcoming seek.
-    Moved {
+    PositionReset {
         /// The consumer.
-        who: String,
+        client: String,
         partitions: Vec<String>,
     },
     /// A consumer polled records.
     Polled {
         /// The consumer.
-        who: String,
+        client: String,
         /// For each partition, its records in order.
         records: BTreeMap<String, Vec<Record>>,
     },
     /// A consumer read these partitions from start to end, after all producers finished.
     ReadAll {
         /// The consumer.
-        who: String,
+        client: String,
         /// The end offset of each partition.
         ends: BTreeMap<String, i64>,
     },

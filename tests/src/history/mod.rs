@@ -10,7 +10,7 @@ mod anomaly;
 mod duplicate;
 mod event;
 mod inconsistent_offset;
-mod known;
+mod index;
 mod lost_write;
 mod nonmonotonic_send;
 mod parse;
@@ -23,13 +23,13 @@ mod unsent;
 
 pub use anomaly::{Anomaly, Kind};
 pub use event::{End, Event, History, Outcome, Record};
-pub use known::Counts;
+pub use index::Counts;
 
-use known::Known;
+use index::HistoryIndex;
 
 /// Returns all anomalies in a history, ordered by kind, including those that Kafka allows.
 pub fn check(history: &History) -> Vec<Anomaly> {
-    let known = Known::new(history);
+    let known = HistoryIndex::new(history);
     let mut found = Vec::new();
     lost_write::find(&known, &mut found);
     aborted_read::find(&known, &mut found);
@@ -45,5 +45,5 @@ pub fn check(history: &History) -> Vec<Anomaly> {
 
 /// Counts a history's events, so that a test can verify that the workload made progress.
 pub fn count(history: &History) -> Counts {
-    Known::new(history).counts()
+    HistoryIndex::new(history).counts()
 }

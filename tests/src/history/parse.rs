@@ -35,16 +35,16 @@ impl History {
 
 fn event(line: &str) -> Result<Event> {
     let line: Value = serde_json::from_str(line)?;
-    let who = text(&line, "who")?;
+    let client = text(&line, "who")?;
     Ok(match text(&line, "did")?.as_str() {
         "produce" => {
             let idempotent = line["idempotent"].as_bool().context("`idempotent` must be true or false")?;
-            Event::Producer { who, acks_all: text(&line, "acks")? == "all", idempotent }
+            Event::Producer { client, acks_all: text(&line, "acks")? == "all", idempotent }
         }
-        "consume" => Event::Consumer { who, read_committed: text(&line, "isolation")? == "read_committed" },
+        "consume" => Event::Consumer { client, read_committed: text(&line, "isolation")? == "read_committed" },
         "send" => {
             let transaction = line["transaction"].as_str().map(str::to_owned);
-            Event::Send { who, value: number(&line["value"])?, to: text(&line, "to")?, transaction }
+            Event::Send { client, value: number(&line["value"])?, to: text(&line, "to")?, transaction }
         }
         "sent" => {
             let outcome = match text(&line, "outcome")?.as_str() {
@@ -55,9 +55,9 @@ fn event(line: &str) -> Result<Event> {
             };
             Event::Sent { value: number(&line["value"])?, outcome }
         }
-        "bump" => Event::Bumped { who },
+        "bump" => Event::Bumped { client },
         did @ ("commit" | "abort") => {
-            Event::Asked { transaction: text(&line, "transaction")?, commit: did == "commit" }
+            Event::EndRequested { transaction: text(&line, "transaction")?, commit: did == "commit" }
         }
         "ended" => {
             let end = match text(&line, "outcome")?.as_str() {
@@ -72,11 +72,11 @@ fn event(line: &str) -> Result<Event> {
             let partitions = line["to"].as_array().context("`to` must be a list of partitions")?;
             let name =
                 |it: &Value| it.as_str().map(str::to_owned).context("a partition name must be a string");
-            Event::Moved { who, partitions: partitions.iter().map(name).collect::<Result<_>>()? }
+            Event::PositionReset { client, partitions: partitions.iter().map(name).collect::<Result<_>>()? }
         }
-        "poll" => Event::Polled { who, records: each(&line, "records", records)? },
+        "poll" => Event::Polled { client, records: each(&line, "records", records)? },
         "read-all" => Event::ReadAll {
-            who,
+            client,
             ends: each(&line, "ends", |it| it.as_i64().context("an end offset must be an integer"))?,
         },
         other => bail!("unknown event `{other}`"),

@@ -9,28 +9,28 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::anomaly::{Anomaly, Kind};
 use super::event::{Event, Record};
-use super::known::{Fate, Known};
+use super::index::{Visibility, HistoryIndex};
 
 /// The offsets of the values that every consumer must see, by partition.
 type Visible<'a> = BTreeMap<&'a str, BTreeSet<i64>>;
 
-pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
+pub(super) fn find(known: &HistoryIndex<'_>, found: &mut Vec<Anomaly>) {
     let visible = visible(known);
     let mut last: BTreeMap<(&str, &str), i64> = BTreeMap::new();
     for event in &known.history.events {
         match event {
-            Event::Moved { who, partitions } => {
+            Event::PositionReset { client, partitions } => {
                 for partition in partitions {
-                    last.remove(&(who.as_str(), partition.as_str()));
+                    last.remove(&(client.as_str(), partition.as_str()));
                 }
             }
-            Event::Polled { who, records } => {
+            Event::Polled { client, records } => {
                 for (partition, records) in records {
-                    let last = last.entry((who, partition)).or_insert(-1);
+                    let last = last.entry((client, partition)).or_insert(-1);
                     for Record { offset, .. } in records {
                         // The first record after a position reset may have any offset.
                         if *last >= 0 {
-                            compare(who, partition, *last, *offset, &visible, found);
+                            compare(client, partition, *last, *offset, &visible, found);
                         }
                         *last = *offset;
                     }
@@ -42,7 +42,7 @@ pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
 }
 
 fn compare(
-    who: &str,
+    client: &str,
     partition: &str,
     last: i64,
     next: i64,
@@ -50,26 +50,26 @@ fn compare(
     found: &mut Vec<Anomaly>,
 ) {
     if next <= last {
-        let what = format!("{who} read {partition}@{next} after {partition}@{last}");
+        let what = format!("{client} read {partition}@{next} after {partition}@{last}");
         found.push(Anomaly::forbidden(Kind::NonmonotonicPoll, what));
         return;
     }
     let between = visible.get(partition).and_then(|offsets| offsets.range(last + 1..next).next());
     if let Some(skipped) = between {
-        let what = format!("{who} read {partition}@{next} after {partition}@{last}, and skipped {skipped}");
+        let what = format!("{client} read {partition}@{next} after {partition}@{last}, and skipped {skipped}");
         found.push(Anomaly::forbidden(Kind::PollSkip, what));
     }
 }
 
-fn visible<'a>(known: &Known<'a>) -> Visible<'a> {
+fn visible<'a>(known: &HistoryIndex<'a>) -> Visible<'a> {
     let mut visible = Visible::new();
-    for (value, places) in &known.places {
+    for (value, locations) in &known.locations {
         let committed = known
             .sends
             .get(value)
-            .is_some_and(|send| known.fate(send) == Fate::Committed && known.may_lose(send.who).is_none());
+            .is_some_and(|send| known.visibility(send) == Visibility::Committed && known.may_lose(send.client).is_none());
         if committed || known.seen_committed.contains(value) {
-            for (partition, offset) in places {
+            for (partition, offset) in locations {
                 visible.entry(partition).or_default().insert(*offset);
             }
         }

@@ -5,9 +5,9 @@
 
 use super::anomaly::{Anomaly, Kind};
 use super::event::Outcome;
-use super::known::Known;
+use super::index::HistoryIndex;
 
-pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
+pub(super) fn find(known: &HistoryIndex<'_>, found: &mut Vec<Anomaly>) {
     for (name, transaction) in &known.transactions {
         let (seen, unseen): (Vec<u64>, Vec<u64>) =
             transaction.values.iter().partition(|value| known.seen_committed.contains(value));

@@ -21,7 +21,7 @@ pub fn go_replace(klamm: &Path) -> Result<()> {
     step(at, "go", &["mod", "edit", &replace])?;
     step(at, "go", &["get", "klamm"])?;
     std::fs::copy(root.join("tests/install/go/orders_test.go"), at.join("orders_test.go"))?;
-    let said = step_with(at, Some(klamm), "go", &["test", "-count=1", "-v", "./..."])?;
-    ensure!(said.contains("--- PASS: TestOrders"), "unexpected go test output: {said}");
+    let output = step_with(at, Some(klamm), "go", &["test", "-count=1", "-v", "./..."])?;
+    ensure!(output.contains("--- PASS: TestOrders"), "unexpected go test output: {output}");
     Ok(())
 }

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 
 use super::step;
 use crate::process::{self, Running};
-use crate::{PATIENCE, toolchain, wait_until, workspace};
+use crate::{TIMEOUT, toolchain, wait_until, workspace};
 
 /// Starts the image's binary in an empty chroot and uses the cluster from outside.
 ///
@@ -27,17 +27,17 @@ pub fn image(dist: &Path) -> Result<()> {
     let context = dist.join("image");
     let root = tempfile::tempdir()?;
     let recipe =
-        Recipe::carry_out(&fs::read_to_string(context.join("Containerfile"))?, &context, root.path())?;
+        Recipe::interpret(&fs::read_to_string(context.join("Containerfile"))?, &context, root.path())?;
     open_to_all(root.path())?;
     let mut command = Command::new(chroot);
     command.arg(format!("--userspec={}", recipe.user)).arg(root.path()).args(&recipe.program);
     // The default ports may be in use.
     command.args(["--port", "0", "--json"]).env_clear();
     let mut served = Running::start("image", command, &workspace::cache().join("logs"))?;
-    let line = wait_until(PATIENCE, || {
-        let said = served.stdout();
+    let line = wait_until(TIMEOUT, || {
+        let output = served.stdout();
         let ended = !matches!(served.try_wait(), Ok(None));
-        (ended || said.contains('\n')).then_some(said)
+        (ended || output.contains('\n')).then_some(output)
     });
     let line = line.unwrap_or_default();
     let Ok(ready) = serde_json::from_str::<serde_json::Value>(&line) else {
@@ -64,7 +64,7 @@ struct Recipe {
 
 impl Recipe {
     /// Interprets a `Containerfile`, copying its files into `root`.
-    fn carry_out(text: &str, context: &Path, root: &Path) -> Result<Self> {
+    fn interpret(text: &str, context: &Path, root: &Path) -> Result<Self> {
         let mut recipe = Self::default();
         for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
             match line.split_once(' ').unwrap_or_default() {

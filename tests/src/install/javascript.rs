@@ -26,7 +26,7 @@ pub fn npm(dist: &Path) -> Result<()> {
     step(at, "npm", &install.iter().map(String::as_str).collect::<Vec<_>>())?;
     let template = workspace::root().join("tests/install/javascript/orders.test.mjs");
     std::fs::copy(template, at.join("orders.test.mjs"))?;
-    let said = step(at, "node", &["--test", "--test-reporter=tap", "orders.test.mjs"])?;
-    ensure!(said.contains("# pass 1"), "unexpected node --test output: {said}");
+    let output = step(at, "node", &["--test", "--test-reporter=tap", "orders.test.mjs"])?;
+    ensure!(output.contains("# pass 1"), "unexpected node --test output: {output}");
     Ok(())
 }

@@ -56,14 +56,14 @@ pub fn everything(dist: &Path) -> Result<()> {
 }
 
 /// Returns the release file with this extension.
-fn the_file(dist: &Path, ending: &str) -> Result<PathBuf> {
+fn find_artifact(dist: &Path, suffix: &str) -> Result<PathBuf> {
     let mut files = std::fs::read_dir(dist)?.filter_map(|entry| Some(entry.ok()?.path()));
-    let found = files.find(|path| path.extension().is_some_and(|extension| extension == ending));
-    found.with_context(|| format!("{} has no .{ending}", dist.display()))
+    let found = files.find(|path| path.extension().is_some_and(|extension| extension == suffix));
+    found.with_context(|| format!("{} has no .{suffix}", dist.display()))
 }
 
 /// Returns this repository's git URL.
-fn git_address() -> String {
+fn git_url() -> String {
     format!("file://{}", workspace::root().display())
 }
 

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Result, ensure};
 
-use super::{git_address, step, step_with, the_file};
+use super::{git_url, step, step_with, find_artifact};
 use crate::workspace;
 
 /// Runs `pip install` on a release's wheel.
@@ -13,7 +13,7 @@ use crate::workspace;
 ///
 /// Fails if installation or the test fails.
 pub fn pip_wheel(dist: &Path) -> Result<()> {
-    pip(&the_file(dist, "whl")?.display().to_string(), None)
+    pip(&find_artifact(dist, "whl")?.display().to_string(), None)
 }
 
 /// Runs `pip install` on the git URL. The package bundles `klamm` if given, or builds the binary.
@@ -22,7 +22,7 @@ pub fn pip_wheel(dist: &Path) -> Result<()> {
 ///
 /// See [`pip_wheel`].
 pub fn pip_git(klamm: Option<&Path>) -> Result<()> {
-    pip(&format!("git+{}#subdirectory=packages/python", git_address()), klamm)
+    pip(&format!("git+{}#subdirectory=packages/python", git_url()), klamm)
 }
 
 fn pip(package: &str, klamm: Option<&Path>) -> Result<()> {
@@ -33,7 +33,7 @@ fn pip(package: &str, klamm: Option<&Path>) -> Result<()> {
     let install = ["-m", "pip", "install", "--quiet", "--disable-pip-version-check", package, "pytest"];
     step_with(at, klamm, &python, &install)?;
     std::fs::copy(workspace::root().join("tests/install/python/test_orders.py"), at.join("test_orders.py"))?;
-    let said = step(at, &python, &["-m", "pytest", "-q", "test_orders.py"])?;
-    ensure!(said.contains("1 passed"), "unexpected pytest output: {said}");
+    let output = step(at, &python, &["-m", "pytest", "-q", "test_orders.py"])?;
+    ensure!(output.contains("1 passed"), "unexpected pytest output: {output}");
     Ok(())
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::{git_address, step, step_with};
+use super::{git_url, step, step_with};
 use crate::workspace;
 
 /// Adds the library to a new project with `cargo add --git` and runs a test.
@@ -18,11 +18,11 @@ pub fn cargo_add() -> Result<()> {
     let at = project.path();
     step(at, "cargo", &["init", "--quiet", "--vcs", "none", "--lib", "--name", "orders"])?;
     // The library has to work without a C compiler, too.
-    let add = ["add", "--quiet", "--dev", "--no-default-features", "--git", &git_address(), "klamm"];
+    let add = ["add", "--quiet", "--dev", "--no-default-features", "--git", &git_url(), "klamm"];
     step(at, "cargo", &add)?;
     write_test(at)?;
-    let said = step(at, "cargo", &["test", "--quiet", "--test", "orders"])?;
-    ensure!(said.contains("1 passed"), "unexpected cargo test output: {said}");
+    let output = step(at, "cargo", &["test", "--quiet", "--test", "orders"])?;
+    ensure!(output.contains("1 passed"), "unexpected cargo test output: {output}");
     Ok(())
 }
 
@@ -39,8 +39,8 @@ pub fn cargo_process(klamm: &Path) -> Result<()> {
     let add = ["add", "--quiet", "--dev", "klamm-process", "--rename", "klamm", "--path", &package];
     step(at, "cargo", &add)?;
     write_test(at)?;
-    let said = step_with(at, Some(klamm), "cargo", &["test", "--quiet", "--test", "orders"])?;
-    ensure!(said.contains("1 passed"), "unexpected cargo test output: {said}");
+    let output = step_with(at, Some(klamm), "cargo", &["test", "--quiet", "--test", "orders"])?;
+    ensure!(output.contains("1 passed"), "unexpected cargo test output: {output}");
     Ok(())
 }
 
@@ -63,14 +63,14 @@ fn write_test(project: &Path) -> Result<()> {
 pub fn cargo_install() -> Result<()> {
     let project = tempfile::tempdir()?;
     let root = project.path().display().to_string();
-    let git = git_address();
+    let git = git_url();
     // A debug build installs the same way as a release build.
     let install = ["install", "--debug", "--locked", "--root", &root, "--git", &git, "klamm-cli"];
     step(project.path(), "cargo", &install)?;
-    let said = step(project.path(), &format!("{root}/bin/klamm"), &["--version"])?;
+    let output = step(project.path(), &format!("{root}/bin/klamm"), &["--version"])?;
     ensure!(
-        said.trim() == concat!("klamm ", env!("CARGO_PKG_VERSION")),
-        "unexpected klamm --version output: {said}"
+        output.trim() == concat!("klamm ", env!("CARGO_PKG_VERSION")),
+        "unexpected klamm --version output: {output}"
     );
     Ok(())
 }

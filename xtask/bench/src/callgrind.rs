@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use klamm_tests::process::Running;
-use klamm_tests::{PATIENCE, wait_until};
+use klamm_tests::{TIMEOUT, wait_until};
 
 /// Profiles a cluster from startup to shutdown while running `load`, which receives
 /// `bootstrap.servers`.
@@ -17,12 +17,12 @@ pub(crate) fn profile(klamm: &Path, load: impl FnOnce(&str) -> Result<()>) -> Re
     command.arg(format!("--callgrind-out-file={}", profile.display()));
     command.arg(klamm).args(["serve", "--json", "--port", "0"]);
     let process = Running::start("klamm", command, folder.path()).context("is valgrind installed?")?;
-    let line = wait_until(PATIENCE, || Some(process.stdout()).filter(|said| said.contains('\n')))
+    let line = wait_until(TIMEOUT, || Some(process.stdout()).filter(|said| said.contains('\n')))
         .with_context(|| format!("klamm did not start: {}", process.stderr()))?;
     let line: serde_json::Value = serde_json::from_str(&line)?;
     load(line["bootstrap"].as_str().context("no bootstrap address in klamm's output")?)?;
     ensure!(
-        process.terminate(PATIENCE)?.is_some_and(|status| status.success()),
+        process.terminate(TIMEOUT)?.is_some_and(|status| status.success()),
         "klamm did not shut down gracefully"
     );
     Ok(std::fs::read_to_string(profile)?)

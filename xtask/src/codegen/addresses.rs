@@ -241,7 +241,7 @@ fn has_address(message: &Message, fields: &[Field], version: i16) -> Result<bool
 
 #[cfg(test)]
 mod tests {
-    use klamm_tests::{PATIENCE, java, process, toolchain, workspace};
+    use klamm_tests::{TIMEOUT, java, process, toolchain, workspace};
 
     /// Fails when a Kafka version moves or adds an address. Regenerate the table with
     /// `KLAMM_WRITE_TABLES=1 cargo test -p xtask addresses`.
@@ -258,7 +258,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let mut unpack = std::process::Command::new("jar");
         unpack.args(["--extract", "--file", jar, "common/message"]).current_dir(folder.path());
-        process::run("schemas", unpack, folder.path(), PATIENCE).unwrap();
+        process::run("schemas", unpack, folder.path(), TIMEOUT).unwrap();
         let messages = super::super::read_messages(&folder.path().join("common/message")).unwrap();
         let style = "rustfmt.toml";
         std::fs::copy(workspace::root().join(style), folder.path().join(style)).unwrap();

@@ -10,7 +10,7 @@ use std::time::Duration;
 use klamm_control::ControlServer;
 use klamm_server::{ServerSettings, TopicSpec};
 use klamm_tests::process::{self, Running};
-use klamm_tests::{PATIENCE, toolchain, wait_until, workspace};
+use klamm_tests::{TIMEOUT, toolchain, wait_until, workspace};
 use serde_json::Value;
 
 use crate::lifecycle::{request_json, get, open_with};
@@ -236,7 +236,7 @@ fn each_alert_fires_only_for_its_fault() {
     std::fs::write(&file, head + &tests.concat()).unwrap();
     let mut promtool = Command::new("promtool");
     promtool.args(["test", "rules"]).arg(&file);
-    let result = process::run("promtool", promtool, &workspace::cache().join("logs"), PATIENCE);
+    let result = process::run("promtool", promtool, &workspace::cache().join("logs"), TIMEOUT);
     result.unwrap_or_else(|error| panic!("{error:#}"));
 }
 

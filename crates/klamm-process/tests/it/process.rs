@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::process::{Command, Output};
 
 use klamm_process::Error;
-use klamm_tests::{PATIENCE, serve, wait_until};
+use klamm_tests::{TIMEOUT, serve, wait_until};
 
 use crate::local_binary;
 
@@ -64,7 +64,7 @@ fn klamm_process_exits_when_test_process_aborts() {
     let output = test_subprocess("process::a_process_that_dies").current_dir(home.path()).output().unwrap();
     assert!(!output.status.success(), "{}", printed(&output));
     let address = std::fs::read_to_string(home.path().join("address")).unwrap();
-    assert_eq!(wait_until(PATIENCE, || (!is_open(&address)).then_some(())), Some(()));
+    assert_eq!(wait_until(TIMEOUT, || (!is_open(&address)).then_some(())), Some(()));
 }
 
 #[test]

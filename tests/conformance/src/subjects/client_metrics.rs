@@ -1,7 +1,7 @@
 //! Client metrics (KIP-714): subscription matching, subscription validation and rejected pushes.
 
 use anyhow::Context as _;
-use klamm_tests::{PATIENCE, wait_until};
+use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::Uuid;
 use klamm_wire::messages::{
     ApiVersionsRequest, GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse,
@@ -50,7 +50,7 @@ fn unsubscribe(s: &mut Session, name: &str) -> anyhow::Result<()> {
 }
 
 fn until(s: &mut Session, name: &str, there: bool) -> anyhow::Result<()> {
-    let found = wait_until(PATIENCE, || {
+    let found = wait_until(TIMEOUT, || {
         let listed = s.quiet(0, &ListConfigResourcesRequest::default()).ok()?;
         let found = listed.config_resources.iter().any(|resource| &*resource.resource_name == name);
         (found == there).then_some(())

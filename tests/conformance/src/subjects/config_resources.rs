@@ -1,6 +1,6 @@
 //! ListConfigResources.
 
-use klamm_tests::{PATIENCE, wait_until};
+use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::messages::{ListConfigResourcesRequest, ListConfigResourcesResponse};
 
 use super::configs::{BROKER, CLIENT_METRICS, DELETE, GROUP, SET, TOPIC, change};
@@ -56,7 +56,7 @@ fn own(s: &mut Session, kinds: &[i8]) -> anyhow::Result<ListConfigResourcesRespo
 
 /// Waits until the broker has applied a change.
 fn until(s: &mut Session, done: impl Fn(&[String]) -> bool) {
-    wait_until(PATIENCE, || {
+    wait_until(TIMEOUT, || {
         let answer = own(s, &[GROUP]).ok()?;
         let names: Vec<String> =
             answer.config_resources.iter().map(|r| r.resource_name.to_string()).collect();

@@ -210,7 +210,7 @@ fn topics(s: &mut Session) -> anyhow::Result<()> {
 /// Waits until `segment.ms` equals `until`, then records the given configs.
 fn shown(s: &mut Session, label: &str, name: &str, keys: &[&str], until: &str) -> anyhow::Result<()> {
     let request = of(TOPIC, name, Some(keys)).with_include_synonyms(true);
-    klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let answer = s.quiet(4, &request).ok()?;
         let configs = &answer.results.first()?.configs;
         configs
@@ -300,7 +300,7 @@ fn groups(s: &mut Session) -> anyhow::Result<()> {
     {
         s.newest(&format!("in earnest: a group's key {label}"), change(GROUP, "configs-g", &[change_to]))?;
         let until = change_to.2.unwrap_or("read_uncommitted");
-        klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+        klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
             let answer = s.quiet(4, &of(GROUP, "configs-g", Some(&[key]))).ok()?;
             (answer.results.first()?.configs.first()?.value.as_deref() == Some(until)).then_some(())
         });
@@ -312,7 +312,7 @@ fn groups(s: &mut Session) -> anyhow::Result<()> {
 /// Waits until a config of broker 1 has the expected value, then records it.
 fn told(s: &mut Session, label: &str, key: &str, until: Option<&str>) -> anyhow::Result<()> {
     let request = of(BROKER, "1", Some(&[key])).with_include_synonyms(true);
-    klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let answer = s.quiet(4, &request).ok()?;
         (answer.results.first()?.configs.first()?.value.as_deref() == until).then_some(())
     });

@@ -4,7 +4,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::Context as _;
 use bytes::Bytes;
-use klamm_tests::{PATIENCE, wait_until};
+use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::create_delegation_token_request::CreatableRenewers;
 use klamm_wire::messages::describe_delegation_token_request::DescribeDelegationTokenOwner;
@@ -112,7 +112,7 @@ fn described(s: &mut Session) -> anyhow::Result<()> {
     };
     s.log_in(user("node"));
     // Eight tokens of alice, and two that `node` created for other users.
-    let all = wait_until(PATIENCE, || (s.quiet(3, &of(None)).ok()?.tokens.len() == 10).then_some(()));
+    let all = wait_until(TIMEOUT, || (s.quiet(3, &of(None)).ok()?.tokens.len() == 10).then_some(()));
     all.context("timed out waiting for the broker to list all tokens")?;
     let mut describe = |label: &str, version: i16, request: DescribeDelegationTokenRequest| {
         s.part(label, version, &request, |answer| {
@@ -177,7 +177,7 @@ fn expire(s: &mut Session, label: &str, version: i16, hmac: &Bytes, period_ms: i
 fn until(s: &mut Session, hmac: &Bytes, said: ErrorCode) -> anyhow::Result<()> {
     s.log_in(user("node"));
     let request = RenewDelegationTokenRequest::default().with_hmac(hmac.clone()).with_renew_period_ms(-1);
-    let found = wait_until(PATIENCE, || (s.quiet(2, &request).ok()?.error_code == said.code()).then_some(()));
+    let found = wait_until(TIMEOUT, || (s.quiet(2, &request).ok()?.error_code == said.code()).then_some(()));
     found.with_context(|| format!("timed out waiting for the controller to return {said:?}"))
 }
 
@@ -210,7 +210,7 @@ fn known(
     is_so: impl Fn(&DescribedDelegationToken) -> bool,
 ) -> anyhow::Result<()> {
     let all = DescribeDelegationTokenRequest::default().with_owners(None);
-    let found = wait_until(PATIENCE, || {
+    let found = wait_until(TIMEOUT, || {
         let tokens = s.quiet(3, &all).ok()?.tokens;
         tokens.iter().any(|known| known.hmac == token.hmac && is_so(known)).then_some(())
     });

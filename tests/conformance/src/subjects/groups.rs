@@ -164,7 +164,7 @@ fn two_members(s: &mut Session) -> anyhow::Result<()> {
     let second = named(s, second.as_ref(), "member B");
     let joining = s.begin(9, &join_with(9, name, &second, &["sticky", "range"]))?;
     let beat = heartbeat(name, 1, &first);
-    klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         (s.quiet(4, &beat).ok()?.error_code != 0).then_some(())
     });
     s.at("two: A hears of it", 4, beat)?;
@@ -179,7 +179,7 @@ fn two_members(s: &mut Session) -> anyhow::Result<()> {
     s.at("two: B joins as it was", 9, join_with(9, name, &second, &["sticky", "range"]))?;
     let rejoining = s.begin(9, &join_with(9, name, &second, &["range"]))?;
     let beat = heartbeat(name, 2, &first);
-    klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         (s.quiet(4, &beat).ok()?.error_code != 0).then_some(())
     });
     s.at("two: A hears that B wants other protocols", 4, beat)?;
@@ -357,7 +357,7 @@ fn gone_while_waiting(s: &mut Session) -> anyhow::Result<()> {
 /// Waits until the group has a member other than `first`, and returns its id.
 fn another_member(s: &mut Session, name: &str, first: &str) -> anyhow::Result<String> {
     let describe = DescribeGroupsRequest::default().with_groups(vec![group(name)]);
-    let other = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    let other = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let members = s.quiet(5, &describe).ok()?.groups.into_iter().flat_map(|group| group.members);
         members.map(|member| member.member_id.to_string()).find(|id| id != first)
     });
@@ -377,7 +377,7 @@ fn listings(s: &mut Session) -> anyhow::Result<()> {
             Ok(())
         };
     // A coordinator lists only committed state.
-    klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let answer = s.quiet(5, &ListGroupsRequest::default()).ok()?;
         answer.groups.iter().any(|found| &*found.group_id.0 == name).then_some(())
     });

@@ -66,7 +66,7 @@ pub(super) fn until(s: &mut Session, name: &str, index: i32, wanted: &str) -> an
     for broker in [2, 3, 1] {
         s.on(broker);
         let mut last = None;
-        klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+        klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
             last = state(s, name, index);
             (last.as_deref() == Some(wanted)).then_some(())
         })

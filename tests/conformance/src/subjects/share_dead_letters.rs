@@ -2,7 +2,7 @@
 //! the behaviour when no queue is usable.
 
 use anyhow::Context as _;
-use klamm_tests::{PATIENCE, wait_until};
+use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::messages::describe_share_group_offsets_request::{
     DescribeShareGroupOffsetsRequestGroup, DescribeShareGroupOffsetsRequestTopic,
 };
@@ -134,7 +134,7 @@ impl Group<'_> {
             .with_topics(Some(vec![asked]));
         let request = DescribeShareGroupOffsetsRequest::default().with_groups(vec![asked]);
         s.on(self.coordinator);
-        let done = wait_until(PATIENCE, || {
+        let done = wait_until(TIMEOUT, || {
             let answer = s.quiet(1, &request).ok()?;
             let partition = answer.groups.first()?.topics.first()?.partitions.first()?.clone();
             (partition.lag == 0).then_some(partition)
@@ -158,7 +158,7 @@ fn letters(
 ) -> anyhow::Result<()> {
     s.on(broker);
     let mut found = Vec::new();
-    let all = wait_until(PATIENCE, || {
+    let all = wait_until(TIMEOUT, || {
         let request = request(18, To(queue, id), vec![partition(index, 0)]);
         let answer: FetchResponse = s.quiet(18, &request).ok()?;
         found = told(answer.responses.first()?.partitions.first()?.records.clone()?);

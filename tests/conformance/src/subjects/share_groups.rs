@@ -57,7 +57,7 @@ pub(super) fn joined(
     let first = s.quiet(1, &enter(name, member, topics))?;
     anyhow::ensure!(first.error_code == 0, "{first:?}");
     let mut epoch = first.member_epoch;
-    let assigned = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    let assigned = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let answer = s.quiet(1, &beat(name, member, epoch)).ok()?;
         epoch = answer.member_epoch;
         let assigned = answer.assignment?.topic_partitions;

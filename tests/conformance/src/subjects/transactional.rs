@@ -154,13 +154,13 @@ impl<'a> Producer<'a> {
 /// Switches to the transaction coordinator and waits until it is ready.
 pub(crate) fn coordinate<'s>(s: &'s mut Session, name: &str) -> anyhow::Result<&'s mut Session> {
     let request = FindCoordinatorRequest::default().with_key(text(name)).with_key_type(1);
-    let coordinator = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    let coordinator = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let answer = s.quiet(3, &request).ok()?;
         (answer.error_code == 0).then_some(answer.node_id.0)
     })
     .context("timed out finding the transaction coordinator")?;
     s.on(coordinator);
-    klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let known = state(s, name).ok()?.error_code;
         let ready = [ErrorCode::None, ErrorCode::TransactionalIdNotFound].map(ErrorCode::code);
         if !ready.contains(&known) {
@@ -189,7 +189,7 @@ fn state(s: &mut Session, name: &str) -> anyhow::Result<TransactionState> {
 
 /// Waits until the transaction of `name` is no longer completing.
 pub(crate) fn settled(s: &mut Session, name: &str) -> anyhow::Result<TransactionState> {
-    klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let found = state(s, name).ok()?;
         (found.error_code == 0 && !found.transaction_state.starts_with("Prepare")).then_some(found)
     })

@@ -198,7 +198,7 @@ impl Walk {
         let value = self.marks.to_string();
         self.s.on(1).quiet(1, &change(TOPICS_CONFIG, &mark, &[(SET, "flush.messages", Some(&value))]))?;
         for broker in [1, 2, 3] {
-            let here = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+            let here = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
                 let answer = self
                     .s
                     .on(broker)

@@ -10,16 +10,16 @@ use super::{Anomaly, End, Event, History, Kind, Outcome, Record, check, count};
 const LOG: &str = "orders-0";
 const OTHER: &str = "orders-1";
 
-fn producer(who: &str) -> Event {
-    Event::Producer { who: who.into(), acks_all: true, idempotent: true }
+fn producer(client: &str) -> Event {
+    Event::Producer { client: client.into(), acks_all: true, idempotent: true }
 }
 
-fn consumer(who: &str) -> Event {
-    Event::Consumer { who: who.into(), read_committed: true }
+fn consumer(client: &str) -> Event {
+    Event::Consumer { client: client.into(), read_committed: true }
 }
 
-fn send(who: &str, value: u64, to: &str, transaction: Option<&str>) -> Event {
-    Event::Send { who: who.into(), value, to: to.into(), transaction: transaction.map(Into::into) }
+fn send(client: &str, value: u64, to: &str, transaction: Option<&str>) -> Event {
+    Event::Send { client: client.into(), value, to: to.into(), transaction: transaction.map(Into::into) }
 }
 
 fn sent(value: u64, outcome: Outcome) -> Event {
@@ -30,26 +30,26 @@ fn acked(value: u64, offset: i64) -> Event {
     sent(value, Outcome::Acked { offset: Some(offset) })
 }
 
-fn asked(transaction: &str, commit: bool) -> Event {
-    Event::Asked { transaction: transaction.into(), commit }
+fn end_requested(transaction: &str, commit: bool) -> Event {
+    Event::EndRequested { transaction: transaction.into(), commit }
 }
 
 fn ended(transaction: &str, end: End) -> Event {
     Event::Ended { transaction: transaction.into(), end }
 }
 
-fn moved(who: &str) -> Event {
-    Event::Moved { who: who.into(), partitions: vec![LOG.into()] }
+fn moved(client: &str) -> Event {
+    Event::PositionReset { client: client.into(), partitions: vec![LOG.into()] }
 }
 
-fn polled(who: &str, log: &str, records: &[(i64, u64)]) -> Event {
+fn polled(client: &str, log: &str, records: &[(i64, u64)]) -> Event {
     let records = records.iter().map(|(offset, value)| Record { offset: *offset, value: *value });
-    Event::Polled { who: who.into(), records: BTreeMap::from([(log.to_owned(), records.collect())]) }
+    Event::Polled { client: client.into(), records: BTreeMap::from([(log.to_owned(), records.collect())]) }
 }
 
-fn read_all(who: &str, ends: &[(&str, i64)]) -> Event {
+fn read_all(client: &str, ends: &[(&str, i64)]) -> Event {
     let ends = ends.iter().map(|(log, end)| ((*log).to_owned(), *end)).collect();
-    Event::ReadAll { who: who.into(), ends }
+    Event::ReadAll { client: client.into(), ends }
 }
 
 /// A producer `p` has sent 1, 2 and 3 to one log.
@@ -67,7 +67,7 @@ fn transaction(commit: bool, end: End) -> Vec<Event> {
     let sends = [send("p", 1, LOG, Some("t")), acked(1, 0), send("p", 2, OTHER, Some("t")), acked(2, 0)];
     let mut events = vec![producer("p"), consumer("c")];
     events.extend(sends);
-    events.extend([asked("t", commit), ended("t", end)]);
+    events.extend([end_requested("t", commit), ended("t", end)]);
     events
 }
 
@@ -79,7 +79,7 @@ fn found(first: Vec<Event>, then: impl IntoIterator<Item = Event>) -> Vec<(Kind,
 }
 
 #[test]
-fn nothing_is_wrong_with_a_clean_history() {
+fn clean_history_has_no_anomalies() {
     let read = [polled("c", LOG, &[(0, 1), (1, 2)]), polled("c", LOG, &[(2, 3)]), read_all("c", &[(LOG, 3)])];
     assert_eq!(found(three(), read), []);
     let both = [polled("c", LOG, &[(0, 1)]), polled("c", OTHER, &[(0, 2)])];
@@ -92,14 +92,14 @@ fn nothing_is_wrong_with_a_clean_history() {
 }
 
 #[test]
-fn lost_write() {
+fn detects_lost_write() {
     let read = || [polled("c", LOG, &[(0, 1)]), moved("c"), polled("c", LOG, &[(2, 3)])];
     assert_eq!(found(three(), read()), [(Kind::LostWrite, false)]);
     // A value beyond the last read is not lost.
     assert_eq!(found(three(), [polled("c", LOG, &[(0, 1)])]), []);
-    let mut careless = three();
-    careless[0] = Event::Producer { who: "p".into(), acks_all: false, idempotent: false };
-    assert_eq!(found(careless, read()), [(Kind::LostWrite, true)]);
+    let mut unsafe_producer = three();
+    unsafe_producer[0] = Event::Producer { client: "p".into(), acks_all: false, idempotent: false };
+    assert_eq!(found(unsafe_producer, read()), [(Kind::LostWrite, true)]);
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn an_unknown_or_failed_write_is_not_lost() {
 }
 
 #[test]
-fn unseen() {
+fn detects_unseen_write() {
     let read = [polled("c", LOG, &[(0, 1), (1, 2)]), read_all("c", &[(LOG, 2)])];
     assert_eq!(found(three(), read), [(Kind::Unseen, false)]);
     // A commit acknowledges all of its sends, regardless of their own results.
@@ -124,12 +124,12 @@ fn unseen() {
 }
 
 #[test]
-fn aborted_read() {
+fn detects_aborted_read() {
     let read = || [polled("c", LOG, &[(0, 1)])];
     assert_eq!(found(transaction(false, End::Aborted), read()), [(Kind::AbortedRead, false)]);
     assert_eq!(found(transaction(true, End::Aborted), read()).first(), Some(&(Kind::AbortedRead, false)));
     let mut uncommitted = transaction(false, End::Aborted);
-    uncommitted[1] = Event::Consumer { who: "c".into(), read_committed: false };
+    uncommitted[1] = Event::Consumer { client: "c".into(), read_committed: false };
     assert_eq!(found(uncommitted, read()), [(Kind::AbortedRead, true)]);
     // A failed send must never be visible.
     let failed = vec![producer("p"), send("p", 1, LOG, None), sent(1, Outcome::Failed)];
@@ -137,22 +137,22 @@ fn aborted_read() {
 }
 
 #[test]
-fn a_transaction_that_nobody_ended_was_aborted() {
+fn unfinished_transaction_counts_as_aborted() {
     let open = vec![producer("p"), consumer("c"), send("p", 1, LOG, Some("t")), acked(1, 0)];
     assert_eq!(found(open, [polled("c", LOG, &[(0, 1)])]), [(Kind::AbortedRead, false)]);
 }
 
 #[test]
-fn precommitted_read() {
+fn detects_precommitted_read() {
     let mut events = transaction(true, End::Committed);
     events.insert(6, polled("c", LOG, &[(0, 1)]));
     assert_eq!(found(events.clone(), []), [(Kind::PrecommittedRead, false)]);
-    events[1] = Event::Consumer { who: "c".into(), read_committed: false };
+    events[1] = Event::Consumer { client: "c".into(), read_committed: false };
     assert_eq!(found(events, []), [(Kind::PrecommittedRead, true)]);
 }
 
 #[test]
-fn torn_transaction() {
+fn detects_torn_transaction() {
     for end in [End::Committed, End::Unknown] {
         let read = [polled("c", LOG, &[(0, 1)]), read_all("c", &[(LOG, 2), (OTHER, 2)])];
         assert_eq!(found(transaction(true, end), read), [(Kind::TornTransaction, false)]);
@@ -162,18 +162,18 @@ fn torn_transaction() {
 }
 
 #[test]
-fn duplicate() {
+fn detects_duplicate() {
     let twice = || [polled("c", LOG, &[(0, 1), (1, 2), (2, 3), (3, 2)])];
     assert_eq!(found(three(), twice()), [(Kind::Duplicate, false)]);
-    let mut careless = three();
-    careless[0] = Event::Producer { who: "p".into(), acks_all: true, idempotent: false };
-    assert_eq!(found(careless, twice()), [(Kind::Duplicate, true)]);
+    let mut unsafe_producer = three();
+    unsafe_producer[0] = Event::Producer { client: "p".into(), acks_all: true, idempotent: false };
+    assert_eq!(found(unsafe_producer, twice()), [(Kind::Duplicate, true)]);
     // The send of 2 was still pending when the producer bumped its epoch.
     let mut bumped = three();
-    bumped.insert(5, Event::Bumped { who: "p".into() });
+    bumped.insert(5, Event::Bumped { client: "p".into() });
     assert_eq!(found(bumped, twice()), [(Kind::Duplicate, true)]);
     let mut later = three();
-    later.push(Event::Bumped { who: "p".into() });
+    later.push(Event::Bumped { client: "p".into() });
     assert_eq!(found(later, twice()), [(Kind::Duplicate, false)]);
 }
 
@@ -184,7 +184,7 @@ fn an_acknowledgement_with_another_offset_is_a_duplicate() {
 }
 
 #[test]
-fn inconsistent_offset() {
+fn detects_inconsistent_offset() {
     let mut events = three();
     events.extend([send("p", 4, LOG, None), consumer("d")]);
     let read = [polled("c", LOG, &[(0, 1), (1, 2), (2, 3)]), polled("d", LOG, &[(2, 4)])];
@@ -193,7 +193,7 @@ fn inconsistent_offset() {
 }
 
 #[test]
-fn unsent() {
+fn detects_unsent_value() {
     assert_eq!(
         found(three(), [polled("c", LOG, &[(0, 1), (1, 2), (2, 3), (3, 99)])]),
         [(Kind::Unsent, false)]
@@ -205,7 +205,7 @@ fn unsent() {
 }
 
 #[test]
-fn poll_skip() {
+fn detects_poll_skip() {
     let other = || [consumer("d"), polled("d", LOG, &[(0, 1), (1, 2), (2, 3)])];
     let skip = [polled("c", LOG, &[(0, 1)]), polled("c", LOG, &[(2, 3)])];
     assert_eq!(found(three(), other().into_iter().chain(skip)), [(Kind::PollSkip, false)]);
@@ -214,16 +214,16 @@ fn poll_skip() {
 }
 
 #[test]
-fn holes_where_nothing_is_visible_are_not_skipped() {
+fn gaps_of_invisible_records_are_not_poll_skips() {
     // An aborted record, followed by its marker.
     let mut events = vec![producer("p"), consumer("c"), send("p", 1, LOG, None), acked(1, 0)];
-    events.extend([send("p", 2, LOG, Some("t")), acked(2, 1), asked("t", false), ended("t", End::Aborted)]);
+    events.extend([send("p", 2, LOG, Some("t")), acked(2, 1), end_requested("t", false), ended("t", End::Aborted)]);
     events.extend([send("p", 3, LOG, None), acked(3, 3)]);
     assert_eq!(found(events, [polled("c", LOG, &[(0, 1), (3, 3)]), read_all("c", &[(LOG, 4)])]), []);
 }
 
 #[test]
-fn nonmonotonic_poll() {
+fn detects_nonmonotonic_poll() {
     let back = [polled("c", LOG, &[(0, 1), (1, 2)]), polled("c", LOG, &[(1, 2), (2, 3)])];
     assert_eq!(found(three(), back), [(Kind::NonmonotonicPoll, false)]);
     let sought = [polled("c", LOG, &[(0, 1), (1, 2)]), moved("c"), polled("c", LOG, &[(1, 2), (2, 3)])];
@@ -231,17 +231,17 @@ fn nonmonotonic_poll() {
 }
 
 #[test]
-fn nonmonotonic_send() {
+fn detects_nonmonotonic_send() {
     let mut events = three();
     events[5] = acked(2, 2);
     events[7] = acked(3, 1);
     assert_eq!(found(events.clone(), []), [(Kind::NonmonotonicSend, false)]);
-    events[0] = Event::Producer { who: "p".into(), acks_all: true, idempotent: false };
+    events[0] = Event::Producer { client: "p".into(), acks_all: true, idempotent: false };
     assert_eq!(found(events, []), [(Kind::NonmonotonicSend, true)]);
 }
 
 #[test]
-fn a_history_is_read_from_lines() {
+fn parses_history_from_json_lines() {
     let text = r#"{"who":"p","did":"produce","acks":"all","idempotent":true}
 {"who":"c","did":"consume","isolation":"read_committed"}
 {"who":"p","did":"send","value":1,"to":"orders-0","transaction":"t"}
@@ -265,14 +265,14 @@ fn a_history_is_read_from_lines() {
 }
 
 #[test]
-fn a_line_that_is_not_of_a_history_is_named() {
-    for wrong in [
+fn parse_error_includes_line_number() {
+    for invalid in [
         r#"{"who":"p","did":"guess"}"#,
         r#"{"did":"poll"}"#,
         "{",
         r#"{"who":"p","did":"send","value":-1,"to":"o"}"#,
     ] {
-        let error = History::parse(wrong).unwrap_err();
+        let error = History::parse(invalid).unwrap_err();
         assert!(error.to_string().starts_with("line 1: "), "{error}");
     }
 }

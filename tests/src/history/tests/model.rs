@@ -14,23 +14,23 @@ pub(super) const CONSUMERS: usize = 3;
 /// A client operation.
 #[derive(Debug, Clone)]
 pub(super) enum Step {
-    Send { producer: usize, log: usize, heard: Heard },
-    End { producer: usize, commit: bool, heard: Heard },
+    Send { producer: usize, log: usize, delivery: Delivery },
+    End { producer: usize, commit: bool, delivery: Delivery },
     Poll { consumer: usize, log: usize, records: usize },
     Seek { consumer: usize, log: usize, to: usize },
 }
 
 /// The outcome of a request and its response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Heard {
+pub(super) enum Delivery {
     /// The request was applied and acknowledged.
     Done,
     /// The request was applied, but the response was lost.
-    DoneUnheard,
+    ResponseLost,
     /// The request was lost.
     Lost,
     /// The request was rejected.
-    Refused,
+    Rejected,
 }
 
 enum Slot {
@@ -53,41 +53,41 @@ struct Model {
 pub(super) fn play(steps: &[Step]) -> History {
     let mut model = Model::default();
     for producer in 0..PRODUCERS {
-        model.events.push(Event::Producer { who: format!("p{producer}"), acks_all: true, idempotent: true });
+        model.events.push(Event::Producer { client: format!("p{producer}"), acks_all: true, idempotent: true });
     }
     for consumer in 0..=CONSUMERS {
-        model.events.push(Event::Consumer { who: format!("c{consumer}"), read_committed: consumer > 0 });
+        model.events.push(Event::Consumer { client: format!("c{consumer}"), read_committed: consumer > 0 });
     }
     for step in steps {
         model.step(step);
     }
     for producer in 0..PRODUCERS {
-        model.step(&Step::End { producer, commit: false, heard: Heard::Done });
+        model.step(&Step::End { producer, commit: false, delivery: Delivery::Done });
     }
     for log in 0..LOGS.len() {
         model.poll(CONSUMERS, log, usize::MAX);
     }
     let ends =
         LOGS.iter().zip(&model.logs).map(|(log, slots)| ((*log).to_owned(), slots.len() as i64)).collect();
-    model.events.push(Event::ReadAll { who: format!("c{CONSUMERS}"), ends });
+    model.events.push(Event::ReadAll { client: format!("c{CONSUMERS}"), ends });
     History { events: model.events }
 }
 
 impl Model {
     fn step(&mut self, step: &Step) {
         match *step {
-            Step::Send { producer, log, heard } => self.send(producer, log, heard),
-            Step::End { producer, commit, heard } => self.end(producer, commit, heard),
+            Step::Send { producer, log, delivery } => self.send(producer, log, delivery),
+            Step::End { producer, commit, delivery } => self.end(producer, commit, delivery),
             Step::Poll { consumer, log, records } => self.poll(consumer, log, records),
             Step::Seek { consumer, log, to } => {
                 let partitions = vec![LOGS[log].to_owned()];
-                self.events.push(Event::Moved { who: format!("c{consumer}"), partitions });
+                self.events.push(Event::PositionReset { client: format!("c{consumer}"), partitions });
                 self.positions.insert((consumer, log), to.min(self.logs[log].len()));
             }
         }
     }
 
-    fn send(&mut self, producer: usize, log: usize, heard: Heard) {
+    fn send(&mut self, producer: usize, log: usize, delivery: Delivery) {
         let transaction = (producer >= 2).then(|| {
             *self.open.entry(producer).or_insert_with(|| {
                 self.transactions.push(None);
@@ -97,32 +97,32 @@ impl Model {
         let value = self.next_value;
         self.next_value += 1;
         self.events.push(Event::Send {
-            who: format!("p{producer}"),
+            client: format!("p{producer}"),
             value,
             to: LOGS[log].to_owned(),
             transaction: transaction.map(|it| format!("t{it}")),
         });
         let offset = self.logs[log].len() as i64;
-        let outcome = match heard {
-            Heard::Done => Outcome::Acked { offset: Some(offset) },
-            Heard::DoneUnheard | Heard::Lost => Outcome::Unknown,
-            Heard::Refused => Outcome::Failed,
+        let outcome = match delivery {
+            Delivery::Done => Outcome::Acked { offset: Some(offset) },
+            Delivery::ResponseLost | Delivery::Lost => Outcome::Unknown,
+            Delivery::Rejected => Outcome::Failed,
         };
-        if matches!(heard, Heard::Done | Heard::DoneUnheard) {
+        if matches!(delivery, Delivery::Done | Delivery::ResponseLost) {
             self.logs[log].push(Slot::Value { value, transaction });
         }
         self.events.push(Event::Sent { value, outcome });
         // A producer cannot commit unless all of its sends were acknowledged.
-        if heard != Heard::Done && transaction.is_some() {
-            self.end(producer, false, Heard::Done);
+        if delivery != Delivery::Done && transaction.is_some() {
+            self.end(producer, false, Delivery::Done);
         }
     }
 
-    fn end(&mut self, producer: usize, commit: bool, heard: Heard) {
+    fn end(&mut self, producer: usize, commit: bool, delivery: Delivery) {
         let Some(id) = self.open.remove(&producer) else { return };
         let transaction = format!("t{id}");
-        self.events.push(Event::Asked { transaction: transaction.clone(), commit });
-        let committed = commit && matches!(heard, Heard::Done | Heard::DoneUnheard);
+        self.events.push(Event::EndRequested { transaction: transaction.clone(), commit });
+        let committed = commit && matches!(delivery, Delivery::Done | Delivery::ResponseLost);
         self.transactions[id] = Some(committed);
         for slots in &mut self.logs {
             if slots.iter().any(|slot| matches!(slot, Slot::Value { transaction: Some(of), .. } if *of == id))
@@ -130,8 +130,8 @@ impl Model {
                 slots.push(Slot::Marker);
             }
         }
-        let end = match heard {
-            Heard::DoneUnheard | Heard::Lost => End::Unknown,
+        let end = match delivery {
+            Delivery::ResponseLost | Delivery::Lost => End::Unknown,
             _ if committed => End::Committed,
             _ => End::Aborted,
         };
@@ -157,7 +157,7 @@ impl Model {
         }
         if !records.is_empty() {
             let records = BTreeMap::from([(LOGS[log].to_owned(), records)]);
-            self.events.push(Event::Polled { who: format!("c{consumer}"), records });
+            self.events.push(Event::Polled { client: format!("c{consumer}"), records });
         }
     }
 }
@@ -165,7 +165,7 @@ impl Model {
 /// Returns the values seen by `read_committed` consumers.
 pub(super) fn seen(history: &History) -> BTreeSet<u64> {
     let polled = history.events.iter().filter_map(|event| match event {
-        Event::Polled { who, records } if who != "c0" => Some(records),
+        Event::Polled { client, records } if client != "c0" => Some(records),
         _ => None,
     });
     polled.flat_map(|records| records.values().flatten()).map(|record| record.value).collect()

@@ -5,21 +5,21 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 
 use super::super::{End, Event, History, Kind, Outcome, check};
-use super::model::{CONSUMERS, Heard, PRODUCERS, Step, play, seen};
+use super::model::{CONSUMERS, Delivery, PRODUCERS, Step, play, seen};
 
 fn step() -> impl Strategy<Value = Step> {
-    let heard = || {
+    let delivery = || {
         prop_oneof![
-            6 => Just(Heard::Done),
-            1 => Just(Heard::DoneUnheard),
-            1 => Just(Heard::Lost),
-            1 => Just(Heard::Refused),
+            6 => Just(Delivery::Done),
+            1 => Just(Delivery::ResponseLost),
+            1 => Just(Delivery::Lost),
+            1 => Just(Delivery::Rejected),
         ]
     };
     prop_oneof![
-        6 => (0..PRODUCERS, 0..2usize, heard()).prop_map(|(producer, log, heard)| Step::Send { producer, log, heard }),
-        2 => (2..PRODUCERS, prop::bool::weighted(0.7), heard())
-            .prop_map(|(producer, commit, heard)| Step::End { producer, commit, heard }),
+        6 => (0..PRODUCERS, 0..2usize, delivery()).prop_map(|(producer, log, delivery)| Step::Send { producer, log, delivery }),
+        2 => (2..PRODUCERS, prop::bool::weighted(0.7), delivery())
+            .prop_map(|(producer, commit, delivery)| Step::End { producer, commit, delivery }),
         4 => (0..CONSUMERS, 0..2usize, 1..5usize)
             .prop_map(|(consumer, log, records)| Step::Poll { consumer, log, records }),
         1 => (0..CONSUMERS, 0..2usize, 0..10usize)
@@ -34,14 +34,14 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 /// Injects an anomaly, or returns `None` if the history has no suitable event.
 fn corrupt(history: &mut History, what: Kind, at: Index) -> Option<()> {
     match what {
-        Kind::LostWrite => forget(history, at, false),
-        Kind::TornTransaction => forget(history, at, true),
+        Kind::LostWrite => remove_reads(history, at, false),
+        Kind::TornTransaction => remove_reads(history, at, true),
         Kind::Unseen => cut_short(history),
         Kind::AbortedRead => {
             // The send is reported as failed, although the value was read.
             let seen = seen(history);
-            let told = |event: &Event| matches!(event, Event::Sent { value, .. } if seen.contains(value));
-            let Event::Sent { outcome, .. } = pick(history, at, told)? else { return None };
+            let is_result = |event: &Event| matches!(event, Event::Sent { value, .. } if seen.contains(value));
+            let Event::Sent { outcome, .. } = pick(history, at, is_result)? else { return None };
             *outcome = Outcome::Failed;
             Some(())
         }
@@ -51,24 +51,24 @@ fn corrupt(history: &mut History, what: Kind, at: Index) -> Option<()> {
             let (log, _, value) = last_read(history, at)?;
             let Some(Event::ReadAll { ends, .. }) = history.events.last().cloned() else { return None };
             let records = [(log.clone(), vec![super::Record { offset: ends[&log] + 1, value }])].into();
-            history.events.push(Event::Polled { who: format!("c{CONSUMERS}"), records });
+            history.events.push(Event::Polled { client: format!("c{CONSUMERS}"), records });
             Some(())
         }
         Kind::InconsistentOffset | Kind::Unsent => {
             // Another consumer sees a different value at that offset.
             let (log, offset, _) = last_read(history, at)?;
             let records = [(log, vec![super::Record { offset, value: 1_000_000 }])].into();
-            history.events.push(Event::Polled { who: "c9".into(), records });
+            history.events.push(Event::Polled { client: "c9".into(), records });
             Some(())
         }
         Kind::PollSkip => {
             let inner = |event: &Event| matches!(event, Event::Polled { records, .. } if records.values().any(|it| it.len() > 2));
-            let Event::Polled { records, who } = pick(history, at, inner)? else { return None };
+            let Event::Polled { records, client } = pick(history, at, inner)? else { return None };
             // A value that the final reader skips may have no other reader.
-            if *who == format!("c{CONSUMERS}") {
+            if *client == format!("c{CONSUMERS}") {
                 return None;
             }
-            let uncommitted = who == "c0";
+            let uncommitted = client == "c0";
             let list = records.values_mut().next()?;
             let value = list.remove(1).value;
             (!uncommitted || seen(history).contains(&value)).then_some(())
@@ -98,8 +98,8 @@ fn last_read(history: &History, at: Index) -> Option<(String, i64, u64)> {
     let last = format!("c{CONSUMERS}");
     let mut all = Vec::new();
     for event in &history.events {
-        if let Event::Polled { who, records } = event
-            && *who == last
+        if let Event::Polled { client, records } = event
+            && *client == last
         {
             for (log, list) in records {
                 all.extend(list.iter().map(|record| (log.clone(), record.offset, record.value)));
@@ -111,7 +111,7 @@ fn last_read(history: &History, at: Index) -> Option<(String, i64, u64)> {
 
 /// Removes all reads of a committed value: a non-transactional one, or one of several in a
 /// transaction.
-fn forget(history: &mut History, at: Index, of_transaction: bool) -> Option<()> {
+fn remove_reads(history: &mut History, at: Index, of_transaction: bool) -> Option<()> {
     let seen = seen(history);
     let mut sends = Vec::new();
     for event in &history.events {
@@ -192,12 +192,12 @@ fn read_early(history: &mut History, at: Index) -> Option<()> {
         Event::Sent { value: of, outcome: Outcome::Acked { offset } } if *of == value => *offset,
         _ => None,
     })?;
-    let asked = history
+    let commit_index = history
         .events
         .iter()
-        .position(|event| matches!(event, Event::Asked { transaction, .. } if *transaction == name))?;
+        .position(|event| matches!(event, Event::EndRequested { transaction, .. } if *transaction == name))?;
     let records = [(to, vec![super::Record { offset, value }])].into();
-    history.events.insert(asked, Event::Polled { who: "c1".into(), records });
+    history.events.insert(commit_index, Event::Polled { client: "c1".into(), records });
     Some(())
 }
 
@@ -205,8 +205,8 @@ fn read_early(history: &mut History, at: Index) -> Option<()> {
 fn swap_sends(history: &mut History, at: Index) -> Option<()> {
     let mut acked = Vec::new();
     for event in &history.events {
-        if let Event::Send { who, value, to, .. } = event {
-            acked.push((who.clone(), to.clone(), *value));
+        if let Event::Send { client, value, to, .. } = event {
+            acked.push((client.clone(), to.clone(), *value));
         }
     }
     acked.retain(|(_, _, value)| {
@@ -215,8 +215,8 @@ fn swap_sends(history: &mut History, at: Index) -> Option<()> {
         )
     });
     let mut pairs = Vec::new();
-    for (i, (who, to, first)) in acked.iter().enumerate() {
-        let second = acked[i + 1..].iter().find(|(other, log, _)| other == who && log == to);
+    for (i, (client, to, first)) in acked.iter().enumerate() {
+        let second = acked[i + 1..].iter().find(|(other, log, _)| other == client && log == to);
         pairs.extend(second.map(|(_, _, second)| (*first, *second)));
     }
     if pairs.is_empty() {
@@ -232,17 +232,17 @@ fn swap_sends(history: &mut History, at: Index) -> Option<()> {
             value
         }
     };
-    let mut heard = Vec::new();
+    let mut delivery = Vec::new();
     for event in &mut history.events {
         match event {
-            Event::Sent { value, outcome } if other(*value) != *value => heard.push(outcome),
+            Event::Sent { value, outcome } if other(*value) != *value => delivery.push(outcome),
             Event::Polled { records, .. } => {
                 records.values_mut().flatten().for_each(|record| record.value = other(record.value));
             }
             _ => {}
         }
     }
-    let [first, second] = &mut heard[..] else { return None };
+    let [first, second] = &mut delivery[..] else { return None };
     std::mem::swap(*first, *second);
     Some(())
 }
@@ -265,14 +265,14 @@ fn kinds() -> impl Strategy<Value = Kind> {
 
 proptest! {
     #[test]
-    fn nothing_is_found_in_a_correct_history(steps in steps()) {
+    fn valid_history_has_no_anomalies(steps in steps()) {
         let mut found = check(&play(&steps));
         found.retain(|anomaly| anomaly.allowed.is_none());
         prop_assert_eq!(found, vec![]);
     }
 
     #[test]
-    fn what_is_made_wrong_is_found(steps in steps(), what in kinds(), at: Index) {
+    fn injected_anomaly_is_detected(steps in steps(), what in kinds(), at: Index) {
         let mut history = play(&steps);
         prop_assume!(corrupt(&mut history, what, at).is_some());
         let found = check(&history);

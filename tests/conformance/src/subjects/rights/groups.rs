@@ -126,7 +126,7 @@ fn consumers(s: &mut Session, unread: &[Right<'_>]) -> anyhow::Result<()> {
     without(s, "consumer: a topic", &[(Describe, Topic, CLOSED)], |_| enter(MODERN, &[OPEN, CLOSED]))?;
     s.coordinate(MODERN)?;
     let mut answer = s.quiet(1, &enter(MODERN, &[CLOSED]))?;
-    let assigned = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    let assigned = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         if answer.assignment.as_ref().is_some_and(|assigned| !assigned.topic_partitions.is_empty()) {
             return Some(());
         }

@@ -124,7 +124,7 @@ fn known(s: &mut Session, count: usize) -> anyhow::Result<()> {
         .with_host_filter(None)
         .with_operation(ANY)
         .with_permission_type(DENY);
-    let found = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    let found = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let answer = s.quiet(3, &denials).ok()?;
         (answer.resources.iter().map(|resource| resource.acls.len()).sum::<usize>() == count).then_some(())
     });

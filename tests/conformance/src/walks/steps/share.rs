@@ -134,7 +134,7 @@ fn assigned(
     topics: &[(String, usize)],
 ) -> anyhow::Result<i32> {
     let mut since = (Instant::now(), BTreeMap::new());
-    let settled = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+    let settled = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let beat = w.s.quiet(1, &share_beat(name, word, epoch)).ok()?;
         if beat.error_code == 0 {
             epoch = beat.member_epoch;

@@ -129,7 +129,7 @@ pub(crate) const CREATE_PARTITIONS: Kind = Kind {
 fn grown_to(w: &mut Walk, name: &str, step: &Step) -> anyhow::Result<()> {
     let count: usize = step.number("count")?;
     for broker in [1, 2, 3] {
-        let known = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
+        let known = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
             let metadata = w.s.on(broker).metadata(name).ok()?;
             (metadata.topics.first()?.partitions.len() == count).then_some(())
         });

@@ -9,35 +9,35 @@ use serde_json::{Value, json};
 use super::{Api, read};
 
 /// Returns the stderr and exit code of a `klamm serve` that fails to start.
-fn refused(arguments: &[&str]) -> (String, Option<i32>) {
+fn start_error(arguments: &[&str]) -> (String, Option<i32>) {
     let ended =
         Command::new(binary().unwrap()).args(["serve", "--port", "0"]).args(arguments).output().unwrap();
     (String::from_utf8(ended.stderr).unwrap(), ended.status.code())
 }
 
 #[test]
-fn a_port_that_is_taken_is_told() {
+fn unusable_http_port_is_reported() {
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port().to_string();
-    let (said, code) = refused(&["--http", &port]);
-    let right = format!(
+    let (output, code) = start_error(&["--http", &port]);
+    let expected = format!(
         "klamm: port {port} is already in use; choose another --http, or use --http 0 to pick a \
              free port\n"
     );
-    assert_eq!((said, code), (right, Some(2)));
-    let (said, code) = refused(&["--http", "nowhere"]);
-    assert!(said.contains("--http takes a port or HOST:PORT"), "{said}");
+    assert_eq!((output, code), (expected, Some(2)));
+    let (output, code) = start_error(&["--http", "nowhere"]);
+    assert!(output.contains("--http takes a port or HOST:PORT"), "{output}");
     assert_eq!(code, Some(2));
-    let (said, code) = refused(&["--http", "0", "--control", "0"]);
-    assert!(said.contains("--http") && said.contains("--control"), "{said}");
+    let (output, code) = start_error(&["--http", "0", "--control", "0"]);
+    assert!(output.contains("--http") && output.contains("--control"), "{output}");
     assert_eq!(code, Some(2));
 }
 
 #[test]
-fn a_request_that_makes_no_sense_says_why() {
+fn invalid_requests_return_descriptive_errors() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     let json = "Content-Type: application/json\r\n";
-    for (line, headers, body, status, said) in [
+    for (line, headers, body, status, output) in [
         (
             "POST /v1/steps",
             "",
@@ -102,20 +102,20 @@ fn a_request_that_makes_no_sense_says_why() {
         ),
         ("POST /v1/faults", "", b"advance 10s", 422, "this step does not inject a fault"),
     ] {
-        let answer = api.ask(line, headers, body);
-        let (_, message) = answer.refused(status);
-        assert!(message.contains(said), "{line} {}:\n{message}", String::from_utf8_lossy(body));
+        let response = api.request_raw(line, headers, body);
+        let (_, message) = response.expect_error(status);
+        assert!(message.contains(output), "{line} {}:\n{message}", String::from_utf8_lossy(body));
     }
-    let long = api.ask("POST /v1/steps", "", &vec![b' '; 5 << 20]);
-    assert_eq!(long.refused(413).1, "the request body exceeds the limit of 4 MiB");
+    let long = api.request_raw("POST /v1/steps", "", &vec![b' '; 5 << 20]);
+    assert_eq!(long.expect_error(413).1, "the request body exceeds the limit of 4 MiB");
     let steps = api.steps("crush 1").json();
     assert_eq!((&steps["mistakes"][0]["line"], &steps["mistakes"][0]["column"]), (&json!(1), &json!(1)));
     // The cluster still works after the invalid requests.
-    api.held("producer p\nproduce p a\nsettle\nexpect { partition orders-0 isr=\"1,2,3\"; }");
+    api.run_steps("producer p\nproduce p a\nsettle\nexpect { partition orders-0 isr=\"1,2,3\"; }");
 }
 
 #[test]
-fn a_page_from_elsewhere_may_not_ask() {
+fn cross_origin_requests_are_forbidden() {
     let api = Api::start(&["--brokers", "1"]);
     let (host, crash) = (&api.address, "POST /v1/nodes/1/crash");
     for headers in [
@@ -125,23 +125,23 @@ fn a_page_from_elsewhere_may_not_ask() {
         format!("Host: {host}\r\nOrigin: null\r\n"),
         String::new(),
     ] {
-        assert_eq!(read(api.send(crash, &headers, b"")).refused(403).0, "FORBIDDEN", "{headers}");
+        assert_eq!(read(api.send(crash, &headers, b"")).expect_error(403).0, "FORBIDDEN", "{headers}");
     }
     assert_eq!(api.get("/v1/nodes/1")["up"], true);
     let own = format!("Origin: http://{host}\r\n");
-    assert_eq!(api.ask(crash, &own, b"").json()["state"], "down");
+    assert_eq!(api.request_raw(crash, &own, b"").json()["state"], "down");
 }
 
 #[test]
-fn it_listens_elsewhere_only_when_told() {
+fn api_listens_on_loopback_unless_host_is_given() {
     // This file lists the machine's TCP sockets, with addresses in native byte order.
     let Ok(sockets) = std::fs::read_to_string("/proc/net/tcp") else {
         eprintln!("SKIPPED control: this system has no /proc/net/tcp");
         return;
     };
     assert!(sockets.contains("local_address"));
-    for (asked, host) in [("0", [127, 0, 0, 1]), ("127.0.0.2:0", [127, 0, 0, 2])] {
-        let serve = Serve::start(&["--brokers", "1", "--http", asked]).unwrap();
+    for (option, host) in [("0", [127, 0, 0, 1]), ("127.0.0.2:0", [127, 0, 0, 2])] {
+        let serve = Serve::start(&["--brokers", "1", "--http", option]).unwrap();
         let port: u16 = serve.http().unwrap().rsplit(':').next().unwrap().parse().unwrap();
         // Another process may use the same port on a different address.
         let own: Vec<_> = std::fs::read_dir(format!("/proc/{}/fd", serve.pid()))
@@ -158,19 +158,19 @@ fn it_listens_elsewhere_only_when_told() {
             .filter(|(_, of)| *of == format!("{port:04X}"))
             .map(|(host, _)| host)
             .collect();
-        assert_eq!(at, [format!("{:08X}", u32::from_ne_bytes(host))], "{asked}");
+        assert_eq!(at, [format!("{:08X}", u32::from_ne_bytes(host))], "{option}");
     }
 }
 
 #[test]
-fn nothing_is_asked_of_nodes_that_are_down() {
+fn steps_fail_while_all_brokers_are_down() {
     let api = Api::start(&["--topic", "orders:1:3"]);
-    api.held("crash 1 2 3");
-    let said = api.steps("producer p delivery-timeout=1s request-timeout=500ms\nproduce p a").json();
-    assert_eq!(said["held"], false, "{said:#}");
+    api.run_steps("crash 1 2 3");
+    let output = api.steps("producer p delivery-timeout=1s request-timeout=500ms\nproduce p a").json();
+    assert_eq!(output["held"], false, "{output:#}");
     assert_eq!(
-        api.request("POST /v1/nodes/9/crash", &Value::Null).refused(404).0,
+        api.request("POST /v1/nodes/9/crash", &Value::Null).expect_error(404).0,
         "BROKER_ID_NOT_REGISTERED"
     );
-    api.held("start 1 2 3\nsettle\nproducer q retries=100\nproduce q b");
+    api.run_steps("start 1 2 3\nsettle\nproducer q retries=100\nproduce q b");
 }

@@ -9,11 +9,11 @@ use klamm::{PartitionStatus, World};
 use klamm_node::NodeId;
 use klamm_tests::history::History;
 use klamm_tests::process::Running;
-use klamm_tests::{PATIENCE, clients, toolchain, wait_until, workspace};
+use klamm_tests::{TIMEOUT, clients, toolchain, wait_until, workspace};
 use klamm_world::fault::{Fault, NodeFault};
 use klamm_world::{Command, FaultId};
 
-use crate::faults_harness::last;
+use crate::faults_harness::last_reported;
 
 pub(crate) const TOPIC: &str = "facts";
 pub(crate) const PARTITIONS: i32 = 4;
@@ -26,26 +26,26 @@ const TRANSACTIONAL: u32 = 2;
 const DEADLINE: &str = "480";
 
 /// The cluster and the client program.
-pub(crate) struct Stage {
+pub(crate) struct Harness {
     pub(crate) cluster: Cluster,
     program: Running,
     name: &'static str,
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
     /// The path of the history file, which is kept after the test.
     written: PathBuf,
     started: Instant,
 }
 
-impl Stage {
+impl Harness {
     /// Starts three brokers, three controllers and the clients. Returns `None` if the clients
     /// cannot run.
-    pub(crate) fn begin(neighbour: &str, program: &'static str, seed: u64) -> Option<Self> {
-        if toolchain::skip(program, clients::find(neighbour).unwrap().toolchain()) {
+    pub(crate) fn start(client_name: &str, program: &'static str, seed: u64) -> Option<Self> {
+        if toolchain::skip(program, clients::find(client_name).unwrap().toolchain()) {
             return None;
         }
         let logs = workspace::cache().join("logs");
         std::fs::create_dir_all(&logs).unwrap();
-        let written = logs.join(format!("history-{neighbour}-{}.jsonl", std::process::id()));
+        let written = logs.join(format!("history-{client_name}-{}.jsonl", std::process::id()));
         let recording = written.with_extension("run");
         let cluster = Cluster::builder()
             .record(&recording)
@@ -61,17 +61,17 @@ impl Stage {
             .config("broker.heartbeat.interval.ms", "200")
             .start_blocking()
             .unwrap();
-        let folder = tempfile::tempdir().unwrap();
-        let path = |name: &str| folder.path().join(name).display().to_string();
+        let directory = tempfile::tempdir().unwrap();
+        let path = |name: &str| directory.path().join(name).display().to_string();
         let (bootstrap, history) = (cluster.bootstrap_servers(), written.display().to_string());
         let (transactional, seed) = (TRANSACTIONAL.to_string(), seed.to_string());
         let arguments = [&bootstrap, TOPIC, &path("stop"), &path("ends"), &history, &transactional, &seed];
         let environment = [("KLAMM_CLIENT_DEADLINE", DEADLINE)];
         let started = Instant::now();
-        let running = clients::start_beside_with(neighbour, program, &arguments, &environment).unwrap();
-        let mut stage = Self { cluster, program: running, name: program, folder, written, started };
-        stage.flows("at the beginning");
-        Some(stage)
+        let running = clients::start_extra_with(client_name, program, &arguments, &environment).unwrap();
+        let mut harness = Self { cluster, program: running, name: program, directory, written, started };
+        harness.wait_for_progress("at the beginning");
+        Some(harness)
     }
 
     /// Injects a fault and asserts that it is accepted.
@@ -91,7 +91,7 @@ impl Stage {
     }
 
     /// Injects a node fault.
-    pub(crate) fn to_node(&self, node: NodeId, fault: NodeFault) -> FaultId {
+    pub(crate) fn inject_node_fault(&self, node: NodeId, fault: NodeFault) -> FaultId {
         self.inject(Fault::Node { node, fault })
     }
 
@@ -100,7 +100,7 @@ impl Stage {
     }
 
     pub(crate) fn wait(&self, what: &str, condition: impl FnMut(&World) -> bool) {
-        let waited = self.cluster.wait_until_for(PATIENCE, condition);
+        let waited = self.cluster.wait_until_for(TIMEOUT, condition);
         assert!(waited.is_ok(), "timed out waiting for {what}: {}", waited.unwrap_err());
     }
 
@@ -119,7 +119,7 @@ impl Stage {
     }
 
     /// Waits until every partition has a full ISR, including those of internal topics.
-    pub(crate) fn whole(&self) {
+    pub(crate) fn wait_for_full_isr(&self) {
         let in_sync = |it: PartitionStatus| it.leader.is_some() && it.isr.len() == it.replicas.len();
         self.wait("full ISRs", |world| {
             let mut topics = world.topics().into_iter();
@@ -132,16 +132,16 @@ impl Stage {
     fn counted(&mut self) -> Vec<u64> {
         let mut counted = Vec::new();
         for what in ["ACKED ", "COMMITTED ", "POLLED "] {
-            let said = last(&mut self.program, what).unwrap_or_default();
-            counted.extend(said.split_whitespace().map(|count| count.parse::<u64>().unwrap()));
+            let output = last_reported(&mut self.program, what).unwrap_or_default();
+            counted.extend(output.split_whitespace().map(|count| count.parse::<u64>().unwrap()));
         }
         counted
     }
 
     /// Waits until all of the program's counters have increased.
-    pub(crate) fn flows(&mut self, when: &str) {
+    pub(crate) fn wait_for_progress(&mut self, when: &str) {
         let before = self.counted();
-        let flows = wait_until(PATIENCE, || {
+        let wait_for_progress = wait_until(TIMEOUT, || {
             let now = self.counted();
             let grown = |(i, (what, now)): (usize, (&str, &u64))| {
                 let more = if what == "transactions" { 1 } else { 20 };
@@ -151,7 +151,7 @@ impl Stage {
                 ["acknowledgements", "transactions", "uncommitted", "committed", "classic", "consumer"];
             (now.len() == names.len() && names.into_iter().zip(&now).enumerate().all(grown)).then_some(())
         });
-        if flows.is_none() {
+        if wait_for_progress.is_none() {
             let (now, state) = (self.counted(), self.cluster.look(|world| world.status().to_string()));
             panic!(
                 "{when}, some clients make no progress: {before:?}, {now:?}\n{}\n{state}",
@@ -162,8 +162,8 @@ impl Stage {
 
     /// Stops the clients, lets a final consumer read everything, and returns the history.
     pub(crate) fn end(mut self) -> History {
-        std::fs::write(self.folder.path().join("stop"), "").unwrap();
-        let quiet = wait_until(2 * PATIENCE, || {
+        std::fs::write(self.directory.path().join("stop"), "").unwrap();
+        let quiet = wait_until(2 * TIMEOUT, || {
             let ended = self.program.try_wait().unwrap();
             ended.is_some().then_some(()).or_else(|| self.program.stdout().contains("QUIET\n").then_some(()))
         });
@@ -174,10 +174,10 @@ impl Stage {
         let end = |p| self.cluster.partition(TOPIC, p).unwrap().log_end().unwrap();
         let ends: Vec<_> = (0..PARTITIONS).map(|p| format!("{}\n", end(p))).collect();
         // Write the file atomically.
-        std::fs::write(self.folder.path().join("ends.new"), ends.concat()).unwrap();
-        std::fs::rename(self.folder.path().join("ends.new"), self.folder.path().join("ends")).unwrap();
-        let finished = self.program.finish(4 * PATIENCE).unwrap();
-        eprintln!("{}", clients::judge(self.name, &finished, self.started.elapsed()).unwrap());
+        std::fs::write(self.directory.path().join("ends.new"), ends.concat()).unwrap();
+        std::fs::rename(self.directory.path().join("ends.new"), self.directory.path().join("ends")).unwrap();
+        let finished = self.program.finish(4 * TIMEOUT).unwrap();
+        eprintln!("{}", clients::check_result(self.name, &finished, self.started.elapsed()).unwrap());
         let history = std::fs::read_to_string(&self.written).unwrap();
         eprintln!("the history is in {}", self.written.display());
         self.cluster.end_recording();

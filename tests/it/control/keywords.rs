@@ -14,7 +14,7 @@ fn example(description: &str) -> Option<String> {
 }
 
 /// Requests the clock over a keep-alive connection.
-fn ask_again(address: &str, connection: &mut BufReader<TcpStream>) -> Value {
+fn get_clock(address: &str, connection: &mut BufReader<TcpStream>) -> Value {
     write!(connection.get_mut(), "GET /v1/clock HTTP/1.1\r\nHost: {address}\r\n\r\n").unwrap();
     let mut length = 0;
     loop {
@@ -33,10 +33,10 @@ fn ask_again(address: &str, connection: &mut BufReader<TcpStream>) -> Value {
 }
 
 #[test]
-fn every_word_can_be_said_beside_clients() {
+fn every_keyword_example_runs_on_live_cluster() {
     let api = Api::start(&["--topic", "t:1:3"]);
     let mut kept = BufReader::new(TcpStream::connect(&api.address).unwrap());
-    ask_again(&api.address, &mut kept);
+    get_clock(&api.address, &mut kept);
     let description = api.get("/v1/openapi.json");
     let schemas = description["components"]["schemas"].as_object().unwrap().values();
     let mut count = 0;
@@ -57,14 +57,14 @@ fn every_word_can_be_said_beside_clients() {
         text.push_str(&example);
         api.post("/v1/reset");
         // Some examples wait for ten seconds or more.
-        api.done("POST /v1/clock/scale", &json!({ "scale": 20 }));
+        api.request_ok("POST /v1/clock/scale", &json!({ "scale": 20 }));
         // An example's expectations depend on earlier state, so only check that it runs.
-        let answer = api.steps(&text);
-        assert_eq!(answer.status, 200, "{text}\n{}", answer.json());
+        let response = api.steps(&text);
+        assert_eq!(response.status, 200, "{text}\n{}", response.json());
         count += 1;
     }
     assert!(count > 80, "{count}");
     api.post("/v1/steps/end");
     // Clients reuse connections, so one that has been idle for a long time must still work.
-    assert_eq!(ask_again(&api.address, &mut kept)["paused"], false);
+    assert_eq!(get_clock(&api.address, &mut kept)["paused"], false);
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
-use klamm_tests::{PATIENCE, process, toolchain, workspace};
+use klamm_tests::{TIMEOUT, process, toolchain, workspace};
 
 use super::Api;
 
@@ -35,7 +35,7 @@ fn python() -> PathBuf {
 }
 
 #[test]
-fn every_answer_is_as_described() {
+fn responses_match_openapi_document() {
     if toolchain::skip("control", &["python3"]) {
         return;
     }
@@ -47,10 +47,10 @@ fn every_answer_is_as_described() {
         .arg("-B")
         .arg(workspace::root().join("tests/it/control/described.py"))
         .arg(api.serve.http().unwrap());
-    let said = process::run("described", python, &workspace::cache().join("logs"), 3 * PATIENCE).unwrap();
-    assert!(said.lines().last().is_some_and(|line| line.starts_with("OK ")), "{said}");
+    let output = process::run("described", python, &workspace::cache().join("logs"), 3 * TIMEOUT).unwrap();
+    assert!(output.lines().last().is_some_and(|line| line.starts_with("OK ")), "{output}");
     // The cluster still works after all of those requests.
     api.post("/v1/reset");
-    api.held("producer p\nproduce p a to=orders-0");
+    api.run_steps("producer p\nproduce p a to=orders-0");
     assert!(!api.serve.log().contains("panicked"), "{}", api.serve.log());
 }

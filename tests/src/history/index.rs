@@ -6,7 +6,7 @@ use std::fmt;
 use super::event::{End, Event, History, Outcome};
 
 /// An indexed history.
-pub(super) struct Known<'a> {
+pub(super) struct HistoryIndex<'a> {
     pub(super) history: &'a History,
     /// The sends, by value.
     pub(super) sends: BTreeMap<u64, Send<'a>>,
@@ -15,7 +15,7 @@ pub(super) struct Known<'a> {
     /// Every record that was polled, in order.
     pub(super) reads: Vec<Read<'a>>,
     /// The partitions and offsets at which any client saw each value.
-    pub(super) places: BTreeMap<u64, BTreeSet<(&'a str, i64)>>,
+    pub(super) locations: BTreeMap<u64, BTreeSet<(&'a str, i64)>>,
     /// The values seen by a `read_committed` consumer.
     pub(super) seen_committed: BTreeSet<u64>,
     /// For each partition, the exclusive offset up to which a `read_committed` consumer has read.
@@ -30,14 +30,14 @@ pub(super) struct Known<'a> {
 
 /// One send.
 pub(super) struct Send<'a> {
-    pub(super) who: &'a str,
+    pub(super) client: &'a str,
     pub(super) to: &'a str,
     pub(super) transaction: Option<&'a str>,
     /// The event index.
     pub(super) at: usize,
     pub(super) outcome: Outcome,
     /// The index of the event with the outcome.
-    told: usize,
+    outcome_at: usize,
 }
 
 /// One transaction.
@@ -45,7 +45,7 @@ pub(super) struct Transaction {
     /// The values sent in the transaction.
     pub(super) values: Vec<u64>,
     /// The index of the commit request event.
-    pub(super) asked_to_commit: Option<usize>,
+    pub(super) commit_requested_at: Option<usize>,
     /// The reported result, if any.
     end: Option<End>,
 }
@@ -55,7 +55,7 @@ impl Transaction {
     pub(super) fn end(&self) -> End {
         match self.end {
             Some(End::Aborted) => End::Aborted,
-            _ if self.asked_to_commit.is_none() => End::Aborted,
+            _ if self.commit_requested_at.is_none() => End::Aborted,
             Some(End::Committed) => End::Committed,
             Some(End::Unknown) | None => End::Unknown,
         }
@@ -64,7 +64,7 @@ impl Transaction {
 
 /// One record that was polled.
 pub(super) struct Read<'a> {
-    pub(super) who: &'a str,
+    pub(super) client: &'a str,
     pub(super) read_committed: bool,
     pub(super) partition: &'a str,
     pub(super) offset: i64,
@@ -81,20 +81,20 @@ struct Producer {
 
 /// Whether a value is known to be readable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(super) enum Visibility {
     Committed,
     Aborted,
     Unknown,
 }
 
-impl<'a> Known<'a> {
+impl<'a> HistoryIndex<'a> {
     pub(super) fn new(history: &'a History) -> Self {
         let mut known = Self {
             history,
             sends: BTreeMap::new(),
             transactions: BTreeMap::new(),
             reads: Vec::new(),
-            places: BTreeMap::new(),
+            locations: BTreeMap::new(),
             seen_committed: BTreeSet::new(),
             read_up_to: BTreeMap::new(),
             ends: BTreeMap::new(),
@@ -103,24 +103,24 @@ impl<'a> Known<'a> {
             committed_readers: BTreeSet::new(),
         };
         for (at, event) in history.events.iter().enumerate() {
-            known.learn(at, event);
+            known.index_event(at, event);
         }
         known
     }
 
-    fn learn(&mut self, at: usize, event: &'a Event) {
+    fn index_event(&mut self, at: usize, event: &'a Event) {
         match event {
-            Event::Producer { who, acks_all, idempotent } => {
+            Event::Producer { client, acks_all, idempotent } => {
                 let producer = Producer { acks_all: *acks_all, idempotent: *idempotent };
-                self.producers.insert(who, producer);
+                self.producers.insert(client, producer);
             }
-            Event::Consumer { who, read_committed: true } => {
-                self.committed_readers.insert(who);
+            Event::Consumer { client, read_committed: true } => {
+                self.committed_readers.insert(client);
             }
-            Event::Consumer { .. } | Event::Moved { .. } => {}
-            Event::Send { who, value, to, transaction } => {
+            Event::Consumer { .. } | Event::PositionReset { .. } => {}
+            Event::Send { client, value, to, transaction } => {
                 let transaction = transaction.as_deref();
-                let send = Send { who, to, transaction, at, outcome: Outcome::Unknown, told: usize::MAX };
+                let send = Send { client, to, transaction, at, outcome: Outcome::Unknown, outcome_at: usize::MAX };
                 self.sends.insert(*value, send);
                 if let Some(name) = transaction {
                     self.transaction(name).values.push(*value);
@@ -128,27 +128,27 @@ impl<'a> Known<'a> {
             }
             Event::Sent { value, outcome } => {
                 let Some(send) = self.sends.get_mut(value) else { return };
-                (send.outcome, send.told) = (*outcome, at);
+                (send.outcome, send.outcome_at) = (*outcome, at);
                 if let Outcome::Acked { offset: Some(offset) } = outcome {
-                    let place = (send.to, *offset);
-                    self.places.entry(*value).or_default().insert(place);
+                    let location = (send.to, *offset);
+                    self.locations.entry(*value).or_default().insert(location);
                 }
             }
-            Event::Bumped { who } => self.bumps.push((who, at)),
-            Event::Asked { transaction, commit } => {
+            Event::Bumped { client } => self.bumps.push((client, at)),
+            Event::EndRequested { transaction, commit } => {
                 let transaction = self.transaction(transaction);
-                if *commit && transaction.asked_to_commit.is_none() {
-                    transaction.asked_to_commit = Some(at);
+                if *commit && transaction.commit_requested_at.is_none() {
+                    transaction.commit_requested_at = Some(at);
                 }
             }
             Event::Ended { transaction, end } => self.transaction(transaction).end = Some(*end),
-            Event::Polled { who, records } => {
-                let read_committed = self.committed_readers.contains(who.as_str());
+            Event::Polled { client, records } => {
+                let read_committed = self.committed_readers.contains(client.as_str());
                 for (partition, records) in records {
                     for record in records {
                         let (offset, value) = (record.offset, record.value);
-                        self.reads.push(Read { who, read_committed, partition, offset, value, at });
-                        self.places.entry(value).or_default().insert((partition, offset));
+                        self.reads.push(Read { client, read_committed, partition, offset, value, at });
+                        self.locations.entry(value).or_default().insert((partition, offset));
                         if read_committed {
                             self.seen_committed.insert(value);
                             self.reaches(partition, offset + 1);
@@ -166,7 +166,7 @@ impl<'a> Known<'a> {
     }
 
     fn transaction(&mut self, name: &'a str) -> &mut Transaction {
-        let new = || Transaction { values: Vec::new(), asked_to_commit: None, end: None };
+        let new = || Transaction { values: Vec::new(), commit_requested_at: None, end: None };
         self.transactions.entry(name).or_insert_with(new)
     }
 
@@ -176,37 +176,37 @@ impl<'a> Known<'a> {
     }
 
     /// Derives a value's status from the results that its producer received.
-    pub(super) fn fate(&self, send: &Send<'_>) -> Fate {
+    pub(super) fn visibility(&self, send: &Send<'_>) -> Visibility {
         let end = send.transaction.map(|name| self.transactions[name].end());
         match (send.outcome, end) {
-            (Outcome::Failed, _) | (_, Some(End::Aborted)) => Fate::Aborted,
+            (Outcome::Failed, _) | (_, Some(End::Aborted)) => Visibility::Aborted,
             // A commit implies that all of the transaction's sends succeeded.
-            (_, Some(End::Committed)) | (Outcome::Acked { .. }, None) => Fate::Committed,
-            (_, Some(End::Unknown)) | (Outcome::Unknown, None) => Fate::Unknown,
+            (_, Some(End::Committed)) | (Outcome::Acked { .. }, None) => Visibility::Committed,
+            (_, Some(End::Unknown)) | (Outcome::Unknown, None) => Visibility::Unknown,
         }
     }
 
     /// Returns the offset at which a value was acknowledged or read.
     pub(super) fn offset(&self, value: u64) -> Option<i64> {
-        self.places.get(&value)?.first().map(|(_, offset)| *offset)
+        self.locations.get(&value)?.first().map(|(_, offset)| *offset)
     }
 
     /// Returns the reason that this producer's values may be lost, if any.
-    pub(super) fn may_lose(&self, who: &str) -> Option<&'static str> {
-        let careless = self.producers.get(who).is_some_and(|producer| !producer.acks_all);
-        careless.then_some("without acks=all an acknowledged record may be lost on leader failure")
+    pub(super) fn may_lose(&self, client: &str) -> Option<&'static str> {
+        let unsafe_producer = self.producers.get(client).is_some_and(|producer| !producer.acks_all);
+        unsafe_producer.then_some("without acks=all an acknowledged record may be lost on leader failure")
     }
 
     /// Returns the reason that these values may be duplicated or reordered, if any.
     pub(super) fn may_repeat(&self, values: &[u64]) -> Option<&'static str> {
         let sends: Vec<_> = values.iter().filter_map(|value| self.sends.get(value)).collect();
-        let careless =
-            |send: &&Send<'_>| self.producers.get(send.who).is_some_and(|producer| !producer.idempotent);
-        if sends.iter().any(careless) {
+        let unsafe_producer =
+            |send: &&Send<'_>| self.producers.get(send.client).is_some_and(|producer| !producer.idempotent);
+        if sends.iter().any(unsafe_producer) {
             return Some("without idempotence retries may be duplicated or reordered");
         }
         let bumped = |send: &&Send<'_>| {
-            self.bumps.iter().any(|(who, at)| *who == send.who && (send.at..send.told).contains(at))
+            self.bumps.iter().any(|(client, at)| *client == send.client && (send.at..send.outcome_at).contains(at))
         };
         sends.iter().any(bumped).then_some("retries are not deduplicated across an epoch bump")
     }
@@ -222,7 +222,7 @@ impl<'a> Known<'a> {
             aborted: ended(End::Aborted),
             undecided: ended(End::Unknown),
             producers: self.producers.len(),
-            moved: self.history.events.iter().filter(|it| matches!(it, Event::Moved { .. })).count(),
+            moved: self.history.events.iter().filter(|it| matches!(it, Event::PositionReset { .. })).count(),
         }
     }
 }

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use klamm::blocking::Cluster;
 use klamm_tests::serve::Serve;
 use klamm_tests::tools::{Tool, Tools};
-use klamm_tests::{PATIENCE, clients, java, toolchain};
+use klamm_tests::{TIMEOUT, clients, java, toolchain};
 use klamm_wire::api::{RequestHeader, encode_request};
 use klamm_wire::messages::{MetadataRequest, SaslAuthenticateRequest, SaslHandshakeRequest};
 use klamm_wire::{ApiKey, Request};
@@ -17,7 +17,7 @@ use klamm_wire::{ApiKey, Request};
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 
 #[test]
-fn librdkafka_and_kafka_python_log_in() {
+fn librdkafka_and_kafka_python_authenticate() {
     if toolchain::skip("login", clients::find("confluent-kafka").unwrap().toolchain()) {
         return;
     }
@@ -26,9 +26,9 @@ fn librdkafka_and_kafka_python_log_in() {
     let arguments =
         [served.bootstrap(), "alice", "a secret, \"quoted\"", "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
     let started = Instant::now();
-    let running = clients::start_beside("confluent-kafka", "confluent_login.py", &arguments).unwrap();
+    let running = clients::start_extra("confluent-kafka", "confluent_login.py", &arguments).unwrap();
     let finished = running.finish(clients::DEADLINE).unwrap();
-    eprintln!("{}", clients::judge("confluent-login", &finished, started.elapsed()).unwrap());
+    eprintln!("{}", clients::check_result("confluent-login", &finished, started.elapsed()).unwrap());
     let log = served.log();
     assert!(log.contains("Invalid username or password") && !log.contains("secret"), "{log}");
 }
@@ -40,57 +40,57 @@ fn frame(api_key: ApiKey, api_version: i16, request: impl Into<Request>) -> Byte
 }
 
 #[test]
-fn the_log_has_one_line_for_each_client_that_cannot_log_in() {
+fn each_failed_authentication_logs_one_line() {
     let mechanisms = ["--config", "sasl.enabled.mechanisms=PLAIN,OAUTHBEARER"];
     let secured = ["--secure", "sasl_plaintext", "--user", "alice:secret"];
     let served = Serve::start(&[&secured[..], &mechanisms].concat()).unwrap();
     let address = served.bootstrap().split(',').next().unwrap();
-    let choose = |version, mechanism: &'static str| {
+    let handshake = |version, mechanism: &'static str| {
         let request = SaslHandshakeRequest::default().with_mechanism(mechanism.into());
         frame(ApiKey::SaslHandshake, version, request)
     };
     let metadata = frame(ApiKey::Metadata, 1, MetadataRequest::default());
     let bare = Bytes::from_static(b"\0\0\0\x0c\0alice\0guess");
-    let say = |token: &'static [u8]| {
+    let authenticate = |token: &'static [u8]| {
         let request = SaslAuthenticateRequest::default().with_auth_bytes(Bytes::from_static(token));
         frame(ApiKey::SaslAuthenticate, 2, request)
     };
-    let refused = [choose(1, "OAUTHBEARER"), say(b"n,,\x01auth=Bearer it.is.secret\x01\x01")];
-    let whys = [
+    let rejected = [handshake(1, "OAUTHBEARER"), authenticate(b"n,,\x01auth=Bearer it.is.secret\x01\x01")];
+    let cases = [
         (vec![metadata.clone()], "Unexpected Kafka request of type Metadata during SASL handshake."),
-        (vec![choose(1, "PLAIN"), metadata], "Unexpected Kafka request of type Metadata during SASL auth"),
-        (vec![choose(1, "GSS\nAPI")], "Unsupported SASL mechanism GSS\\nAPI"),
-        (vec![choose(0, "PLAIN"), bare], "Authentication failed: Invalid username or password"),
+        (vec![handshake(1, "PLAIN"), metadata], "Unexpected Kafka request of type Metadata during SASL auth"),
+        (vec![handshake(1, "GSS\nAPI")], "Unsupported SASL mechanism GSS\\nAPI"),
+        (vec![handshake(0, "PLAIN"), bare], "Authentication failed: Invalid username or password"),
         (
-            vec![choose(1, "PLAIN"), say(b"\0alice\0guess")],
+            vec![handshake(1, "PLAIN"), authenticate(b"\0alice\0guess")],
             "Authentication failed: Invalid username or password",
         ),
         // Some clients disconnect as soon as their token is rejected. Others acknowledge the error
         // first.
-        (refused.to_vec(), "its token is refused: "),
-        ([&refused[..], &[say(b"\x01")]].concat(), "its token is refused: "),
+        (rejected.to_vec(), "its token is refused: "),
+        ([&rejected[..], &[authenticate(b"\x01")]].concat(), "its token is refused: "),
     ];
-    for (frames, why) in whys {
+    for (frames, why) in cases {
         let before = served.log().lines().count();
         let mut stream = TcpStream::connect(address).unwrap();
         let from = stream.local_addr().unwrap().to_string();
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
         stream.write_all(&frames.concat()).unwrap();
         stream.shutdown(Shutdown::Write).unwrap();
         // Wait until the broker closes the connection.
         stream.read_to_end(&mut Vec::new()).unwrap();
         let log = served.log();
         let lines: Vec<_> = log.lines().skip(before).collect();
-        let is_told = |line: &str| {
+        let matches = |line: &str| {
             line.contains("client authentication failed") && line.contains(&from) && line.contains(why)
         };
-        assert!(lines.len() == 1 && is_told(lines[0]), "{why}: {lines:#?}");
+        assert!(lines.len() == 1 && matches(lines[0]), "{why}: {lines:#?}");
     }
     assert!(!served.log().contains("secret"), "{}", served.log());
 }
 
 #[test]
-fn kafkas_tools_log_in_and_make_users() {
+fn kafka_tools_authenticate_and_create_users() {
     if toolchain::skip("login", &java::PROGRAMS) {
         return;
     }
@@ -114,10 +114,10 @@ fn with_tools(cluster: &Cluster) -> Result<()> {
     let admin = file("admin", "PLAIN", &format!("{plain} password=\"admin's\";"))?;
     tools.ok(Tool::Topics, &["--command-config", &admin, "--create", "--topic", "t"])?;
 
-    let wrong = file("wrong", "PLAIN", &format!("{plain} password=guess;"))?;
-    let answer = tools.run(Tool::Topics, &["--command-config", &wrong, "--list"])?;
-    let refused = answer.text.contains("Authentication failed: Invalid username or password");
-    assert!(answer.code == 1 && refused, "{answer:?}");
+    let bad_password = file("wrong", "PLAIN", &format!("{plain} password=guess;"))?;
+    let response = tools.run(Tool::Topics, &["--command-config", &bad_password, "--list"])?;
+    let rejected = response.text.contains("Authentication failed: Invalid username or password");
+    assert!(response.code == 1 && rejected, "{response:?}");
 
     let users = ["--command-config", &admin, "--entity-type", "users", "--entity-name", "bob"];
     let password = ["--alter", "--add-config", "SCRAM-SHA-512=[iterations=8192,password=bobs]"];

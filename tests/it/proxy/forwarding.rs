@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use klamm_node::NodeId;
 use klamm_proxy::{Proxy, ProxySettings};
-use klamm_tests::{PATIENCE, wait_until};
+use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::ErrorCode;
 use klamm_wire::api::{decode_request, encode_response};
 use klamm_wire::messages::metadata_response::MetadataResponseBroker;
@@ -16,11 +16,11 @@ use klamm_wire::messages::{
 };
 use klamm_world::Command;
 
-use super::client::{Client, Heard, TOPIC, address, begin, produce};
+use super::client::{Client, Received, TOPIC, address, start, produce};
 
 #[test]
-fn every_answer_sends_clients_back_to_the_proxy() {
-    let (cluster, proxy) = begin();
+fn responses_advertise_only_proxy_addresses() {
+    let (cluster, proxy) = start();
     let own: BTreeSet<_> = proxy.brokers().iter().map(|broker| (broker.id, i32::from(broker.port))).collect();
     assert_eq!(own.iter().map(|(id, _)| *id).collect::<Vec<_>>(), [1, 2, 3]);
     for (_, port) in &own {
@@ -29,7 +29,7 @@ fn every_answer_sends_clients_back_to_the_proxy() {
     let mut client = Client::to(&address(&proxy, 2));
 
     let ResponseKind::Metadata(metadata) =
-        client.ask(12, MetadataRequest::default().with_topics(None)).answer()
+        client.request(12, MetadataRequest::default().with_topics(None)).into_response()
     else {
         panic!("unexpected response type");
     };
@@ -39,7 +39,7 @@ fn every_answer_sends_clients_back_to_the_proxy() {
     );
     assert_eq!(metadata.topics[0].name.as_ref().unwrap().0, *TOPIC);
 
-    let ResponseKind::DescribeCluster(described) = client.ask(1, DescribeClusterRequest::default()).answer()
+    let ResponseKind::DescribeCluster(described) = client.request(1, DescribeClusterRequest::default()).into_response()
     else {
         panic!("unexpected response type");
     };
@@ -49,12 +49,12 @@ fn every_answer_sends_clients_back_to_the_proxy() {
     );
 
     for version in [2, 4] {
-        let asked = FindCoordinatorRequest::default();
+        let request = FindCoordinatorRequest::default();
         let group = "group".to_owned().into();
-        let asked =
-            if version < 4 { asked.with_key(group) } else { asked.with_coordinator_keys(vec![group]) };
-        let found = wait_until(PATIENCE, || {
-            let ResponseKind::FindCoordinator(found) = client.ask(version, asked.clone()).answer() else {
+        let request =
+            if version < 4 { request.with_key(group) } else { request.with_coordinator_keys(vec![group]) };
+        let found = wait_until(TIMEOUT, || {
+            let ResponseKind::FindCoordinator(found) = client.request(version, request.clone()).into_response() else {
                 panic!("unexpected response type");
             };
             let found = found
@@ -68,44 +68,44 @@ fn every_answer_sends_clients_back_to_the_proxy() {
 }
 
 #[test]
-fn the_hint_of_a_new_leader_leads_through_the_proxy() {
-    let (cluster, proxy) = begin();
+fn leader_hint_has_proxy_address() {
+    let (cluster, proxy) = start();
     let leader = cluster.partition(TOPIC, 0).unwrap().leader.unwrap().0;
     let other = leader % 3 + 1;
     let topic = cluster.look(|world| world.metadata().unwrap().topics.id(TOPIC));
     let mut client = Client::to(&address(&proxy, other));
-    let ResponseKind::Produce(refused) = client.ask(13, produce(topic, 0, 1)).answer() else {
+    let ResponseKind::Produce(rejected) = client.request(13, produce(topic, 0, 1)).into_response() else {
         panic!("unexpected response type");
     };
-    let partition = &refused.responses[0].partition_responses[0];
+    let partition = &rejected.responses[0].partition_responses[0];
     assert_eq!(partition.error_code, ErrorCode::NotLeaderOrFollower.code());
-    let hint = &refused.node_endpoints[0];
+    let hint = &rejected.node_endpoints[0];
     assert_eq!((hint.node_id.0, partition.current_leader.leader_id.0), (leader, leader));
     assert_eq!(format!("{}:{}", &*hint.host, hint.port), address(&proxy, leader));
 }
 
 #[test]
-fn a_broker_that_was_gone_is_reached_again() {
-    let (cluster, proxy) = begin();
-    let asked = || MetadataRequest::default().with_topics(Some(Vec::new()));
+fn restarted_broker_is_reachable() {
+    let (cluster, proxy) = start();
+    let request = || MetadataRequest::default().with_topics(Some(Vec::new()));
     cluster.broker(NodeId(2)).unwrap().stop().unwrap();
     let mut turned_away = Client::to(&address(&proxy, 2));
-    assert_eq!(turned_away.hear(PATIENCE), Heard::Closed);
-    Client::to(&address(&proxy, 1)).ask(9, asked()).answer();
+    assert_eq!(turned_away.receive(TIMEOUT), Received::Closed);
+    Client::to(&address(&proxy, 1)).request(9, request()).into_response();
     cluster.command(Command::Start(NodeId(2)));
-    let answered = wait_until(PATIENCE, || {
+    let responded = wait_until(TIMEOUT, || {
         let mut client = Client::to(&address(&proxy, 2));
         // The connection may close before the request can be sent.
         let served =
-            std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| client.ask(9, asked()))).ok()?;
-        matches!(served, Heard::Answer(_)).then_some(())
+            std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| client.request(9, request()))).ok()?;
+        matches!(served, Received::Response(_)).then_some(())
     });
-    assert!(answered.is_some());
+    assert!(responded.is_some());
 }
 
 /// Runs a mock broker that responds only to Metadata. `brokers` lists the brokers' ports, with ids
 /// from 1. The mock returns its own port as the cluster id.
-fn pretend(listener: TcpListener, brokers: Arc<Mutex<Vec<u16>>>) {
+fn mock_broker(listener: TcpListener, brokers: Arc<Mutex<Vec<u16>>>) {
     let own = listener.local_addr().unwrap().port();
     for stream in listener.incoming() {
         let (mut stream, brokers) = (stream.unwrap(), brokers.clone());
@@ -120,32 +120,32 @@ fn pretend(listener: TcpListener, brokers: Arc<Mutex<Vec<u16>>>) {
                     broker.with_host("127.0.0.1".to_owned().into()).with_port(i32::from(*port))
                 };
                 let named = (1..).zip(brokers.lock().unwrap().iter()).map(named).collect();
-                let answer = MetadataResponse::default().with_brokers(named);
-                let answer = match header.api_version {
-                    ..2 => answer,
-                    _ => answer.with_cluster_id(Some(own.to_string().into())),
+                let response = MetadataResponse::default().with_brokers(named);
+                let response = match header.api_version {
+                    ..2 => response,
+                    _ => response.with_cluster_id(Some(own.to_string().into())),
                 };
-                let answer = ResponseKind::from(answer).into();
+                let response = ResponseKind::from(response).into();
                 let (api, version, id) = (header.api_key, header.api_version, header.correlation_id);
-                stream.write_all(&encode_response(api, version, id, &answer).unwrap().concat()).unwrap();
+                stream.write_all(&encode_response(api, version, id, &response).unwrap().concat()).unwrap();
             }
         });
     }
 }
 
 #[test]
-fn a_broker_that_joins_later_or_moves_is_reached_through_the_proxy() {
+fn added_or_moved_broker_is_reachable() {
     let listeners = [0; 3].map(|port| TcpListener::bind(("127.0.0.1", port)).unwrap());
     let ports = listeners.each_ref().map(|listener| listener.local_addr().unwrap().port());
     let brokers = Arc::new(Mutex::new(vec![ports[0]]));
     for listener in listeners {
         let brokers = brokers.clone();
-        std::thread::spawn(move || pretend(listener, brokers));
+        std::thread::spawn(move || mock_broker(listener, brokers));
     }
     let proxy = Proxy::start(&ProxySettings::new(format!("127.0.0.1:{}", ports[0]))).unwrap();
     let first = address(&proxy, 1);
     let seen = |at: &str| {
-        let ResponseKind::Metadata(seen) = Client::to(at).ask(9, MetadataRequest::default()).answer() else {
+        let ResponseKind::Metadata(seen) = Client::to(at).request(9, MetadataRequest::default()).into_response() else {
             panic!("unexpected response type");
         };
         let brokers = seen.brokers.iter().map(|broker| format!("{}:{}", &*broker.host, broker.port));

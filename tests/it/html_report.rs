@@ -5,15 +5,15 @@ use klamm_scenario::report::{html, json};
 use klamm_tests::{browser, toolchain, workspace};
 
 /// Runs a scenario and steps through its HTML report.
-fn step_through(text: &str, held: bool) -> String {
+fn step_through(text: &str, passed: bool) -> String {
     let reports = klamm_scenario::run("a.kdl", text, klamm_scenario::Options::default()).unwrap();
-    let told = json::render(&reports);
-    assert_eq!(told["held"], held, "{told}");
+    let output = json::render(&reports);
+    assert_eq!(output["held"], passed, "{output}");
     let home = tempfile::tempdir().unwrap();
     let (page, json) = (home.path().join("run.html"), home.path().join("run.json"));
     std::fs::write(&page, html::render(&reports)).unwrap();
-    std::fs::write(&json, told.to_string()).unwrap();
-    browser::step_through(&page, &json).unwrap()
+    std::fs::write(&json, output.to_string()).unwrap();
+    browser::test_scenario_report(&page, &json).unwrap()
 }
 
 fn scenario(name: &str) -> String {
@@ -21,7 +21,7 @@ fn scenario(name: &str) -> String {
 }
 
 #[test]
-fn a_run_that_held_can_be_stepped_through() {
+fn passed_run_can_be_stepped_through() {
     if toolchain::skip("pages", &browser::PROGRAMS) {
         return;
     }
@@ -39,12 +39,12 @@ fn every_profile_of_a_scenario_can_be_chosen() {
 }
 
 #[test]
-fn a_run_that_failed_opens_where_it_did() {
+fn failed_run_opens_at_the_failure() {
     if toolchain::skip("pages", &browser::PROGRAMS) {
         return;
     }
     let text = scenario("acks/ACK-02-acks-1-lost-on-failover.kdl");
-    let (right, wrong) = ("epochs=\"0@0 1@10\"", "epochs=\"0@0 1@12\"");
+    let (right, incorrect) = ("epochs=\"0@0 1@10\"", "epochs=\"0@0 1@12\"");
     assert!(text.contains(right));
-    step_through(&text.replace(right, wrong), false);
+    step_through(&text.replace(right, incorrect), false);
 }

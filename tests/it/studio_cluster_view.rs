@@ -4,10 +4,10 @@
 use klamm_tests::{browser, engine, studio, toolchain};
 
 #[test]
-fn a_cluster_is_seen_at_work() {
+fn studio_shows_cluster_activity() {
     if toolchain::skip("stage", &browser::PROGRAMS) {
         return;
     }
     let page = studio::build(engine::TESTS).unwrap();
-    assert_eq!(browser::watch(&page).unwrap(), "OK");
+    assert_eq!(browser::test_cluster_view(&page).unwrap(), "OK");
 }

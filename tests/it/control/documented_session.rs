@@ -4,10 +4,10 @@ use std::net::TcpListener;
 use std::process::Command;
 
 use klamm_tests::serve::binary;
-use klamm_tests::{PATIENCE, process, toolchain, workspace};
+use klamm_tests::{TIMEOUT, process, toolchain, workspace};
 
 #[test]
-fn the_session_of_the_page_works_as_typed() {
+fn documented_session_runs_as_written() {
     if toolchain::skip("control", &["bash", "curl"]) {
         return;
     }
@@ -24,10 +24,10 @@ fn the_session_of_the_page_works_as_typed() {
         std::env::join_paths([binary.parent().unwrap(), "/usr/bin".as_ref(), "/bin".as_ref()]).unwrap();
     let mut bash = Command::new("bash");
     bash.args(["-c", &session]).env("PATH", path);
-    let said = process::run("session", bash, &workspace::cache().join("logs"), PATIENCE).unwrap();
-    let answers: Vec<_> = said.lines().filter(|line| line.starts_with(['{', '['])).collect();
-    assert_eq!(answers.len(), 8, "{said}");
-    assert!(answers.iter().all(|answer| !answer.contains("\"error\"")), "{said}");
-    assert!(answers[3].starts_with("{\"held\":true") && answers[4].starts_with("{\"held\":true"), "{said}");
-    assert!(answers[6].contains("it never fired"), "{said}");
+    let output = process::run("session", bash, &workspace::cache().join("logs"), TIMEOUT).unwrap();
+    let responses: Vec<_> = output.lines().filter(|line| line.starts_with(['{', '['])).collect();
+    assert_eq!(responses.len(), 8, "{output}");
+    assert!(responses.iter().all(|response| !response.contains("\"error\"")), "{output}");
+    assert!(responses[3].starts_with("{\"held\":true") && responses[4].starts_with("{\"held\":true"), "{output}");
+    assert!(responses[6].contains("it never fired"), "{output}");
 }

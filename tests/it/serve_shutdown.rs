@@ -5,10 +5,10 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use klamm_tests::serve::{Serve, binary};
-use klamm_tests::{PATIENCE, process, wait_until};
+use klamm_tests::{TIMEOUT, process, wait_until};
 
 #[test]
-fn ctrl_c_ends_a_start_that_hangs() {
+fn ctrl_c_interrupts_hanging_startup() {
     let dir = tempfile::tempdir().unwrap();
     let data = dir.path().join("data");
     // No controller starts an election for a minute.
@@ -28,16 +28,16 @@ fn ctrl_c_ends_a_start_that_hangs() {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    let begun = wait_until(PATIENCE, || data.join("node-102/logs/meta.properties").exists().then_some(()));
-    assert!(begun.is_some());
+    let started = wait_until(TIMEOUT, || data.join("node-102/logs/meta.properties").exists().then_some(()));
+    assert!(started.is_some());
     let signalled = Instant::now();
     assert!(Command::new("kill").args(["-s", "INT", &child.id().to_string()]).status().unwrap().success());
     let status = child.wait().unwrap();
     assert!(signalled.elapsed() < Duration::from_secs(10), "{:?}", signalled.elapsed());
     assert_eq!(status.code(), Some(0));
-    let mut said = String::new();
-    child.stdout.take().unwrap().read_to_string(&mut said).unwrap();
-    assert_eq!(said, "");
+    let mut output = String::new();
+    child.stdout.take().unwrap().read_to_string(&mut output).unwrap();
+    assert_eq!(output, "");
 }
 
 /// Starts a cluster from a shell, kills the shell, and returns whether the cluster exits within
@@ -70,14 +70,14 @@ fn ends_with_its_parent(arguments: &[&str], wait: Duration) -> bool {
 }
 
 #[test]
-fn it_ends_with_its_parent_only_where_that_is_asked_for() {
-    assert!(ends_with_its_parent(&["--exit-with-parent"], PATIENCE));
+fn exits_with_parent_only_if_requested() {
+    assert!(ends_with_its_parent(&["--exit-with-parent"], TIMEOUT));
     assert!(!ends_with_its_parent(&[], Duration::from_secs(1)));
 }
 
 /// A crashed broker stays unfenced for nine seconds. Shutdown must not wait for that.
 #[test]
-fn a_cluster_that_lost_a_broker_ends_at_once() {
+fn shutdown_does_not_wait_for_crashed_broker() {
     let mut child = Command::new(binary().unwrap())
         .args(["serve", "--json", "--port", "0", "--http", "0", "--topic", "t:3:3"])
         .stdout(Stdio::piped())
@@ -89,9 +89,9 @@ fn a_cluster_that_lost_a_broker_ends_at_once() {
     let address = line["http"].as_str().unwrap().trim_start_matches("http://");
     let mut api = std::net::TcpStream::connect(address).unwrap();
     write!(api, "POST /v1/nodes/1/crash HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").unwrap();
-    let mut answer = String::new();
-    api.read_to_string(&mut answer).unwrap();
-    assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
+    let mut response = String::new();
+    api.read_to_string(&mut response).unwrap();
+    assert!(response.starts_with("HTTP/1.1 200"), "{response}");
     assert!(Command::new("kill").arg(child.id().to_string()).status().unwrap().success());
     let ended = wait_until(Duration::from_secs(6), || child.try_wait().unwrap());
     let _ = child.kill();
@@ -99,7 +99,7 @@ fn a_cluster_that_lost_a_broker_ends_at_once() {
 }
 
 #[test]
-fn an_ipv6_address_is_one_that_clients_take() {
+fn ipv6_bootstrap_address_works() {
     if std::net::TcpListener::bind("[::1]:0").is_err() {
         eprintln!("skipped: this machine has no IPv6");
         return;

@@ -1,12 +1,12 @@
 //! Compares klamm's responses with those that `cargo xtask conformance --record` last recorded from
 //! Apache Kafka.
 
-use klamm_conformance::subjects::SUBJECTS;
+use klamm_conformance::suites::SUITES;
 use klamm_conformance::{Transcript, golden, klamm_arguments, run, unexpected};
 use klamm_tests::serve::Serve;
 
 fn assert_matches_kafka(subject: &str) {
-    let subject = SUBJECTS.iter().find(|known| known.name == subject).unwrap();
+    let subject = SUITES.iter().find(|known| known.name == subject).unwrap();
     let recorded = Transcript::parse(&std::fs::read_to_string(golden(subject.name)).unwrap());
     let arguments = klamm_arguments(subject);
     let klamm = Serve::start(&arguments.iter().map(String::as_str).collect::<Vec<_>>()).unwrap();
@@ -28,7 +28,7 @@ macro_rules! subjects {
         #[test]
         fn every_subject_is_tested() {
             let tested = [$(stringify!($name)),*];
-            assert_eq!(SUBJECTS.iter().map(|subject| subject.name).collect::<Vec<_>>(), tested);
+            assert_eq!(SUITES.iter().map(|subject| subject.name).collect::<Vec<_>>(), tested);
         }
     };
 }

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use klamm_conformance::walks::{GRACE, first_unmeant, klamm_arguments, read, recorded, walk};
+use klamm_conformance::walks::{GRACE, first_unexpected, klamm_arguments, read, recorded, walk};
 use klamm_tests::serve::Serve;
 
 #[test]
@@ -30,6 +30,6 @@ fn replay(path: &Path, number: i32, bootstrap: &str) -> Option<String> {
     let (plan, kafka) = read(path).unwrap();
     // On a busy machine, even an immediate response may take a while.
     let output = walk(&plan, bootstrap, &format!("walks-{number}"), GRACE * 5).unwrap();
-    let first = first_unmeant(&kafka, &output.answers).0.map(|first| first.to_string());
+    let first = first_unexpected(&kafka, &output.responses).0.map(|first| first.to_string());
     output.stopped.or(first).map(|differences| format!("{}: {differences}", path.display()))
 }

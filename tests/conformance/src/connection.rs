@@ -14,13 +14,13 @@ use socket2::{Domain, Socket, Type};
 #[derive(Debug)]
 pub(crate) enum Outcome<T> {
     /// The broker responded.
-    Answer(T),
+    Response(T),
     /// The broker closed the connection.
     Closed,
     /// The read timed out.
-    Silence,
+    TimedOut,
     /// The response could not be decoded.
-    Garbage(String),
+    Undecodable(String),
 }
 
 /// A connection that distinguishes responses, timeouts and disconnects.
@@ -50,12 +50,12 @@ impl Connection {
     }
 
     /// Sets the read timeout.
-    pub(crate) fn wait_at_most(&self, time: Duration) -> io::Result<()> {
+    pub(crate) fn set_timeout(&self, time: Duration) -> io::Result<()> {
         self.stream.set_read_timeout(Some(time))
     }
 
     /// Sends a request in `version` and waits for the outcome.
-    pub(crate) fn ask<R: Request>(
+    pub(crate) fn call<R: Request>(
         &mut self,
         version: i16,
         request: &R,
@@ -63,30 +63,30 @@ impl Connection {
         let mut body = BytesMut::new();
         request.encode(&mut body, version)?;
         self.send(R::KEY, version, R::header_version(version), &body)?;
-        Ok(self.hear::<R>(version))
+        Ok(self.read_response::<R>(version))
     }
 
     /// Waits for the outcome of the last request.
-    pub(crate) fn hear<R: Request>(&mut self, version: i16) -> Outcome<R::Response> {
+    pub(crate) fn read_response<R: Request>(&mut self, version: i16) -> Outcome<R::Response> {
         match self.receive() {
             Ok(frame) => match self.decode::<R>(frame, version) {
-                Ok(answer) => Outcome::Answer(answer),
-                Err(error) => Outcome::Garbage(format!("{error:#}")),
+                Ok(response) => Outcome::Response(response),
+                Err(error) => Outcome::Undecodable(format!("{error:#}")),
             },
-            Err(error) => silence(&error),
+            Err(error) => error_outcome(&error),
         }
     }
 
     /// Returns whether a response or a disconnect arrives within the given duration.
-    pub(crate) fn is_answered(&self, within: Duration) -> io::Result<bool> {
+    pub(crate) fn has_response(&self, within: Duration) -> io::Result<bool> {
         self.stream.set_read_timeout(Some(within))?;
         let seen = self.stream.peek(&mut [0]);
         self.stream.set_read_timeout(Some(klamm_tests::TIMEOUT))?;
-        Ok(!matches!(seen.as_ref().map_err(silence::<()>), Err(Outcome::Silence)))
+        Ok(!matches!(seen.as_ref().map_err(error_outcome::<()>), Err(Outcome::TimedOut)))
     }
 
     /// Sends a request without waiting for a response.
-    pub(crate) fn tell<R: Request>(&mut self, version: i16, request: &R) -> anyhow::Result<()> {
+    pub(crate) fn send_request<R: Request>(&mut self, version: i16, request: &R) -> anyhow::Result<()> {
         let mut body = BytesMut::new();
         request.encode(&mut body, version)?;
         self.send(R::KEY, version, R::header_version(version), &body)
@@ -94,7 +94,7 @@ impl Connection {
 
     /// Sends arbitrary bytes as a request body. Returns the response bytes after the correlation
     /// id.
-    pub(crate) fn ask_raw(
+    pub(crate) fn call_raw(
         &mut self,
         key: i16,
         version: i16,
@@ -103,9 +103,9 @@ impl Connection {
     ) -> anyhow::Result<Outcome<Bytes>> {
         self.send(key, version, header_version, body)?;
         Ok(match self.receive() {
-            Ok(mut frame) if frame.len() >= 4 => Outcome::Answer(frame.split_off(4)),
-            Ok(_) => Outcome::Garbage("no correlation id".to_owned()),
-            Err(error) => silence(&error),
+            Ok(mut frame) if frame.len() >= 4 => Outcome::Response(frame.split_off(4)),
+            Ok(_) => Outcome::Undecodable("no correlation id".to_owned()),
+            Err(error) => error_outcome(&error),
         })
     }
 
@@ -152,9 +152,9 @@ impl Connection {
     }
 }
 
-fn silence<T>(error: &io::Error) -> Outcome<T> {
+fn error_outcome<T>(error: &io::Error) -> Outcome<T> {
     match error.kind() {
-        io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut => Outcome::Silence,
+        io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut => Outcome::TimedOut,
         _ => Outcome::Closed,
     }
 }

@@ -4,17 +4,17 @@ use crate::transcript::Difference;
 
 /// A step in which klamm intentionally responds differently.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Known {
+pub struct KnownDifference {
     /// The suite's name.
-    pub subject: &'static str,
+    pub suite: &'static str,
     /// The step's label.
     pub label: &'static str,
     /// The reason for the difference.
     pub reason: &'static str,
 }
 
-const fn known(subject: &'static str, label: &'static str, reason: &'static str) -> Known {
-    Known { subject, label, reason }
+const fn known(suite: &'static str, label: &'static str, reason: &'static str) -> KnownDifference {
+    KnownDifference { suite, label, reason }
 }
 
 const NO_SIZE: &str = "a log directory in memory has no size";
@@ -31,7 +31,7 @@ const REGEX: &str = "what is wrong with a regular expression is told in the word
 
 /// All known differences. An entry that no longer differs fails the comparison, which keeps the
 /// list current.
-pub const KNOWN: &[Known] = &[
+pub const KNOWN: &[KnownDifference] = &[
     known("cluster", "the log directory's partitions", NO_SIZE),
     known("cluster", "partitions of no topic", NO_SIZE),
     known("cluster", "no partitions", NO_SIZE),
@@ -75,8 +75,8 @@ pub const KNOWN: &[Known] = &[
 
 /// Returns the differences that are not in the known list, and the labels of known entries that no
 /// longer differ.
-pub fn unexpected(subject: &str, differences: Vec<Difference>) -> (Vec<Difference>, Vec<&'static str>) {
-    let known = || KNOWN.iter().filter(|known| known.subject == subject);
+pub fn unexpected(suite: &str, differences: Vec<Difference>) -> (Vec<Difference>, Vec<&'static str>) {
+    let known = || KNOWN.iter().filter(|known| known.suite == suite);
     let stale = known()
         .map(|known| known.label)
         .filter(|label| differences.iter().all(|difference| difference.label != *label))

@@ -8,15 +8,15 @@
 
 mod connection;
 mod known;
-mod login;
+mod sasl;
 mod mask;
 mod session;
-pub mod subjects;
+pub mod suites;
 mod transcript;
 mod value;
 pub mod walks;
 
-pub use known::{KNOWN, Known, unexpected};
+pub use known::{KNOWN, KnownDifference, unexpected};
 pub use session::Session;
 pub use transcript::{Difference, Transcript};
 
@@ -27,9 +27,9 @@ pub const PROPERTIES: &[(&str, &str)] =
     &[("offsets.topic.num.partitions", "6"), ("group.initial.rebalance.delay.ms", "0")];
 
 /// Returns the `klamm serve` arguments for a suite, except the port.
-pub fn klamm_arguments(subject: &subjects::Subject) -> Vec<String> {
-    let mut arguments = arguments(subject.properties);
-    if subject.properties.iter().any(|(key, _)| key.starts_with("listener.name.login.")) {
+pub fn klamm_arguments(suite: &suites::Suite) -> Vec<String> {
+    let mut arguments = arguments(suite.properties);
+    if suite.properties.iter().any(|(key, _)| key.starts_with("listener.name.login.")) {
         arguments.extend(["--listener", "LOGIN=127.0.0.1:0"].map(str::to_owned));
         arguments
             .extend(["--config", "listener.security.protocol.map=LOGIN:SASL_PLAINTEXT"].map(str::to_owned));
@@ -43,9 +43,9 @@ fn arguments(own: &[(&str, &str)]) -> Vec<String> {
 }
 
 /// Returns the path of a suite's golden file.
-pub fn golden(subject: &str) -> PathBuf {
+pub fn golden(suite: &str) -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../golden/conformance"))
-        .join(format!("{subject}.txt"))
+        .join(format!("{suite}.txt"))
 }
 
 /// Runs one suite against a cluster. `sasl_address` is the cluster's SASL listener, if it has one.
@@ -54,13 +54,13 @@ pub fn golden(subject: &str) -> PathBuf {
 ///
 /// Returns an error if the cluster is unreachable or does not reach the state that a step requires.
 pub fn run(
-    subject: &subjects::Subject,
+    suite: &suites::Suite,
     bootstrap: &str,
-    login_address: Option<&str>,
+    sasl_address: Option<&str>,
 ) -> anyhow::Result<Transcript> {
-    let login = subject.user().map(|(user, _)| login::Login::User(user.to_owned()));
+    let login = suite.user().map(|(user, _)| sasl::Credentials::User(user.to_owned()));
     let mut session = Session::open(bootstrap, login)?;
-    session.login_address = login_address.and_then(|all| all.split(',').next()).map(str::to_owned);
-    (subject.run)(&mut session)?;
+    session.sasl_address = sasl_address.and_then(|all| all.split(',').next()).map(str::to_owned);
+    (suite.run)(&mut session)?;
     Ok(session.finish())
 }

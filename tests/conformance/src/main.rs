@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail};
 use clap::Parser;
-use klamm_conformance::subjects::{SUBJECTS, Subject};
+use klamm_conformance::suites::{SUITES, Suite};
 use klamm_conformance::walks;
 use klamm_conformance::{PROPERTIES, Transcript, golden, klamm_arguments, run, unexpected};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
@@ -26,50 +26,50 @@ struct Arguments {
     #[arg(long, conflicts_with = "walking")]
     show: bool,
     #[command(flatten)]
-    walks: walks::Asked,
+    walks: walks::WalkArgs,
 }
 
 #[expect(clippy::print_stdout, reason = "the differences are this command's result")]
 fn main() -> anyhow::Result<()> {
     let arguments = Arguments::parse();
-    if arguments.walks.is_asked() {
+    if arguments.walks.is_requested() {
         return walks::command(&arguments.walks, arguments.record, arguments.recorded);
     }
-    let chosen: Vec<&Subject> = SUBJECTS
+    let selected: Vec<&Suite> = SUITES
         .iter()
-        .filter(|subject| arguments.only.is_empty() || arguments.only.iter().any(|name| name == subject.name))
+        .filter(|suite| arguments.only.is_empty() || arguments.only.iter().any(|name| name == suite.name))
         .collect();
-    if chosen.is_empty() {
-        let names: Vec<_> = SUBJECTS.iter().map(|subject| subject.name).collect();
+    if selected.is_empty() {
+        let names: Vec<_> = SUITES.iter().map(|suite| suite.name).collect();
         bail!("no suite matches --only; available suites: {}", names.join(", "));
     }
     let mut failed = Vec::new();
     let kafka = if arguments.recorded {
-        chosen.iter().map(|subject| recorded(subject)).collect::<anyhow::Result<_>>()?
+        selected.iter().map(|suite| recorded(suite)).collect::<anyhow::Result<_>>()?
     } else {
-        ask_kafka(&chosen, &mut failed)?
+        run_on_kafka(&selected, &mut failed)?
     };
     if arguments.record {
-        for (subject, transcript) in &kafka {
-            std::fs::write(golden(subject), transcript.to_string())?;
+        for (suite, transcript) in &kafka {
+            std::fs::write(golden(suite), transcript.to_string())?;
         }
     }
     let mut found = 0;
-    for subject in chosen {
-        let Some(kafka) = kafka.get(subject.name) else { continue };
-        let klamm = match ask_klamm(subject) {
+    for suite in selected {
+        let Some(kafka) = kafka.get(suite.name) else { continue };
+        let klamm = match run_on_klamm(suite) {
             Ok(transcript) => transcript,
             Err(error) => {
-                println!("{}: {error:#}", subject.name);
-                failed.push(subject.name);
+                println!("{}: {error:#}", suite.name);
+                failed.push(suite.name);
                 continue;
             }
         };
         if arguments.show {
             println!("{klamm}");
         }
-        let (differences, stale) = unexpected(subject.name, kafka.compare(&klamm));
-        println!("{}: {} differences", subject.name, differences.len());
+        let (differences, stale) = unexpected(suite.name, kafka.compare(&klamm));
+        println!("{}: {} differences", suite.name, differences.len());
         for difference in &differences {
             println!("  {difference}");
         }
@@ -87,17 +87,17 @@ fn main() -> anyhow::Result<()> {
     Ok(())
 }
 
-fn recorded(subject: &Subject) -> anyhow::Result<(&'static str, Transcript)> {
-    let path = golden(subject.name);
+fn recorded(suite: &Suite) -> anyhow::Result<(&'static str, Transcript)> {
+    let path = golden(suite.name);
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
-    Ok((subject.name, Transcript::parse(&text)))
+    Ok((suite.name, Transcript::parse(&text)))
 }
 
-fn ask_klamm(subject: &Subject) -> anyhow::Result<Transcript> {
-    let properties = klamm_arguments(subject);
+fn run_on_klamm(suite: &Suite) -> anyhow::Result<Transcript> {
+    let properties = klamm_arguments(suite);
     let properties: Vec<&str> = properties.iter().map(String::as_str).collect();
     let klamm = Serve::start(&properties)?;
-    let transcript = run(subject, klamm.bootstrap(), klamm.listener("LOGIN"))?;
+    let transcript = run(suite, klamm.bootstrap(), klamm.listener("LOGIN"))?;
     klamm.stop()?;
     Ok(transcript)
 }
@@ -105,30 +105,30 @@ fn ask_klamm(subject: &Subject) -> anyhow::Result<Transcript> {
 /// Runs the suites against Kafka. Suites with the same properties share a cluster, and only one
 /// cluster runs at a time.
 #[expect(clippy::print_stdout, reason = "reports progress, because Kafka is slow to start")]
-fn ask_kafka(
-    chosen: &[&Subject],
+fn run_on_kafka(
+    selected: &[&Suite],
     failed: &mut Vec<&'static str>,
 ) -> anyhow::Result<BTreeMap<&'static str, Transcript>> {
-    let mut answers = BTreeMap::new();
-    for subjects in chosen.chunk_by(|a, b| a.properties == b.properties) {
-        let own = subjects.iter().flat_map(|subject| subject.properties);
+    let mut transcripts = BTreeMap::new();
+    for subjects in selected.chunk_by(|a, b| a.properties == b.properties) {
+        let own = subjects.iter().flat_map(|suite| suite.properties);
         let properties = PROPERTIES.iter().chain(own);
         let properties = properties.map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-        let user = subjects.first().and_then(|subject| subject.user());
+        let user = subjects.first().and_then(|suite| suite.user());
         let kafka = ApacheKafka::start(&KafkaSettings { properties, user, ..KafkaSettings::default() })?;
-        for subject in subjects {
-            println!("Kafka: {}", subject.name);
-            match run(subject, kafka.bootstrap(), kafka.sasl()) {
+        for suite in subjects {
+            println!("Kafka: {}", suite.name);
+            match run(suite, kafka.bootstrap(), kafka.sasl()) {
                 Ok(transcript) => {
-                    answers.insert(subject.name, transcript);
+                    transcripts.insert(suite.name, transcript);
                 }
                 Err(error) => {
                     println!("  {error:#}");
-                    failed.push(subject.name);
+                    failed.push(suite.name);
                 }
             }
         }
         kafka.stop()?;
     }
-    Ok(answers)
+    Ok(transcripts)
 }

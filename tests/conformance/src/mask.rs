@@ -9,22 +9,22 @@ use crate::value::Value;
 
 /// Placeholders for strings generated in this run, such as topic ids and member ids.
 #[derive(Debug, Default)]
-pub(crate) struct Names {
-    words: BTreeMap<String, String>,
+pub(crate) struct Placeholders {
+    by_value: BTreeMap<String, String>,
 }
 
-impl Names {
+impl Placeholders {
     /// Registers the placeholder to write instead of `raw`.
-    pub(crate) fn add(&mut self, raw: &str, word: &str) {
+    pub(crate) fn add(&mut self, raw: &str, placeholder: &str) {
         if !raw.is_empty() {
-            self.words.insert(raw.to_owned(), format!("<{word}>"));
+            self.by_value.insert(raw.to_owned(), format!("<{placeholder}>"));
         }
     }
 
     fn apply(&self, text: &mut String) {
-        for (raw, word) in &self.words {
+        for (raw, placeholder) in &self.by_value {
             if text.contains(raw.as_str()) {
-                *text = text.replace(raw.as_str(), word);
+                *text = text.replace(raw.as_str(), placeholder);
             }
         }
     }
@@ -41,7 +41,7 @@ const BROKER_LISTS: &[&str] = &["replica_nodes", "isr_nodes"];
 /// Lists of strings that Kafka keeps in hash sets, so their order is unspecified.
 const SETS: &[&str] = &["subscribed_topic_names"];
 /// Fields whose value is specific to one run. Zero, -1 and empty values are not masked.
-const OWN: &[&str] = &[
+const RUN_SPECIFIC: &[&str] = &[
     "cluster_id",
     "port",
     "session_id",
@@ -58,11 +58,11 @@ const OWN: &[&str] = &[
 const PRODUCER_IDS: &[&str] = &["producer_id", "ongoing_txn_producer_id"];
 
 /// Masks a response in place.
-pub(crate) fn mask(value: &mut Value, names: &Names) {
+pub(crate) fn mask(value: &mut Value, names: &Placeholders) {
     field("", value, names);
 }
 
-fn field(name: &str, value: &mut Value, names: &Names) {
+fn field(name: &str, value: &mut Value, names: &Placeholders) {
     match value {
         Value::Struct(fields) => {
             fields.retain(|(name, _)| !DROPPED.contains(&name.as_str()));
@@ -84,8 +84,8 @@ fn field(name: &str, value: &mut Value, names: &Names) {
         }
         Value::Text(text) => {
             names.apply(text);
-            times(text);
-            if OWN.contains(&name) && !text.is_empty() && !text.starts_with('<') {
+            mask_timestamps(text);
+            if RUN_SPECIFIC.contains(&name) && !text.is_empty() && !text.starts_with('<') {
                 *value = Value::plain(format!("<{name}>"));
             }
         }
@@ -113,7 +113,7 @@ fn plain(name: &str, text: &mut String) {
         if (1..=3).contains(&number) {
             *text = "<broker>".to_owned();
         }
-    } else if (OWN.contains(&name) && number > 0) || (PRODUCER_IDS.contains(&name) && number >= 0) {
+    } else if (RUN_SPECIFIC.contains(&name) && number > 0) || (PRODUCER_IDS.contains(&name) && number >= 0) {
         *text = format!("<{name}>");
     } else if is_now(number) {
         *text = "<now>".to_owned();
@@ -128,7 +128,7 @@ pub(crate) fn is_now(number: i64) -> bool {
 }
 
 /// Masks the current timestamps in a message.
-fn times(text: &mut String) {
+fn mask_timestamps(text: &mut String) {
     const DIGITS: usize = 13;
     let mut from = 0;
     while let Some(start) = text[from..].find(|c: char| c.is_ascii_digit()).map(|at| from + at) {
@@ -146,7 +146,7 @@ fn time(number: i64) -> Value {
 }
 
 /// Decodes and masks the batches of a `records` field.
-fn records(bytes: &[u8], names: &Names) -> Value {
+fn records(bytes: &[u8], names: &Placeholders) -> Value {
     let mut batches = Vec::new();
     for batch in BatchIter::new(bytes.to_vec().into()) {
         let Ok(batch) = batch else {

@@ -21,8 +21,8 @@ use klamm_wire::messages::{
 use klamm_wire::{Api, ApiKey, KafkaVersion, Uuid};
 
 use crate::connection::{Connection, Outcome};
-use crate::login::Login;
-use crate::mask::{Names, mask};
+use crate::sasl::Credentials;
+use crate::mask::{Placeholders, mask};
 use crate::transcript::Transcript;
 use crate::value::Value;
 
@@ -56,8 +56,8 @@ pub(crate) struct Pending<R> {
 
 impl<R> Pending<R> {
     /// Returns whether the response arrives within the given duration.
-    pub(crate) fn is_answered(&self, within: Duration) -> anyhow::Result<bool> {
-        Ok(self.connection.is_answered(within)?)
+    pub(crate) fn has_response(&self, within: Duration) -> anyhow::Result<bool> {
+        Ok(self.connection.has_response(within)?)
     }
 }
 
@@ -65,16 +65,16 @@ impl<R> Pending<R> {
 #[derive(Debug)]
 pub struct Session {
     addresses: BTreeMap<i32, String>,
-    connections: BTreeMap<(i32, Ipv4Addr, Option<Login>), Connection>,
+    connections: BTreeMap<(i32, Ipv4Addr, Option<Credentials>), Connection>,
     /// The address of an additional SASL listener, if any.
-    pub(crate) login_address: Option<String>,
+    pub(crate) sasl_address: Option<String>,
     /// The broker that receives requests.
     broker: i32,
     /// The source address of requests.
     host: Ipv4Addr,
     /// The credentials, if the listener requires authentication.
-    login: Option<Login>,
-    names: Names,
+    credentials: Option<Credentials>,
+    names: Placeholders,
     transcript: Transcript,
     labels: BTreeSet<String>,
 }
@@ -82,14 +82,14 @@ pub struct Session {
 impl Session {
     /// Connects to `host:port,…` (one address per broker), and authenticates if credentials are
     /// given.
-    pub(crate) fn open(bootstrap: &str, login: Option<Login>) -> anyhow::Result<Self> {
+    pub(crate) fn open(bootstrap: &str, credentials: Option<Credentials>) -> anyhow::Result<Self> {
         let first = bootstrap.split(',').next().unwrap_or(bootstrap);
         let mut connection = Connection::open(first)?;
-        if let Some(login) = &login {
-            login.over(&mut connection)?;
+        if let Some(credentials) = &credentials {
+            credentials.authenticate(&mut connection)?;
         }
-        let Outcome::Answer(metadata) =
-            connection.ask(1, &MetadataRequest::default().with_topics(Some(vec![])))?
+        let Outcome::Response(metadata) =
+            connection.call(1, &MetadataRequest::default().with_topics(Some(vec![])))?
         else {
             bail!("{first} did not respond to Metadata");
         };
@@ -105,11 +105,11 @@ impl Session {
         Ok(Self {
             addresses,
             connections: BTreeMap::new(),
-            login_address: None,
+            sasl_address: None,
             broker: 1,
             host: Ipv4Addr::LOCALHOST,
-            login,
-            names: Names::default(),
+            credentials,
+            names: Placeholders::default(),
             transcript: Transcript::default(),
             labels: BTreeSet::new(),
         })
@@ -126,43 +126,43 @@ impl Session {
     }
 
     /// Sends subsequent requests from the given local address.
-    pub(crate) fn come_from(&mut self, host: Ipv4Addr) -> &mut Self {
+    pub(crate) fn set_source_address(&mut self, host: Ipv4Addr) -> &mut Self {
         self.host = host;
         self
     }
 
     /// Authenticates subsequent requests with the given credentials.
-    pub(crate) fn log_in(&mut self, login: Login) -> &mut Self {
-        self.login = Some(login);
+    pub(crate) fn set_credentials(&mut self, credentials: Credentials) -> &mut Self {
+        self.credentials = Some(credentials);
         self
     }
 
     /// Attempts to authenticate and records the response. On success, subsequent requests use these
     /// credentials.
-    pub(crate) fn try_log_in(&mut self, label: &str, login: Login) -> anyhow::Result<()> {
+    pub(crate) fn try_authenticate(&mut self, label: &str, credentials: Credentials) -> anyhow::Result<()> {
         let address = self.addresses.get(&self.broker).context("no such broker")?;
         let mut connection = Connection::open_from(self.host, address)?;
-        let mut answer = login.try_over(&mut connection)?;
-        answer.auth_bytes.clear();
-        answer.session_lifetime_ms = hours(answer.session_lifetime_ms);
-        self.note(label, &answer);
-        if answer.error_code == 0 {
-            self.connections.insert((self.broker, self.host, Some(login.clone())), connection);
-            self.log_in(login);
+        let mut response = credentials.try_authenticate(&mut connection)?;
+        response.auth_bytes.clear();
+        response.session_lifetime_ms = hours(response.session_lifetime_ms);
+        self.note(label, &response);
+        if response.error_code == 0 {
+            self.connections.insert((self.broker, self.host, Some(credentials.clone())), connection);
+            self.set_credentials(credentials);
         }
         Ok(())
     }
 
     /// Sends subsequent requests to the active controller's listener. Returns its node id.
-    pub(crate) fn ask_controller(&mut self) -> anyhow::Result<i32> {
-        let asked = TopicData::default()
+    pub(crate) fn use_controller(&mut self) -> anyhow::Result<i32> {
+        let requested = TopicData::default()
             .with_topic_name(topic("__cluster_metadata"))
             .with_partitions(vec![PartitionData::default()]);
-        let request = DescribeQuorumRequest::default().with_topics(vec![asked]);
-        let answer = self.on(1).quiet(2, &request)?;
-        let partition = answer.topics.first().and_then(|topic| topic.partitions.first());
+        let request = DescribeQuorumRequest::default().with_topics(vec![requested]);
+        let response = self.on(1).call_unrecorded(2, &request)?;
+        let partition = response.topics.first().and_then(|topic| topic.partitions.first());
         let leader = partition.context("no partition in the DescribeQuorum response")?.leader_id;
-        let node = answer.nodes.iter().find(|node| node.node_id == leader);
+        let node = response.nodes.iter().find(|node| node.node_id == leader);
         let listener =
             node.and_then(|node| node.listeners.first()).context("the quorum leader has no listener")?;
         self.addresses.insert(CONTROLLER, format!("{}:{}", &*listener.host, listener.port));
@@ -171,12 +171,12 @@ impl Session {
     }
 
     /// Returns the broker that receives requests.
-    pub(crate) const fn asked(&self) -> i32 {
+    pub(crate) const fn current_broker(&self) -> i32 {
         self.broker
     }
 
     /// Registers the placeholder to record instead of `raw`.
-    pub(crate) fn name(&mut self, raw: &str, word: &str) {
+    pub(crate) fn mask_as(&mut self, raw: &str, word: &str) {
         self.names.add(raw, word);
     }
 
@@ -197,14 +197,14 @@ impl Session {
         versions: impl IntoIterator<Item = i16>,
         mut build: impl FnMut(i16) -> R,
     ) -> anyhow::Result<Vec<Option<R::Response>>> {
-        let label = self.fresh(label);
-        let mut answers = Vec::new();
+        let label = self.unique_label(label);
+        let mut responses = Vec::new();
         for version in versions {
             let outcome =
-                self.ask(version, &build(version)).with_context(|| format!("{label} v{version}"))?;
-            answers.push(self.record::<R>(&label, version, outcome)?);
+                self.call(version, &build(version)).with_context(|| format!("{label} v{version}"))?;
+            responses.push(self.record::<R>(&label, version, outcome)?);
         }
-        Ok(answers)
+        Ok(responses)
     }
 
     /// Sends a request in one version, and records the response.
@@ -214,26 +214,26 @@ impl Session {
         version: i16,
         request: R,
     ) -> anyhow::Result<Option<R::Response>> {
-        let label = self.fresh(label);
-        let outcome = self.ask(version, &request).with_context(|| format!("{label} v{version}"))?;
+        let label = self.unique_label(label);
+        let outcome = self.call(version, &request).with_context(|| format!("{label} v{version}"))?;
         self.record::<R>(&label, version, outcome)
     }
 
     /// Like [`at`](Self::at), but lets a closure redact the response before it is recorded.
-    pub(crate) fn part<R: Request<Response: std::fmt::Debug + Clone>>(
+    pub(crate) fn call_redacted<R: Request<Response: std::fmt::Debug + Clone>>(
         &mut self,
         label: &str,
         version: i16,
         request: &R,
-        forget: impl FnOnce(&mut R::Response),
+        redact: impl FnOnce(&mut R::Response),
     ) -> anyhow::Result<Option<R::Response>> {
-        let label = self.fresh(label);
-        match self.ask(version, request).with_context(|| format!("{label} v{version}"))? {
-            Outcome::Answer(answer) => {
-                let mut part = answer.clone();
-                forget(&mut part);
-                self.record::<R>(&label, version, Outcome::Answer(part))?;
-                Ok(Some(answer))
+        let label = self.unique_label(label);
+        match self.call(version, request).with_context(|| format!("{label} v{version}"))? {
+            Outcome::Response(response) => {
+                let mut part = response.clone();
+                redact(&mut part);
+                self.record::<R>(&label, version, Outcome::Response(part))?;
+                Ok(Some(response))
             }
             other => self.record::<R>(&label, version, other),
         }
@@ -241,10 +241,10 @@ impl Session {
 
     /// Returns whether the broker still responds on the current connection.
     pub(crate) fn is_open(&mut self) -> anyhow::Result<bool> {
-        let outcome = self.ask(0, &ApiVersionsRequest::default())?;
-        let open = matches!(outcome, Outcome::Answer(_));
+        let outcome = self.call(0, &ApiVersionsRequest::default())?;
+        let open = matches!(outcome, Outcome::Response(_));
         if !open {
-            self.no_answer(outcome);
+            self.no_response(outcome);
         }
         Ok(open)
     }
@@ -259,35 +259,35 @@ impl Session {
     }
 
     /// Sends a request without recording the response.
-    pub(crate) fn quiet<R: Request<Response: std::fmt::Debug>>(
+    pub(crate) fn call_unrecorded<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         version: i16,
         request: &R,
     ) -> anyhow::Result<R::Response> {
-        match self.ask(version, request)? {
-            Outcome::Answer(answer) => Ok(answer),
+        match self.call(version, request)? {
+            Outcome::Response(response) => Ok(response),
             other => bail!("{:?} v{version}: {other:?}", ApiKey::try_from(R::KEY)),
         }
     }
 
     /// Sends a request that has no response.
-    pub(crate) fn tell<R: Request<Response: std::fmt::Debug>>(
+    pub(crate) fn send_one_way<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         version: i16,
         request: &R,
     ) -> anyhow::Result<()> {
-        self.connection(self.broker)?.tell(version, request)
+        self.connection(self.broker)?.send_request(version, request)
     }
 
     /// Sends a request on a new connection. [`finish_one`](Self::finish_one) waits for the
     /// response.
-    pub(crate) fn begin<R: Request<Response: std::fmt::Debug>>(
+    pub(crate) fn start<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         version: i16,
         request: &R,
     ) -> anyhow::Result<Pending<R>> {
         let mut connection = Connection::open(self.addresses.get(&self.broker).context("no such broker")?)?;
-        connection.tell(version, request)?;
+        connection.send_request(version, request)?;
         Ok(Pending { connection, version, request: std::marker::PhantomData })
     }
 
@@ -297,8 +297,8 @@ impl Session {
         label: &str,
         mut pending: Pending<R>,
     ) -> anyhow::Result<Option<R::Response>> {
-        let label = self.fresh(label);
-        let outcome = pending.connection.hear::<R>(pending.version);
+        let label = self.unique_label(label);
+        let outcome = pending.connection.read_response::<R>(pending.version);
         self.record::<R>(&label, pending.version, outcome)
     }
 
@@ -308,7 +308,7 @@ impl Session {
         label: &str,
         pending: Pending<R>,
     ) -> anyhow::Result<()> {
-        pending.connection.wait_at_most(Duration::from_secs(1))?;
+        pending.connection.set_timeout(Duration::from_secs(1))?;
         self.finish_one(label, pending).map(drop)
     }
 
@@ -321,51 +321,51 @@ impl Session {
         header: i16,
         body: &[u8],
     ) -> anyhow::Result<()> {
-        let label = self.fresh(label);
+        let label = self.unique_label(label);
         let broker = self.broker;
-        let outcome = self.connection(broker)?.ask_raw(key, version, header, body)?;
-        let answer = match outcome {
-            Outcome::Answer(bytes) => format!("{}\n", bytes.escape_ascii()),
-            other => self.no_answer(other),
+        let outcome = self.connection(broker)?.call_raw(key, version, header, body)?;
+        let response = match outcome {
+            Outcome::Response(bytes) => format!("{}\n", bytes.escape_ascii()),
+            other => self.no_response(other),
         };
-        self.transcript.push(&label, &format!("key {key}"), version, answer);
+        self.transcript.push(&label, &format!("key {key}"), version, response);
         Ok(())
     }
 
     /// Records a value that the suite computed itself.
     pub(crate) fn note(&mut self, label: &str, message: &impl std::fmt::Debug) {
-        let label = self.fresh(label);
-        let answer = self.written(message);
-        self.transcript.push(&label, "", 0, answer);
+        let label = self.unique_label(label);
+        let response = self.render(message);
+        self.transcript.push(&label, "", 0, response);
     }
 
     /// Makes a label unique by appending a counter.
-    fn fresh(&mut self, label: &str) -> String {
-        let mut fresh = label.to_owned();
+    fn unique_label(&mut self, label: &str) -> String {
+        let mut unique_label = label.to_owned();
         let mut count = 1;
-        while !self.labels.insert(fresh.clone()) {
+        while !self.labels.insert(unique_label.clone()) {
             count += 1;
-            fresh = format!("{label} ({count})");
+            unique_label = format!("{label} ({count})");
         }
-        fresh
+        unique_label
     }
 
-    fn ask<R: Request<Response: std::fmt::Debug>>(
+    fn call<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         version: i16,
         request: &R,
     ) -> anyhow::Result<Outcome<R::Response>> {
-        self.connection(self.broker)?.ask(version, request)
+        self.connection(self.broker)?.call(version, request)
     }
 
     fn connection(&mut self, broker: i32) -> anyhow::Result<&mut Connection> {
         let address = self.addresses.get(&broker).context("no such broker")?;
-        Ok(match self.connections.entry((broker, self.host, self.login.clone())) {
+        Ok(match self.connections.entry((broker, self.host, self.credentials.clone())) {
             std::collections::btree_map::Entry::Occupied(entry) => entry.into_mut(),
             std::collections::btree_map::Entry::Vacant(entry) => {
                 let mut connection = Connection::open_from(self.host, address)?;
-                if let Some(login) = &self.login {
-                    login.over(&mut connection)?;
+                if let Some(credentials) = &self.credentials {
+                    credentials.authenticate(&mut connection)?;
                 }
                 entry.insert(connection)
             }
@@ -379,15 +379,15 @@ impl Session {
         outcome: Outcome<R::Response>,
     ) -> anyhow::Result<Option<R::Response>> {
         let name = api::<R>()?.name;
-        let (text, answer) = match outcome {
-            Outcome::Answer(answer) => (self.written(&answer), Some(answer)),
-            other => (self.no_answer(other), None),
+        let (text, response) = match outcome {
+            Outcome::Response(response) => (self.render(&response), Some(response)),
+            other => (self.no_response(other), None),
         };
         self.transcript.push(label, name, version, text);
-        Ok(answer)
+        Ok(response)
     }
 
-    fn written(&self, message: &impl std::fmt::Debug) -> String {
+    fn render(&self, message: &impl std::fmt::Debug) -> String {
         let mut value = Value::of(message);
         mask(&mut value, &self.names);
         let mut lines = value.lines();
@@ -398,13 +398,13 @@ impl Session {
     }
 
     /// Discards the connection and returns the transcript text for a missing response.
-    fn no_answer<T>(&mut self, outcome: Outcome<T>) -> String {
-        self.connections.remove(&(self.broker, self.host, self.login.clone()));
+    fn no_response<T>(&mut self, outcome: Outcome<T>) -> String {
+        self.connections.remove(&(self.broker, self.host, self.credentials.clone()));
         match outcome {
-            Outcome::Answer(_) => String::new(),
+            Outcome::Response(_) => String::new(),
             Outcome::Closed => "(the connection was closed)\n".to_owned(),
-            Outcome::Silence => "(no answer)\n".to_owned(),
-            Outcome::Garbage(reason) => format!("(not decodable: {reason})\n"),
+            Outcome::TimedOut => "(no answer)\n".to_owned(),
+            Outcome::Undecodable(reason) => format!("(not decodable: {reason})\n"),
         }
     }
 
@@ -442,15 +442,15 @@ impl Session {
             .with_assignments(assignments)
             .with_configs(configs);
         let request = CreateTopicsRequest::default().with_topics(vec![created]).with_timeout_ms(30_000);
-        let answer = self.quiet(7, &request)?;
-        let result = answer.topics.first().context("no topic in the CreateTopics response")?;
+        let response = self.call_unrecorded(7, &request)?;
+        let result = response.topics.first().context("no topic in the CreateTopics response")?;
         ensure!(result.error_code == 0, "cannot create {name}: {:?}", result.error_message);
-        self.settle(name)
+        self.wait_for_topic(name)
     }
 
     /// Waits until every broker has the topic's metadata and its leaders are ready. Returns the
     /// topic id, which is recorded as `<id of NAME>`.
-    pub(crate) fn settle(&mut self, name: &str) -> anyhow::Result<Uuid> {
+    pub(crate) fn wait_for_topic(&mut self, name: &str) -> anyhow::Result<Uuid> {
         let before = self.broker;
         let mut id = Uuid::nil();
         for broker in [1, 2, 3] {
@@ -464,7 +464,7 @@ impl Session {
                     return None;
                 }
                 for partition in topic.partitions.iter().filter(|partition| partition.leader_id.0 == broker) {
-                    let asked = ListOffsetsTopic::default()
+                    let requested = ListOffsetsTopic::default()
                         .with_name(crate::session::topic(name))
                         .with_partitions(vec![
                             ListOffsetsPartition::default()
@@ -472,9 +472,9 @@ impl Session {
                                 .with_timestamp(-1),
                         ]);
                     let request =
-                        ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![asked]);
-                    let answer = self.quiet(5, &request).ok()?;
-                    if answer.topics.first()?.partitions.first()?.error_code != 0 {
+                        ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![requested]);
+                    let response = self.call_unrecorded(5, &request).ok()?;
+                    if response.topics.first()?.partitions.first()?.error_code != 0 {
                         return None;
                     }
                 }
@@ -483,19 +483,19 @@ impl Session {
             id = found.with_context(|| format!("timed out waiting for topic {name} on broker {broker}"))?;
         }
         self.broker = before;
-        self.name_id(id, name);
+        self.mask_topic_id(id, name);
         Ok(id)
     }
 
     /// Masks a topic id as `<id of NAME>`, in both its UUID and base64 forms.
-    pub(crate) fn name_id(&mut self, id: Uuid, name: &str) {
+    pub(crate) fn mask_topic_id(&mut self, id: Uuid, name: &str) {
         let word = format!("id of {name}");
-        self.name(&id.to_string(), &word);
-        self.name(&spelling(id), &word);
+        self.mask_as(&id.to_string(), &word);
+        self.mask_as(&base64_id(id), &word);
     }
 
     /// Waits until the topic is gone from every broker's metadata.
-    pub(crate) fn forget(&mut self, name: &str) -> anyhow::Result<()> {
+    pub(crate) fn wait_for_deletion(&mut self, name: &str) -> anyhow::Result<()> {
         let before = self.broker;
         for broker in [1, 2, 3] {
             klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
@@ -510,30 +510,30 @@ impl Session {
 
     /// Fetches the metadata of one topic, without auto-creating it.
     pub(crate) fn metadata(&mut self, name: &str) -> anyhow::Result<MetadataResponse> {
-        let asked = MetadataRequestTopic::default().with_name(Some(topic(name)));
+        let requested = MetadataRequestTopic::default().with_name(Some(topic(name)));
         let request =
-            MetadataRequest::default().with_topics(Some(vec![asked])).with_allow_auto_topic_creation(false);
-        self.quiet(12, &request)
+            MetadataRequest::default().with_topics(Some(vec![requested])).with_allow_auto_topic_creation(false);
+        self.call_unrecorded(12, &request)
     }
 
     /// Switches to another broker.
-    pub(crate) fn elsewhere(&mut self) {
+    pub(crate) fn use_other_broker(&mut self) {
         self.broker = self.broker % 3 + 1;
     }
 
     /// Switches to the group's coordinator and waits until it has loaded.
-    pub(crate) fn coordinate(&mut self, name: &str) -> anyhow::Result<&mut Self> {
+    pub(crate) fn use_coordinator(&mut self, name: &str) -> anyhow::Result<&mut Self> {
         let request = FindCoordinatorRequest::default().with_key(text(name)).with_key_type(0);
         let coordinator = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
-            let answer: FindCoordinatorResponse = self.quiet(3, &request).ok()?;
-            (answer.error_code == 0).then_some(answer.node_id.0)
+            let response: FindCoordinatorResponse = self.call_unrecorded(3, &request).ok()?;
+            (response.error_code == 0).then_some(response.node_id.0)
         })
         .context("timed out finding the coordinator")?;
         let fetch = OffsetFetchRequest::default().with_group_id(group(name)).with_topics(None);
         self.on(coordinator);
         klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
-            let answer = self.quiet(5, &fetch).ok()?;
-            (answer.error_code == 0).then_some(())
+            let response = self.call_unrecorded(5, &fetch).ok()?;
+            (response.error_code == 0).then_some(())
         })
         .context("timed out waiting for the coordinator to load")?;
         Ok(self)
@@ -553,7 +553,7 @@ fn versions<R: Request>() -> anyhow::Result<(i16, i16)> {
 }
 
 /// Formats an id as Kafka does in messages: URL-safe base64 without padding.
-fn spelling(id: Uuid) -> String {
+fn base64_id(id: Uuid) -> String {
     const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     let mut out = String::new();
     for chunk in id.as_bytes().chunks(3) {
@@ -574,8 +574,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_are_spelled_as_kafka_does() {
-        assert_eq!(spelling(Uuid::nil()), "AAAAAAAAAAAAAAAAAAAAAA");
-        assert_eq!(spelling(Uuid::from_u128(1)), "AAAAAAAAAAAAAAAAAAAAAQ");
+    fn ids_are_formatted_as_url_safe_base64() {
+        assert_eq!(base64_id(Uuid::nil()), "AAAAAAAAAAAAAAAAAAAAAA");
+        assert_eq!(base64_id(Uuid::from_u128(1)), "AAAAAAAAAAAAAAAAAAAAAQ");
     }
 }

@@ -14,7 +14,7 @@ pub struct Transcript {
 struct Step {
     label: String,
     api: String,
-    answers: BTreeMap<i16, String>,
+    responses: BTreeMap<i16, String>,
 }
 
 /// A step whose responses differ between two transcripts.
@@ -34,18 +34,18 @@ pub struct Difference {
 const LINES: usize = 8;
 
 /// The placeholder for a step that is missing from one transcript.
-pub(crate) const NOTHING: &str = "(no such step)";
+pub(crate) const MISSING_STEP: &str = "(no such step)";
 
 impl Transcript {
-    pub(crate) fn push(&mut self, label: &str, api: &str, version: i16, answer: String) {
+    pub(crate) fn push(&mut self, label: &str, api: &str, version: i16, response: String) {
         match self.steps.last_mut() {
             Some(step) if step.label == label && step.api == api => {
-                step.answers.insert(version, answer);
+                step.responses.insert(version, response);
             }
             _ => self.steps.push(Step {
                 label: label.to_owned(),
                 api: api.to_owned(),
-                answers: BTreeMap::from([(version, answer)]),
+                responses: BTreeMap::from([(version, response)]),
             }),
         }
     }
@@ -57,19 +57,19 @@ impl Transcript {
         for line in text.lines() {
             if let Some(label) = line.strip_prefix("== ") {
                 let (label, api) = label.rsplit_once(" -- ").unwrap_or((label, ""));
-                steps.push(Step { label: label.to_owned(), api: api.to_owned(), answers: BTreeMap::new() });
+                steps.push(Step { label: label.to_owned(), api: api.to_owned(), responses: BTreeMap::new() });
             } else if let Some(list) = line.strip_prefix("v") {
                 versions = span(list);
                 if let Some(step) = steps.last_mut() {
-                    step.answers.extend(versions.iter().map(|version| (*version, String::new())));
+                    step.responses.extend(versions.iter().map(|version| (*version, String::new())));
                 }
             } else if let Some(line) = line.strip_prefix("  ")
                 && let Some(step) = steps.last_mut()
             {
                 for version in &versions {
-                    if let Some(answer) = step.answers.get_mut(version) {
-                        answer.push_str(line);
-                        answer.push('\n');
+                    if let Some(response) = step.responses.get_mut(version) {
+                        response.push_str(line);
+                        response.push('\n');
                     }
                 }
             }
@@ -83,18 +83,18 @@ impl Transcript {
     }
 
     /// Returns each response with its step's label.
-    pub(crate) fn answers(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub(crate) fn responses(&self) -> impl Iterator<Item = (&str, &str)> {
         let steps = self.steps.iter();
-        steps.flat_map(|step| step.answers.values().map(|answer| (&step.label[..], &answer[..])))
+        steps.flat_map(|step| step.responses.values().map(|response| (&step.label[..], &response[..])))
     }
 
     /// Formats each step with Kafka's response, followed by klamm's where it differs.
-    pub fn beside(&self, klamm: &Self) -> String {
+    pub fn side_by_side(&self, klamm: &Self) -> String {
         let differences = self.compare(klamm);
         let mut out = String::new();
         for step in &self.steps {
             let _ = writeln!(out, "{}", step.label);
-            step.answers.values().for_each(|answer| out.push_str(&indented(answer)));
+            step.responses.values().for_each(|response| out.push_str(&indented(response)));
             for difference in differences.iter().filter(|difference| difference.label == step.label) {
                 let _ = write!(out, "  klamm instead:\n{}", indented(&difference.klamm));
             }
@@ -109,9 +109,9 @@ impl Transcript {
         let mut differences = Vec::new();
         for step in &self.steps {
             let mut spans: Vec<(Vec<i16>, &str, &str)> = Vec::new();
-            for (version, kafka) in &step.answers {
-                let klamm = ours.get(&step.label).and_then(|step| step.answers.get(version));
-                let klamm = klamm.map_or(NOTHING, String::as_str);
+            for (version, kafka) in &step.responses {
+                let klamm = ours.get(&step.label).and_then(|step| step.responses.get(version));
+                let klamm = klamm.map_or(MISSING_STEP, String::as_str);
                 if kafka.trim_end() == klamm.trim_end() {
                     continue;
                 }
@@ -126,7 +126,7 @@ impl Transcript {
             }
             differences.extend(spans.into_iter().map(|(versions, kafka, klamm)| Difference {
                 label: step.label.clone(),
-                request: format!("{} {}", step.api, written(&versions)),
+                request: format!("{} {}", step.api, format_versions(&versions)),
                 kafka: kafka.to_owned(),
                 klamm: klamm.to_owned(),
             }));
@@ -135,7 +135,7 @@ impl Transcript {
             differences.push(Difference {
                 label: step.label.clone(),
                 request: step.api.clone(),
-                kafka: NOTHING.to_owned(),
+                kafka: MISSING_STEP.to_owned(),
                 klamm: String::new(),
             });
         }
@@ -143,12 +143,12 @@ impl Transcript {
     }
 }
 
-fn indented(answer: &str) -> String {
-    answer.lines().map(|line| format!("    {line}\n")).collect()
+fn indented(response: &str) -> String {
+    response.lines().map(|line| format!("    {line}\n")).collect()
 }
 
 /// Formats a version range as `v3` or `v3-5`.
-fn written(versions: &[i16]) -> String {
+fn format_versions(versions: &[i16]) -> String {
     match versions {
         [] => String::new(),
         [one] => format!("v{one}"),
@@ -169,17 +169,17 @@ impl fmt::Display for Transcript {
         for step in &self.steps {
             writeln!(f, "== {} -- {}", step.label, step.api)?;
             let mut spans: Vec<(Vec<i16>, &str)> = Vec::new();
-            for (version, answer) in &step.answers {
+            for (version, response) in &step.responses {
                 match spans.last_mut() {
-                    Some((versions, same)) if same == answer && versions.last() == Some(&(version - 1)) => {
+                    Some((versions, same)) if same == response && versions.last() == Some(&(version - 1)) => {
                         versions.push(*version);
                     }
-                    _ => spans.push((vec![*version], answer)),
+                    _ => spans.push((vec![*version], response)),
                 }
             }
-            for (versions, answer) in spans {
-                writeln!(f, "{}", written(&versions))?;
-                for line in answer.lines() {
+            for (versions, response) in spans {
+                writeln!(f, "{}", format_versions(&versions))?;
+                for line in response.lines() {
                     writeln!(f, "  {line}")?;
                 }
             }
@@ -195,15 +195,15 @@ impl fmt::Display for Difference {
         let (kafka, klamm): (Vec<_>, Vec<_>) = (self.kafka.lines().collect(), self.klamm.lines().collect());
         let mut out = String::new();
         for (sign, lines, others) in [("Kafka", &kafka, &klamm), ("klamm", &klamm, &kafka)] {
-            let mut told = 0;
+            let mut printed = 0;
             for (index, line) in lines.iter().enumerate() {
-                if told == LINES {
+                if printed == LINES {
                     writeln!(out, "    {sign}: …")?;
                     break;
                 }
                 if others.get(index) != Some(line) && !others.contains(line) {
                     writeln!(out, "    {sign}: {}", line.trim_start())?;
-                    told += 1;
+                    printed += 1;
                 }
             }
         }
@@ -221,24 +221,24 @@ mod tests {
     fn sample() -> Transcript {
         let mut transcript = Transcript::default();
         for version in 0..4 {
-            let answer = if version < 2 { "error: NONE\n" } else { "error: [\n  a -- b\n]\n" };
-            transcript.push("a step -- with a dash", "Metadata", version, answer.to_owned());
+            let response = if version < 2 { "error: NONE\n" } else { "error: [\n  a -- b\n]\n" };
+            transcript.push("a step -- with a dash", "Metadata", version, response.to_owned());
         }
         transcript.push("another", "Fetch", 4, "closed\n".to_owned());
         transcript
     }
 
     #[test]
-    fn what_is_written_can_be_read() {
+    fn transcript_round_trips_through_text() {
         assert_eq!(Transcript::parse(&sample().to_string()), sample());
     }
 
     #[test]
-    fn differences_are_told_once_a_span() {
+    fn difference_is_reported_once_per_version_range() {
         let (kafka, mut klamm) = (sample(), sample());
         assert_eq!(kafka.compare(&klamm), vec![]);
         for version in 2..4 {
-            klamm.steps[0].answers.insert(version, "error: [\n  c\n]\n".to_owned());
+            klamm.steps[0].responses.insert(version, "error: [\n  c\n]\n".to_owned());
         }
         klamm.steps.truncate(1);
         klamm.push("new", "Fetch", 4, String::new());

@@ -116,22 +116,22 @@ impl Parser<'_> {
 
     /// Parses a struct, a newtype or a bare token.
     fn named(&mut self) -> Value {
-        let mut word = String::new();
+        let mut token = String::new();
         while let Some(&c) = self.chars.peek() {
             if !(c.is_alphanumeric() || "_-.:+<>#".contains(c)) {
                 break;
             }
-            word.push(c);
+            token.push(c);
             self.chars.next();
         }
-        if word == "b" && self.chars.peek() == Some(&'"') {
+        if token == "b" && self.chars.peek() == Some(&'"') {
             return Value::Bytes(self.bytes());
         }
         self.space();
         match self.chars.peek() {
             Some('(') => {
                 self.chars.next();
-                self.until(')', Self::value).pop().unwrap_or_else(|| Value::plain(word))
+                self.until(')', Self::value).pop().unwrap_or_else(|| Value::plain(token))
             }
             Some('{') => {
                 self.chars.next();
@@ -145,7 +145,7 @@ impl Parser<'_> {
                     (name, parser.value())
                 }))
             }
-            _ => Value::Plain(if word == "None" { "null".to_owned() } else { word }),
+            _ => Value::Plain(if token == "None" { "null".to_owned() } else { token }),
         }
     }
 
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_what_debug_writes() {
+    fn parses_debug_output() {
         let value = Value::of(&Message {
             name: Some("a \"b\" {\n"),
             none: None,

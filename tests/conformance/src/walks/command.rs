@@ -10,15 +10,15 @@ use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use klamm_tests::serve::Serve;
 use klamm_tests::workspace;
 
-use super::cover::{Candidate, best};
+use super::coverage::{Candidate, best};
 use super::shrink::shrink;
-use super::{GRACE, Meant, PATIENT, Plan, Walked, first_unmeant, klamm_arguments, read, recorded, walk};
-use crate::transcript::NOTHING;
+use super::{GRACE, KnownWalkDifference, WALK_PROPERTIES, Plan, WalkResult, first_unexpected, klamm_arguments, read, recorded, walk};
+use crate::transcript::MISSING_STEP;
 use crate::{Difference, PROPERTIES, Transcript};
 
 /// Command-line options for random walks.
 #[derive(Debug, Clone, clap::Args)]
-pub struct Asked {
+pub struct WalkArgs {
     /// Run the random walks of these seeds against both clusters: `7` or `1..100`
     #[arg(long, value_name = "SEEDS", group = "walking")]
     walks: Option<SeedRange>,
@@ -37,17 +37,17 @@ pub struct Asked {
     tries: u32,
 }
 
-impl Asked {
+impl WalkArgs {
     /// Returns whether walks were requested instead of suites.
-    pub const fn is_asked(&self) -> bool {
+    pub const fn is_requested(&self) -> bool {
         self.walks.is_some() || !self.walk.is_empty()
     }
 }
 
 /// The number of walks to record for tests that run without Kafka.
-const KEPT: usize = 20;
+const RECORDED_WALKS: usize = 20;
 /// The maximum number of reruns of a walk that differs in a new way each time.
-const TIMES: u32 = 3;
+const MAX_RERUNS: u32 = 3;
 
 /// Runs the walks.
 ///
@@ -59,7 +59,7 @@ const TIMES: u32 = 3;
 ///
 /// Returns an error if a walk differs or a cluster is unreachable.
 #[expect(clippy::print_stdout, reason = "the differences are this command's result")]
-pub fn command(arguments: &Asked, record: bool, from_files: bool) -> anyhow::Result<()> {
+pub fn command(arguments: &WalkArgs, record: bool, from_files: bool) -> anyhow::Result<()> {
     let properties = klamm_arguments();
     let klamm = Serve::start(&properties.iter().map(String::as_str).collect::<Vec<_>>())?;
     if from_files {
@@ -71,8 +71,8 @@ pub fn command(arguments: &Asked, record: bool, from_files: bool) -> anyhow::Res
         let mut found = 0;
         for path in &arguments.walk {
             let (plan, kafka) = read(path)?;
-            let said = walk(&plan, klamm.bootstrap(), &fresh(), GRACE * 5)?;
-            found += usize::from(!told(&path.display().to_string(), &kafka, &said.answers));
+            let result = walk(&plan, klamm.bootstrap(), &unique_run_name(), GRACE * 5)?;
+            found += usize::from(!report_difference(&path.display().to_string(), &kafka, &result.responses));
         }
         return verdict(found);
     }
@@ -80,7 +80,7 @@ pub fn command(arguments: &Asked, record: bool, from_files: bool) -> anyhow::Res
     let kafka = match &arguments.bootstrap {
         Some(bootstrap) => bootstrap,
         None => {
-            let properties = PROPERTIES.iter().chain(PATIENT);
+            let properties = PROPERTIES.iter().chain(WALK_PROPERTIES);
             let properties =
                 properties.map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
             started = ApacheKafka::start(&KafkaSettings { properties, ..KafkaSettings::default() })?;
@@ -89,39 +89,39 @@ pub fn command(arguments: &Asked, record: bool, from_files: bool) -> anyhow::Res
     };
     let mut walker =
         Walker { kafka, klamm: klamm.bootstrap(), tries: arguments.tries, seen: BTreeMap::new() };
-    let mut meant: BTreeMap<&str, u32> = BTreeMap::new();
+    let mut known_differences: BTreeMap<&str, u32> = BTreeMap::new();
     let mut candidates = Vec::new();
-    let (mut asked, mut found) = (0, 0);
+    let (mut runs, mut found) = (0, 0);
     let seeds = arguments.walks.iter().flat_map(|range| range.first..=range.last);
     let files = arguments.walk.iter().map(Source::File);
     for source in files.chain(seeds.map(Source::Seed)) {
-        asked += 1;
+        runs += 1;
         let (name, seed, plan) = match source {
             Source::File(path) => (path.display().to_string(), None, read(path)?.0),
-            Source::Seed(seed) => (format!("seed {seed}"), Some(seed), Plan::draw(seed, arguments.steps)),
+            Source::Seed(seed) => (format!("seed {seed}"), Some(seed), Plan::sample(seed, arguments.steps)),
         };
         let both = walker.both(&plan, GRACE)?;
-        for known in &both.meant {
-            *meant.entry(known.name).or_default() += 1;
+        for known in &both.known_differences {
+            *known_differences.entry(known.name).or_default() += 1;
         }
         if record && seed.is_none() {
-            std::fs::write(&name, both.kafka.answers.to_string())?;
+            std::fs::write(&name, both.kafka.responses.to_string())?;
         }
         match (&both.first, seed) {
             (Some(_), _) => found += usize::from(walker.explain(&name, &plan, &both, arguments.steps)?),
-            (None, Some(seed)) if record => candidates.push(Candidate::new(seed, &plan, both.kafka.answers)),
+            (None, Some(seed)) if record => candidates.push(Candidate::new(seed, &plan, both.kafka.responses)),
             (None, _) => {}
         }
     }
-    println!("{asked} walks, {found} with a difference");
-    for (name, times) in meant {
+    println!("{runs} walks, {found} with a difference");
+    for (name, times) in known_differences {
         println!("known difference, seen {times} times (see docs/reference/differences.md): {name}");
     }
     if record {
         std::fs::create_dir_all(recorded())?;
-        for kept in best(candidates, KEPT) {
+        for kept in best(candidates, RECORDED_WALKS) {
             let path = recorded().join(format!("seed-{}.txt", kept.seed));
-            std::fs::write(&path, kept.answers.to_string())?;
+            std::fs::write(&path, kept.responses.to_string())?;
             println!("recorded {}", path.display());
         }
     }
@@ -142,15 +142,15 @@ fn verdict(found: usize) -> anyhow::Result<()> {
 }
 
 /// Returns a unique run name.
-fn fresh() -> String {
+fn unique_run_name() -> String {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros());
     format!("walks-{:x}", now & 0xff_ffff_ffff)
 }
 
 /// Prints the first unexpected difference. Returns `true` if there is none.
 #[expect(clippy::print_stdout, reason = "the differences are this command's result")]
-fn told(name: &str, kafka: &Transcript, klamm: &Transcript) -> bool {
-    match first_unmeant(kafka, klamm).0 {
+fn report_difference(name: &str, kafka: &Transcript, klamm: &Transcript) -> bool {
+    match first_unexpected(kafka, klamm).0 {
         Some(difference) => println!("{name}: {difference}"),
         None => return true,
     }
@@ -159,10 +159,10 @@ fn told(name: &str, kafka: &Transcript, klamm: &Transcript) -> bool {
 
 /// The results of a walk on both clusters.
 struct Both {
-    kafka: Walked,
-    klamm: Walked,
+    kafka: WalkResult,
+    klamm: WalkResult,
     first: Option<Difference>,
-    meant: Vec<&'static Meant>,
+    known_differences: Vec<&'static KnownWalkDifference>,
 }
 
 struct Walker<'a> {
@@ -176,23 +176,23 @@ struct Walker<'a> {
 impl Walker<'_> {
     /// Runs a walk against both clusters concurrently.
     fn both(&self, plan: &Plan, grace: Duration) -> anyhow::Result<Both> {
-        let name = fresh();
+        let name = unique_run_name();
         let (kafka, klamm) = std::thread::scope(|scope| {
             let klamm = scope.spawn(|| walk(plan, self.klamm, &name, grace));
             (walk(plan, self.kafka, &name, grace), klamm.join())
         });
         let klamm = klamm.map_err(|_| anyhow::anyhow!("the walk through klamm panicked"))?;
         let (kafka, klamm) = (kafka.context("Kafka")?, klamm.context("klamm")?);
-        let (mut first, meant) = first_unmeant(&kafka.answers, &klamm.answers);
-        let stops = |walked: &Walked, side: &str| walked.stopped.is_some() && side == NOTHING;
+        let (mut first, known_differences) = first_unexpected(&kafka.responses, &klamm.responses);
+        let stops = |walked: &WalkResult, side: &str| walked.stopped.is_some() && side == MISSING_STEP;
         let ends = |first: &Difference| stops(&kafka, &first.kafka) || stops(&klamm, &first.klamm);
         if first.as_ref().is_none_or(ends) && (kafka.stopped.is_some() || klamm.stopped.is_some()) {
-            let why = |walked: &Walked| walked.stopped.clone().unwrap_or_else(|| "(continued)".to_owned());
+            let why = |walked: &WalkResult| walked.stopped.clone().unwrap_or_else(|| "(continued)".to_owned());
             let label = "the walk stopped early".to_owned();
             let (kafka, klamm) = (why(&kafka), why(&klamm));
             first = Some(Difference { label, request: String::new(), kafka, klamm });
         }
-        Ok(Both { kafka, klamm, first, meant })
+        Ok(Both { kafka, klamm, first, known_differences })
     }
 
     /// Shrinks and reports a walk that differs. Returns whether a rerun also differs.
@@ -200,29 +200,29 @@ impl Walker<'_> {
     fn explain(&mut self, name: &str, plan: &Plan, both: &Both, steps: usize) -> anyhow::Result<bool> {
         let Some(mut first) = both.first.clone() else { return Ok(false) };
         // Allow blocked requests more time, so that a busy machine does not cause a difference.
-        let patient = GRACE * 4;
-        let mut asked = 0;
-        let (looks, mut again) = loop {
-            let looks = look(&first);
-            if let Some(other) = self.seen.get(&looks) {
+        let long_grace = GRACE * 4;
+        let mut runs = 0;
+        let (expected_signature, mut again) = loop {
+            let expected_signature = signature(&first);
+            if let Some(other) = self.seen.get(&expected_signature) {
                 println!("{name}: {}: same difference as in {other}", first.label);
                 return Ok(true);
             }
-            let again = self.both(plan, patient)?;
-            if again.first.as_ref().is_some_and(|again| look(again) == looks) {
-                break (looks, again);
+            let again = self.both(plan, long_grace)?;
+            if again.first.as_ref().is_some_and(|again| signature(again) == expected_signature) {
+                break (expected_signature, again);
             }
             println!("{name}: difference did not reproduce on a rerun:\n  {first}");
-            asked += 1;
+            runs += 1;
             match again.first {
                 // The flaky difference may have hidden a later one.
-                Some(behind) if asked < TIMES => first = behind,
+                Some(later) if runs < MAX_RERUNS => first = later,
                 other => return Ok(other.is_some()),
             }
         };
         let (small, tried) = shrink(plan, self.tries, |smaller| {
-            let both = self.both(smaller, patient)?;
-            let same = both.first.as_ref().is_some_and(|first| look(first) == looks);
+            let both = self.both(smaller, long_grace)?;
+            let same = both.first.as_ref().is_some_and(|first| signature(first) == expected_signature);
             if same {
                 again = both;
             }
@@ -233,27 +233,27 @@ impl Walker<'_> {
             small.len(),
             plan.len()
         );
-        println!("{}", again.kafka.answers.beside(&again.klamm.answers));
+        println!("{}", again.kafka.responses.side_by_side(&again.klamm.responses));
         if let Some(first) = &again.first {
             println!("  {first}");
         }
         let folder = workspace::root().join("target/walks");
         std::fs::create_dir_all(&folder)?;
         let file = folder.join(format!("{}.txt", name.replace(' ', "-").replace('/', "_")));
-        std::fs::write(&file, again.kafka.answers.to_string())?;
+        std::fs::write(&file, again.kafka.responses.to_string())?;
         let shown = file.strip_prefix(workspace::root()).unwrap_or(&file);
         println!("  reproduce: cargo xtask conformance --walk {}", shown.display());
         if let Some(seed) = name.strip_prefix("seed ") {
             println!("  full walk: cargo xtask conformance --walks {seed} --steps {steps}\n");
         }
-        self.seen.insert(looks, name.to_owned());
+        self.seen.insert(expected_signature, name.to_owned());
         Ok(true)
     }
 }
 
 /// Returns a difference's signature: the step kind, and the first differing line without its
 /// digits.
-fn look(difference: &Difference) -> String {
+fn signature(difference: &Difference) -> String {
     let kind = difference.label.split(' ').nth(1).unwrap_or_default();
     let text = difference.to_string();
     let line = text.lines().nth(1).unwrap_or_default();

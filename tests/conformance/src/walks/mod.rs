@@ -7,11 +7,11 @@
 //! a thousand walks.
 //!
 //! Values that vary between clusters are masked as in every transcript (`mask.rs`). Intentional
-//! differences are recognized by name ([`Meant`]).
+//! differences are recognized by name ([`KnownWalkDifference`]).
 
 mod command;
-mod cover;
-mod meant;
+mod coverage;
+mod known_differences;
 mod plan;
 mod shrink;
 mod steps;
@@ -22,8 +22,8 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 
-pub use command::{Asked, command};
-pub use meant::{MEANT, Meant, first_unmeant};
+pub use command::{WalkArgs, command};
+pub use known_differences::{KNOWN_WALK_DIFFERENCES, KnownWalkDifference, first_unexpected};
 pub use plan::{Plan, Step};
 
 use crate::{Session, Transcript};
@@ -33,9 +33,9 @@ pub const GRACE: Duration = Duration::from_millis(200);
 
 /// The result of a walk on one cluster.
 #[derive(Debug, Clone)]
-pub struct Walked {
+pub struct WalkResult {
     /// The responses, in step order.
-    pub answers: Transcript,
+    pub responses: Transcript,
     /// The error that stopped the walk early, if any.
     pub stopped: Option<String>,
 }
@@ -51,18 +51,18 @@ pub fn recorded() -> PathBuf {
 /// # Errors
 ///
 /// Returns an error if the cluster is unreachable. A failing step is reported in
-/// [`Walked::stopped`] instead.
-pub fn walk(plan: &Plan, bootstrap: &str, name: &str, grace: Duration) -> anyhow::Result<Walked> {
+/// [`WalkResult::stopped`] instead.
+pub fn walk(plan: &Plan, bootstrap: &str, name: &str, grace: Duration) -> anyhow::Result<WalkResult> {
     let mut walk = walk::Walk::new(Session::open(bootstrap, None)?, name, grace);
     walk.prepare(plan)?;
     let stopped = plan.steps.iter().find_map(|(number, step)| walk.step(*number, step).err());
     let stopped = stopped.map(|error| format!("{error:#}"));
-    Ok(Walked { answers: walk.leave()?, stopped })
+    Ok(WalkResult { responses: walk.clean_up()?, stopped })
 }
 
 /// Additional server properties for walks. They make the results independent of timing: no member
 /// is evicted, no records are deleted or compacted, and no empty group expires.
-const PATIENT: &[(&str, &str)] = &[
+const WALK_PROPERTIES: &[(&str, &str)] = &[
     ("log.cleaner.backoff.ms", DAY_MS),
     ("log.retention.check.interval.ms", DAY_MS),
     ("offsets.retention.check.interval.ms", DAY_MS),
@@ -75,7 +75,7 @@ const DAY_MS: &str = "86400000";
 
 /// Returns the `klamm serve` arguments for walks, except the port.
 pub fn klamm_arguments() -> Vec<String> {
-    crate::arguments(PATIENT)
+    crate::arguments(WALK_PROPERTIES)
 }
 
 /// Reads a walk and Kafka's recorded responses.
@@ -85,7 +85,7 @@ pub fn klamm_arguments() -> Vec<String> {
 /// Returns an error if the file cannot be read or parsed.
 pub fn read(path: &Path) -> anyhow::Result<(Plan, Transcript)> {
     let text = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
-    let answers = Transcript::parse(&text);
-    let plan = Plan::of(answers.labels().map(str::to_owned)).with_context(|| path.display().to_string())?;
-    Ok((plan, answers))
+    let responses = Transcript::parse(&text);
+    let plan = Plan::of(responses.labels().map(str::to_owned)).with_context(|| path.display().to_string())?;
+    Ok((plan, responses))
 }

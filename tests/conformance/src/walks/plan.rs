@@ -17,7 +17,7 @@ use super::walk::Walk;
 pub(super) type Field = (&'static str, &'static [(&'static str, u64)]);
 
 /// The weight of a value that is used only in walk files and never sampled.
-pub(super) const NOT_DRAWN: u64 = 0;
+pub(super) const NEVER_SAMPLED: u64 = 0;
 
 /// A kind of step.
 pub(super) struct Kind {
@@ -30,7 +30,7 @@ pub(super) struct Kind {
     /// The version range, if it differs from the API's.
     pub(super) versions: Option<(i16, i16)>,
     /// The sampling weight within its area.
-    pub(super) often: u64,
+    pub(super) weight: u64,
     pub(super) fields: &'static [Field],
     pub(super) run: fn(&mut Walk, &Step) -> anyhow::Result<()>,
 }
@@ -66,21 +66,21 @@ impl Kind {
         served.map_or((oldest, newest), |(min, max)| (oldest.max(min), newest.min(max)))
     }
 
-    fn draw(&self, rng: &mut Rng) -> Step {
+    fn sample(&self, rng: &mut Rng) -> Step {
         let (oldest, newest) = self.served();
         // Prefer the newest version, which current clients send.
         let back = if rng.chance(0.6) { 0 } else { rng.below((newest - oldest) as u64 + 1) as i16 };
-        let words = self.fields.iter().map(|(_, words)| one_of(rng, words)).collect();
-        Step { kind: self.name, version: newest - back, words }
+        let values = self.fields.iter().map(|(_, values)| one_of(rng, values)).collect();
+        Step { kind: self.name, version: newest - back, values }
     }
 }
 
 fn one_of<T: Copy>(rng: &mut Rng, from: &[(T, u64)]) -> T {
-    let mut left = rng.below(from.iter().map(|(_, often)| often).sum());
-    for (word, often) in from {
-        match left.checked_sub(*often) {
+    let mut left = rng.below(from.iter().map(|(_, weight)| weight).sum());
+    for (value, weight) in from {
+        match left.checked_sub(*weight) {
             Some(less) => left = less,
-            None => return *word,
+            None => return *value,
         }
     }
     from[0].0
@@ -93,7 +93,7 @@ pub struct Step {
     /// The request version.
     pub(super) version: i16,
     /// One value for each field of its kind.
-    words: Vec<&'static str>,
+    values: Vec<&'static str>,
 }
 
 impl Step {
@@ -102,30 +102,30 @@ impl Step {
     }
 
     /// Returns the value of a field.
-    pub(super) fn word(&self, field: &str) -> &'static str {
+    pub(super) fn value(&self, field: &str) -> &'static str {
         let at = self.kind().fields.iter().position(|(name, _)| *name == field);
-        at.and_then(|at| self.words.get(at)).copied().expect("a step kind reads only its own fields")
+        at.and_then(|at| self.values.get(at)).copied().expect("a step kind reads only its own fields")
     }
 
     /// Returns whether a value names the topic: alone (`a`), with others (`a+b`) or with a
     /// partition (`a-0`).
     pub(super) fn names(&self, topic: &str) -> bool {
-        self.words.iter().any(|word| word.split(['+', '-']).any(|part| part == topic))
+        self.values.iter().any(|value| value.split(['+', '-']).any(|part| part == topic))
     }
 
     /// Parses the value of a numeric field.
     pub(super) fn number<T: std::str::FromStr>(&self, field: &str) -> anyhow::Result<T> {
-        let word = self.word(field);
-        word.parse().ok().with_context(|| format!("{field}={word} is not a number"))
+        let value = self.value(field);
+        value.parse().ok().with_context(|| format!("{field}={value} is not a number"))
     }
 
     /// Returns a copy with the field at this index reset to its default. The index after the last
     /// field selects the newest version, and higher indexes return `None`.
-    pub(super) fn plainer(&self, field: usize) -> Option<Self> {
+    pub(super) fn simplified(&self, field: usize) -> Option<Self> {
         let kind = self.kind();
         let mut step = self.clone();
-        if let Some((_, words)) = kind.fields.get(field) {
-            step.words[field] = words[0].0;
+        if let Some((_, values)) = kind.fields.get(field) {
+            step.values[field] = values[0].0;
         } else if field == kind.fields.len() {
             step.version = kind.versions().1;
         } else {
@@ -136,9 +136,9 @@ impl Step {
 
     /// Returns the features that the step covers.
     pub(super) fn traits(&self) -> impl Iterator<Item = String> {
-        let said = self.kind().fields.iter().zip(&self.words);
-        let said = said.map(|((field, _), word)| format!("{} {field}={word}", self.kind));
-        said.chain([format!("{} v{}", self.kind, self.version)]).collect::<Vec<_>>().into_iter()
+        let fields = self.kind().fields.iter().zip(&self.values);
+        let fields = fields.map(|((field, _), value)| format!("{} {field}={value}", self.kind));
+        fields.chain([format!("{} v{}", self.kind, self.version)]).collect::<Vec<_>>().into_iter()
     }
 
     /// Parses the `Display` output.
@@ -153,7 +153,7 @@ impl Step {
         let mut step = Self {
             kind: kind.name,
             version: newest,
-            words: kind.fields.iter().map(|(_, words)| words[0].0).collect(),
+            values: kind.fields.iter().map(|(_, values)| values[0].0).collect(),
         };
         for part in parts {
             if let Some(version) = part.strip_prefix('v').and_then(|version| version.parse().ok()) {
@@ -164,18 +164,18 @@ impl Step {
                 step.version = version;
                 continue;
             }
-            let (field, word) =
+            let (field, value) =
                 part.split_once('=').with_context(|| format!("{part:?} is not FIELD=VALUE"))?;
             let at = kind.fields.iter().position(|(name, _)| *name == field).with_context(|| {
                 let names: Vec<_> = kind.fields.iter().map(|(name, _)| *name).collect();
                 format!("{name} has no field {field:?}; it has {}", names.join(", "))
             })?;
-            let words = kind.fields[at].1;
-            let known = words.iter().find(|(known, _)| *known == word).with_context(|| {
-                let words: Vec<_> = words.iter().map(|(word, _)| *word).collect();
-                format!("{field} of {name} cannot be {word:?}; expected one of {}", words.join(", "))
+            let values = kind.fields[at].1;
+            let known = values.iter().find(|(known, _)| *known == value).with_context(|| {
+                let values: Vec<_> = values.iter().map(|(value, _)| *value).collect();
+                format!("{field} of {name} cannot be {value:?}; expected one of {}", values.join(", "))
             })?;
-            step.words[at] = known.0;
+            step.values[at] = known.0;
         }
         Ok(step)
     }
@@ -184,9 +184,9 @@ impl Step {
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} v{}", self.kind, self.version)?;
-        for ((field, words), word) in self.kind().fields.iter().zip(&self.words) {
-            if *word != words[0].0 {
-                write!(f, " {field}={word}")?;
+        for ((field, values), value) in self.kind().fields.iter().zip(&self.values) {
+            if *value != values[0].0 {
+                write!(f, " {field}={value}")?;
             }
         }
         Ok(())
@@ -202,7 +202,7 @@ pub struct Plan {
 
 impl Plan {
     /// Generates a walk of `steps` steps deterministically from a seed.
-    pub fn draw(seed: u64, steps: usize) -> Self {
+    pub fn sample(seed: u64, steps: usize) -> Self {
         let mut rng = Rng::stream(seed, "walk");
         // Focus on two or three areas, so that the walk reaches deep states in each.
         let mut share = [0; AREAS.len()];
@@ -213,10 +213,10 @@ impl Plan {
             .iter()
             .map(|kind| {
                 let area = AREAS.iter().position(|area| *area == kind.area).unwrap_or_default();
-                (kind, kind.often * share[area])
+                (kind, kind.weight * share[area])
             })
             .collect();
-        Self { steps: (1..=steps).map(|number| (number, one_of(&mut rng, &kinds).draw(&mut rng))).collect() }
+        Self { steps: (1..=steps).map(|number| (number, one_of(&mut rng, &kinds).sample(&mut rng))).collect() }
     }
 
     /// Parses a plan from a transcript's labels.
@@ -261,21 +261,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_is_the_same_walk_everywhere() {
-        assert_eq!(Plan::draw(7, 300), Plan::draw(7, 300));
-        assert_ne!(Plan::draw(7, 300), Plan::draw(8, 300));
+    fn plan_is_determined_by_seed() {
+        assert_eq!(Plan::sample(7, 300), Plan::sample(7, 300));
+        assert_ne!(Plan::sample(7, 300), Plan::sample(8, 300));
     }
 
     #[test]
-    fn what_is_written_can_be_read() {
+    fn plan_round_trips_through_text() {
         for seed in 0..50 {
-            let plan = Plan::draw(seed, 100);
+            let plan = Plan::sample(seed, 100);
             assert_eq!(Plan::of(plan.to_string().lines().map(str::to_owned)).unwrap(), plan);
         }
     }
 
     #[test]
-    fn nothing_is_drawn_whose_answer_hangs_on_chance_in_kafka() {
+    fn steps_that_are_nondeterministic_in_kafka_are_never_sampled() {
         let chance = [
             ("consumer-heartbeat", "topics=a+b"),
             ("consumer-heartbeat", "assignor=uniform"),
@@ -283,26 +283,26 @@ mod tests {
             ("share-fetch", "of=1"),
         ];
         for seed in 0..300 {
-            for (number, step) in Plan::draw(seed, 200).steps {
+            for (number, step) in Plan::sample(seed, 200).steps {
                 let line = step.to_string();
-                let said = |(kind, words): &(&str, &str)| {
-                    step.kind().name == *kind && line.split(' ').any(|word| word == *words)
+                let fields = |(kind, values): &(&str, &str)| {
+                    step.kind().name == *kind && line.split(' ').any(|value| value == *values)
                 };
-                assert!(!chance.iter().any(said), "seed {seed}, {number}: {line}");
+                assert!(!chance.iter().any(fields), "seed {seed}, {number}: {line}");
                 assert!(step.version >= step.kind().served().0, "seed {seed}, {number}: {line}");
             }
         }
     }
 
     #[test]
-    fn what_is_wrong_with_a_step_is_told() {
-        let told = |line: &str| format!("{:#}", Plan::of([line.to_owned()].into_iter()).unwrap_err());
-        assert!(told("1: prodduce").contains("unknown step \"prodduce\"; expected one of produce"));
-        assert!(told("1: produce v99").contains("versions 3 to 13, not 99"));
-        assert!(told("1: produce colour=red").contains("produce has no field \"colour\"; it has topic"));
+    fn invalid_step_error_lists_valid_values() {
+        let error_of = |line: &str| format!("{:#}", Plan::of([line.to_owned()].into_iter()).unwrap_err());
+        assert!(error_of("1: prodduce").contains("unknown step \"prodduce\"; expected one of produce"));
+        assert!(error_of("1: produce v99").contains("versions 3 to 13, not 99"));
+        assert!(error_of("1: produce colour=red").contains("produce has no field \"colour\"; it has topic"));
         assert!(
-            told("1: produce topic=red").contains("topic of produce cannot be \"red\"; expected one of a")
+            error_of("1: produce topic=red").contains("topic of produce cannot be \"red\"; expected one of a")
         );
-        assert!(told("produce").contains("has no number"));
+        assert!(error_of("produce").contains("has no number"));
     }
 }

@@ -41,7 +41,7 @@ pub(super) fn shrink(
         }
         for at in 0..best.len() {
             for field in 0.. {
-                let Some(step) = best.steps[at].1.plainer(field) else { break };
+                let Some(step) = best.steps[at].1.simplified(field) else { break };
                 let mut smaller = best.clone();
                 smaller.steps[at].1 = step;
                 keep(smaller, &mut best)?;
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_matter_is_left_out() {
+    fn irrelevant_steps_and_fields_are_removed() {
         let produced = |plan: &Plan| plan.to_string().matches("produce").count();
         let (small, tries) = shrink(&plan(), 1000, |plan| Ok(produced(plan) >= 2)).unwrap();
         assert_eq!((small.len(), produced(&small)), (2, 2), "{small}");

@@ -11,8 +11,8 @@ use super::HOUR_MS;
 use super::plan::{Plan, Step};
 use super::steps::{classic, consumer, fetch, produce, share};
 use crate::session::{Pending, Session};
-use crate::subjects::requests::{
-    Change, GROUP, SET, TOPIC as TOPICS_CONFIG, change, configs, coordinate, delete_topics,
+use crate::suites::requests::{
+    Change, GROUP, SET, TOPIC as TOPICS_CONFIG, change, configs, use_txn_coordinator, delete_topics,
 };
 
 /// A topic's name, the replicas of each partition, and its configuration.
@@ -42,7 +42,7 @@ const KAFKA_KEYS: &[Change<'_>] = &[
 ];
 
 /// A partition that a step names.
-pub(super) struct Place {
+pub(super) struct PartitionRef {
     pub(super) name: String,
     pub(super) id: Uuid,
     pub(super) partition: i32,
@@ -64,16 +64,16 @@ pub(super) struct Walk {
     coordinators: BTreeMap<(bool, String), i32>,
     configured: BTreeSet<String>,
     pub(super) producers: BTreeMap<&'static str, produce::Producer>,
-    pub(super) sessions: BTreeMap<&'static str, fetch::InSession>,
+    pub(super) sessions: BTreeMap<&'static str, fetch::FetchSession>,
     pub(super) classic: classic::Groups,
     pub(super) consumers: consumer::Members,
-    pub(super) sharers: share::Members,
+    pub(super) share_members: share::Members,
 }
 
 impl Walk {
     /// Creates a walk whose resources are named `RUN-…`.
     pub(super) fn new(mut s: Session, run: &str, grace: Duration) -> Self {
-        s.name(run, "run");
+        s.mask_as(run, "run");
         Self {
             s,
             run: run.to_owned(),
@@ -87,7 +87,7 @@ impl Walk {
             sessions: BTreeMap::new(),
             classic: classic::Groups::default(),
             consumers: consumer::Members::default(),
-            sharers: share::Members::default(),
+            share_members: share::Members::default(),
         }
     }
 
@@ -98,22 +98,22 @@ impl Walk {
     }
 
     /// Closes sessions and deletes topics, so that they do not affect later walks.
-    pub(super) fn leave(mut self) -> anyhow::Result<crate::Transcript> {
+    pub(super) fn clean_up(mut self) -> anyhow::Result<crate::Transcript> {
         fetch::close(&mut self)?;
         share::close(&mut self)?;
-        let made: Vec<String> = self.topics.keys().map(|word| self.called(word)).collect();
-        let made: Vec<&str> = made.iter().map(String::as_str).collect();
-        self.s.on(1).quiet(6, &delete_topics(6, &made))?;
+        let created: Vec<String> = self.topics.keys().map(|symbol| self.resource_name(symbol)).collect();
+        let created: Vec<&str> = created.iter().map(String::as_str).collect();
+        self.s.on(1).call_unrecorded(6, &delete_topics(6, &created))?;
         Ok(self.s.finish())
     }
 
     /// Returns the resource name for a symbolic name.
-    pub(super) fn called(&self, word: &str) -> String {
-        format!("{}-{word}", self.run)
+    pub(super) fn resource_name(&self, symbol: &str) -> String {
+        format!("{}-{symbol}", self.run)
     }
 
     /// Sends a request in the step's version, and records the response.
-    pub(super) fn ask<R: Request<Response: std::fmt::Debug>>(
+    pub(super) fn call<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         step: &Step,
         request: R,
@@ -121,14 +121,14 @@ impl Walk {
         self.s.at(&self.label, step.version, request)
     }
 
-    /// Like [`ask`](Self::ask), but lets a closure redact the response before it is recorded.
-    pub(super) fn ask_part<R: Request<Response: std::fmt::Debug + Clone>>(
+    /// Like [`call`](Self::ask), but lets a closure redact the response before it is recorded.
+    pub(super) fn call_redacted<R: Request<Response: std::fmt::Debug + Clone>>(
         &mut self,
         step: &Step,
         request: &R,
-        forget: impl FnOnce(&mut R::Response),
+        redact: impl FnOnce(&mut R::Response),
     ) -> anyhow::Result<Option<R::Response>> {
-        self.s.part(&self.label, step.version, request, forget)
+        self.s.call_redacted(&self.label, step.version, request, redact)
     }
 
     /// Records a value in place of the full response.
@@ -142,8 +142,8 @@ impl Walk {
         step: &Step,
         request: &R,
     ) -> anyhow::Result<Waiting<R>> {
-        let pending = self.s.begin(step.version, request)?;
-        self.look(pending, "")
+        let pending = self.s.start(step.version, request)?;
+        self.poll(pending, "")
     }
 
     /// Gives the cluster time for unobservable work that follows a response.
@@ -152,59 +152,59 @@ impl Walk {
     }
 
     /// Polls a pending request. `whose` is appended to its transcript label.
-    pub(super) fn look<R: Request<Response: std::fmt::Debug>>(
+    pub(super) fn poll<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         pending: Pending<R>,
         whose: &str,
     ) -> anyhow::Result<Waiting<R>> {
-        if !pending.is_answered(self.grace)? {
-            return Ok(Waiting::Still(pending));
+        if !pending.has_response(self.grace)? {
+            return Ok(Waiting::Blocked(pending));
         }
         let label = if whose.is_empty() { self.label.clone() } else { format!("{} | {whose}", self.label) };
-        Ok(Waiting::Over(self.s.finish_one(&label, pending)?))
+        Ok(Waiting::Done(self.s.finish_one(&label, pending)?))
     }
 
     /// Creates the plan's topics in advance, because a broker's components do not all apply new
     /// metadata at the same time.
     pub(super) fn prepare(&mut self, plan: &Plan) -> anyhow::Result<()> {
-        let named = |word: &str| plan.steps.iter().any(|(_, step)| step.names(word));
-        for (word, ..) in TOPICS.iter().filter(|(word, ..)| named(word)) {
-            self.topic(word)?;
+        let named = |symbol: &str| plan.steps.iter().any(|(_, step)| step.names(symbol));
+        for (symbol, ..) in TOPICS.iter().filter(|(symbol, ..)| named(symbol)) {
+            self.topic(symbol)?;
         }
         Ok(())
     }
 
     /// Returns a topic by its symbolic name, and creates it if needed. `none` never exists.
-    pub(super) fn topic(&mut self, word: &'static str) -> anyhow::Result<(String, Uuid)> {
-        let name = self.called(word);
-        if let Some(id) = self.topics.get(word) {
+    pub(super) fn topic(&mut self, symbol: &'static str) -> anyhow::Result<(String, Uuid)> {
+        let name = self.resource_name(symbol);
+        if let Some(id) = self.topics.get(symbol) {
             return Ok((name, *id));
         }
-        let Some((_, partitions, configs)) = TOPICS.iter().find(|(known, ..)| *known == word) else {
+        let Some((_, partitions, configs)) = TOPICS.iter().find(|(known, ..)| *known == symbol) else {
             return Ok((name, Uuid::from_u128(77)));
         };
-        let before = self.s.asked();
+        let before = self.s.current_broker();
         let id = self.s.on(1).create(&name, partitions, configs)?;
         self.s.on(before);
-        self.topics.insert(word, id);
+        self.topics.insert(symbol, id);
         Ok((name, id))
     }
 
     /// Waits until every broker has caught up with the metadata log, by writing a config change and
     /// waiting for it to appear.
-    pub(super) fn caught_up(&mut self) -> anyhow::Result<()> {
+    pub(super) fn wait_for_metadata(&mut self) -> anyhow::Result<()> {
         let (mark, _) = self.topic("mark")?;
         self.marks += 1;
         let value = self.marks.to_string();
-        self.s.on(1).quiet(1, &change(TOPICS_CONFIG, &mark, &[(SET, "flush.messages", Some(&value))]))?;
+        self.s.on(1).call_unrecorded(1, &change(TOPICS_CONFIG, &mark, &[(SET, "flush.messages", Some(&value))]))?;
         for broker in [1, 2, 3] {
             let here = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
-                let answer = self
+                let response = self
                     .s
                     .on(broker)
-                    .quiet(4, &configs(TOPICS_CONFIG, &mark, Some(&["flush.messages"])))
+                    .call_unrecorded(4, &configs(TOPICS_CONFIG, &mark, Some(&["flush.messages"])))
                     .ok()?;
-                let shown = answer.results.first()?.configs.first()?.value.clone()?;
+                let shown = response.results.first()?.configs.first()?.value.clone()?;
                 (*shown == *value).then_some(())
             });
             here.with_context(|| {
@@ -216,22 +216,22 @@ impl Walk {
 
     /// Returns a step's partition and switches to its leader, or to another broker if the step
     /// requires that.
-    pub(super) fn place(&mut self, step: &Step) -> anyhow::Result<Place> {
-        let word = step.word("topic");
-        let (name, id) = self.topic(word)?;
+    pub(super) fn use_leader(&mut self, step: &Step) -> anyhow::Result<PartitionRef> {
+        let symbol = step.value("topic");
+        let (name, id) = self.topic(symbol)?;
         let partition = step.number("partition")?;
-        self.s.on(leader(word, partition));
-        if step.word("broker") == "other" {
-            self.s.elsewhere();
+        self.s.on(leader(symbol, partition));
+        if step.value("broker") == "other" {
+            self.s.use_other_broker();
         }
-        Ok(Place { name, id, partition })
+        Ok(PartitionRef { name, id, partition })
     }
 
     /// Switches to a group's coordinator, or to another broker if the step requires that.
     pub(super) fn at_group(&mut self, step: &Step, name: &str) -> anyhow::Result<()> {
         self.at_coordinator(false, name)?;
-        if step.word("broker") == "other" {
-            self.s.elsewhere();
+        if step.value("broker") == "other" {
+            self.s.use_other_broker();
         }
         Ok(())
     }
@@ -242,14 +242,14 @@ impl Walk {
         if !self.configured.insert(name.to_owned()) {
             return Ok(());
         }
-        let before = self.s.asked();
-        let answer = self.s.on(1).quiet(1, &change(GROUP, name, GROUP_KEYS))?;
-        let refused = answer.responses.iter().find(|resource| resource.error_code != 0);
-        if let Some(refused) = refused {
-            anyhow::bail!("{name} cannot be configured: {:?}", refused.error_message);
+        let before = self.s.current_broker();
+        let response = self.s.on(1).call_unrecorded(1, &change(GROUP, name, GROUP_KEYS))?;
+        let rejected = response.responses.iter().find(|resource| resource.error_code != 0);
+        if let Some(rejected) = rejected {
+            anyhow::bail!("{name} cannot be configured: {:?}", rejected.error_message);
         }
-        self.s.quiet(1, &change(GROUP, name, KAFKA_KEYS))?;
-        self.caught_up()?;
+        self.s.call_unrecorded(1, &change(GROUP, name, KAFKA_KEYS))?;
+        self.wait_for_metadata()?;
         self.s.on(before);
         Ok(())
     }
@@ -262,24 +262,24 @@ impl Walk {
             return Ok(());
         }
         if transactional {
-            coordinate(&mut self.s, name)?;
+            use_txn_coordinator(&mut self.s, name)?;
         } else {
             self.configure(name)?;
-            self.s.coordinate(name)?;
+            self.s.use_coordinator(name)?;
         }
-        self.coordinators.insert(key, self.s.asked());
+        self.coordinators.insert(key, self.s.current_broker());
         Ok(())
     }
 }
 
 /// Returns the partition count of a predefined topic.
-pub(super) fn partitions(word: &str) -> Option<usize> {
-    TOPICS.iter().find(|(known, ..)| *known == word).map(|(_, partitions, _)| partitions.len())
+pub(super) fn partitions(symbol: &str) -> Option<usize> {
+    TOPICS.iter().find(|(known, ..)| *known == symbol).map(|(_, partitions, _)| partitions.len())
 }
 
 /// Returns a partition's leader, or broker 1 for an unknown partition.
-fn leader(word: &str, partition: i32) -> i32 {
-    let topic = TOPICS.iter().find(|(known, ..)| *known == word);
+fn leader(symbol: &str, partition: i32) -> i32 {
+    let topic = TOPICS.iter().find(|(known, ..)| *known == symbol);
     let brokers = topic.and_then(|(_, partitions, _)| partitions.get(usize::try_from(partition).ok()?));
     brokers.map_or(1, |brokers| brokers[0])
 }
@@ -287,9 +287,9 @@ fn leader(word: &str, partition: i32) -> i32 {
 /// The state of a request that may block.
 pub(super) enum Waiting<R: Request> {
     /// The response arrived, or the connection closed.
-    Over(Option<R::Response>),
+    Done(Option<R::Response>),
     /// The request is still blocked.
-    Still(Pending<R>),
+    Blocked(Pending<R>),
 }
 
 /// Renumbers partitions from 0, so that only their count is compared. Kafka's assignors iterate

@@ -13,7 +13,7 @@ use klamm_wire::{ApiKey, ErrorCode};
 
 use super::{Area, BROKER, Kind, Step, Waiting, Walk};
 use crate::session::{Pending, group, text};
-use crate::subjects::requests::{heartbeat, join, leave, sync};
+use crate::suites::requests::{heartbeat, join, leave, sync};
 
 const GROUPS: &[(&str, u64)] = &[("g1", 12), ("g2", 2), ("g3", 1), ("g4", 1)];
 const MEMBERS: &[(&str, u64)] = &[("m1", 6), ("m2", 4), ("m3", 1), ("nobody", 1)];
@@ -46,7 +46,7 @@ pub(crate) struct Member {
 impl Member {
     /// Returns the generation that a step selects.
     pub(crate) fn generation(&self, step: &Step) -> i32 {
-        match step.word("generation") {
+        match step.value("generation") {
             "older" => self.generation - 1,
             "newer" => self.generation + 1,
             "-1" => -1,
@@ -57,15 +57,15 @@ impl Member {
 
 impl Groups {
     /// Returns a member by its symbolic name. `nobody` is always an unknown member.
-    pub(crate) fn member(&self, of: &'static str, word: &'static str) -> Member {
-        if word == "nobody" {
-            return Member { id: word.to_owned(), generation: 1, ..Member::default() };
+    pub(crate) fn member(&self, of: &'static str, symbol: &'static str) -> Member {
+        if symbol == "nobody" {
+            return Member { id: symbol.to_owned(), generation: 1, ..Member::default() };
         }
-        self.members.get(&(of, word)).cloned().unwrap_or_default()
+        self.members.get(&(of, symbol)).cloned().unwrap_or_default()
     }
 
-    fn waits(&self, of: &str, word: &str) -> bool {
-        self.waiting.iter().any(|parked| parked.group == of && parked.member == word)
+    fn waits(&self, of: &str, symbol: &str) -> bool {
+        self.waiting.iter().any(|parked| parked.group == of && parked.member == symbol)
     }
 }
 
@@ -73,10 +73,10 @@ impl Groups {
 struct Parked {
     group: &'static str,
     member: &'static str,
-    request: Asked,
+    request: PendingRequest,
 }
 
-enum Asked {
+enum PendingRequest {
     Join(Pending<JoinGroupRequest>),
     Sync(Pending<SyncGroupRequest>),
 }
@@ -86,7 +86,7 @@ pub(crate) const JOIN: Kind = Kind {
     area: Area::Classic,
     api: ApiKey::JoinGroup,
     versions: None,
-    often: 8,
+    weight: 8,
     fields: &[
         ("group", GROUPS),
         ("member", MEMBERS),
@@ -96,17 +96,17 @@ pub(crate) const JOIN: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let (of, word) = (step.word("group"), step.word("member"));
+        let (of, symbol) = (step.value("group"), step.value("member"));
         let name = at(w, step)?;
-        if w.classic.waits(of, word) {
+        if w.classic.waits(of, symbol) {
             w.note(&"still waits");
             return Ok(());
         }
-        let member = w.classic.member(of, word);
-        let protocols: Vec<_> = step.word("protocols").split('+').filter(|name| *name != "none").collect();
+        let member = w.classic.member(of, symbol);
+        let protocols: Vec<_> = step.value("protocols").split('+').filter(|name| *name != "none").collect();
         let mut request = join(step.version, &name, &member.id, &protocols)
             .with_session_timeout_ms(SESSION_MS)
-            .with_protocol_type(text(step.word("type")));
+            .with_protocol_type(text(step.value("type")));
         request.protocols.iter_mut().for_each(|protocol| protocol.metadata = SUBSCRIPTION);
         if step.version >= 1 {
             request.rebalance_timeout_ms = SESSION_MS;
@@ -115,14 +115,14 @@ pub(crate) const JOIN: Kind = Kind {
             request.group_instance_id = instance(step);
         }
         match w.may_wait(step, &request)? {
-            Waiting::Over(answer) => joined(w, of, word, answer),
-            Waiting::Still(pending) => {
+            Waiting::Done(response) => joined(w, of, symbol, response),
+            Waiting::Blocked(pending) => {
                 w.note(&"waits");
-                let request = Asked::Join(pending);
-                w.classic.waiting.push(Parked { group: of, member: word, request });
+                let request = PendingRequest::Join(pending);
+                w.classic.waiting.push(Parked { group: of, member: symbol, request });
             }
         }
-        look(w, of)
+        poll_pending(w, of)
     },
 };
 
@@ -131,7 +131,7 @@ pub(crate) const SYNC: Kind = Kind {
     area: Area::Classic,
     api: ApiKey::SyncGroup,
     versions: None,
-    often: 8,
+    weight: 8,
     fields: &[
         ("group", GROUPS),
         ("member", MEMBERS),
@@ -140,13 +140,13 @@ pub(crate) const SYNC: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let (of, word) = (step.word("group"), step.word("member"));
+        let (of, symbol) = (step.value("group"), step.value("member"));
         let name = at(w, step)?;
-        if w.classic.waits(of, word) {
+        if w.classic.waits(of, symbol) {
             w.note(&"still waits");
             return Ok(());
         }
-        let member = w.classic.member(of, word);
+        let member = w.classic.member(of, symbol);
         let others: Vec<&str> = member.others.iter().map(String::as_str).collect();
         let mut request = sync(&name, member.generation(step), &member.id, &others);
         if step.version >= 3 {
@@ -157,14 +157,14 @@ pub(crate) const SYNC: Kind = Kind {
             request.protocol_name = Some(text(member.protocol.as_deref().unwrap_or("range")));
         }
         match w.may_wait(step, &request)? {
-            Waiting::Over(answer) => gone(w, of, word, answer.map(|answer| answer.error_code)),
-            Waiting::Still(pending) => {
+            Waiting::Done(response) => reset_if_fenced(w, of, symbol, response.map(|response| response.error_code)),
+            Waiting::Blocked(pending) => {
                 w.note(&"waits");
-                let request = Asked::Sync(pending);
-                w.classic.waiting.push(Parked { group: of, member: word, request });
+                let request = PendingRequest::Sync(pending);
+                w.classic.waiting.push(Parked { group: of, member: symbol, request });
             }
         }
-        look(w, of)
+        poll_pending(w, of)
     },
 };
 
@@ -173,7 +173,7 @@ pub(crate) const BEAT: Kind = Kind {
     area: Area::Classic,
     api: ApiKey::Heartbeat,
     versions: None,
-    often: 5,
+    weight: 5,
     fields: &[
         ("group", GROUPS),
         ("member", MEMBERS),
@@ -182,15 +182,15 @@ pub(crate) const BEAT: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let (of, word) = (step.word("group"), step.word("member"));
+        let (of, symbol) = (step.value("group"), step.value("member"));
         let name = at(w, step)?;
-        let member = w.classic.member(of, word);
+        let member = w.classic.member(of, symbol);
         let mut request = heartbeat(&name, member.generation(step), &member.id);
         if step.version >= 3 {
             request.group_instance_id = instance(step);
         }
-        let answer = w.ask(step, request)?;
-        gone(w, of, word, answer.map(|answer| answer.error_code));
+        let response = w.call(step, request)?;
+        reset_if_fenced(w, of, symbol, response.map(|response| response.error_code));
         Ok(())
     },
 };
@@ -200,7 +200,7 @@ pub(crate) const LEAVE: Kind = Kind {
     area: Area::Classic,
     api: ApiKey::LeaveGroup,
     versions: None,
-    often: 2,
+    weight: 2,
     fields: &[
         ("group", GROUPS),
         ("member", MEMBERS),
@@ -209,19 +209,19 @@ pub(crate) const LEAVE: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let (of, word) = (step.word("group"), step.word("member"));
+        let (of, symbol) = (step.value("group"), step.value("member"));
         let name = at(w, step)?;
-        let mut request = leave(step.version, &name, &w.classic.member(of, word).id);
+        let mut request = leave(step.version, &name, &w.classic.member(of, symbol).id);
         if step.version >= 3 {
             request.members.iter_mut().for_each(|member| member.group_instance_id = instance(step));
-            let with = step.word("with");
+            let with = step.value("with");
             if with != "nobody" {
                 let id = w.classic.member(of, with).id;
                 request.members.push(MemberIdentity::default().with_member_id(text(&id)));
             }
         }
-        w.ask(step, request)?;
-        look(w, of)
+        w.call(step, request)?;
+        poll_pending(w, of)
     },
 };
 
@@ -230,11 +230,11 @@ pub(crate) const DESCRIBE: Kind = Kind {
     area: Area::Classic,
     api: ApiKey::DescribeGroups,
     versions: None,
-    often: 3,
+    weight: 3,
     fields: &[("group", GROUPS), ("broker", BROKER)],
     run: |w, step| {
         let name = at(w, step)?;
-        w.ask(step, DescribeGroupsRequest::default().with_groups(vec![group(&name)])).map(drop)
+        w.call(step, DescribeGroupsRequest::default().with_groups(vec![group(&name)])).map(drop)
     },
 };
 
@@ -243,28 +243,28 @@ pub(crate) const LIST: Kind = Kind {
     area: Area::Classic,
     api: ApiKey::ListGroups,
     versions: None,
-    often: 1,
+    weight: 1,
     fields: &[
         ("group", GROUPS),
         ("states", &[("any", 4), ("Stable", 1), ("Empty", 1), ("PreparingRebalance", 1), ("Dead", 1)]),
         ("types", &[("any", 4), ("classic", 1), ("consumer", 1), ("share", 1)]),
     ],
     run: |w, step| {
-        let name = w.called(step.word("group"));
+        let name = w.resource_name(step.value("group"));
         w.at_coordinator(false, &name)?;
-        let said =
-            |field| Some(step.word(field)).filter(|word| *word != "any").map(text).into_iter().collect();
+        let filter_of =
+            |field| Some(step.value(field)).filter(|symbol| *symbol != "any").map(text).into_iter().collect();
         let mut request = ListGroupsRequest::default();
         if step.version >= 4 {
-            request.states_filter = said("states");
+            request.states_filter = filter_of("states");
         }
         if step.version >= 5 {
-            request.types_filter = said("types");
+            request.types_filter = filter_of("types");
         }
-        let mut answer = w.s.quiet(step.version, &request)?;
+        let mut response = w.s.call_unrecorded(step.version, &request)?;
         // Other groups belong to other walks, or have a different coordinator in each cluster.
-        answer.groups.retain(|found| *found.group_id.0 == *name);
-        w.note(&answer);
+        response.groups.retain(|found| *found.group_id.0 == *name);
+        w.note(&response);
         Ok(())
     },
 };
@@ -274,81 +274,81 @@ pub(crate) const DELETE: Kind = Kind {
     area: Area::Classic,
     api: ApiKey::DeleteGroups,
     versions: None,
-    often: 1,
+    weight: 1,
     fields: &[("group", GROUPS), ("broker", BROKER)],
     run: |w, step| {
         let name = at(w, step)?;
-        w.ask(step, DeleteGroupsRequest::default().with_groups_names(vec![group(&name)])).map(drop)
+        w.call(step, DeleteGroupsRequest::default().with_groups_names(vec![group(&name)])).map(drop)
     },
 };
 
 /// Switches to the coordinator of a step's group, and returns the group id.
 fn at(w: &mut Walk, step: &Step) -> anyhow::Result<String> {
-    let name = w.called(step.word("group"));
+    let name = w.resource_name(step.value("group"));
     w.at_group(step, &name)?;
     Ok(name)
 }
 
 fn instance(step: &Step) -> Option<klamm_wire::StrBytes> {
-    Some(step.word("instance")).filter(|word| *word != "none").map(text)
+    Some(step.value("instance")).filter(|symbol| *symbol != "none").map(text)
 }
 
 /// Updates a member from its JoinGroup response.
-fn joined(w: &mut Walk, of: &'static str, word: &'static str, answer: Option<JoinGroupResponse>) {
-    let Some(answer) = answer.filter(|_| word != "nobody") else { return };
-    let given = answer.error_code == 0 || answer.error_code == ErrorCode::MemberIdRequired.code();
+fn joined(w: &mut Walk, of: &'static str, symbol: &'static str, response: Option<JoinGroupResponse>) {
+    let Some(response) = response.filter(|_| symbol != "nobody") else { return };
+    let given = response.error_code == 0 || response.error_code == ErrorCode::MemberIdRequired.code();
     if !given {
-        return gone(w, of, word, Some(answer.error_code));
+        return reset_if_fenced(w, of, symbol, Some(response.error_code));
     }
-    w.s.name(&answer.member_id, &format!("{of} {word}"));
-    let member = w.classic.members.entry((of, word)).or_default();
-    member.id = answer.member_id.to_string();
-    if answer.error_code == 0 {
-        member.generation = answer.generation_id;
-        member.protocol = answer.protocol_name.map(|name| name.to_string());
-        member.others = answer.members.iter().map(|member| member.member_id.to_string()).collect();
+    w.s.mask_as(&response.member_id, &format!("{of} {symbol}"));
+    let member = w.classic.members.entry((of, symbol)).or_default();
+    member.id = response.member_id.to_string();
+    if response.error_code == 0 {
+        member.generation = response.generation_id;
+        member.protocol = response.protocol_name.map(|name| name.to_string());
+        member.others = response.members.iter().map(|member| member.member_id.to_string()).collect();
     }
 }
 
 /// Clears the id of an unknown or fenced member, as clients do before they rejoin. Kafka returns
 /// `UNKNOWN_SERVER_ERROR` when a member joins with an instance id that it did not have before,
 /// which is a [known difference](super::super::Meant).
-fn gone(w: &mut Walk, of: &'static str, word: &'static str, error: Option<i16>) {
-    let over = [ErrorCode::UnknownMemberId, ErrorCode::FencedInstanceId, ErrorCode::UnknownServerError];
-    let over = over.map(ErrorCode::code);
-    if error.is_some_and(|error| over.contains(&error))
-        && let Some(member) = w.classic.members.get_mut(&(of, word))
+fn reset_if_fenced(w: &mut Walk, of: &'static str, symbol: &'static str, error: Option<i16>) {
+    let fatal = [ErrorCode::UnknownMemberId, ErrorCode::FencedInstanceId, ErrorCode::UnknownServerError];
+    let fatal = fatal.map(ErrorCode::code);
+    if error.is_some_and(|error| fatal.contains(&error))
+        && let Some(member) = w.classic.members.get_mut(&(of, symbol))
     {
         member.id.clear();
     }
 }
 
 /// Polls the group's pending requests.
-fn look(w: &mut Walk, of: &'static str) -> anyhow::Result<()> {
+fn poll_pending(w: &mut Walk, of: &'static str) -> anyhow::Result<()> {
     for parked in std::mem::take(&mut w.classic.waiting) {
         if parked.group != of {
             w.classic.waiting.push(parked);
             continue;
         }
-        let word = parked.member;
+        let symbol = parked.member;
         let still = match parked.request {
-            Asked::Join(pending) => match w.look(pending, word)? {
-                Waiting::Over(answer) => {
-                    joined(w, of, word, answer);
+            PendingRequest::Join(pending) => match w.poll(pending, symbol)? {
+                Waiting::Done(response) => {
+                    joined(w, of, symbol, response);
                     None
                 }
-                Waiting::Still(pending) => Some(Asked::Join(pending)),
+                Waiting::Blocked(pending) => Some(PendingRequest::Join(pending)),
             },
-            Asked::Sync(pending) => match w.look(pending, word)? {
-                Waiting::Over(answer) => {
-                    gone(w, of, word, answer.map(|answer| answer.error_code));
+            PendingRequest::Sync(pending) => match w.poll(pending, symbol)? {
+                Waiting::Done(response) => {
+                    reset_if_fenced(w, of, symbol, response.map(|response| response.error_code));
                     None
                 }
-                Waiting::Still(pending) => Some(Asked::Sync(pending)),
+                Waiting::Blocked(pending) => Some(PendingRequest::Sync(pending)),
             },
         };
         if let Some(request) = still {
-            w.classic.waiting.push(Parked { group: of, member: word, request });
+            w.classic.waiting.push(Parked { group: of, member: symbol, request });
         }
     }
     Ok(())

@@ -6,7 +6,7 @@ use klamm_wire::messages::alter_configs_request::{AlterConfigsResource, Alterabl
 
 use super::{Area, Kind, Step, Walk};
 use crate::session::text;
-use crate::subjects::requests::{DELETE, GROUP, SET, TOPIC, change, configs};
+use crate::suites::requests::{DELETE, GROUP, SET, TOPIC, change, configs};
 
 /// The resources to configure (no other step uses group `g9`), followed by valid and invalid keys
 /// and values.
@@ -29,12 +29,12 @@ pub(crate) const DESCRIBE: Kind = Kind {
     area: Area::Topics,
     api: ApiKey::DescribeConfigs,
     versions: None,
-    often: 2,
+    weight: 2,
     fields: &[("of", OF), ("key", KEYS), ("synonyms", &[("no", 2), ("yes", 1)])],
     run: |w, step| {
         let (kind, name) = resource(w, step)?;
-        let request = configs(kind, &name, Some(&[step.word("key")]));
-        w.ask(step, request.with_include_synonyms(step.word("synonyms") == "yes")).map(drop)
+        let request = configs(kind, &name, Some(&[step.value("key")]));
+        w.call(step, request.with_include_synonyms(step.value("synonyms") == "yes")).map(drop)
     },
 };
 
@@ -43,7 +43,7 @@ pub(crate) const ALTER: Kind = Kind {
     area: Area::Topics,
     api: ApiKey::IncrementalAlterConfigs,
     versions: None,
-    often: 3,
+    weight: 3,
     fields: &[
         ("of", OF),
         ("key", KEYS),
@@ -53,16 +53,16 @@ pub(crate) const ALTER: Kind = Kind {
     ],
     run: |w, step| {
         let (kind, name) = resource(w, step)?;
-        let operation = match step.word("operation") {
+        let operation = match step.value("operation") {
             "delete" => DELETE,
             "append" => 2,
             "subtract" => 3,
             _ => SET,
         };
         let value = value(step).filter(|_| operation != DELETE);
-        let request = change(kind, &name, &[(operation, step.word("key"), value)]);
-        w.ask(step, request.with_validate_only(step.word("validate") == "yes"))?;
-        w.caught_up()
+        let request = change(kind, &name, &[(operation, step.value("key"), value)]);
+        w.call(step, request.with_validate_only(step.value("validate") == "yes"))?;
+        w.wait_for_metadata()
     },
 };
 
@@ -71,29 +71,29 @@ pub(crate) const REPLACE: Kind = Kind {
     area: Area::Topics,
     api: ApiKey::AlterConfigs,
     versions: None,
-    often: 1,
+    weight: 1,
     fields: &[("of", OF), ("key", KEYS), ("value", VALUES)],
     run: |w, step| {
         let (kind, name) = resource(w, step)?;
         let config =
-            AlterableConfig::default().with_name(text(step.word("key"))).with_value(value(step).map(text));
+            AlterableConfig::default().with_name(text(step.value("key"))).with_value(value(step).map(text));
         let resource = AlterConfigsResource::default()
             .with_resource_type(kind)
             .with_resource_name(text(&name))
             .with_configs(vec![config]);
-        w.ask(step, AlterConfigsRequest::default().with_resources(vec![resource]))?;
-        w.caught_up()
+        w.call(step, AlterConfigsRequest::default().with_resources(vec![resource]))?;
+        w.wait_for_metadata()
     },
 };
 
 fn value(step: &Step) -> Option<&'static str> {
-    Some(step.word("value")).filter(|value| *value != "null")
+    Some(step.value("value")).filter(|value| *value != "null")
 }
 
 /// Returns the type and name of the resource that a step configures.
 fn resource(w: &mut Walk, step: &Step) -> anyhow::Result<(i8, String)> {
-    let word = step.word("of");
-    let resource = if word.starts_with('g') { (GROUP, w.called(word)) } else { (TOPIC, w.topic(word)?.0) };
+    let symbol = step.value("of");
+    let resource = if symbol.starts_with('g') { (GROUP, w.resource_name(symbol)) } else { (TOPIC, w.topic(symbol)?.0) };
     w.s.on(1);
     Ok(resource)
 }

@@ -6,19 +6,19 @@ use klamm_wire::messages::consumer_group_heartbeat_request::TopicPartitions;
 use klamm_wire::messages::{ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse};
 use klamm_wire::{ApiKey, ErrorCode, Uuid};
 
-use super::{Area, BROKER, Kind, NOT_DRAWN, Step, Walk, count};
+use super::{Area, BROKER, Kind, NEVER_SAMPLED, Step, Walk, count};
 use crate::session::{group, text, topic};
-use crate::subjects::requests::consumer_beat;
+use crate::suites::requests::consumer_beat;
 
 const GROUPS: &[(&str, u64)] = &[("g2", 12), ("g1", 2), ("g3", 1), ("g4", 1)];
 
 /// Subscriptions, with one topic each. With two topics, Kafka's assignment depends on the hash
 /// order of their random ids.
 const TOPICS: &[(&str, u64)] =
-    &[("same", 8), ("a", 2), ("b", 2), ("none", 1), ("nothing", 1), ("a+b", NOT_DRAWN)];
+    &[("same", 8), ("a", 2), ("b", 2), ("none", 1), ("nothing", 1), ("a+b", NEVER_SAMPLED)];
 /// Preferred assignors. `uniform` is never sampled: if it ties with `range`, Kafka alternates
 /// between them by hash order, and every heartbeat starts a new epoch.
-const ASSIGNORS: &[(&str, u64)] = &[("any", 12), ("range", 2), ("nobody", 1), ("uniform", NOT_DRAWN)];
+const ASSIGNORS: &[(&str, u64)] = &[("any", 12), ("range", 2), ("nobody", 1), ("uniform", NEVER_SAMPLED)];
 
 /// Member state by group and symbolic name.
 #[derive(Debug, Default)]
@@ -33,8 +33,8 @@ struct Member {
 
 impl Members {
     /// Returns a member's id and epoch.
-    pub(super) fn who(&self, of: &'static str, word: &'static str) -> (String, i32) {
-        (word.to_owned(), self.0.get(&(of, word)).map_or(0, |member| member.epoch))
+    pub(super) fn id_and_epoch(&self, of: &'static str, symbol: &'static str) -> (String, i32) {
+        (symbol.to_owned(), self.0.get(&(of, symbol)).map_or(0, |member| member.epoch))
     }
 }
 
@@ -43,7 +43,7 @@ pub(crate) const BEAT: Kind = Kind {
     area: Area::Consumer,
     api: ApiKey::ConsumerGroupHeartbeat,
     versions: None,
-    often: 12,
+    weight: 12,
     fields: &[
         ("group", GROUPS),
         ("member", &[("n1", 6), ("n2", 4), ("n3", 1)]),
@@ -58,26 +58,26 @@ pub(crate) const BEAT: Kind = Kind {
 };
 
 fn beat(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
-    let (of, word) = (step.word("group"), step.word("member"));
-    let name = w.called(of);
-    let mut member = w.consumers.0.get(&(of, word)).cloned().unwrap_or_default();
-    let epoch = match step.word("epoch") {
+    let (of, symbol) = (step.value("group"), step.value("member"));
+    let name = w.resource_name(of);
+    let mut member = w.consumers.0.get(&(of, symbol)).cloned().unwrap_or_default();
+    let epoch = match step.value("epoch") {
         "right" => member.epoch,
         "older" => member.epoch - 1,
         "newer" => member.epoch + 1,
         other => other.parse()?,
     };
     let joins = epoch == 0;
-    let topics = match step.word("topics") {
+    let topics = match step.value("topics") {
         "same" if joins => Some("a"),
         "same" => None,
         other => Some(other),
     };
-    let topics = topics.map(|topics| topics.split('+').filter(|word| *word != "nothing").collect::<Vec<_>>());
-    for word in topics.iter().flatten() {
-        w.topic(word)?;
+    let topics = topics.map(|topics| topics.split('+').filter(|symbol| *symbol != "nothing").collect::<Vec<_>>());
+    for symbol in topics.iter().flatten() {
+        w.topic(symbol)?;
     }
-    let owned = match step.word("owned") {
+    let owned = match step.value("owned") {
         _ if joins => Some(vec![]),
         "assigned" => Some(member.owned.clone()),
         "nothing" => Some(vec![]),
@@ -86,26 +86,26 @@ fn beat(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
         }
         _ => None,
     };
-    let said = |field, none| Some(step.word(field)).filter(|word| *word != none).map(text);
-    let mut request = consumer_beat(&name, word, epoch)
+    let optional = |field, none| Some(step.value(field)).filter(|symbol| *symbol != none).map(text);
+    let mut request = consumer_beat(&name, symbol, epoch)
         .with_subscribed_topic_names(
-            topics.map(|topics| topics.into_iter().map(|word| topic(&w.called(word))).collect()),
+            topics.map(|topics| topics.into_iter().map(|symbol| topic(&w.resource_name(symbol))).collect()),
         )
         .with_topic_partitions(owned)
-        .with_server_assignor(said("assignor", "any"))
-        .with_instance_id(said("instance", "none"));
+        .with_server_assignor(optional("assignor", "any"))
+        .with_instance_id(optional("instance", "none"));
     if joins {
         request.rebalance_timeout_ms = 300_000;
     }
     w.at_group(step, &name)?;
-    let answer = w.ask_part(step, &request, |answer| {
-        let assigned = answer.assignment.iter_mut().flat_map(|assignment| &mut assignment.topic_partitions);
+    let response = w.call_redacted(step, &request, |response| {
+        let assigned = response.assignment.iter_mut().flat_map(|assignment| &mut assignment.topic_partitions);
         assigned.for_each(|topic| count(&mut topic.partitions));
     })?;
-    let Some(answer) = answer else { return Ok(()) };
-    if answer.error_code == 0 {
-        member.epoch = answer.member_epoch.max(0);
-        if let Some(assigned) = answer.assignment {
+    let Some(response) = response else { return Ok(()) };
+    if response.error_code == 0 {
+        member.epoch = response.member_epoch.max(0);
+        if let Some(assigned) = response.assignment {
             let assigned = assigned.topic_partitions.into_iter();
             member.owned = assigned
                 .map(|of| {
@@ -114,11 +114,11 @@ fn beat(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
                 .collect();
         }
     }
-    let over = [ErrorCode::UnknownMemberId, ErrorCode::FencedMemberEpoch].map(ErrorCode::code);
-    if answer.member_epoch < 0 || over.contains(&answer.error_code) {
+    let fatal = [ErrorCode::UnknownMemberId, ErrorCode::FencedMemberEpoch].map(ErrorCode::code);
+    if response.member_epoch < 0 || fatal.contains(&response.error_code) {
         member = Member::default();
     }
-    w.consumers.0.insert((of, word), member);
+    w.consumers.0.insert((of, symbol), member);
     Ok(())
 }
 
@@ -127,19 +127,19 @@ pub(crate) const DESCRIBE: Kind = Kind {
     area: Area::Consumer,
     api: ApiKey::ConsumerGroupDescribe,
     versions: None,
-    often: 3,
+    weight: 3,
     fields: &[("group", GROUPS), ("broker", BROKER)],
     run: |w, step| {
-        let name = w.called(step.word("group"));
+        let name = w.resource_name(step.value("group"));
         w.at_group(step, &name)?;
         let request = ConsumerGroupDescribeRequest::default().with_group_ids(vec![group(&name)]);
-        let forget = |answer: &mut ConsumerGroupDescribeResponse| {
-            for member in answer.groups.iter_mut().flat_map(|group| &mut group.members) {
+        let forget = |response: &mut ConsumerGroupDescribeResponse| {
+            for member in response.groups.iter_mut().flat_map(|group| &mut group.members) {
                 let assigned = member.assignment.topic_partitions.iter_mut();
                 let assigned = assigned.chain(&mut member.target_assignment.topic_partitions);
                 assigned.for_each(|topic| count(&mut topic.partitions));
             }
         };
-        w.ask_part(step, &request, forget).map(drop)
+        w.call_redacted(step, &request, forget).map(drop)
     },
 };

@@ -6,14 +6,14 @@ use klamm_wire::messages::{BrokerId, OffsetForLeaderEpochRequest};
 
 use super::{Area, BROKER, Kind, PARTITION, TOPIC};
 use crate::session::topic;
-use crate::subjects::requests;
+use crate::suites::requests;
 
 pub(crate) const LIST_OFFSETS: Kind = Kind {
     name: "list-offsets",
     area: Area::Records,
     api: ApiKey::ListOffsets,
     versions: None,
-    often: 4,
+    weight: 4,
     fields: &[
         ("topic", TOPIC),
         ("partition", PARTITION),
@@ -37,11 +37,11 @@ pub(crate) const LIST_OFFSETS: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let place = w.place(step)?;
+        let target = w.use_leader(step)?;
         let epoch = if step.version < 4 { -1 } else { step.number("epoch")? };
-        let request = requests::list_offsets(&place.name, place.partition, step.number("at")?, epoch);
+        let request = requests::list_offsets(&target.name, target.partition, step.number("at")?, epoch);
         let isolation = if step.version < 2 { 0 } else { step.number("isolation")? };
-        w.ask(step, request.with_isolation_level(isolation)).map(drop)
+        w.call(step, request.with_isolation_level(isolation)).map(drop)
     },
 };
 
@@ -50,7 +50,7 @@ pub(crate) const DELETE_RECORDS: Kind = Kind {
     area: Area::Records,
     api: ApiKey::DeleteRecords,
     versions: None,
-    often: 1,
+    weight: 1,
     fields: &[
         ("topic", TOPIC),
         ("partition", PARTITION),
@@ -58,9 +58,9 @@ pub(crate) const DELETE_RECORDS: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let place = w.place(step)?;
-        let request = requests::delete_records(&place.name, place.partition, step.number("before")?);
-        w.ask(step, request).map(drop)
+        let target = w.use_leader(step)?;
+        let request = requests::delete_records(&target.name, target.partition, step.number("before")?);
+        w.call(step, request).map(drop)
     },
 };
 
@@ -69,7 +69,7 @@ pub(crate) const EPOCH_END: Kind = Kind {
     area: Area::Records,
     api: ApiKey::OffsetForLeaderEpoch,
     versions: None,
-    often: 1,
+    weight: 1,
     fields: &[
         ("topic", TOPIC),
         ("partition", PARTITION),
@@ -78,16 +78,16 @@ pub(crate) const EPOCH_END: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let place = w.place(step)?;
-        let asked = OffsetForLeaderPartition::default()
-            .with_partition(place.partition)
+        let target = w.use_leader(step)?;
+        let requested = OffsetForLeaderPartition::default()
+            .with_partition(target.partition)
             .with_current_leader_epoch(step.number("current")?)
             .with_leader_epoch(step.number("epoch")?);
-        let asked =
-            OffsetForLeaderTopic::default().with_topic(topic(&place.name)).with_partitions(vec![asked]);
-        let request = OffsetForLeaderEpochRequest::default().with_topics(vec![asked]);
-        let nobody = step.version >= 3;
-        w.ask(step, if nobody { request.with_replica_id(BrokerId(-1)) } else { request }).map(drop)
+        let requested =
+            OffsetForLeaderTopic::default().with_topic(topic(&target.name)).with_partitions(vec![requested]);
+        let request = OffsetForLeaderEpochRequest::default().with_topics(vec![requested]);
+        let has_replica_id = step.version >= 3;
+        w.call(step, if has_replica_id { request.with_replica_id(BrokerId(-1)) } else { request }).map(drop)
     },
 };
 
@@ -96,10 +96,10 @@ pub(crate) const PRODUCERS: Kind = Kind {
     area: Area::Records,
     api: ApiKey::DescribeProducers,
     versions: None,
-    often: 2,
+    weight: 2,
     fields: &[("topic", TOPIC), ("partition", PARTITION), ("broker", BROKER)],
     run: |w, step| {
-        let place = w.place(step)?;
-        w.ask(step, requests::producers(&place.name, &[place.partition])).map(drop)
+        let target = w.use_leader(step)?;
+        w.call(step, requests::producers(&target.name, &[target.partition])).map(drop)
     },
 };

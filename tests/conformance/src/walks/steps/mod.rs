@@ -12,7 +12,7 @@ mod share_offsets;
 mod topics;
 mod transactions;
 
-use super::plan::{Area, Kind, NOT_DRAWN, Step};
+use super::plan::{Area, Kind, NEVER_SAMPLED, Step};
 use super::walk::{BROKER, PARTITION, TOPIC, Waiting, Walk, count, partitions};
 
 /// All step kinds. Reordering them changes the walk of every seed.

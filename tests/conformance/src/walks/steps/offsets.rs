@@ -4,7 +4,7 @@ use klamm_wire::ApiKey;
 
 use super::{Area, BROKER, Kind, Step, TOPIC, Walk};
 use crate::session::text;
-use crate::subjects::requests::{commit, committed, delete_offsets};
+use crate::suites::requests::{commit, committed, delete_offsets};
 
 const GROUPS: &[(&str, u64)] = &[("g1", 6), ("g2", 5), ("g3", 1), ("g4", 2)];
 const PARTITION: &[(&str, u64)] = &[("0", 6), ("1", 4), ("9", 1), ("-1", 1)];
@@ -16,7 +16,7 @@ pub(crate) const COMMIT: Kind = Kind {
     area: Area::Consumer,
     api: ApiKey::OffsetCommit,
     versions: None,
-    often: 4,
+    weight: 4,
     fields: &[
         ("group", GROUPS),
         ("topic", TOPIC),
@@ -27,8 +27,8 @@ pub(crate) const COMMIT: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let (to, id) = w.topic(step.word("topic"))?;
-        let name = w.called(step.word("group"));
+        let (to, id) = w.topic(step.value("topic"))?;
+        let name = w.resource_name(step.value("group"));
         w.at_group(step, &name)?;
         let (member, generation) = member(w, step);
         let mut request = commit(step.version, &name, &to, step.number("partition")?, step.number("offset")?)
@@ -37,7 +37,7 @@ pub(crate) const COMMIT: Kind = Kind {
         if step.version >= 10 {
             request.topics.iter_mut().for_each(|topic| topic.topic_id = id);
         }
-        w.ask(step, request).map(drop)
+        w.call(step, request).map(drop)
     },
 };
 
@@ -46,7 +46,7 @@ pub(crate) const FETCH: Kind = Kind {
     area: Area::Consumer,
     api: ApiKey::OffsetFetch,
     versions: None,
-    often: 4,
+    weight: 4,
     fields: &[
         ("group", GROUPS),
         ("topic", &[("a", 8), ("b", 2), ("none", 1), ("all", 4)]),
@@ -56,17 +56,17 @@ pub(crate) const FETCH: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let word = step.word("topic");
+        let symbol = step.value("topic");
         // Version 1 cannot fetch all topics.
-        let word = if word == "all" && step.version < 2 { "a" } else { word };
-        let topic = if word == "all" { None } else { Some(w.topic(word)?) };
-        let name = w.called(step.word("group"));
+        let symbol = if symbol == "all" && step.version < 2 { "a" } else { symbol };
+        let topic = if symbol == "all" { None } else { Some(w.topic(symbol)?) };
+        let name = w.resource_name(step.value("group"));
         w.at_group(step, &name)?;
         let (member, generation) = member(w, step);
-        let asked = topic.as_ref().map(|(name, _)| [(name.as_str(), &[0, 1][..])]);
-        let mut request = committed(step.version, &name, asked.as_ref().map(|asked| &asked[..]));
+        let requested = topic.as_ref().map(|(name, _)| [(name.as_str(), &[0, 1][..])]);
+        let mut request = committed(step.version, &name, requested.as_ref().map(|requested| &requested[..]));
         if step.version >= 7 {
-            request.require_stable = step.word("stable") == "yes";
+            request.require_stable = step.value("stable") == "yes";
         }
         for group in &mut request.groups {
             if step.version >= 9 && !member.is_empty() {
@@ -79,7 +79,7 @@ pub(crate) const FETCH: Kind = Kind {
                 group.topics.iter_mut().flatten().for_each(|topic| topic.topic_id = *id);
             }
         }
-        w.ask(step, request).map(drop)
+        w.call(step, request).map(drop)
     },
 };
 
@@ -88,28 +88,28 @@ pub(crate) const DELETE: Kind = Kind {
     area: Area::Consumer,
     api: ApiKey::OffsetDelete,
     versions: None,
-    often: 1,
+    weight: 1,
     fields: &[("group", GROUPS), ("topic", TOPIC), ("partition", PARTITION), ("broker", BROKER)],
     run: |w, step| {
-        let (from, _) = w.topic(step.word("topic"))?;
-        let name = w.called(step.word("group"));
+        let (from, _) = w.topic(step.value("topic"))?;
+        let name = w.resource_name(step.value("group"));
         w.at_group(step, &name)?;
-        w.ask(step, delete_offsets(&name, &from, &[step.number("partition")?])).map(drop)
+        w.call(step, delete_offsets(&name, &from, &[step.number("partition")?])).map(drop)
     },
 };
 
 /// Returns the id and the generation or epoch of a step's member.
 pub(super) fn member(w: &Walk, step: &Step) -> (String, i32) {
-    let (group, word) = (step.word("group"), step.word("member"));
-    let (id, right) = match word {
+    let (group, symbol) = (step.value("group"), step.value("member"));
+    let (id, right) = match symbol {
         "none" => (String::new(), -1),
-        _ if word.starts_with('n') && word != "nobody" => w.consumers.who(group, word),
+        _ if symbol.starts_with('n') && symbol != "nobody" => w.consumers.id_and_epoch(group, symbol),
         _ => {
-            let member = w.classic.member(group, word);
+            let member = w.classic.member(group, symbol);
             (member.id.clone(), member.generation)
         }
     };
-    let generation = match step.word("generation") {
+    let generation = match step.value("generation") {
         "older" => right - 1,
         "newer" => right + 1,
         "-1" => -1,

@@ -6,14 +6,14 @@ use klamm_wire::{ApiKey, BatchBuilder, Compression};
 
 use super::transactions::transactional;
 use super::{Area, BROKER, Kind, PARTITION, Step, TOPIC, Walk};
-use crate::subjects::requests::{THEN, To, init, transactional_id};
+use crate::suites::requests::{BASE_TIMESTAMP, TopicRef, init, transactional_id};
 
 pub(crate) const PRODUCE: Kind = Kind {
     name: "produce",
     area: Area::Records,
     api: ApiKey::Produce,
     versions: None,
-    often: 12,
+    weight: 12,
     fields: &[
         ("topic", TOPIC),
         ("partition", PARTITION),
@@ -45,7 +45,7 @@ impl Producer {
 
     /// Returns the epoch that a step selects, which is at least 0.
     pub(crate) fn epoch(&self, step: &Step) -> i16 {
-        match step.word("epoch") {
+        match step.value("epoch") {
             "older" => (self.epoch - 1).max(0),
             "newer" => self.epoch + 1,
             _ => self.epoch,
@@ -54,35 +54,35 @@ impl Producer {
 }
 
 /// Returns a producer by its symbolic name, and initializes it on first use.
-pub(super) fn producer(w: &mut Walk, word: &'static str) -> anyhow::Result<Producer> {
-    if let Some(known) = w.producers.get(word) {
+pub(super) fn producer(w: &mut Walk, symbol: &'static str) -> anyhow::Result<Producer> {
+    if let Some(known) = w.producers.get(symbol) {
         return Ok(known.clone());
     }
-    let before = w.s.asked();
-    let name = w.called(word);
+    let before = w.s.current_broker();
+    let name = w.resource_name(symbol);
     w.at_coordinator(true, &name)?;
-    let request = if transactional(word) { init(&name) } else { init(&name).with_transactional_id(None) };
-    let answer = w.s.quiet(5, &request)?;
-    anyhow::ensure!(answer.error_code == 0, "InitProducerId failed for {word}: {answer:?}");
+    let request = if transactional(symbol) { init(&name) } else { init(&name).with_transactional_id(None) };
+    let response = w.s.call_unrecorded(5, &request)?;
+    anyhow::ensure!(response.error_code == 0, "InitProducerId failed for {symbol}: {response:?}");
     w.s.on(before);
-    let new = Producer::new(answer.producer_id.0, answer.producer_epoch);
-    w.producers.insert(word, new.clone());
+    let new = Producer::new(response.producer_id.0, response.producer_epoch);
+    w.producers.insert(symbol, new.clone());
     Ok(new)
 }
 
 fn produce(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
-    let place = w.place(step)?;
-    let by = step.word("by");
+    let target = w.use_leader(step)?;
+    let by = step.value("by");
     let count: i32 = step.number("records")?;
-    let codec = Compression::from_name(step.word("codec")).unwrap_or_default();
+    let codec = Compression::from_name(step.value("codec")).unwrap_or_default();
     let mut builder = BatchBuilder::new().compression(codec, None);
-    let key = (place.name.clone(), place.partition);
+    let key = (target.name.clone(), target.partition);
     let mut sent = None;
     if by != "nobody" {
         let producer = producer(w, by)?;
         let epoch = producer.epoch(step);
         let (last, next) = producer.sent.get(&key).copied().unwrap_or_default();
-        let sequence = match step.word("sequence") {
+        let sequence = match step.value("sequence") {
             "again" => last,
             "ahead" => next + 3,
             "0" => 0,
@@ -95,38 +95,38 @@ fn produce(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
         }
         sent = Some((epoch, sequence));
     }
-    let keyed = (step.word("keys") == "some").then_some(&b"k"[..]);
-    for (index, timestamp) in (0..count).zip((THEN..).step_by(1000)) {
+    let keyed = (step.value("keys") == "some").then_some(&b"k"[..]);
+    for (index, timestamp) in (0..count).zip((BASE_TIMESTAMP..).step_by(1000)) {
         builder.push(timestamp, keyed, Some(format!("v{index}").as_bytes()), &[]);
     }
     let acks = step.number("acks")?;
     let records = Some(builder.build()?.to_bytes());
-    let request = To(&place.name, place.id).produce(step.version, acks, place.partition, records);
+    let request = TopicRef(&target.name, target.id).produce(step.version, acks, target.partition, records);
     let request = if transactional(by) {
-        request.with_transactional_id(Some(transactional_id(&w.called(by))))
+        request.with_transactional_id(Some(transactional_id(&w.resource_name(by))))
     } else {
         request
     };
-    let taken = if acks == 0 {
-        w.s.tell(step.version, &request)?;
+    let accepted = if acks == 0 {
+        w.s.send_one_way(step.version, &request)?;
         let open = w.s.is_open()?;
         w.note(&if open { "no answer" } else { "no answer, and the connection is closed" });
         open
     } else {
-        w.ask(step, request)?.is_some_and(|answer| {
-            let mut partitions = answer.responses.iter().flat_map(|topic| &topic.partition_responses);
+        w.call(step, request)?.is_some_and(|response| {
+            let mut partitions = response.responses.iter().flat_map(|topic| &topic.partition_responses);
             partitions.all(|partition| partition.error_code == 0)
         })
     };
-    if let (Some((epoch, sequence)), true) = (sent, taken)
+    if let (Some((epoch, sequence)), true) = (sent, accepted)
         && let Some(producer) = w.producers.get_mut(by)
     {
         if epoch != producer.epoch {
             producer.sent.clear();
             producer.epoch = epoch;
         }
-        let behind = producer.sent.get(&key).map_or(0, |(_, next)| *next);
-        producer.sent.insert(key, (sequence, behind.max(sequence + count)));
+        let previous_next = producer.sent.get(&key).map_or(0, |(_, next)| *next);
+        producer.sent.insert(key, (sequence, previous_next.max(sequence + count)));
     }
     Ok(())
 }

@@ -10,21 +10,21 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, ErrorCode, Uuid};
 
-use super::{Area, BROKER, Kind, NOT_DRAWN, Step, Walk, count, partitions};
+use super::{Area, BROKER, Kind, NEVER_SAMPLED, Step, Walk, count, partitions};
 use crate::session::{group, text, topic};
-use crate::subjects::requests::share_beat;
+use crate::suites::requests::share_beat;
 
 const GROUPS: &[(&str, u64)] = &[("g3", 12), ("g1", 1), ("g2", 1), ("g4", 1)];
 const MEMBERS: &[(&str, u64)] = &[("s1", 6), ("s2", 4), ("s3", 1)];
 const EPOCH: &[(&str, u64)] = &[("right", 20), ("0", 2), ("-1", 2), ("older", 1), ("newer", 1), ("-2", 1)];
-const SAID: &[(&str, u64)] =
+const ACK_TYPES: &[(&str, u64)] =
     &[("nothing", 4), ("accept", 6), ("release", 3), ("reject", 2), ("gap", 1), ("renew", 1), ("9", 1)];
 
 /// The partitions to fetch, with at most one that exists. Kafka loads each partition's state after
 /// the first fetch and responds as soon as any has records, so with two the result depends on
 /// timing.
 const PARTITIONS: &[(&str, u64)] =
-    &[("0", 9), ("nothing", 3), ("2", 1), ("9", 1), ("1", NOT_DRAWN), ("0+1", NOT_DRAWN)];
+    &[("0", 9), ("nothing", 3), ("2", 1), ("9", 1), ("1", NEVER_SAMPLED), ("0+1", NEVER_SAMPLED)];
 
 /// How long an assignment must be stable before a missing partition counts as unassigned.
 const LEFT_OUT: Duration = Duration::from_secs(5);
@@ -43,12 +43,12 @@ struct Member {
     epoch: i32,
     topics: Vec<(String, usize)>,
     session: i32,
-    given: Vec<Given>,
+    given: Vec<Acquired>,
 }
 
 /// A range of acquired records in a partition of topic `a`.
 #[derive(Debug, Clone, Copy)]
-struct Given {
+struct Acquired {
     topic: Uuid,
     partition: i32,
     first: i64,
@@ -56,7 +56,7 @@ struct Given {
 }
 
 fn epoch(step: &Step, right: i32) -> anyhow::Result<i32> {
-    Ok(match step.word("epoch") {
+    Ok(match step.value("epoch") {
         "right" => right,
         "older" => right - 1,
         "newer" => right + 1,
@@ -69,7 +69,7 @@ pub(crate) const BEAT: Kind = Kind {
     area: Area::Share,
     api: ApiKey::ShareGroupHeartbeat,
     versions: None,
-    often: 6,
+    weight: 6,
     fields: &[
         ("group", GROUPS),
         ("member", MEMBERS),
@@ -81,45 +81,45 @@ pub(crate) const BEAT: Kind = Kind {
 };
 
 fn beat(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
-    let (of, word) = (step.word("group"), step.word("member"));
-    let name = w.called(of);
-    let mut member = w.sharers.0.get(&(of, word)).cloned().unwrap_or_default();
+    let (of, symbol) = (step.value("group"), step.value("member"));
+    let name = w.resource_name(of);
+    let mut member = w.share_members.0.get(&(of, symbol)).cloned().unwrap_or_default();
     let epoch = epoch(step, member.epoch)?;
-    let topics = match step.word("topics") {
+    let topics = match step.value("topics") {
         "same" if epoch == 0 => Some("a"),
         "same" => None,
         other => Some(other),
     };
-    let topics = topics.map(|topics| topics.split('+').filter(|word| *word != "nothing").collect::<Vec<_>>());
+    let topics = topics.map(|topics| topics.split('+').filter(|symbol| *symbol != "nothing").collect::<Vec<_>>());
     let mut there = topics.is_some().then(Vec::new);
-    for word in topics.iter().flatten() {
-        let (name, _) = w.topic(word)?;
+    for symbol in topics.iter().flatten() {
+        let (name, _) = w.topic(symbol)?;
         if let Some(there) = &mut there
-            && let Some(count) = partitions(word)
+            && let Some(count) = partitions(symbol)
         {
             there.push((name, count));
         }
     }
-    let topics = topics.map(|topics| topics.into_iter().map(|word| topic(&w.called(word))).collect());
+    let topics = topics.map(|topics| topics.into_iter().map(|symbol| topic(&w.resource_name(symbol))).collect());
     w.at_group(step, &name)?;
-    let request = share_beat(&name, word, epoch).with_subscribed_topic_names(topics);
-    let answer = w.ask_part(step, &request, |answer| {
-        let assigned = answer.assignment.iter_mut().flat_map(|assignment| &mut assignment.topic_partitions);
+    let request = share_beat(&name, symbol, epoch).with_subscribed_topic_names(topics);
+    let response = w.call_redacted(step, &request, |response| {
+        let assigned = response.assignment.iter_mut().flat_map(|assignment| &mut assignment.topic_partitions);
         assigned.for_each(|topic| count(&mut topic.partitions));
     })?;
-    let Some(answer) = answer else { return Ok(()) };
-    let over = [ErrorCode::UnknownMemberId, ErrorCode::FencedMemberEpoch].map(ErrorCode::code);
-    if answer.member_epoch < 0 || over.contains(&answer.error_code) {
+    let Some(response) = response else { return Ok(()) };
+    let fatal = [ErrorCode::UnknownMemberId, ErrorCode::FencedMemberEpoch].map(ErrorCode::code);
+    if response.member_epoch < 0 || fatal.contains(&response.error_code) {
         member.epoch = 0;
-    } else if answer.error_code == 0 {
-        member.epoch = answer.member_epoch;
+    } else if response.error_code == 0 {
+        member.epoch = response.member_epoch;
         member.topics = there.unwrap_or(member.topics);
         // An earlier step may have deleted the group's offsets, which are then initialized again.
         if !member.topics.is_empty() {
-            member.epoch = assigned(w, &name, word, member.epoch, &member.topics)?;
+            member.epoch = assigned(w, &name, symbol, member.epoch, &member.topics)?;
         }
     }
-    w.sharers.0.insert((of, word), member);
+    w.share_members.0.insert((of, symbol), member);
     Ok(())
 }
 
@@ -129,18 +129,18 @@ fn beat(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
 fn assigned(
     w: &mut Walk,
     name: &str,
-    word: &str,
+    symbol: &str,
     mut epoch: i32,
     topics: &[(String, usize)],
 ) -> anyhow::Result<i32> {
     let mut since = (Instant::now(), BTreeMap::new());
     let settled = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
-        let beat = w.s.quiet(1, &share_beat(name, word, epoch)).ok()?;
+        let beat = w.s.call_unrecorded(1, &share_beat(name, symbol, epoch)).ok()?;
         if beat.error_code == 0 {
             epoch = beat.member_epoch;
         }
         let request = ShareGroupDescribeRequest::default().with_group_ids(vec![group(name)]);
-        let described = w.s.quiet(1, &request).ok()?.groups.pop()?;
+        let described = w.s.call_unrecorded(1, &request).ok()?.groups.pop()?;
         let mut given: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
         for topic in described.members.iter().flat_map(|member| &member.assignment.topic_partitions) {
             given.entry(topic.topic_name.to_string()).or_default().extend(&topic.partitions);
@@ -160,13 +160,13 @@ pub(crate) const FETCH: Kind = Kind {
     area: Area::Share,
     api: ApiKey::ShareFetch,
     versions: None,
-    often: 8,
+    weight: 8,
     fields: &[
         ("group", GROUPS),
         ("member", MEMBERS),
         ("epoch", EPOCH),
         ("of", PARTITIONS),
-        ("say", SAID),
+        ("say", ACK_TYPES),
         ("records", &[("100", 6), ("2", 2), ("1", 1)]),
     ],
     run: fetch,
@@ -174,18 +174,18 @@ pub(crate) const FETCH: Kind = Kind {
 
 fn fetch(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
     let (_, id) = w.topic("a")?;
-    let (of, word) = (step.word("group"), step.word("member"));
-    let name = w.called(of);
+    let (of, symbol) = (step.value("group"), step.value("member"));
+    let name = w.resource_name(of);
     w.configure(&name)?;
-    let mut member = w.sharers.0.get(&(of, word)).cloned().unwrap_or_default();
+    let mut member = w.share_members.0.get(&(of, symbol)).cloned().unwrap_or_default();
     let epoch = epoch(step, member.session)?;
     let mut partitions: Vec<FetchPartition> = step
-        .word("of")
+        .value("of")
         .split('+')
         .filter_map(|index| index.parse().ok())
         .map(|index| FetchPartition::default().with_partition_index(index))
         .collect();
-    for (given, types) in said_of(&member.given, step) {
+    for (given, types) in acknowledgements(&member.given, step) {
         let batch = AcknowledgementBatch::default()
             .with_first_offset(given.first)
             .with_last_offset(given.last)
@@ -207,7 +207,7 @@ fn fetch(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
     let records = step.number("records")?;
     let request = ShareFetchRequest::default()
         .with_group_id(Some(group(&name)))
-        .with_member_id(Some(text(word)))
+        .with_member_id(Some(text(symbol)))
         .with_share_session_epoch(epoch)
         .with_max_wait_ms(WAIT_MS)
         .with_min_bytes(1)
@@ -217,15 +217,15 @@ fn fetch(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
         .with_is_renew_ack(renews(step))
         .with_topics(topics);
     w.s.on(1);
-    let Some(answer) = w.ask(step, request)? else { return Ok(()) };
-    if answer.error_code == 0 {
-        member.session = followed_by(w, epoch);
-        member.given = answer
+    let Some(response) = w.call(step, request)? else { return Ok(()) };
+    if response.error_code == 0 {
+        member.session = next_epoch(w, epoch);
+        member.given = response
             .responses
             .iter()
             .flat_map(|topic| topic.partitions.iter().map(|partition| (topic.topic_id, partition)))
             .flat_map(|(topic, partition)| {
-                partition.acquired_records.iter().map(move |records| Given {
+                partition.acquired_records.iter().map(move |records| Acquired {
                     topic,
                     partition: partition.partition_index,
                     first: records.first_offset,
@@ -234,13 +234,13 @@ fn fetch(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
             })
             .collect();
     }
-    w.sharers.0.insert((of, word), member);
+    w.share_members.0.insert((of, symbol), member);
     Ok(())
 }
 
 /// Returns the session epoch that follows `epoch`. Pauses when the session closes, because Kafka
 /// releases its records only after it responds.
-fn followed_by(w: &Walk, epoch: i32) -> i32 {
+fn next_epoch(w: &Walk, epoch: i32) -> i32 {
     if epoch == -1 {
         w.pause();
         return 0;
@@ -250,13 +250,13 @@ fn followed_by(w: &Walk, epoch: i32) -> i32 {
 
 /// Closes the open sessions, because a broker has only 2,000 slots.
 pub(crate) fn close(w: &mut Walk) -> anyhow::Result<()> {
-    for ((of, word), member) in std::mem::take(&mut w.sharers).0 {
+    for ((of, symbol), member) in std::mem::take(&mut w.share_members).0 {
         if member.session != 0 {
             let request = ShareFetchRequest::default()
-                .with_group_id(Some(group(&w.called(of))))
-                .with_member_id(Some(text(word)))
+                .with_group_id(Some(group(&w.resource_name(of))))
+                .with_member_id(Some(text(symbol)))
                 .with_share_session_epoch(-1);
-            w.s.on(1).quiet(1, &request)?;
+            w.s.on(1).call_unrecorded(1, &request)?;
         }
     }
     Ok(())
@@ -264,12 +264,12 @@ pub(crate) fn close(w: &mut Walk) -> anyhow::Result<()> {
 
 /// Returns whether a request renews locks, which requires version 2.
 fn renews(step: &Step) -> bool {
-    step.word("say") == "renew" && step.version >= 2
+    step.value("say") == "renew" && step.version >= 2
 }
 
 /// Returns a step's acknowledgements of the last acquired records, with one type per batch.
-fn said_of(given: &[Given], step: &Step) -> Vec<(Given, Vec<i8>)> {
-    let kind = match step.word("say") {
+fn acknowledgements(given: &[Acquired], step: &Step) -> Vec<(Acquired, Vec<i8>)> {
+    let kind = match step.value("say") {
         "accept" => 1,
         "release" => 2,
         "reject" => 3,
@@ -286,15 +286,15 @@ pub(crate) const ACKNOWLEDGE: Kind = Kind {
     area: Area::Share,
     api: ApiKey::ShareAcknowledge,
     versions: None,
-    often: 4,
-    fields: &[("group", GROUPS), ("member", MEMBERS), ("epoch", EPOCH), ("say", SAID)],
+    weight: 4,
+    fields: &[("group", GROUPS), ("member", MEMBERS), ("epoch", EPOCH), ("say", ACK_TYPES)],
     run: |w, step| {
-        let (of, word) = (step.word("group"), step.word("member"));
-        let name = w.called(of);
-        let mut member = w.sharers.0.get(&(of, word)).cloned().unwrap_or_default();
+        let (of, symbol) = (step.value("group"), step.value("member"));
+        let name = w.resource_name(of);
+        let mut member = w.share_members.0.get(&(of, symbol)).cloned().unwrap_or_default();
         let epoch = epoch(step, member.session)?;
         let mut topics: Vec<said::AcknowledgeTopic> = Vec::new();
-        for (given, types) in said_of(&member.given, step) {
+        for (given, types) in acknowledgements(&member.given, step) {
             let batch = said::AcknowledgementBatch::default()
                 .with_first_offset(given.first)
                 .with_last_offset(given.last)
@@ -308,15 +308,15 @@ pub(crate) const ACKNOWLEDGE: Kind = Kind {
         }
         let request = ShareAcknowledgeRequest::default()
             .with_group_id(Some(group(&name)))
-            .with_member_id(Some(text(word)))
+            .with_member_id(Some(text(symbol)))
             .with_share_session_epoch(epoch)
             .with_is_renew_ack(renews(step))
             .with_topics(topics);
         w.s.on(1);
-        if w.ask(step, request)?.is_some_and(|answer| answer.error_code == 0) {
-            member.session = followed_by(w, epoch);
+        if w.call(step, request)?.is_some_and(|response| response.error_code == 0) {
+            member.session = next_epoch(w, epoch);
         }
-        w.sharers.0.insert((of, word), member);
+        w.share_members.0.insert((of, symbol), member);
         Ok(())
     },
 };
@@ -326,17 +326,17 @@ pub(crate) const DESCRIBE: Kind = Kind {
     area: Area::Share,
     api: ApiKey::ShareGroupDescribe,
     versions: None,
-    often: 2,
+    weight: 2,
     fields: &[("group", GROUPS), ("broker", BROKER)],
     run: |w, step| {
-        let name = w.called(step.word("group"));
+        let name = w.resource_name(step.value("group"));
         w.at_group(step, &name)?;
         let request = ShareGroupDescribeRequest::default().with_group_ids(vec![group(&name)]);
-        let forget = |answer: &mut ShareGroupDescribeResponse| {
-            let members = answer.groups.iter_mut().flat_map(|group| &mut group.members);
+        let forget = |response: &mut ShareGroupDescribeResponse| {
+            let members = response.groups.iter_mut().flat_map(|group| &mut group.members);
             let assigned = members.flat_map(|member| &mut member.assignment.topic_partitions);
             assigned.for_each(|topic| count(&mut topic.partitions));
         };
-        w.ask_part(step, &request, forget).map(drop)
+        w.call_redacted(step, &request, forget).map(drop)
     },
 };

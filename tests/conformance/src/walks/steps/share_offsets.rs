@@ -3,7 +3,7 @@
 use klamm_wire::ApiKey;
 
 use super::{Area, BROKER, Kind};
-use crate::subjects::requests::{alter_share_offsets, delete_share_offsets, share_offsets};
+use crate::suites::requests::{alter_share_offsets, delete_share_offsets, share_offsets};
 
 const GROUPS: &[(&str, u64)] = &[("g3", 12), ("g1", 1), ("g4", 2)];
 const TOPIC: &[(&str, u64)] = &[("a", 8), ("b", 1), ("none", 1)];
@@ -13,19 +13,19 @@ pub(crate) const DESCRIBE: Kind = Kind {
     area: Area::Share,
     api: ApiKey::DescribeShareGroupOffsets,
     versions: None,
-    often: 2,
+    weight: 2,
     fields: &[
         ("group", GROUPS),
         ("topic", &[("a", 6), ("b", 1), ("none", 1), ("all", 2)]),
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let word = step.word("topic");
-        let topic = if word == "all" { None } else { Some(w.topic(word)?.0) };
-        let name = w.called(step.word("group"));
+        let symbol = step.value("topic");
+        let topic = if symbol == "all" { None } else { Some(w.topic(symbol)?.0) };
+        let name = w.resource_name(step.value("group"));
         w.at_group(step, &name)?;
-        let asked = topic.as_ref().map(|topic| [(topic.as_str(), &[0, 1][..])]);
-        w.ask(step, share_offsets(&name, asked.as_ref().map(|asked| &asked[..]))).map(drop)
+        let requested = topic.as_ref().map(|topic| [(topic.as_str(), &[0, 1][..])]);
+        w.call(step, share_offsets(&name, requested.as_ref().map(|requested| &requested[..]))).map(drop)
     },
 };
 
@@ -34,7 +34,7 @@ pub(crate) const ALTER: Kind = Kind {
     area: Area::Share,
     api: ApiKey::AlterShareGroupOffsets,
     versions: None,
-    often: 1,
+    weight: 1,
     fields: &[
         ("group", GROUPS),
         ("topic", TOPIC),
@@ -43,11 +43,11 @@ pub(crate) const ALTER: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let (topic, _) = w.topic(step.word("topic"))?;
-        let name = w.called(step.word("group"));
+        let (topic, _) = w.topic(step.value("topic"))?;
+        let name = w.resource_name(step.value("group"));
         w.at_group(step, &name)?;
         let to = [(step.number("partition")?, step.number("to")?)];
-        w.ask(step, alter_share_offsets(&name, &[(&topic, &to)])).map(drop)
+        w.call(step, alter_share_offsets(&name, &[(&topic, &to)])).map(drop)
     },
 };
 
@@ -56,12 +56,12 @@ pub(crate) const DELETE: Kind = Kind {
     area: Area::Share,
     api: ApiKey::DeleteShareGroupOffsets,
     versions: None,
-    often: 1,
+    weight: 1,
     fields: &[("group", GROUPS), ("topic", TOPIC), ("broker", BROKER)],
     run: |w, step| {
-        let (topic, _) = w.topic(step.word("topic"))?;
-        let name = w.called(step.word("group"));
+        let (topic, _) = w.topic(step.value("topic"))?;
+        let name = w.resource_name(step.value("group"));
         w.at_group(step, &name)?;
-        w.ask(step, delete_share_offsets(&name, &[&topic])).map(drop)
+        w.call(step, delete_share_offsets(&name, &[&topic])).map(drop)
     },
 };

@@ -8,38 +8,38 @@ use klamm_wire::messages::{CreatePartitionsRequest, DescribeTopicPartitionsReque
 
 use super::{Area, Kind, Step, Walk};
 use crate::session::topic;
-use crate::subjects::requests;
+use crate::suites::requests;
 
 /// Topics that these steps create and delete. No other steps use them.
-const MADE: &[(&str, u64)] = &[("d", 4), ("e", 2)];
+const DYNAMIC_TOPICS: &[(&str, u64)] = &[("d", 4), ("e", 2)];
 
 pub(crate) const METADATA: Kind = Kind {
     name: "metadata",
     area: Area::Topics,
     api: ApiKey::Metadata,
     versions: None,
-    often: 3,
+    weight: 3,
     fields: &[
         ("topic", &[("d", 4), ("e", 2), ("a", 2), ("c", 1), ("none", 1)]),
         ("by", &[("name", 4), ("id", 1)]),
     ],
     run: |w, step| {
-        let (name, id) = w.topic(step.word("topic"))?;
-        let by_id = step.word("by") == "id" && step.version >= 12;
-        let asked = MetadataRequestTopic::default();
-        let asked =
-            if by_id { asked.with_name(None).with_topic_id(id) } else { asked.with_name(Some(topic(&name))) };
-        let request = MetadataRequest::default().with_topics(Some(vec![asked]));
+        let (name, id) = w.topic(step.value("topic"))?;
+        let by_id = step.value("by") == "id" && step.version >= 12;
+        let requested = MetadataRequestTopic::default();
+        let requested =
+            if by_id { requested.with_name(None).with_topic_id(id) } else { requested.with_name(Some(topic(&name))) };
+        let request = MetadataRequest::default().with_topics(Some(vec![requested]));
         w.s.on(1);
         if step.version >= 4 {
-            return w.ask(step, request.with_allow_auto_topic_creation(false)).map(drop);
+            return w.call(step, request.with_allow_auto_topic_creation(false)).map(drop);
         }
         // These versions always auto-create the requested topic.
-        if !w.topics.contains_key(step.word("topic")) {
+        if !w.topics.contains_key(step.value("topic")) {
             w.note(&"not asked");
             return Ok(());
         }
-        w.ask(step, request).map(drop)
+        w.call(step, request).map(drop)
     },
 };
 
@@ -48,18 +48,18 @@ pub(crate) const DESCRIBE_PARTITIONS: Kind = Kind {
     area: Area::Topics,
     api: ApiKey::DescribeTopicPartitions,
     versions: None,
-    often: 2,
+    weight: 2,
     fields: &[
         ("topic", &[("d", 4), ("e", 2), ("a", 2), ("c", 1), ("none", 1)]),
         ("limit", &[("2000", 5), ("1", 2), ("2", 1), ("0", 1)]),
     ],
     run: |w, step| {
-        let (name, _) = w.topic(step.word("topic"))?;
+        let (name, _) = w.topic(step.value("topic"))?;
         let request = DescribeTopicPartitionsRequest::default()
             .with_topics(vec![TopicRequest::default().with_name(topic(&name))])
             .with_response_partition_limit(step.number("limit")?);
         w.s.on(1);
-        w.ask(step, request).map(drop)
+        w.call(step, request).map(drop)
     },
 };
 
@@ -68,27 +68,27 @@ pub(crate) const CREATE: Kind = Kind {
     area: Area::Topics,
     api: ApiKey::CreateTopics,
     versions: None,
-    often: 5,
+    weight: 5,
     fields: &[
-        ("topic", MADE),
+        ("topic", DYNAMIC_TOPICS),
         ("partitions", &[("1", 4), ("3", 2), ("0", 1), ("-1", 1)]),
         ("replicas", &[("1", 4), ("2", 1), ("4", 1), ("0", 1), ("-1", 1)]),
         ("validate", &[("no", 5), ("yes", 1)]),
     ],
     run: |w, step| {
-        let word = step.word("topic");
-        let name = w.called(word);
+        let symbol = step.value("topic");
+        let name = w.resource_name(symbol);
         let new = requests::new_topic(&name, step.number("partitions")?, step.number("replicas")?);
-        let request = requests::create_topics(vec![new]).with_validate_only(step.word("validate") == "yes");
+        let request = requests::create_topics(vec![new]).with_validate_only(step.value("validate") == "yes");
         w.s.on(1);
         // The suites cover the configs.
-        let answer = w.ask_part(step, &request, |answer| {
-            answer.topics.iter_mut().for_each(|topic| topic.configs = None);
+        let response = w.call_redacted(step, &request, |response| {
+            response.topics.iter_mut().for_each(|topic| topic.configs = None);
         })?;
-        let taken = answer.is_some_and(|answer| answer.topics.iter().all(|topic| topic.error_code == 0));
-        if taken && step.word("validate") == "no" {
-            let id = w.s.settle(&name)?;
-            w.topics.insert(word, id);
+        let accepted = response.is_some_and(|response| response.topics.iter().all(|topic| topic.error_code == 0));
+        if accepted && step.value("validate") == "no" {
+            let id = w.s.wait_for_topic(&name)?;
+            w.topics.insert(symbol, id);
         }
         Ok(())
     },
@@ -99,14 +99,14 @@ pub(crate) const CREATE_PARTITIONS: Kind = Kind {
     area: Area::Topics,
     api: ApiKey::CreatePartitions,
     versions: None,
-    often: 2,
+    weight: 2,
     fields: &[
-        ("topic", MADE),
+        ("topic", DYNAMIC_TOPICS),
         ("count", &[("4", 3), ("5", 2), ("2", 2), ("0", 1), ("-1", 1)]),
         ("validate", &[("no", 5), ("yes", 1)]),
     ],
     run: |w, step| {
-        let name = w.called(step.word("topic"));
+        let name = w.resource_name(step.value("topic"));
         let grown = CreatePartitionsTopic::default()
             .with_name(topic(&name))
             .with_count(step.number("count")?)
@@ -114,11 +114,11 @@ pub(crate) const CREATE_PARTITIONS: Kind = Kind {
         let request = CreatePartitionsRequest::default()
             .with_topics(vec![grown])
             .with_timeout_ms(30_000)
-            .with_validate_only(step.word("validate") == "yes");
+            .with_validate_only(step.value("validate") == "yes");
         w.s.on(1);
-        let answer = w.ask(step, request)?;
-        let taken = answer.is_some_and(|answer| answer.results.iter().all(|topic| topic.error_code == 0));
-        if taken && step.word("validate") == "no" {
+        let response = w.call(step, request)?;
+        let accepted = response.is_some_and(|response| response.results.iter().all(|topic| topic.error_code == 0));
+        if accepted && step.value("validate") == "no" {
             grown_to(w, &name, step)?;
         }
         Ok(())
@@ -138,7 +138,7 @@ fn grown_to(w: &mut Walk, name: &str, step: &Step) -> anyhow::Result<()> {
             "timed out waiting for broker {broker} to report {count} partitions of {name}"
         );
     }
-    w.s.settle(name).map(drop)
+    w.s.wait_for_topic(name).map(drop)
 }
 
 pub(crate) const DELETE: Kind = Kind {
@@ -146,15 +146,15 @@ pub(crate) const DELETE: Kind = Kind {
     area: Area::Topics,
     api: ApiKey::DeleteTopics,
     versions: None,
-    often: 2,
-    fields: &[("topic", MADE)],
+    weight: 2,
+    fields: &[("topic", DYNAMIC_TOPICS)],
     run: |w, step| {
-        let word = step.word("topic");
-        let name = w.called(word);
+        let symbol = step.value("topic");
+        let name = w.resource_name(symbol);
         w.s.on(1);
-        w.ask(step, requests::delete_topics(step.version, &[&name]))?;
-        if w.topics.remove(word).is_some() {
-            w.s.forget(&name)?;
+        w.call(step, requests::delete_topics(step.version, &[&name]))?;
+        if w.topics.remove(symbol).is_some() {
+            w.s.wait_for_deletion(&name)?;
         }
         Ok(())
     },

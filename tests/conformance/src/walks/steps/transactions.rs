@@ -11,35 +11,35 @@ use klamm_wire::{ApiKey, ErrorCode};
 use super::produce::{Producer, producer};
 use super::{Area, BROKER, Kind, PARTITION, Step, TOPIC, Walk, count, offsets};
 use crate::session::{group, text, topic};
-use crate::subjects::requests::{Producer as Who, init, settled, transactional_id, transactions};
+use crate::suites::requests::{Producer as Who, init, wait_for_completion, transactional_id, transactions};
 
 const BY: &[(&str, u64)] = &[("t1", 8), ("t2", 4)];
 const EPOCH: &[(&str, u64)] = &[("right", 20), ("older", 1), ("newer", 1)];
 const GROUPS: &[(&str, u64)] = &[("g1", 6), ("g2", 5), ("g3", 1), ("g4", 2)];
 
 /// Returns whether a symbolic producer name is transactional.
-pub(super) fn transactional(word: &str) -> bool {
-    word.starts_with('t')
+pub(super) fn transactional(symbol: &str) -> bool {
+    symbol.starts_with('t')
 }
 
 /// Switches to the coordinator of a step's producer. Returns its transactional id and state.
 fn at(w: &mut Walk, step: &Step) -> anyhow::Result<(String, Producer)> {
-    let word = step.word("by");
-    let producer = producer(w, word)?;
-    let name = w.called(word);
+    let symbol = step.value("by");
+    let producer = producer(w, symbol)?;
+    let name = w.resource_name(symbol);
     w.at_coordinator(true, &name)?;
-    if step.word("broker") == "other" {
-        w.s.elsewhere();
+    if step.value("broker") == "other" {
+        w.s.use_other_broker();
     }
     Ok((name, producer))
 }
 
 /// Waits for a transaction to complete and, if `adopt` is set, adopts the new producer id and
 /// epoch.
-fn ended(w: &mut Walk, word: &'static str, name: &str, adopt: bool) -> anyhow::Result<()> {
-    let found = settled(&mut w.s, name)?;
+fn ended(w: &mut Walk, symbol: &'static str, name: &str, adopt: bool) -> anyhow::Result<()> {
+    let found = wait_for_completion(&mut w.s, name)?;
     if adopt
-        && let Some(producer) = w.producers.get_mut(word)
+        && let Some(producer) = w.producers.get_mut(symbol)
         && (producer.id, producer.epoch) != (found.producer_id.0, found.producer_epoch)
     {
         *producer = Producer::new(found.producer_id.0, found.producer_epoch);
@@ -52,32 +52,32 @@ pub(crate) const INIT: Kind = Kind {
     area: Area::Transactions,
     api: ApiKey::InitProducerId,
     versions: None,
-    often: 3,
+    weight: 3,
     fields: &[
         ("by", &[("t1", 6), ("t2", 3), ("i1", 2)]),
         ("as", &[("new", 6), ("itself", 3), ("older", 1), ("newer", 1)]),
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let word = step.word("by");
+        let symbol = step.value("by");
         let (name, known) = at(w, step)?;
         let mut request =
-            if transactional(word) { init(&name) } else { init(&name).with_transactional_id(None) };
-        if step.word("as") != "new" && step.version >= 3 {
+            if transactional(symbol) { init(&name) } else { init(&name).with_transactional_id(None) };
+        if step.value("as") != "new" && step.version >= 3 {
             request.producer_id = ProducerId(known.id);
-            request.producer_epoch = match step.word("as") {
+            request.producer_epoch = match step.value("as") {
                 "older" => known.epoch - 1,
                 "newer" => known.epoch + 1,
                 _ => known.epoch,
             };
         }
-        let answer: Option<InitProducerIdResponse> = w.ask(step, request)?;
-        match answer {
-            Some(answer) if answer.error_code == 0 => {
-                w.producers.insert(word, Producer::new(answer.producer_id.0, answer.producer_epoch));
+        let response: Option<InitProducerIdResponse> = w.call(step, request)?;
+        match response {
+            Some(response) if response.error_code == 0 => {
+                w.producers.insert(symbol, Producer::new(response.producer_id.0, response.producer_epoch));
             }
-            Some(answer) if answer.error_code == ErrorCode::ConcurrentTransactions.code() => {
-                ended(w, word, &name, false)?;
+            Some(response) if response.error_code == ErrorCode::ConcurrentTransactions.code() => {
+                ended(w, symbol, &name, false)?;
             }
             _ => {}
         }
@@ -86,7 +86,7 @@ pub(crate) const INIT: Kind = Kind {
 };
 
 /// Converts a producer to the type that the suites' request builders use.
-fn who<'a>(name: &'a str, producer: &Producer, step: &Step) -> Who<'a> {
+fn identity<'a>(name: &'a str, producer: &Producer, step: &Step) -> Who<'a> {
     Who { name, id: producer.id, epoch: producer.epoch(step) }
 }
 
@@ -96,14 +96,14 @@ pub(crate) const ADD: Kind = Kind {
     api: ApiKey::AddPartitionsToTxn,
     // Newer versions are for brokers.
     versions: Some((0, 3)),
-    often: 4,
+    weight: 4,
     fields: &[("by", BY), ("epoch", EPOCH), ("topic", TOPIC), ("partition", PARTITION), ("broker", BROKER)],
     run: |w, step| {
-        let (to, _) = w.topic(step.word("topic"))?;
+        let (to, _) = w.topic(step.value("topic"))?;
         let (name, producer) = at(w, step)?;
         let partition = [step.number("partition")?];
-        let request = who(&name, &producer, step).add(step.version, &[(&to, &partition)]);
-        w.ask(step, request).map(drop)
+        let request = identity(&name, &producer, step).add(step.version, &[(&to, &partition)]);
+        w.call(step, request).map(drop)
     },
 };
 
@@ -113,7 +113,7 @@ pub(crate) const VERIFY: Kind = Kind {
     api: ApiKey::AddPartitionsToTxn,
     // The inter-broker versions.
     versions: Some((4, 5)),
-    often: 1,
+    weight: 1,
     fields: &[
         ("by", BY),
         ("epoch", EPOCH),
@@ -123,13 +123,13 @@ pub(crate) const VERIFY: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let (to, _) = w.topic(step.word("topic"))?;
+        let (to, _) = w.topic(step.value("topic"))?;
         let (name, producer) = at(w, step)?;
         let partition = [step.number("partition")?];
-        let who = who(&name, &producer, step);
+        let identity = identity(&name, &producer, step);
         let to = [(to.as_str(), &partition[..])];
-        let request = if step.word("add") == "yes" { who.add(step.version, &to) } else { who.verify(&to) };
-        w.ask(step, request).map(drop)
+        let request = if step.value("add") == "yes" { identity.add(step.version, &to) } else { identity.verify(&to) };
+        w.call(step, request).map(drop)
     },
 };
 
@@ -138,12 +138,12 @@ pub(crate) const ADD_OFFSETS: Kind = Kind {
     area: Area::Transactions,
     api: ApiKey::AddOffsetsToTxn,
     versions: None,
-    often: 3,
+    weight: 3,
     fields: &[("by", BY), ("epoch", EPOCH), ("group", GROUPS), ("broker", BROKER)],
     run: |w, step| {
-        let of = w.called(step.word("group"));
+        let of = w.resource_name(step.value("group"));
         let (name, producer) = at(w, step)?;
-        w.ask(step, who(&name, &producer, step).add_offsets(&of)).map(drop)
+        w.call(step, identity(&name, &producer, step).add_offsets(&of)).map(drop)
     },
 };
 
@@ -152,7 +152,7 @@ pub(crate) const COMMIT_OFFSETS: Kind = Kind {
     area: Area::Transactions,
     api: ApiKey::TxnOffsetCommit,
     versions: None,
-    often: 4,
+    weight: 4,
     fields: &[
         ("by", BY),
         ("epoch", EPOCH),
@@ -165,11 +165,11 @@ pub(crate) const COMMIT_OFFSETS: Kind = Kind {
         ("broker", BROKER),
     ],
     run: |w, step| {
-        let (to, id) = w.topic(step.word("topic"))?;
-        let word = step.word("by");
-        let producer = producer(w, word)?;
-        let name = w.called(word);
-        let of = w.called(step.word("group"));
+        let (to, id) = w.topic(step.value("topic"))?;
+        let symbol = step.value("by");
+        let producer = producer(w, symbol)?;
+        let name = w.resource_name(symbol);
+        let of = w.resource_name(step.value("group"));
         w.at_group(step, &of)?;
         let mut partition = TxnOffsetCommitRequestPartition::default()
             .with_partition_index(step.number("partition")?)
@@ -178,19 +178,19 @@ pub(crate) const COMMIT_OFFSETS: Kind = Kind {
         if step.version >= 2 {
             partition.committed_leader_epoch = 0;
         }
-        let asked = TxnOffsetCommitRequestTopic::default().with_partitions(vec![partition]);
-        let asked = if step.version < 6 { asked.with_name(topic(&to)) } else { asked.with_topic_id(id) };
+        let requested = TxnOffsetCommitRequestTopic::default().with_partitions(vec![partition]);
+        let requested = if step.version < 6 { requested.with_name(topic(&to)) } else { requested.with_topic_id(id) };
         let mut request = TxnOffsetCommitRequest::default()
             .with_transactional_id(transactional_id(&name))
             .with_group_id(group(&of))
             .with_producer_id(ProducerId(producer.id))
             .with_producer_epoch(producer.epoch(step))
-            .with_topics(vec![asked]);
+            .with_topics(vec![requested]);
         if step.version >= 3 {
             let (member, generation) = offsets::member(w, step);
             request = request.with_member_id(text(&member)).with_generation_id_or_member_epoch(generation);
         }
-        w.ask(step, request).map(drop)
+        w.call(step, request).map(drop)
     },
 };
 
@@ -199,13 +199,13 @@ pub(crate) const END: Kind = Kind {
     area: Area::Transactions,
     api: ApiKey::EndTxn,
     versions: None,
-    often: 5,
+    weight: 5,
     fields: &[("by", BY), ("epoch", EPOCH), ("how", &[("commit", 3), ("abort", 2)]), ("broker", BROKER)],
     run: |w, step| {
         let (name, producer) = at(w, step)?;
-        let request = who(&name, &producer, step).end(step.word("how") == "commit");
-        if w.ask(step, request)?.is_some_and(|answer| answer.error_code == 0) {
-            ended(w, step.word("by"), &name, true)?;
+        let request = identity(&name, &producer, step).end(step.value("how") == "commit");
+        if w.call(step, request)?.is_some_and(|response| response.error_code == 0) {
+            ended(w, step.value("by"), &name, true)?;
         }
         Ok(())
     },
@@ -216,12 +216,12 @@ pub(crate) const DESCRIBE: Kind = Kind {
     area: Area::Transactions,
     api: ApiKey::DescribeTransactions,
     versions: None,
-    often: 2,
+    weight: 2,
     fields: &[("by", BY), ("broker", BROKER)],
     run: |w, step| {
         let (name, _) = at(w, step)?;
-        w.ask_part(step, &transactions(&[&name]), |answer| {
-            for topic in answer.transaction_states.iter_mut().flat_map(|state| &mut state.topics) {
+        w.call_redacted(step, &transactions(&[&name]), |response| {
+            for topic in response.transaction_states.iter_mut().flat_map(|state| &mut state.topics) {
                 // Kafka returns hash order, and a group's offsets partition depends on the run
                 // name.
                 topic.partitions.sort_unstable();
@@ -239,7 +239,7 @@ pub(crate) const LIST: Kind = Kind {
     area: Area::Transactions,
     api: ApiKey::ListTransactions,
     versions: None,
-    often: 1,
+    weight: 1,
     fields: &[
         ("by", BY),
         ("state", &[("any", 3), ("Ongoing", 2), ("Empty", 1), ("CompleteCommit", 1), ("Nonsense", 1)]),
@@ -248,10 +248,10 @@ pub(crate) const LIST: Kind = Kind {
     run: |w, step| {
         let (name, _) = at(w, step)?;
         let mut request = ListTransactionsRequest::default();
-        request.state_filters.extend(Some(step.word("state")).filter(|word| *word != "any").map(text));
-        let mut answer = w.s.quiet(step.version, &request)?;
-        answer.transaction_states.retain(|listed| *listed.transactional_id.0 == *name);
-        w.note(&answer);
+        request.state_filters.extend(Some(step.value("state")).filter(|symbol| *symbol != "any").map(text));
+        let mut response = w.s.call_unrecorded(step.version, &request)?;
+        response.transaction_states.retain(|listed| *listed.transactional_id.0 == *name);
+        w.note(&response);
         Ok(())
     },
 };

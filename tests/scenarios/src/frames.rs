@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_are_known_by_their_client_ids() {
+    fn node_id_is_parsed_from_client_id() {
         let ids = ["broker-2-fetcher-0", "broker-3-txn-marker-sender", "raft-client-100", "2"];
         assert_eq!(ids.map(node_of), [2, 3, 100, 2].map(|id| Some(NodeId(id))));
         assert_eq!(node_of("AddPartitionsManager-client-1"), Some(NodeId(1)));

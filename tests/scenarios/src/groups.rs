@@ -13,8 +13,8 @@ use klamm_wire::messages::{
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{GroupStatus, GroupView};
 
-use crate::folder::Folder;
-use crate::theatre::Kafka;
+use crate::data_dir::DataDir;
+use crate::kafka_backend::Kafka;
 
 const OFFSETS: &str = "__consumer_offsets";
 
@@ -23,7 +23,7 @@ impl Kafka {
     pub(crate) fn describe_groups(&self) -> BTreeMap<StrBytes, GroupStatus> {
         let mut groups = BTreeMap::new();
         for coordinator in self.running_brokers() {
-            let listed = self.ask_kind(coordinator, ApiKey::ListGroups, 5, ListGroupsRequest::default());
+            let listed = self.send_for_kind(coordinator, ApiKey::ListGroups, 5, ListGroupsRequest::default());
             let Some(ResponseKind::ListGroups(listed)) = listed else { continue };
             for group in listed.groups {
                 let id = group.group_id.0.clone();
@@ -51,7 +51,7 @@ impl Kafka {
 
     fn describe_classic(&self, coordinator: klamm_node::NodeId, id: &StrBytes, view: &mut GroupView) {
         let request = DescribeGroupsRequest::default().with_groups(vec![GroupId(id.clone())]);
-        let described = self.ask_kind(coordinator, ApiKey::DescribeGroups, 5, request);
+        let described = self.send_for_kind(coordinator, ApiKey::DescribeGroups, 5, request);
         let Some(ResponseKind::DescribeGroups(described)) = described else { return };
         let Some(group) = described.groups.into_iter().next() else { return };
         let states = ["Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead"];
@@ -59,12 +59,12 @@ impl Kafka {
         view.protocol = Some(group.protocol_data);
         view.members = group.members.into_iter().map(|member| (member.member_id, member.client_id)).collect();
         // DescribeGroups omits the generation. The group's latest record has it, once written.
-        view.generation = generation(&self.folder_of(coordinator), id).unwrap_or(0);
+        view.generation = generation(&self.data_dir_of(coordinator), id).unwrap_or(0);
     }
 
     fn describe_consumer(&self, coordinator: klamm_node::NodeId, id: &StrBytes, view: &mut GroupView) {
         let request = ConsumerGroupDescribeRequest::default().with_group_ids(vec![GroupId(id.clone())]);
-        let described = self.ask_kind(coordinator, ApiKey::ConsumerGroupDescribe, 1, request);
+        let described = self.send_for_kind(coordinator, ApiKey::ConsumerGroupDescribe, 1, request);
         let Some(ResponseKind::ConsumerGroupDescribe(described)) = described else { return };
         let Some(group) = described.groups.into_iter().next() else { return };
         view.state = known(&group.group_state, &["Empty", "Assigning", "Reconciling", "Stable", "Dead"]);
@@ -75,7 +75,7 @@ impl Kafka {
 
     fn describe_share(&self, coordinator: klamm_node::NodeId, id: &StrBytes, view: &mut GroupView) {
         let request = ShareGroupDescribeRequest::default().with_group_ids(vec![GroupId(id.clone())]);
-        let described = self.ask_kind(coordinator, ApiKey::ShareGroupDescribe, 1, request);
+        let described = self.send_for_kind(coordinator, ApiKey::ShareGroupDescribe, 1, request);
         let Some(ResponseKind::ShareGroupDescribe(described)) = described else { return };
         let Some(group) = described.groups.into_iter().next() else { return };
         view.state = known(&group.group_state, &["Empty", "Stable", "Dead"]);
@@ -91,7 +91,7 @@ impl Kafka {
             .with_member_epoch(-1)
             .with_topics(None);
         let request = OffsetFetchRequest::default().with_groups(vec![group]);
-        let fetched = self.ask_kind(coordinator, ApiKey::OffsetFetch, 9, request);
+        let fetched = self.send_for_kind(coordinator, ApiKey::OffsetFetch, 9, request);
         let Some(ResponseKind::OffsetFetch(fetched)) = fetched else { return BTreeMap::new() };
         let topics = fetched.groups.into_iter().flat_map(|group| group.topics);
         let offsets = topics.flat_map(|topic| {
@@ -104,14 +104,14 @@ impl Kafka {
         offsets.filter(|(_, offset)| *offset >= 0).collect()
     }
 
-    fn ask_kind(
+    fn send_for_kind(
         &self,
         broker: klamm_node::NodeId,
         key: ApiKey,
         version: i16,
         request: impl Into<Request>,
     ) -> Option<ResponseKind> {
-        match self.ask_one(broker, key, version, &request.into())? {
+        match self.send_to(broker, key, version, &request.into())? {
             klamm_wire::Response::Other(kind) => Some(*kind),
             klamm_wire::Response::Fetch(_) => None,
         }
@@ -119,9 +119,9 @@ impl Kafka {
 }
 
 /// Returns a classic group's latest generation in the coordinator's log.
-fn generation(folder: &Folder, id: &StrBytes) -> Option<i32> {
-    let of_offsets = folder.partitions().into_iter().filter(|at| *at.topic == *OFFSETS);
-    let records = of_offsets.filter_map(|at| folder.log(&at)).flat_map(|log| log.records);
+fn generation(data_dir: &DataDir, id: &StrBytes) -> Option<i32> {
+    let of_offsets = data_dir.partitions().into_iter().filter(|at| *at.topic == *OFFSETS);
+    let records = of_offsets.filter_map(|at| data_dir.log(&at)).flat_map(|log| log.records);
     let generations = records.filter_map(|record| {
         let GroupRecordKey::GroupMetadata(key) = GroupRecordKey::decode(&record.key?).ok()? else {
             return None;

@@ -5,16 +5,16 @@
 //! which injects the scenario's faults. Expectations are checked against the nodes' data
 //! directories.
 
-mod door;
-mod folder;
+mod proxy;
+mod data_dir;
 mod frames;
 mod groups;
-mod members;
+mod sim_clients;
 mod nodes;
-mod owner;
-mod roads;
-mod rules;
-mod theatre;
+mod admin;
+mod network_faults;
+mod fault_matching;
+mod kafka_backend;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -30,7 +30,7 @@ use klamm_scenario::report::text;
 use klamm_scenario::{Requirement, Options, Report, RunSetup};
 
 use crate::nodes::{NEWEST, has_jars, release};
-use crate::theatre::Kafka;
+use crate::kafka_backend::Kafka;
 
 #[derive(Parser)]
 #[command(name = "cargo xtask scenarios", about = "Run scenario files against Apache Kafka, in real time")]
@@ -68,8 +68,8 @@ fn main() -> Result<ExitCode> {
     std::thread::scope(|scope| {
         let work = || {
             while let Some(file) = files.get(next.fetch_add(1, Ordering::Relaxed)) {
-                if let Err(error) = one(file, &arguments, &counts) {
-                    say(&format!("{}: {error:#}", file.display()));
+                if let Err(error) = run_file(file, &arguments, &counts) {
+                    print_line(&format!("{}: {error:#}", file.display()));
                     count(&counts, FAILED);
                 }
             }
@@ -78,13 +78,13 @@ fn main() -> Result<ExitCode> {
             scope.spawn(work);
         }
     });
-    let [held, failed, cannot] = *counts.lock().unwrap_or_else(PoisonError::into_inner);
-    say(&format!("{held} runs passed on Kafka, {failed} failed, {cannot} unsupported"));
+    let [passed, failed, unsupported] = *counts.lock().unwrap_or_else(PoisonError::into_inner);
+    print_line(&format!("{passed} runs passed on Kafka, {failed} failed, {unsupported} unsupported"));
     Ok(if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 #[expect(clippy::print_stdout, reason = "the results are this command's output")]
-fn say(text: &str) {
+fn print_line(text: &str) {
     println!("{text}");
 }
 
@@ -107,12 +107,12 @@ fn find(path: &Path, files: &mut Vec<PathBuf>) -> Result<()> {
 }
 
 /// Executes every run of a file that is supported on Kafka.
-fn one(file: &Path, arguments: &Arguments, counts: &Mutex<[usize; 3]>) -> Result<()> {
+fn run_file(file: &Path, arguments: &Arguments, counts: &Mutex<[usize; 3]>) -> Result<()> {
     let text = fs::read_to_string(file).with_context(|| format!("{}", file.display()))?;
     let name = file.display().to_string();
     let mut reasons = Vec::new();
     let reports = klamm_scenario::run_in(&name, &text, Options::default(), |setting| {
-        let reason = cannot(setting, Duration::from_secs(arguments.longest));
+        let reason = unsupported(setting, Duration::from_secs(arguments.longest));
         reasons.push((reason.clone(), release(setting.cluster.release).unwrap_or(NEWEST)));
         match reason {
             Some(reason) => Err(reason),
@@ -120,31 +120,31 @@ fn one(file: &Path, arguments: &Arguments, counts: &Mutex<[usize; 3]>) -> Result
             None => {
                 let mut kafka = Kafka::new(setting).map_err(|error| format!("{error:#}"))?;
                 if arguments.keep {
-                    say(&format!("{name}: {}", kafka.keep().display()));
+                    print_line(&format!("{name}: {}", kafka.keep().display()));
                 }
                 Ok(kafka)
             }
         }
     })
-    .map_err(|mistakes| anyhow::anyhow!("{}", mistakes.render(false)))?;
+    .map_err(|errors| anyhow::anyhow!("{}", errors.render(false)))?;
     let style = text::Style::default();
     for (report, (reason, release)) in reports.iter().zip(reasons) {
         let name = named(report);
         if let Some(reason) = reason {
-            say(&format!("unsupported {name}: {reason}"));
-            count(counts, CANNOT);
+            print_line(&format!("unsupported {name}: {reason}"));
+            count(counts, UNSUPPORTED);
         } else if arguments.check {
-            say(&format!("supported   {name}"));
+            print_line(&format!("supported   {name}"));
         } else if report.passed() {
             let unseen = match report.skipped {
                 0 => String::new(),
                 unseen => format!(" ({unseen} expectations cannot be observed on Kafka)"),
             };
             let shown = if arguments.show { text::render(report, style) } else { String::new() };
-            say(&format!("{shown}PASSED on Kafka {release} {name}{unseen}"));
-            count(counts, HELD);
+            print_line(&format!("{shown}PASSED on Kafka {release} {name}{unseen}"));
+            count(counts, PASSED);
         } else {
-            say(&format!("{}FAILED on Kafka {release} {name}", text::render(report, style)));
+            print_line(&format!("{}FAILED on Kafka {release} {name}", text::render(report, style)));
             count(counts, FAILED);
         }
     }
@@ -152,9 +152,9 @@ fn one(file: &Path, arguments: &Arguments, counts: &Mutex<[usize; 3]>) -> Result
 }
 
 /// Indexes into the run counters.
-const HELD: usize = 0;
+const PASSED: usize = 0;
 const FAILED: usize = 1;
-const CANNOT: usize = 2;
+const UNSUPPORTED: usize = 2;
 
 fn count(counts: &Mutex<[usize; 3]>, what: usize) {
     counts.lock().unwrap_or_else(PoisonError::into_inner)[what] += 1;
@@ -168,7 +168,7 @@ fn named(report: &Report) -> String {
 }
 
 /// Returns the reason that a run is unsupported on Kafka, if any.
-fn cannot(setting: &RunSetup<'_>, longest: Duration) -> Option<String> {
+fn unsupported(setting: &RunSetup<'_>, longest: Duration) -> Option<String> {
     let cluster = setting.cluster;
     if !has_jars(cluster.release) {
         return Some(format!("no jars of Kafka {} are known", cluster.release));
@@ -181,9 +181,9 @@ fn cannot(setting: &RunSetup<'_>, longest: Duration) -> Option<String> {
     if !cluster.latency.is_zero() || !cluster.jitter.is_zero() {
         return Some("initial link latency is not supported".to_owned());
     }
-    setting.requirements.iter().find_map(|(line, asked)| {
-        let reason = match asked {
-            Requirement::Fault(fault) => rules::check(fault).err().map(|error| format!("{error}: {fault}"))?,
+    setting.requirements.iter().find_map(|(line, requirement)| {
+        let reason = match requirement {
+            Requirement::Fault(fault) => fault_matching::check(fault).err().map(|error| format!("{error}: {fault}"))?,
             Requirement::Link => return None,
             Requirement::Time(time) if *time > longest => format!("waiting {time:?} exceeds --longest"),
             Requirement::Time(_) => return None,

@@ -18,13 +18,13 @@ use klamm_tests::process::{self, Running};
 use klamm_tests::{TIMEOUT, java};
 use klamm_wire::KafkaVersion;
 
-use crate::door;
-use crate::folder::Folder;
-use crate::roads::Roads;
+use crate::proxy;
+use crate::data_dir::DataDir;
+use crate::network_faults::NetworkFaults;
 
 const CLUSTER_ID: &str = "klammTestCluster00000A";
 /// The timeout for a graceful shutdown.
-const ENDS: Duration = Duration::from_secs(120);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The nodes of one cluster. Dropping them kills their processes.
 pub(crate) struct Nodes {
@@ -35,7 +35,7 @@ pub(crate) struct Nodes {
     /// Each broker's client address and each controller's admin address.
     addresses: BTreeMap<NodeId, String>,
     /// The addresses of the SASL listeners, if enabled.
-    logins: BTreeMap<NodeId, String>,
+    sasl_addresses: BTreeMap<NodeId, String>,
     /// Each node's internal listener port.
     listens: BTreeMap<NodeId, u16>,
     /// The number of processes started, used to name their output files.
@@ -46,12 +46,12 @@ pub(crate) struct Nodes {
 struct Ports {
     /// For clients.
     listens: u16,
-    door: u16,
+    proxy_port: u16,
     /// The SASL listener and its proxy.
-    login: Option<(u16, u16)>,
+    sasl: Option<(u16, u16)>,
     /// For other nodes.
-    listens_inside: u16,
-    door_inside: u16,
+    internal_port: u16,
+    internal_proxy_port: u16,
 }
 
 impl Nodes {
@@ -60,7 +60,7 @@ impl Nodes {
     /// # Errors
     ///
     /// Returns an error if Java or Maven is missing, or `StorageTool` rejects the properties.
-    pub(crate) fn new(cluster: &ClusterSpec, roads: &Arc<Roads>) -> Result<Self> {
+    pub(crate) fn new(cluster: &ClusterSpec, faults: &Arc<NetworkFaults>) -> Result<Self> {
         let dir = tempfile::Builder::new().prefix("klamm-scenario-").tempdir()?;
         let class_path = match release(cluster.release) {
             Some(release) => java::classpath_of(release)?,
@@ -70,20 +70,20 @@ impl Nodes {
         let brokers: Vec<_> = (1..=cluster.brokers).map(NodeId).collect();
         let mut ports = BTreeMap::new();
         for node in controllers.iter().chain(&brokers) {
-            let (listens, listens_inside) = (free_port()?, free_port()?);
-            let (door, door_inside) =
-                (door::open(roads, *node, listens)?, door::open(roads, *node, listens_inside)?);
-            let login = match cluster.sasl_listener && brokers.contains(node) {
+            let (listens, internal_port) = (free_port()?, free_port()?);
+            let (proxy_port, internal_proxy_port) =
+                (proxy::open(faults, *node, listens)?, proxy::open(faults, *node, internal_port)?);
+            let sasl = match cluster.sasl_listener && brokers.contains(node) {
                 true => {
                     let listens = free_port()?;
-                    Some((listens, door::open(roads, *node, listens)?))
+                    Some((listens, proxy::open(faults, *node, listens)?))
                 }
                 false => None,
             };
-            ports.insert(*node, Ports { listens, door, login, listens_inside, door_inside });
+            ports.insert(*node, Ports { listens, proxy_port, sasl, internal_port, internal_proxy_port });
         }
         let voters: Vec<_> =
-            controllers.iter().map(|id| format!("{id}@127.0.0.1:{}", ports[id].door_inside)).collect();
+            controllers.iter().map(|id| format!("{id}@127.0.0.1:{}", ports[id].internal_proxy_port)).collect();
         for node in controllers.iter().chain(&brokers) {
             let is_controller = controllers.contains(node);
             let mut all = properties(cluster, &voters.join(","), *node, is_controller, &ports[node]);
@@ -95,15 +95,15 @@ impl Nodes {
             fs::write(properties_file(dir.path(), *node), text)?;
         }
         let address = |port: u16| format!("127.0.0.1:{port}");
-        let brokers_at = brokers.iter().map(|id| (*id, address(ports[id].door)));
-        let controllers_at = controllers.iter().map(|id| (*id, address(ports[id].door_inside)));
+        let brokers_at = brokers.iter().map(|id| (*id, address(ports[id].proxy_port)));
+        let controllers_at = controllers.iter().map(|id| (*id, address(ports[id].internal_proxy_port)));
         let addresses = brokers_at.chain(controllers_at).collect();
-        let logins = brokers.iter().filter_map(|id| Some((*id, address(ports[id].login?.1)))).collect();
+        let sasl_addresses = brokers.iter().filter_map(|id| Some((*id, address(ports[id].sasl?.1)))).collect();
         let elr = cluster.eras.on(Era::Elr);
         let elr = (elr != Eras::of(cluster.release).on(Era::Elr)).then_some(elr);
         format_storage(dir.path(), &class_path, elr, &controllers, &brokers)?;
-        let listens = ports.iter().map(|(node, ports)| (*node, ports.listens_inside)).collect();
-        Ok(Self { dir, class_path, running: BTreeMap::new(), addresses, logins, listens, started: 0 })
+        let listens = ports.iter().map(|(node, ports)| (*node, ports.internal_port)).collect();
+        Ok(Self { dir, class_path, running: BTreeMap::new(), addresses, sasl_addresses, listens, started: 0 })
     }
 
     /// Keeps the directory with every node's data and output, and returns its path.
@@ -117,12 +117,12 @@ impl Nodes {
     }
 
     /// Returns the addresses of the SASL listeners.
-    pub(crate) const fn logins(&self) -> &BTreeMap<NodeId, String> {
-        &self.logins
+    pub(crate) const fn sasl_addresses(&self) -> &BTreeMap<NodeId, String> {
+        &self.sasl_addresses
     }
 
-    pub(crate) fn folder(&self, node: NodeId) -> Folder {
-        Folder(log_dir(self.dir.path(), node))
+    pub(crate) fn data_dir(&self, node: NodeId) -> DataDir {
+        DataDir(log_dir(self.dir.path(), node))
     }
 
     pub(crate) fn start(&mut self, node: NodeId) -> Result<()> {
@@ -152,7 +152,7 @@ impl Nodes {
     }
 
     /// Requests a graceful shutdown without waiting for it.
-    pub(crate) fn ask_to_end(&self, node: NodeId) {
+    pub(crate) fn request_shutdown(&self, node: NodeId) {
         if let Some(running) = self.running.get(&node) {
             running.request_shutdown();
         }
@@ -162,12 +162,12 @@ impl Nodes {
     /// scenarios assume that consecutive restarts do not overlap.
     pub(crate) fn restart(&mut self, node: NodeId) -> Result<()> {
         if let Some(running) = self.running.remove(&node) {
-            running.terminate(ENDS)?;
+            running.terminate(SHUTDOWN_TIMEOUT)?;
         }
         self.start(node)?;
         let port = self.listens.get(&node).copied().unwrap_or_default();
         let listens = || TcpStream::connect((Ipv4Addr::LOCALHOST, port)).ok();
-        klamm_tests::wait_until(ENDS, listens)
+        klamm_tests::wait_until(SHUTDOWN_TIMEOUT, listens)
             .context("the node is not listening after its restart")
             .map(drop)
     }
@@ -181,15 +181,15 @@ impl Nodes {
     }
 
     /// Returns the tail of each running node's output.
-    pub(crate) fn said(&self) -> String {
-        let said = self.running.iter().map(|(node, running)| {
+    pub(crate) fn output_tail(&self) -> String {
+        let output_tail = self.running.iter().map(|(node, running)| {
             format!(
                 "node {node}:\n{}\n{}",
                 process::tail(&running.stdout()),
                 process::tail(&running.stderr())
             )
         });
-        said.collect::<Vec<_>>().join("\n")
+        output_tail.collect::<Vec<_>>().join("\n")
     }
 }
 
@@ -233,7 +233,7 @@ fn properties(
     is_controller: bool,
     ports: &Ports,
 ) -> BTreeMap<String, String> {
-    let Ports { listens, door, login, listens_inside, door_inside } = ports;
+    let Ports { listens, proxy_port, sasl, internal_port, internal_proxy_port } = ports;
     let at = |name: &str, port: &u16| format!("{name}://127.0.0.1:{port}");
     let few = cluster.brokers.min(3).to_string();
     let mut all: BTreeMap<String, String> = [
@@ -266,21 +266,21 @@ fn properties(
     let mut set = |key: &str, value: String| all.insert(key.to_owned(), value);
     if is_controller {
         set("process.roles", "controller".to_owned());
-        set("listeners", at("CONTROLLER", listens_inside));
+        set("listeners", at("CONTROLLER", internal_port));
         // Before 3.9, a controller's address comes only from the voter list.
         if cluster.release >= KafkaVersion::V3_9 {
-            set("advertised.listeners", at("CONTROLLER", door_inside));
+            set("advertised.listeners", at("CONTROLLER", internal_proxy_port));
         }
     } else {
         set("process.roles", "broker".to_owned());
-        set("listeners", format!("{},{}", at("CLIENT", listens), at("INSIDE", listens_inside)));
-        set("advertised.listeners", format!("{},{}", at("CLIENT", door), at("INSIDE", door_inside)));
+        set("listeners", format!("{},{}", at("CLIENT", listens), at("INSIDE", internal_port)));
+        set("advertised.listeners", format!("{},{}", at("CLIENT", proxy_port), at("INSIDE", internal_proxy_port)));
         if let Some(rack) = cluster.racks.get(&node) {
             set("broker.rack", rack.clone());
         }
     }
-    if let Some((listens, door)) = login {
-        for (key, port) in [("listeners", listens), ("advertised.listeners", door)] {
+    if let Some((listens, proxy_port)) = sasl {
+        for (key, port) in [("listeners", listens), ("advertised.listeners", proxy_port)] {
             let all = all.entry(key.to_owned()).or_default();
             all.push(',');
             all.push_str(&at("SASL_PLAINTEXT", port));

@@ -21,28 +21,28 @@ fn run(arguments: &[&Path]) -> Option<(Output, String)> {
         .current_dir(workspace::root())
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    Some((output, said))
+    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+    Some((output, stdout))
 }
 
 /// Like [`run`], for an inline scenario.
 fn run_text(text: &str) -> Option<(Output, String)> {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("scenario.kdl");
+    let data_dir = tempfile::tempdir().unwrap();
+    let file = data_dir.path().join("scenario.kdl");
     std::fs::write(&file, text).unwrap();
     run(&[&file])
 }
 
 #[test]
-fn kafka_goes_through_a_failover_with_held_fetches() {
+fn failover_with_held_fetches_passes_on_kafka() {
     let file = Path::new("scenarios/acks/ACK-02-acks-1-lost-on-failover.kdl");
-    let Some((output, said)) = run(&[file]) else { return };
-    assert!(output.status.success(), "{said}{}", String::from_utf8_lossy(&output.stderr));
-    assert!(said.contains("PASSED on Kafka 4.4.0 ACK-02"), "{said}");
+    let Some((output, stdout)) = run(&[file]) else { return };
+    assert!(output.status.success(), "{stdout}{}", String::from_utf8_lossy(&output.stderr));
+    assert!(stdout.contains("PASSED on Kafka 4.4.0 ACK-02"), "{stdout}");
 }
 
 #[test]
-fn a_file_that_is_wrong_about_kafka_does_not_hold() {
+fn incorrect_expectation_fails() {
     let text = r#"
 scenario "WRONG" title="a duplicate is written twice"
 cluster brokers=1
@@ -51,13 +51,13 @@ producer p
 produce p a offset=0
 produce p a2 sequence=0 offset=1
 "#;
-    let Some((output, said)) = run_text(text) else { return };
-    assert_eq!(output.status.code(), Some(1), "{said}");
-    assert!(said.contains("offset 1") && said.contains("offset 0"), "{said}");
+    let Some((output, stdout)) = run_text(text) else { return };
+    assert_eq!(output.status.code(), Some(1), "{stdout}");
+    assert!(stdout.contains("offset 1") && stdout.contains("offset 0"), "{stdout}");
 }
 
 #[test]
-fn members_and_transactions_speak_versions_that_kafka_has() {
+fn consumers_and_transactions_use_supported_api_versions() {
     let text = r#"
 scenario "SPOKEN" title="a worker commits with its transaction how far it has read"
 cluster brokers=1
@@ -74,24 +74,24 @@ transaction worker begin
 send-offset worker t-0 group=g offset=1 as=c
 transaction worker commit
 "#;
-    let Some((output, said)) = run_text(text) else { return };
-    assert!(output.status.success(), "{said}{}", String::from_utf8_lossy(&output.stderr));
+    let Some((output, stdout)) = run_text(text) else { return };
+    assert!(output.status.success(), "{stdout}{}", String::from_utf8_lossy(&output.stderr));
 }
 
 #[test]
-fn what_kafka_cannot_be_driven_through_is_said_before_anything_is_started() {
+fn check_reports_unsupported_faults_without_starting_kafka() {
     let file = Path::new("scenarios/log/LOG-06-compaction.kdl");
-    let Some((output, said)) = run(&[Path::new("--check"), file]) else { return };
-    assert!(output.status.success(), "{said}");
-    assert!(said.contains(": fault not supported on Kafka: compact t-0"), "{said}");
+    let Some((output, stdout)) = run(&[Path::new("--check"), file]) else { return };
+    assert!(output.status.success(), "{stdout}");
+    assert!(stdout.contains(": fault not supported on Kafka: compact t-0"), "{stdout}");
 }
 
 #[test]
-fn a_file_that_is_no_scenario_is_a_failure() {
-    let Some((output, said)) = run(&[Path::new("--check"), Path::new("README.md"), Path::new("no-such.kdl")])
+fn invalid_or_missing_scenario_file_fails() {
+    let Some((output, stdout)) = run(&[Path::new("--check"), Path::new("README.md"), Path::new("no-such.kdl")])
     else {
         return;
     };
-    assert_eq!(output.status.code(), Some(1), "{said}");
-    assert!(said.contains("no-such.kdl"), "{said}");
+    assert_eq!(output.status.code(), Some(1), "{stdout}");
+    assert!(stdout.contains("no-such.kdl"), "{stdout}");
 }

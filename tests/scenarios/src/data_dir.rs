@@ -17,21 +17,21 @@ use klamm_world::{QuorumView, ReplicaStatus, StoredLog, StoredRecord};
 const METADATA: &str = "__cluster_metadata-0";
 
 /// A node's `log.dirs`.
-pub(crate) struct Folder(pub(crate) PathBuf);
+pub(crate) struct DataDir(pub(crate) PathBuf);
 
-impl Folder {
+impl DataDir {
     fn of(&self, partition: &TopicPartition) -> PathBuf {
         self.0.join(format!("{}-{}", partition.topic, partition.partition))
     }
 
-    pub(crate) fn holds(&self, partition: &TopicPartition) -> bool {
+    pub(crate) fn contains(&self, partition: &TopicPartition) -> bool {
         self.of(partition).is_dir()
     }
 
     /// Returns the replica's state as recorded on disk.
     pub(crate) fn replica(&self, partition: &TopicPartition) -> Option<ReplicaStatus> {
-        let folder = self.of(partition);
-        let segments = segments(&folder);
+        let data_dir = self.of(partition);
+        let segments = segments(&data_dir);
         let first = segments.first()?.0;
         let batches = batches(&segments);
         let log_end = batches.last().map_or(segments.last()?.0, |batch| batch.header.next_offset());
@@ -40,7 +40,7 @@ impl Folder {
         let high_watermark = high_watermark.unwrap_or(first);
         let log_start = log_start.unwrap_or(first).max(first);
         Some(ReplicaStatus {
-            leader_epoch: epochs(&folder).last().map_or(-1, |entry| entry.epoch),
+            leader_epoch: epochs(&data_dir).last().map_or(-1, |entry| entry.epoch),
             log_start,
             log_end,
             high_watermark,
@@ -61,10 +61,10 @@ impl Folder {
     }
 
     pub(crate) fn log(&self, partition: &TopicPartition) -> Option<StoredLog> {
-        let folder = self.of(partition);
+        let data_dir = self.of(partition);
         let start = self.replica(partition)?.log_start;
-        let mut stored = StoredLog { records: Vec::new(), epochs: epochs(&folder) };
-        for batch in batches(&segments(&folder)) {
+        let mut stored = StoredLog { records: Vec::new(), epochs: epochs(&data_dir) };
+        for batch in batches(&segments(&data_dir)) {
             let Ok(records) = batch.records(DECOMPRESSED_LIMIT) else { break };
             for record in &records {
                 let Ok(record) = record else { return Some(stored) };
@@ -146,7 +146,7 @@ impl Folder {
     /// # Errors
     ///
     /// Returns an error if the files cannot be modified.
-    pub(crate) fn lose(&self, partition: &TopicPartition, offset: i64, torn: u64) -> io::Result<()> {
+    pub(crate) fn truncate_unflushed(&self, partition: &TopicPartition, offset: i64, torn: u64) -> io::Result<()> {
         for (base, path) in segments(&self.of(partition)) {
             let bytes = Bytes::from(fs::read(&path)?);
             let mut keep = 0;
@@ -174,17 +174,17 @@ impl Folder {
     /// # Errors
     ///
     /// Returns an error if the byte does not exist or the file cannot be modified.
-    pub(crate) fn rot(&self, partition: &TopicPartition, offset: i64, byte: u32, mask: u8) -> io::Result<()> {
+    pub(crate) fn corrupt(&self, partition: &TopicPartition, offset: i64, byte: u32, mask: u8) -> io::Result<()> {
         for (_, path) in segments(&self.of(partition)) {
             let mut bytes = fs::read(&path)?;
             let mut at = 0;
             for batch in BatchIter::new(Bytes::from(bytes.clone())).map_while(Result::ok) {
                 if (batch.header.base_offset..batch.header.next_offset()).contains(&offset) {
-                    let place = at + byte as usize;
-                    let rotten = bytes.get_mut(place).ok_or(io::ErrorKind::NotFound)?;
-                    *rotten ^= if mask == 0 { 0xff } else { mask };
+                    let position = at + byte as usize;
+                    let corrupted = bytes.get_mut(position).ok_or(io::ErrorKind::NotFound)?;
+                    *corrupted ^= if mask == 0 { 0xff } else { mask };
                     let file = fs::File::options().write(true).open(&path)?;
-                    return file.write_all_at(&bytes[place..=place], place as u64);
+                    return file.write_all_at(&bytes[position..=position], position as u64);
                 }
                 at += batch.size();
             }
@@ -210,8 +210,8 @@ impl Folder {
 }
 
 /// Returns the base offset and path of each log segment.
-fn segments(folder: &Path) -> Vec<(i64, PathBuf)> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+fn segments(data_dir: &Path) -> Vec<(i64, PathBuf)> {
+    let entries = fs::read_dir(data_dir).into_iter().flatten().flatten().map(|entry| entry.path());
     let logs = entries.filter(|path| path.extension().is_some_and(|extension| extension == "log"));
     let mut segments: Vec<_> =
         logs.filter_map(|path| Some((path.file_stem()?.to_str()?.parse().ok()?, path))).collect();
@@ -226,8 +226,8 @@ fn batches(segments: &[(i64, PathBuf)]) -> Vec<RecordBatch> {
 }
 
 /// Parses `leader-epoch-checkpoint`: a version, a count, then one line per epoch.
-fn epochs(folder: &Path) -> Vec<EpochEntry> {
-    let text = fs::read_to_string(folder.join("leader-epoch-checkpoint")).unwrap_or_default();
+fn epochs(data_dir: &Path) -> Vec<EpochEntry> {
+    let text = fs::read_to_string(data_dir.join("leader-epoch-checkpoint")).unwrap_or_default();
     let entries = text.lines().skip(2).filter_map(|line| {
         let (epoch, start_offset) = line.split_once(' ')?;
         Some(EpochEntry { epoch: epoch.parse().ok()?, start_offset: start_offset.parse().ok()? })

@@ -10,21 +10,21 @@ use klamm_world::fault::{Fate, Link, NetworkFault, RequestAction};
 use klamm_world::{Fault, FaultId};
 
 use crate::frames::Header;
-use crate::rules::{Way, crosses, fits, is_on, request_fault};
+use crate::fault_matching::{Route, affects, matches_request, is_on, request_fault};
 
 /// The injected faults.
 #[derive(Default)]
-pub(crate) struct Roads {
+pub(crate) struct NetworkFaults {
     rules: Mutex<BTreeMap<FaultId, Rule>>,
     changed: Condvar,
     /// The added latency of each directed link.
     slow: Mutex<BTreeMap<(NodeId, NodeId), Duration>>,
     /// All connections, including closed ones.
-    open: Mutex<Vec<Passage>>,
+    open: Mutex<Vec<ProxiedConnection>>,
 }
 
 /// A proxied connection.
-pub(crate) struct Passage {
+pub(crate) struct ProxiedConnection {
     pub(crate) node: NodeId,
     pub(crate) peer: Option<NodeId>,
     pub(crate) streams: [TcpStream; 2],
@@ -34,7 +34,7 @@ struct Rule {
     fault: Fault,
     armed: bool,
     /// The number of matching requests so far.
-    met: u32,
+    matched: u32,
     fired: u64,
 }
 
@@ -49,13 +49,13 @@ pub(crate) enum Verdict {
     Silence,
 }
 
-impl Roads {
+impl NetworkFaults {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<FaultId, Rule>> {
-        held(&self.rules)
+        lock_ignoring_poison(&self.rules)
     }
 
     pub(crate) fn arm(&self, id: FaultId, fault: Fault) {
-        self.lock().insert(id, Rule { fault, armed: true, met: 0, fired: 0 });
+        self.lock().insert(id, Rule { fault, armed: true, matched: 0, fired: 0 });
     }
 
     /// Heals a fault and releases the messages that it holds.
@@ -77,12 +77,12 @@ impl Roads {
     }
 
     /// Evaluates the network faults for a message.
-    pub(crate) fn network(&self, way: Way) -> Verdict {
-        let ends = way.from.zip(way.to);
-        let mut later = ends.and_then(|ends| held(&self.slow).get(&ends).copied()).unwrap_or_default();
+    pub(crate) fn network(&self, route: Route) -> Verdict {
+        let ends = route.from.zip(route.to);
+        let mut later = ends.and_then(|ends| lock_ignoring_poison(&self.slow).get(&ends).copied()).unwrap_or_default();
         for (id, rule) in self.lock().iter_mut().filter(|(_, rule)| rule.armed) {
             let Fault::Network(fault) = &rule.fault else { continue };
-            if !crosses(fault, way) {
+            if !affects(fault, route) {
                 continue;
             }
             rule.fired += 1;
@@ -105,12 +105,12 @@ impl Roads {
     ) -> Option<(FaultId, RequestAction)> {
         for (id, rule) in self.lock().iter_mut().filter(|(_, rule)| rule.armed) {
             let Some((on, action)) = request_fault(&rule.fault) else { continue };
-            if !fits(&on, from, to, header) {
+            if !matches_request(&on, from, to, header) {
                 continue;
             }
-            rule.met += 1;
-            if rule.met > on.skip && on.count.is_none_or(|count| rule.met - on.skip <= count) {
-                rule.fired += u64::from(!hits_answer(action));
+            rule.matched += 1;
+            if rule.matched > on.skip && on.count.is_none_or(|count| rule.matched - on.skip <= count) {
+                rule.fired += u64::from(!applies_to_response(action));
                 return Some((*id, action));
             }
         }
@@ -118,7 +118,7 @@ impl Roads {
     }
 
     /// Counts a hit of a response fault.
-    pub(crate) fn hit_answer(&self, id: FaultId) {
+    pub(crate) fn count_response_hit(&self, id: FaultId) {
         if let Some(rule) = self.lock().get_mut(&id) {
             rule.fired += 1;
         }
@@ -126,22 +126,22 @@ impl Roads {
 
     /// Sets the added latency of a link.
     pub(crate) fn slow(&self, from: NodeId, to: NodeId, by: Duration) {
-        held(&self.slow).insert((from, to), by);
+        lock_ignoring_poison(&self.slow).insert((from, to), by);
     }
 
     /// Registers a connection once its peer is known.
-    pub(crate) fn note(&self, passage: Passage) {
-        held(&self.open).push(passage);
+    pub(crate) fn register(&self, connection: ProxiedConnection) {
+        lock_ignoring_poison(&self.open).push(connection);
     }
 
     /// Resets every connection on a link.
     pub(crate) fn reset(&self, link: Link) {
-        held(&self.open).retain(|passage| {
-            let way = Way { from: passage.peer, to: Some(passage.node), answer: false };
-            let back = Way { from: way.to, to: way.from, answer: false };
-            let meant = is_on(&link, way) || is_on(&link, back);
+        lock_ignoring_poison(&self.open).retain(|connection| {
+            let route = Route { from: connection.peer, to: Some(connection.node), is_response: false };
+            let back = Route { from: route.to, to: route.from, is_response: false };
+            let meant = is_on(&link, route) || is_on(&link, back);
             if meant {
-                for stream in &passage.streams {
+                for stream in &connection.streams {
                     let _ = stream.shutdown(Shutdown::Both);
                 }
             }
@@ -160,7 +160,7 @@ impl Roads {
 
 /// Returns whether the action applies to the response, in which case it fires only once there is
 /// one.
-const fn hits_answer(action: RequestAction) -> bool {
+const fn applies_to_response(action: RequestAction) -> bool {
     matches!(
         action,
         RequestAction::HoldAnswer
@@ -170,6 +170,6 @@ const fn hits_answer(action: RequestAction) -> bool {
     )
 }
 
-fn held<T>(of: &Mutex<T>) -> MutexGuard<'_, T> {
+fn lock_ignoring_poison<T>(of: &Mutex<T>) -> MutexGuard<'_, T> {
     of.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -22,25 +22,25 @@ use klamm_world::{
     StoredLog, World,
 };
 
-use crate::folder::Folder;
-use crate::members::{Clients, Now};
+use crate::data_dir::DataDir;
+use crate::sim_clients::{Clients, ClientContext};
 use crate::nodes::Nodes;
-use crate::roads::Roads;
-use crate::rules;
+use crate::network_faults::NetworkFaults;
+use crate::fault_matching;
 
 /// The client number for admin requests.
-const OWNER: u32 = u32::MAX;
+const ADMIN_CLIENT: u32 = u32::MAX;
 const PAUSE: Duration = Duration::from_millis(5);
 /// Extra time allowed beyond a scenario's deadlines, because everything may share two CPUs.
 const LEEWAY: Duration = Duration::from_secs(20);
 /// The timeout for cluster startup and for admin requests.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A Kafka cluster managed by this process.
 pub(crate) struct Kafka {
-    began: Instant,
+    started_at: Instant,
     nodes: RefCell<Nodes>,
-    roads: Arc<Roads>,
+    faults: Arc<NetworkFaults>,
     sockets: RefCell<Sockets>,
     clients: Clients,
     brokers: Vec<NodeId>,
@@ -54,17 +54,17 @@ pub(crate) struct Kafka {
     paused: BTreeSet<NodeId>,
     /// The data that survives the next power loss.
     losses: Vec<(NodeId, DiskScope, Keep)>,
-    trouble: Vec<String>,
+    errors: Vec<String>,
 }
 
 impl Kafka {
     pub(crate) fn new(setting: &RunSetup<'_>) -> anyhow::Result<Self> {
         let cluster = setting.cluster;
-        let roads = Arc::new(Roads::default());
+        let faults = Arc::new(NetworkFaults::default());
         Ok(Self {
-            began: Instant::now(),
-            nodes: RefCell::new(Nodes::new(cluster, &roads)?),
-            roads,
+            started_at: Instant::now(),
+            nodes: RefCell::new(Nodes::new(cluster, &faults)?),
+            faults,
             sockets: RefCell::default(),
             clients: Clients::default(),
             brokers: (1..=cluster.brokers).map(NodeId).collect(),
@@ -74,7 +74,7 @@ impl Kafka {
             users: BTreeSet::new(),
             paused: BTreeSet::new(),
             losses: Vec::new(),
-            trouble: Vec::new(),
+            errors: Vec::new(),
         })
     }
 
@@ -83,15 +83,15 @@ impl Kafka {
         self.nodes.get_mut().keep()
     }
 
-    fn note(&mut self, done: anyhow::Result<()>) {
+    fn record_error(&mut self, done: anyhow::Result<()>) {
         if let Err(error) = done {
-            self.trouble.push(format!("{error:#}"));
+            self.errors.push(format!("{error:#}"));
         }
     }
 
     fn start(&mut self, node: NodeId) {
         let started = self.nodes.get_mut().start(node);
-        self.note(started);
+        self.record_error(started);
     }
 
     fn pause(&mut self, node: NodeId, pause: bool) {
@@ -106,29 +106,29 @@ impl Kafka {
     fn kill(&mut self, node: NodeId) {
         self.paused.remove(&node);
         let killed = self.nodes.get_mut().kill(node);
-        self.note(killed);
+        self.record_error(killed);
     }
 
     /// Kills a node and discards its unflushed data, or the data that the scenario specifies.
     fn power_loss(&mut self, node: NodeId) {
         self.kill(node);
-        let folder = self.nodes.get_mut().folder(node);
-        for partition in folder.partitions() {
-            let said = self.losses.iter().rev().find(|(of, scope, _)| {
+        let data_dir = self.nodes.get_mut().data_dir(node);
+        for partition in data_dir.partitions() {
+            let specified = self.losses.iter().rev().find(|(of, scope, _)| {
                 *of == node
                     && match scope {
                         DiskScope::Partition(of) => *of == partition,
                         _ => true,
                     }
             });
-            let (offset, torn) = match said.map(|(_, _, keep)| *keep) {
+            let (offset, torn) = match specified.map(|(_, _, keep)| *keep) {
                 Some(Keep::Everything) => continue,
                 Some(Keep::UpTo { offset }) => (offset, 0),
                 Some(Keep::Torn { offset, bytes }) => (offset, bytes),
-                _ => (folder.recovery_point(&partition), 0),
+                _ => (data_dir.recovery_point(&partition), 0),
             };
-            let lost = folder.lose(&partition, offset, torn);
-            self.note(lost.map_err(Into::into));
+            let lost = data_dir.truncate_unflushed(&partition, offset, torn);
+            self.record_error(lost.map_err(Into::into));
         }
         self.losses.retain(|(of, ..)| *of != node);
     }
@@ -139,28 +139,28 @@ impl Kafka {
             Fault::Node { node, fault } => match fault {
                 NodeFault::Restart => {
                     let restarted = self.nodes.get_mut().restart(*node);
-                    self.note(restarted);
+                    self.record_error(restarted);
                 }
                 NodeFault::Pause => self.pause(*node, true),
                 NodeFault::Resume => self.pause(*node, false),
                 NodeFault::Fence => {
-                    self.roads.arm(id, Fault::Node { node: *node, fault: *fault });
+                    self.faults.arm(id, Fault::Node { node: *node, fault: *fault });
                     self.fence(*node);
                 }
                 NodeFault::ExpireSession => self.fence(*node),
-                _ => self.trouble.push(format!("{fault} is not supported")),
+                _ => self.errors.push(format!("{fault} is not supported")),
             },
-            Fault::Network(NetworkFault::Reset { link }) => self.roads.reset(*link),
+            Fault::Network(NetworkFault::Reset { link }) => self.faults.reset(*link),
             Fault::Disk {
                 node,
                 fault: DiskFault::BitRot { place: Place::Batch { partition, offset, byte }, mask },
             } => {
-                let rotten = self.folder_of(*node).rot(partition, *offset, *byte, *mask);
-                self.note(rotten.map_err(Into::into));
+                let corrupted = self.data_dir_of(*node).corrupt(partition, *offset, *byte, *mask);
+                self.record_error(corrupted.map_err(Into::into));
             }
             Fault::Cluster(ClusterFault::SetIsr { partition, isr }) => {
                 let agreed = self.set_isr(partition, isr);
-                self.note(agreed);
+                self.record_error(agreed);
             }
             Fault::Disk { node, fault: DiskFault::AtPowerLoss { scope, keep } } => {
                 self.losses.push((*node, scope.clone(), *keep));
@@ -168,14 +168,14 @@ impl Kafka {
             Fault::Cluster(ClusterFault::MoveLeader { partition, to }) => self.move_leader(partition, *to),
             _ => {}
         }
-        self.roads.arm(id, fault);
+        self.faults.arm(id, fault);
     }
 
-    fn with_clients<R>(&mut self, f: impl FnOnce(&mut Clients, &mut Now<'_>) -> R) -> R {
+    fn with_clients<R>(&mut self, f: impl FnOnce(&mut Clients, &mut ClientContext<'_>) -> R) -> R {
         let (now, wall) = (self.now(), WallTime(self.wall_millis()));
         let (sockets, nodes) = (self.sockets.get_mut(), self.nodes.get_mut());
-        let (addresses, logins) = (nodes.addresses(), nodes.logins());
-        f(&mut self.clients, &mut Now { now, wall, sockets, addresses, logins })
+        let (addresses, sasl_addresses) = (nodes.addresses(), nodes.sasl_addresses());
+        f(&mut self.clients, &mut ClientContext { now, wall, sockets, addresses, sasl_addresses })
     }
 
     pub(crate) fn running_brokers(&self) -> Vec<NodeId> {
@@ -184,11 +184,11 @@ impl Kafka {
         brokers
     }
 
-    pub(crate) fn folder_of(&self, node: NodeId) -> Folder {
-        self.nodes.borrow().folder(node)
+    pub(crate) fn data_dir_of(&self, node: NodeId) -> DataDir {
+        self.nodes.borrow().data_dir(node)
     }
 
-    pub(crate) fn ask_one(
+    pub(crate) fn send_to(
         &self,
         broker: NodeId,
         key: ApiKey,
@@ -197,9 +197,9 @@ impl Kafka {
     ) -> Option<Response> {
         let mut sockets = self.sockets.borrow_mut();
         let address = self.nodes.borrow().addresses().get(&broker).cloned().unwrap_or_default();
-        let ticket = sockets.send_request(OWNER, broker, &address, (key, version), request);
-        let asked = Instant::now();
-        while asked.elapsed() < PATIENCE {
+        let ticket = sockets.send_request(ADMIN_CLIENT, broker, &address, (key, version), request);
+        let sent_at = Instant::now();
+        while sent_at.elapsed() < TIMEOUT {
             sockets.poll();
             match sockets.take_response(ticket) {
                 Some(RequestOutcome::Response(response)) => return Some(*response),
@@ -220,16 +220,16 @@ impl Kafka {
                 .with_producer_epoch(-1),
         );
         for broker in self.brokers.clone() {
-            let began = Instant::now();
+            let started_at = Instant::now();
             let ready = |response: Option<Response>| match response {
                 Some(Response::Other(kind)) => {
-                    matches!(*kind, ResponseKind::InitProducerId(answer) if answer.error_code == 0)
+                    matches!(*kind, ResponseKind::InitProducerId(response) if response.error_code == 0)
                 }
                 _ => false,
             };
-            while !ready(self.ask_one(broker, ApiKey::InitProducerId, 4, &request)) {
-                if began.elapsed() > PATIENCE {
-                    return Err(format!("broker {broker} has no producer ids after {PATIENCE:?}"));
+            while !ready(self.send_to(broker, ApiKey::InitProducerId, 4, &request)) {
+                if started_at.elapsed() > TIMEOUT {
+                    return Err(format!("broker {broker} has no producer ids after {TIMEOUT:?}"));
                 }
                 std::thread::sleep(10 * PAUSE);
             }
@@ -241,13 +241,13 @@ impl Kafka {
     fn newest_controller(&self) -> Option<((i32, i64), NodeId)> {
         let mut nodes = self.nodes.borrow_mut();
         let running = self.controllers.iter().filter(|node| nodes.is_up(**node)).copied();
-        running.collect::<Vec<_>>().into_iter().map(|node| (nodes.folder(node).metadata_end(), node)).max()
+        running.collect::<Vec<_>>().into_iter().map(|node| (nodes.data_dir(node).metadata_end(), node)).max()
     }
 }
 
 impl Transport for Kafka {
     fn now(&self) -> Timestamp {
-        Timestamp(u64::try_from(self.began.elapsed().as_nanos()).unwrap_or(u64::MAX))
+        Timestamp(u64::try_from(self.started_at.elapsed().as_nanos()).unwrap_or(u64::MAX))
     }
 
     fn wall_millis(&self) -> i64 {
@@ -257,7 +257,7 @@ impl Transport for Kafka {
 
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let nodes = self.nodes.get_mut();
-        let addresses = if self.users.contains(&client) { nodes.logins() } else { nodes.addresses() };
+        let addresses = if self.users.contains(&client) { nodes.sasl_addresses() } else { nodes.addresses() };
         let address = addresses.get(&broker).cloned().unwrap_or_default();
         self.sockets.get_mut().send_request(client, broker, &address, (key, version), &request)
     }
@@ -287,8 +287,8 @@ impl Backend for Kafka {
     fn boot(&mut self) -> Result<(), String> {
         let all: Vec<_> = self.controllers.iter().chain(&self.brokers).copied().collect();
         all.iter().for_each(|node| self.start(*node));
-        let began = Instant::now();
-        while began.elapsed() < PATIENCE {
+        let started_at = Instant::now();
+        while started_at.elapsed() < TIMEOUT {
             if let Some(down) = all.iter().find(|node| !self.is_up(**node)) {
                 return Err(format!("node {down} exited"));
             }
@@ -297,11 +297,11 @@ impl Backend for Kafka {
             });
             if unfenced == Some(true) {
                 self.warm_up()?;
-                return self.trouble.pop().map_or(Ok(()), Err);
+                return self.errors.pop().map_or(Ok(()), Err);
             }
             std::thread::sleep(10 * PAUSE);
         }
-        Err(format!("Kafka is not ready after {PATIENCE:?}\n{}", self.nodes.borrow().said()))
+        Err(format!("Kafka is not ready after {TIMEOUT:?}\n{}", self.nodes.borrow().output_tail()))
     }
 
     fn step(&mut self, end: Timestamp) -> bool {
@@ -309,28 +309,28 @@ impl Backend for Kafka {
         let until = self.clients.next_deadline().min(end);
         std::thread::sleep(until.since(self.now()).min(PAUSE));
         self.sockets.get_mut().poll();
-        self.with_clients(|clients, now| clients.go_on(now));
+        self.with_clients(|clients, now| clients.poll(now));
         self.now() < end
     }
 
     fn command(&mut self, command: Command) {
         match command {
             Command::Start(node) => self.start(node),
-            Command::Stop(node) => self.nodes.get_mut().ask_to_end(node),
+            Command::Stop(node) => self.nodes.get_mut().request_shutdown(node),
             Command::Crash(node) => self.kill(node),
             Command::PowerLoss(node) => self.power_loss(node),
             Command::Inject { id, fault } => self.inject(id, *fault),
-            Command::Heal(id) => self.roads.heal(id),
-            Command::HealAll => self.roads.heal_all(),
-            Command::SetLink { from, to, link } => self.roads.slow(from, to, link.latency),
+            Command::Heal(id) => self.faults.heal(id),
+            Command::HealAll => self.faults.heal_all(),
+            Command::SetLink { from, to, link } => self.faults.slow(from, to, link.latency),
             // Other commands are rejected before the cluster starts.
-            _ => self.trouble.push("command not supported on Kafka".to_owned()),
+            _ => self.errors.push("command not supported on Kafka".to_owned()),
         }
     }
 
     fn use_sasl_listener(&mut self, client: u32) -> bool {
         self.users.insert(client);
-        !self.nodes.get_mut().logins().is_empty()
+        !self.nodes.get_mut().sasl_addresses().is_empty()
     }
 
     fn set_client_id(&mut self, client: u32, name: &str) {
@@ -342,7 +342,7 @@ impl Backend for Kafka {
     }
 
     fn submit_client_op(&mut self, client: ClientId, op: ClientOp) -> Option<OpId> {
-        self.with_clients(|clients, now| clients.ask(now, client, op))
+        self.with_clients(|clients, now| clients.submit(now, client, op))
     }
 
     fn stop_client(&mut self, client: ClientId) {
@@ -370,7 +370,7 @@ impl Backend for Kafka {
     }
 
     fn take_problems(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.trouble)
+        std::mem::take(&mut self.errors)
     }
 
     fn take_rejected_faults(&mut self) -> Vec<String> {
@@ -389,7 +389,7 @@ impl Backend for Kafka {
         let (end, controller) = self.newest_controller()?;
         let mut kept = self.image.borrow_mut();
         if (kept.0, kept.1) != (controller, end) {
-            *kept = (controller, end, self.nodes.borrow().folder(controller).metadata());
+            *kept = (controller, end, self.nodes.borrow().data_dir(controller).metadata());
         }
         let image = kept.2.clone();
         drop(kept);
@@ -398,12 +398,12 @@ impl Backend for Kafka {
 
     fn stored_log(&self, broker: NodeId, topic: &str, partition: i32) -> Option<StoredLog> {
         self.is_up(broker).then_some(())?;
-        self.nodes.borrow().folder(broker).log(&TopicPartition::new(topic.to_owned(), partition))
+        self.nodes.borrow().data_dir(broker).log(&TopicPartition::new(topic.to_owned(), partition))
     }
 
     fn quorum(&self, controller: NodeId) -> Option<QuorumView> {
         self.is_up(controller).then_some(())?;
-        self.nodes.borrow().folder(controller).quorum(controller)
+        self.nodes.borrow().data_dir(controller).quorum(controller)
     }
 
     fn active_controller(&self) -> Option<NodeId> {
@@ -417,13 +417,13 @@ impl Backend for Kafka {
     }
 
     fn check_fault(&self, fault: &Fault) -> Result<(), String> {
-        rules::check(fault)
+        fault_matching::check(fault)
     }
 
     fn fault(&self, id: FaultId) -> Option<FaultStatus> {
-        let (fault, armed, fired) = self.roads.status(id)?;
+        let (fault, armed, fired) = self.faults.status(id)?;
         // One-shot faults and disk faults never stay armed.
-        let lasts = matches!(fault, Fault::Network(_)) || rules::request_fault(&fault).is_some();
+        let lasts = matches!(fault, Fault::Network(_)) || fault_matching::request_fault(&fault).is_some();
         Some(FaultStatus { id, fault, armed: armed && lasts, fired, held: 0 })
     }
 
@@ -433,7 +433,7 @@ impl Backend for Kafka {
             self.metadata(|image| image.topics.partition_by_name(topic, partition).cloned()).flatten()?;
         let hosts = self.running_brokers();
         let nodes = self.nodes.borrow();
-        let logs = hosts.iter().filter_map(|broker| Some((*broker, nodes.folder(*broker).replica(&at)?)));
+        let logs = hosts.iter().filter_map(|broker| Some((*broker, nodes.data_dir(*broker).replica(&at)?)));
         Some(PartitionStatus {
             leader: found.has_leader().then_some(found.leader),
             leader_epoch: found.leader_epoch,
@@ -464,7 +464,7 @@ impl Backend for Kafka {
             let status = self.partition(topic, index);
             status.is_some_and(|status| {
                 status.leader.is_some()
-                    && status.isr.iter().all(|id| self.nodes.borrow().folder(*id).holds(&at))
+                    && status.isr.iter().all(|id| self.nodes.borrow().data_dir(*id).contains(&at))
             })
         })
     }

@@ -14,13 +14,13 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, Request};
 
-use crate::theatre::Kafka;
+use crate::kafka_backend::Kafka;
 
 /// The timeout for the controller to accept a change.
-const AGREES: Duration = Duration::from_secs(30);
+const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The time for a metadata change to reach the brokers.
-const HEARD: Duration = Duration::from_millis(500);
+const PROPAGATION_DELAY: Duration = Duration::from_millis(500);
 
 impl Kafka {
     /// Makes a replica the preferred leader and triggers an election, as an operator would.
@@ -38,7 +38,7 @@ impl Kafka {
             ]);
         let request =
             AlterPartitionReassignmentsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
-        self.ask_as_owner(
+        self.send_admin_request(
             ApiKey::AlterPartitionReassignments,
             0,
             &Request::AlterPartitionReassignments(request),
@@ -50,15 +50,15 @@ impl Kafka {
             .with_election_type(0)
             .with_topic_partitions(Some(vec![topic]))
             .with_timeout_ms(30_000);
-        self.ask_as_owner(ApiKey::ElectLeaders, 2, &Request::ElectLeaders(request));
+        self.send_admin_request(ApiKey::ElectLeaders, 2, &Request::ElectLeaders(request));
         // Wait for the brokers to apply the change. In klamm they already have at this point.
-        std::thread::sleep(HEARD);
+        std::thread::sleep(PROPAGATION_DELAY);
     }
 
     /// Sends a request to the first broker that responds.
-    fn ask_as_owner(&self, key: ApiKey, version: i16, request: &Request) {
+    fn send_admin_request(&self, key: ApiKey, version: i16, request: &Request) {
         for broker in self.running_brokers() {
-            if self.ask_one(broker, key, version, request).is_some() {
+            if self.send_to(broker, key, version, request).is_some() {
                 return;
             }
         }
@@ -69,13 +69,13 @@ impl Kafka {
     pub(crate) fn fence(&self, broker: NodeId) {
         let Some(epoch) = self.broker_epoch(broker) else { return };
         let Some(controller) = self.active_controller() else { return };
-        let (_, end) = self.folder_of(controller).metadata_end();
+        let (_, end) = self.data_dir_of(controller).metadata_end();
         let request = BrokerHeartbeatRequest::default()
             .with_broker_id(BrokerId(broker.0))
             .with_broker_epoch(epoch)
             .with_current_metadata_offset(end - 1)
             .with_want_fence(true);
-        self.ask_one(controller, ApiKey::BrokerHeartbeat, 1, &Request::BrokerHeartbeat(request));
+        self.send_to(controller, ApiKey::BrokerHeartbeat, 1, &Request::BrokerHeartbeat(request));
     }
 
     /// Sends AlterPartition on the leader's behalf; the controller does not check the logs. Retries
@@ -87,7 +87,7 @@ impl Kafka {
                 .metadata(|image| Some(image.topics.partition_by_name(&at.topic, at.partition)?.isr.clone()));
             (found.flatten()? == isr).then_some(())
         };
-        klamm_tests::wait_until(AGREES, agreed).context("the controller rejected this ISR")
+        klamm_tests::wait_until(CONTROLLER_TIMEOUT, agreed).context("the controller rejected this ISR")
     }
 
     fn propose_isr(&self, at: &TopicPartition, isr: &[NodeId]) {
@@ -113,7 +113,7 @@ impl Kafka {
             .with_broker_id(BrokerId(partition.leader.0))
             .with_broker_epoch(epoch)
             .with_topics(vec![TopicData::default().with_topic_id(topic).with_partitions(vec![change])]);
-        self.ask_one(controller, ApiKey::AlterPartition, 3, &Request::AlterPartition(request));
+        self.send_to(controller, ApiKey::AlterPartition, 3, &Request::AlterPartition(request));
     }
 
     fn broker_epoch(&self, broker: NodeId) -> Option<i64> {

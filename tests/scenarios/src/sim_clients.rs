@@ -18,26 +18,26 @@ pub(crate) struct Clients {
     clients: BTreeMap<ClientId, StandaloneClient>,
     /// The socket client number of each connection.
     connections: BTreeMap<ConnectionId, u32>,
-    open: BTreeMap<Ticket, Open>,
+    open: BTreeMap<Ticket, InFlight>,
     next_number: u32,
 }
 
 /// An in-flight request.
 #[derive(Clone, Copy)]
-struct Open {
+struct InFlight {
     client: ClientId,
     connection: ConnectionId,
     correlation_id: i32,
 }
 
 /// The current time, the sockets and the broker addresses.
-pub(crate) struct Now<'a> {
+pub(crate) struct ClientContext<'a> {
     pub(crate) now: Timestamp,
     pub(crate) wall: WallTime,
     pub(crate) sockets: &'a mut Sockets,
     pub(crate) addresses: &'a BTreeMap<NodeId, String>,
     /// The addresses of the SASL listeners.
-    pub(crate) logins: &'a BTreeMap<NodeId, String>,
+    pub(crate) sasl_addresses: &'a BTreeMap<NodeId, String>,
 }
 
 impl Clients {
@@ -46,29 +46,29 @@ impl Clients {
         self.clients.insert(id, StandaloneClient::new(id, 0, spec, brokers));
     }
 
-    pub(crate) fn ask(&mut self, now: &mut Now<'_>, client: ClientId, op: ClientOp) -> Option<OpId> {
-        let (id, does) = self.clients.get_mut(&client)?.submit(now.now, now.wall, op);
-        self.carry_out(now, client, does);
+    pub(crate) fn submit(&mut self, now: &mut ClientContext<'_>, client: ClientId, op: ClientOp) -> Option<OpId> {
+        let (id, action) = self.clients.get_mut(&client)?.submit(now.now, now.wall, op);
+        self.execute(now, client, action);
         Some(id)
     }
 
-    pub(crate) fn end(&mut self, now: &mut Now<'_>, client: ClientId) {
+    pub(crate) fn end(&mut self, now: &mut ClientContext<'_>, client: ClientId) {
         let Some(ended) = self.clients.get_mut(&client) else { return };
         let left = ended.stop(now.now).into_iter().map(ClientOutput::Close).collect();
-        self.carry_out(now, client, left);
+        self.execute(now, client, left);
     }
 
     /// Delivers received responses, and fires due client timers.
-    pub(crate) fn go_on(&mut self, now: &mut Now<'_>) {
-        let answered: Vec<_> = self
+    pub(crate) fn poll(&mut self, now: &mut ClientContext<'_>) {
+        let completed: Vec<_> = self
             .open
             .iter()
             .filter_map(|(ticket, open)| Some((*ticket, *open, now.sockets.take_response(*ticket)?)))
             .collect();
-        for (ticket, open, answer) in answered {
+        for (ticket, open, response) in completed {
             self.open.remove(&ticket);
-            let Open { client, connection, correlation_id } = open;
-            let heard = match answer {
+            let InFlight { client, connection, correlation_id } = open;
+            let input = match response {
                 RequestOutcome::Response(response) => {
                     ClientInput::Response { connection, correlation_id, response: *response }
                 }
@@ -78,23 +78,23 @@ impl Clients {
                     ClientInput::Disconnected(connection)
                 }
             };
-            self.hear(now, client, heard);
+            self.deliver(now, client, input);
         }
         let due = self.clients.iter().filter(|(_, client)| client.next_deadline() <= now.now);
         for client in due.map(|(id, _)| *id).collect::<Vec<_>>() {
-            self.hear(now, client, ClientInput::Time);
+            self.deliver(now, client, ClientInput::Time);
         }
     }
 
-    fn hear(&mut self, now: &mut Now<'_>, client: ClientId, heard: ClientInput) {
-        let Some(hears) = self.clients.get_mut(&client) else { return };
-        let does = hears.handle(now.now, now.wall, heard);
-        self.carry_out(now, client, does);
+    fn deliver(&mut self, now: &mut ClientContext<'_>, client: ClientId, input: ClientInput) {
+        let Some(receiver) = self.clients.get_mut(&client) else { return };
+        let action = receiver.handle(now.now, now.wall, input);
+        self.execute(now, client, action);
     }
 
-    fn carry_out(&mut self, now: &mut Now<'_>, client: ClientId, all: Vec<ClientOutput>) {
-        for does in all {
-            match does {
+    fn execute(&mut self, now: &mut ClientContext<'_>, client: ClientId, all: Vec<ClientOutput>) {
+        for action in all {
+            match action {
                 ClientOutput::Send { connection, broker, correlation_id, api_key, api_version, request } => {
                     let number = *self.connections.entry(connection).or_insert_with(|| {
                         self.next_number += 1;
@@ -102,10 +102,10 @@ impl Clients {
                     });
                     let Some(sender) = self.clients.get(&client) else { continue };
                     now.sockets.set_client_id(number, &sender.name());
-                    let addresses = if sender.uses_sasl() { now.logins } else { now.addresses };
+                    let addresses = if sender.uses_sasl() { now.sasl_addresses } else { now.addresses };
                     let address = addresses.get(&broker).cloned().unwrap_or_default();
                     let ticket = now.sockets.send_request(number, broker, &address, (api_key, api_version), &request);
-                    self.open.insert(ticket, Open { client, connection, correlation_id });
+                    self.open.insert(ticket, InFlight { client, connection, correlation_id });
                 }
                 ClientOutput::Close(connection) => {
                     self.connections.remove(&connection);

@@ -13,33 +13,33 @@ use klamm_world::FaultId;
 use klamm_world::fault::RequestAction;
 
 use crate::frames::{Frame, node_of};
-use crate::roads::{Passage, Roads, Verdict};
-use crate::rules::Way;
+use crate::network_faults::{ProxiedConnection, NetworkFaults, Verdict};
+use crate::fault_matching::Route;
 
 /// How long to keep a connection open after the client closed it, so that the node can read the
 /// last held request.
 const LINGER: Duration = Duration::from_secs(1);
 
 /// The read timeout for checking whether a connection is closed.
-const INSTANT: Duration = Duration::from_millis(1);
+const PEEK_TIMEOUT: Duration = Duration::from_millis(1);
 
 /// Starts a proxy for `node`, which listens on `port`, and returns the proxy's port.
 ///
 /// # Errors
 ///
 /// Returns an error if no port can be bound.
-pub(crate) fn open(roads: &Arc<Roads>, node: NodeId, port: u16) -> io::Result<u16> {
+pub(crate) fn open(faults: &Arc<NetworkFaults>, node: NodeId, port: u16) -> io::Result<u16> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let own = listener.local_addr()?.port();
-    let roads = Arc::downgrade(roads);
+    let faults = Arc::downgrade(faults);
     thread::spawn(move || {
         for source in listener.incoming() {
-            let (Some(roads), Ok(source)) = (roads.upgrade(), source) else { return };
+            let (Some(faults), Ok(source)) = (faults.upgrade(), source) else { return };
             thread::spawn(move || {
                 // If the node is down, the client sees its connection closed.
                 let Ok(target) = TcpStream::connect((Ipv4Addr::LOCALHOST, port)) else { return };
-                let way = Connection { roads, node, shared: Mutex::default() };
-                let _ = way.carry(&source, &target);
+                let route = Connection { faults, node, shared: Mutex::default() };
+                let _ = route.forward(&source, &target);
             });
         }
     });
@@ -48,7 +48,7 @@ pub(crate) fn open(roads: &Arc<Roads>, node: NodeId, port: u16) -> io::Result<u1
 
 /// A proxied connection.
 struct Connection {
-    roads: Arc<Roads>,
+    faults: Arc<NetworkFaults>,
     node: NodeId,
     shared: Mutex<Shared>,
 }
@@ -59,7 +59,7 @@ struct Shared {
     /// The node that opened the connection, or `None` for a client.
     peer: Option<NodeId>,
     /// Pending response faults, by correlation ID.
-    answers: BTreeMap<i32, (FaultId, RequestAction)>,
+    responses: BTreeMap<i32, (FaultId, RequestAction)>,
 }
 
 impl Connection {
@@ -68,19 +68,19 @@ impl Connection {
     }
 
     /// Forwards requests and responses until either end closes.
-    fn carry(&self, source: &TcpStream, target: &TcpStream) -> io::Result<()> {
+    fn forward(&self, source: &TcpStream, target: &TcpStream) -> io::Result<()> {
         source.set_nodelay(true)?;
         target.set_nodelay(true)?;
         let both = [source.try_clone()?, target.try_clone()?];
         thread::scope(|scope| {
             scope.spawn(move || {
                 let [mut source, mut target] = both;
-                let _ = self.answers(&mut source, &mut target);
+                let _ = self.forward_responses(&mut source, &mut target);
                 let _ = source.shutdown(Shutdown::Both);
                 let _ = target.shutdown(Shutdown::Both);
             });
             let (mut from, mut to) = (source, target);
-            if matches!(self.requests(&mut from, &mut to), Ok(true)) {
+            if matches!(self.forward_requests(&mut from, &mut to), Ok(true)) {
                 thread::sleep(LINGER);
             }
             let _ = target.shutdown(Shutdown::Both);
@@ -90,7 +90,7 @@ impl Connection {
     }
 
     /// Forwards requests. Returns whether the last one was held.
-    fn requests(&self, source: &mut &TcpStream, target: &mut &TcpStream) -> io::Result<bool> {
+    fn forward_requests(&self, source: &mut &TcpStream, target: &mut &TcpStream) -> io::Result<bool> {
         let (mut held, mut noted) = (false, false);
         while let Some(frame) = Frame::read(source)? {
             let arrived = Instant::now();
@@ -100,62 +100,62 @@ impl Connection {
                 noted = true;
                 self.shared().peer = from;
                 let streams = [source.try_clone()?, target.try_clone()?];
-                self.roads.note(Passage { node: self.node, peer: from, streams });
+                self.faults.register(ProxiedConnection { node: self.node, peer: from, streams });
             }
             held = false;
-            match self.roads.request(from, self.node, &header) {
+            match self.faults.request(from, self.node, &header) {
                 None => {}
                 Some((id, RequestAction::Hold)) => {
                     held = true;
-                    self.roads.wait(id);
+                    self.faults.wait(id);
                 }
                 Some((_, RequestAction::Delay(by))) => thread::sleep(by),
-                Some((_, RequestAction::Drop)) => return swallow(source),
+                Some((_, RequestAction::Drop)) => return discard(source),
                 Some((_, RequestAction::CloseBefore)) => return Ok(false),
-                Some(answer) => {
-                    self.shared().answers.insert(header.correlation_id, answer);
+                Some(response) => {
+                    self.shared().responses.insert(header.correlation_id, response);
                 }
             }
-            let way = Way { from, to: Some(self.node), answer: false };
-            match self.travel(way, arrived) {
+            let route = Route { from, to: Some(self.node), is_response: false };
+            match self.apply_network_faults(route, arrived) {
                 Some(waited) => held |= waited,
-                None => return swallow(source),
+                None => return discard(source),
             }
             frame.write(target)?;
         }
         Ok(held)
     }
 
-    fn answers(&self, source: &mut TcpStream, target: &mut TcpStream) -> io::Result<()> {
+    fn forward_responses(&self, source: &mut TcpStream, target: &mut TcpStream) -> io::Result<()> {
         while let Some(frame) = Frame::read(target)? {
             let arrived = Instant::now();
             let (peer, fate) = {
                 let mut shared = self.shared();
-                let fate = frame.correlation_id().and_then(|id| shared.answers.remove(&id));
+                let fate = frame.correlation_id().and_then(|id| shared.responses.remove(&id));
                 (shared.peer, fate)
             };
             if let Some((id, _)) = fate {
-                self.roads.hit_answer(id);
+                self.faults.count_response_hit(id);
             }
             match fate {
                 Some((id, RequestAction::HoldAnswer)) => {
-                    self.roads.wait(id);
+                    self.faults.wait(id);
                     // Drop the response if the node died in the meantime: its connections were
                     // reset.
-                    target.set_read_timeout(Some(INSTANT))?;
+                    target.set_read_timeout(Some(PEEK_TIMEOUT))?;
                     if matches!(target.peek(&mut [0]), Ok(0)) {
                         return Ok(());
                     }
                     target.set_read_timeout(None)?;
                 }
                 Some((_, RequestAction::DelayAnswer(by))) => thread::sleep(by),
-                Some((_, RequestAction::DropAnswer)) => return swallow(&mut &*target).map(drop),
+                Some((_, RequestAction::DropAnswer)) => return discard(&mut &*target).map(drop),
                 Some((_, RequestAction::CloseAfter)) => return Ok(()),
                 _ => {}
             }
-            let way = Way { from: Some(self.node), to: peer, answer: true };
-            if self.travel(way, arrived).is_none() {
-                return swallow(&mut &*target).map(drop);
+            let route = Route { from: Some(self.node), to: peer, is_response: true };
+            if self.apply_network_faults(route, arrived).is_none() {
+                return discard(&mut &*target).map(drop);
             }
             frame.write(source)?;
         }
@@ -163,14 +163,14 @@ impl Connection {
     }
 
     /// Applies network faults to a message. Returns whether it was held, or `None` if it is lost.
-    fn travel(&self, way: Way, arrived: Instant) -> Option<bool> {
+    fn apply_network_faults(&self, route: Route, arrived: Instant) -> Option<bool> {
         let mut held = false;
         loop {
-            match self.roads.network(way) {
+            match self.faults.network(route) {
                 Verdict::Pass => return Some(held),
                 Verdict::Hold(id) => {
                     held = true;
-                    self.roads.wait(id);
+                    self.faults.wait(id);
                 }
                 Verdict::Delay(by) => {
                     thread::sleep(by.saturating_sub(arrived.elapsed()));
@@ -183,7 +183,7 @@ impl Connection {
 }
 
 /// Discards all input until the connection closes.
-fn swallow(from: &mut &TcpStream) -> io::Result<bool> {
+fn discard(from: &mut &TcpStream) -> io::Result<bool> {
     io::copy(from, &mut io::sink())?;
     Ok(false)
 }

@@ -14,10 +14,10 @@ use crate::frames::Header;
 
 /// The source and destination of a message. `None` stands for a client.
 #[derive(Clone, Copy)]
-pub(crate) struct Way {
+pub(crate) struct Route {
     pub(crate) from: Option<NodeId>,
     pub(crate) to: Option<NodeId>,
-    pub(crate) answer: bool,
+    pub(crate) is_response: bool,
 }
 
 /// Checks that a fault can be injected into Kafka.
@@ -112,7 +112,7 @@ pub(crate) fn request_fault(fault: &Fault) -> Option<(RequestMatch, RequestActio
 }
 
 /// Returns whether a request matches a fault's filter.
-pub(crate) fn fits(on: &RequestMatch, from: Option<NodeId>, to: NodeId, header: &Header) -> bool {
+pub(crate) fn matches_request(on: &RequestMatch, from: Option<NodeId>, to: NodeId, header: &Header) -> bool {
     let of_api = on.api.is_none_or(|api| api as i16 == header.api_key);
     let of_client = on.client_id.as_ref().is_none_or(|id| **id == *header.client_id);
     let from_there = match on.from {
@@ -125,29 +125,29 @@ pub(crate) fn fits(on: &RequestMatch, from: Option<NodeId>, to: NodeId, header: 
 }
 
 /// Returns whether a network fault applies to a message.
-pub(crate) fn crosses(fault: &NetworkFault, way: Way) -> bool {
+pub(crate) fn affects(fault: &NetworkFault, route: Route) -> bool {
     match fault {
         NetworkFault::Cut { link, messages, .. } => {
             let meant = match messages {
                 Messages::All => true,
-                Messages::Requests => !way.answer,
-                Messages::Answers => way.answer,
+                Messages::Requests => !route.is_response,
+                Messages::Answers => route.is_response,
             };
-            meant && is_on(link, way)
+            meant && is_on(link, route)
         }
-        NetworkFault::Latency { link, .. } => is_on(link, way),
+        NetworkFault::Latency { link, .. } => is_on(link, route),
         NetworkFault::Partition { groups, .. } => {
             let group =
                 |peer: Option<NodeId>| groups.iter().position(|group| group.iter().any(|one| is(*one, peer)));
-            let (from, to) = (group(way.from), group(way.to));
+            let (from, to) = (group(route.from), group(route.to));
             from.is_some() && to.is_some() && from != to
         }
         _ => false,
     }
 }
 
-pub(crate) fn is_on(link: &Link, way: Way) -> bool {
-    let goes = |from, to| is(from, way.from) && is(to, way.to);
+pub(crate) fn is_on(link: &Link, route: Route) -> bool {
+    let goes = |from, to| is(from, route.from) && is(to, route.to);
     goes(link.from, link.to) || (link.both_ways && goes(link.to, link.from))
 }
 

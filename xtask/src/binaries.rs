@@ -41,35 +41,35 @@ pub(crate) fn run(mut build: Command, alone: &Path) -> anyhow::Result<()> {
             klamm = Some(PathBuf::from(file));
         }
     }
-    let (last, beside): (Vec<_>, Vec<_>) = binaries.into_iter().partition(|binary| binary.home == alone);
+    let (last, parallel): (Vec<_>, Vec<_>) = binaries.into_iter().partition(|binary| binary.home == alone);
     let klamm = klamm.context("cargo did not build the klamm binary")?;
-    let lanes = std::thread::available_parallelism().map_or(1, usize::from).min(beside.len());
-    let mut failed = side_by_side(beside, &klamm, lanes)?;
-    failed.extend(side_by_side(last, &klamm, 1)?);
+    let workers = std::thread::available_parallelism().map_or(1, usize::from).min(parallel.len());
+    let mut failed = run_in_parallel(parallel, &klamm, workers)?;
+    failed.extend(run_in_parallel(last, &klamm, 1)?);
     ensure!(failed.is_empty(), "failed: {}", failed.join(", "));
     Ok(())
 }
 
-/// Runs `lanes` binaries at a time with a prebuilt `klamm`, and returns the names of those that
+/// Runs `workers` binaries at a time with a prebuilt `klamm`, and returns the names of those that
 /// failed. Prints each one's output when it exits.
-fn side_by_side(binaries: Vec<Binary>, klamm: &Path, lanes: usize) -> anyhow::Result<Vec<String>> {
+fn run_in_parallel(binaries: Vec<Binary>, klamm: &Path, workers: usize) -> anyhow::Result<Vec<String>> {
     let waiting = Mutex::new(binaries.into_iter());
     let next = || waiting.lock().ok()?.next();
-    let lane = || {
+    let worker = || {
         let mut failed = Vec::new();
         while let Some(binary) = next() {
             let started = Instant::now();
             let mut run = Command::new(&binary.file);
             run.current_dir(&binary.home).env("CARGO_MANIFEST_DIR", &binary.home);
             run.env("KLAMM_BINARY", klamm);
-            if lanes == 1 && std::env::var_os("RUST_TEST_THREADS").is_none() {
+            if workers == 1 && std::env::var_os("RUST_TEST_THREADS").is_none() {
                 // Real-client tests mostly wait, so use more threads than CPUs.
-                let processors = std::thread::available_parallelism().map_or(1, usize::from);
-                run.env("RUST_TEST_THREADS", (2 * processors).to_string());
+                let cpus = std::thread::available_parallelism().map_or(1, usize::from);
+                run.env("RUST_TEST_THREADS", (2 * cpus).to_string());
             }
             let [home, file] = [&binary.home, &binary.file].map(|path| path.file_name().unwrap_or_default());
             let name = format!("{} {}", home.display(), file.display());
-            let passed = if lanes == 1 {
+            let passed = if workers == 1 {
                 run.status().with_context(|| name.clone())?.success()
             } else {
                 let ran = run.output().with_context(|| name.clone())?;
@@ -86,10 +86,10 @@ fn side_by_side(binaries: Vec<Binary>, klamm: &Path, lanes: usize) -> anyhow::Re
         anyhow::Ok(failed)
     };
     std::thread::scope(|scope| {
-        let lanes: Vec<_> = (0..lanes).map(|_| scope.spawn(lane)).collect();
+        let workers: Vec<_> = (0..workers).map(|_| scope.spawn(worker)).collect();
         let mut failed = Vec::new();
-        for lane in lanes {
-            match lane.join() {
+        for worker in workers {
+            match worker.join() {
                 Ok(names) => failed.extend(names?),
                 Err(_) => bail!("a thread that runs tests panicked"),
             }

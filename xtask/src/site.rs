@@ -4,8 +4,8 @@ use klamm_tests::{engine, studio, workspace};
 
 #[expect(clippy::print_stdout, reason = "the site's path is this command's output")]
 pub(crate) fn run() -> anyhow::Result<()> {
-    let folder = workspace::root().join("target/site");
-    studio::site(&studio::build(engine::RELEASE)?, &folder)?;
-    println!("{}: open it in a browser", folder.join("index.html").display());
+    let directory = workspace::root().join("target/site");
+    studio::site(&studio::build(engine::RELEASE)?, &directory)?;
+    println!("{}: open it in a browser", directory.join("index.html").display());
     Ok(())
 }

@@ -6,7 +6,7 @@ use anyhow::ensure;
 use klamm_tests::{engine, studio, workspace};
 
 /// The maximum compressed size in bytes. The web UI is both served and embedded compressed.
-const MOST: usize = 1_500_000;
+const MAX_SIZE: usize = 1_500_000;
 
 /// Arguments of `cargo xtask studio`.
 #[derive(Debug, clap::Args)]
@@ -27,7 +27,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         size as f64 / 1e6,
         whole as f64 / 1e6
     );
-    ensure!(size <= MOST, "the compressed web UI is {size} bytes, over the limit of {MOST}");
+    ensure!(size <= MAX_SIZE, "the compressed web UI is {size} bytes, over the limit of {MAX_SIZE}");
     if arguments.keep {
         fs::write(workspace::root().join("crates/klamm-page/page.html.gz"), packed)?;
     }

@@ -42,7 +42,7 @@ const BROKER: &[&str] = &[
 
 /// Runs all checks and reports every violation.
 pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     let mut rust = Vec::new();
     let mut markdown = Vec::new();
     let mut clippy = Vec::new();
@@ -61,53 +61,53 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
     }
     for path in &rust {
         let (name, text) = (relative(root, path), read(path)?);
-        check_rust(&name, &text, &mut wrong);
-        if let Some(place) = name.strip_prefix("crates/klamm-broker/src/") {
-            check_part(&name, place, &text, &mut wrong);
+        check_rust(&name, &text, &mut violations);
+        if let Some(module_path) = name.strip_prefix("crates/klamm-broker/src/") {
+            check_layer(&name, module_path, &text, &mut violations);
         }
     }
     for path in &markdown {
-        check_links(root, path, &read(path)?, &mut wrong);
+        check_links(root, path, &read(path)?, &mut violations);
     }
-    check_clippy(root, &clippy, &mut wrong)?;
+    check_clippy(root, &clippy, &mut violations)?;
     for path in manifests.iter().filter(|path| is_member(root, path)) {
         let text = read(path)?;
         if !text.contains("[lints]\nworkspace = true") {
-            wrong.push(format!(
+            violations.push(format!(
                 "{}: a workspace member must inherit the workspace lints",
                 relative(root, path)
             ));
         }
     }
-    if wrong.is_empty() { Ok(()) } else { bail!("untidy:\n  {}", wrong.join("\n  ")) }
+    if violations.is_empty() { Ok(()) } else { bail!("untidy:\n  {}", violations.join("\n  ")) }
 }
 
-fn check_rust(name: &str, text: &str, wrong: &mut Vec<String>) {
+fn check_rust(name: &str, text: &str, violations: &mut Vec<String>) {
     if !text.trim_start().starts_with("//!") {
-        wrong.push(format!("{name}: a module must start with a `//!` comment"));
+        violations.push(format!("{name}: a module must start with a `//!` comment"));
     }
     for (number, line) in text.lines().enumerate() {
         let is_row = line.contains("//! |") || line.contains("/// |");
         if line.trim_start().starts_with("//") && !is_row && line.chars().count() > COMMENT {
-            wrong.push(format!("{name}:{}: a comment has more than {COMMENT} columns", number + 1));
+            violations.push(format!("{name}:{}: a comment has more than {COMMENT} columns", number + 1));
         }
         for (head, tail, instead) in BANNED {
             let banned = format!("{head}{tail}");
             if line.contains(&banned) {
-                wrong.push(format!("{name}:{}: `{banned}`: {instead}", number + 1));
+                violations.push(format!("{name}:{}: `{banned}`: {instead}", number + 1));
             }
         }
     }
 }
 
 /// Checks that a broker module depends only on lower layers.
-fn check_part(name: &str, place: &str, text: &str, wrong: &mut Vec<String>) {
-    let part = place.split(['/', '.']).next().unwrap_or_default();
+fn check_layer(name: &str, module_path: &str, text: &str, violations: &mut Vec<String>) {
+    let part = module_path.split(['/', '.']).next().unwrap_or_default();
     if part == "lib" {
         return;
     }
     let Some(level) = BROKER.iter().position(|known| *known == part) else {
-        wrong.push(format!("{name}: add to `BROKER` ({}) the layer `{part}`", file!()));
+        violations.push(format!("{name}: add to `BROKER` ({}) the layer `{part}`", file!()));
         return;
     };
     for (number, line) in text.lines().enumerate() {
@@ -115,7 +115,7 @@ fn check_part(name: &str, place: &str, text: &str, wrong: &mut Vec<String>) {
         for named in code.split("crate::").skip(1) {
             let other = named.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
             if !BROKER[..=level].contains(&other) {
-                wrong.push(format!(
+                violations.push(format!(
                     "{name}:{}: `{part}` depends on `{other}`, which is not a lower layer. Pass \
                      `{part}` what it needs as an argument, or return an action for `broker.rs` to \
                      dispatch",
@@ -127,17 +127,17 @@ fn check_part(name: &str, place: &str, text: &str, wrong: &mut Vec<String>) {
 }
 
 /// Checks that relative links point to existing files.
-fn check_links(root: &Path, path: &Path, text: &str, wrong: &mut Vec<String>) {
+fn check_links(root: &Path, path: &Path, text: &str, violations: &mut Vec<String>) {
     for (number, line) in text.lines().enumerate() {
         for part in line.split("](").skip(1) {
             let target = part.split([')', '#', ' ']).next().unwrap_or_default();
             if target.is_empty() || target.contains("://") || target.starts_with("mailto:") {
                 continue;
             }
-            let folder = path.parent().unwrap_or(root);
-            if !folder.join(target).exists() {
+            let directory = path.parent().unwrap_or(root);
+            if !directory.join(target).exists() {
                 let name = relative(root, path);
-                wrong.push(format!("{name}:{}: broken link to {target}", number + 1));
+                violations.push(format!("{name}:{}: broken link to {target}", number + 1));
             }
         }
     }
@@ -145,19 +145,19 @@ fn check_links(root: &Path, path: &Path, text: &str, wrong: &mut Vec<String>) {
 
 /// Checks that each sans-IO crate has the same full `clippy.toml`, since a crate's file replaces
 /// the root's.
-fn check_clippy(root: &Path, paths: &[PathBuf], wrong: &mut Vec<String>) -> anyhow::Result<()> {
+fn check_clippy(root: &Path, paths: &[PathBuf], violations: &mut Vec<String>) -> anyhow::Result<()> {
     let crates: Vec<_> = paths.iter().filter(|path| path.starts_with(root.join("crates"))).collect();
     for name in crate::test::CORE {
         let path = root.join("crates").join(name).join("clippy.toml");
         if !crates.contains(&&path) {
-            wrong.push(format!("crates/{name} has no clippy.toml of its own"));
+            violations.push(format!("crates/{name} has no clippy.toml of its own"));
         }
     }
     let Some((first, others)) = crates.split_first() else { return Ok(()) };
     let expected = read(first)?;
     for path in others {
         if read(path)? != expected {
-            wrong.push(format!("{} differs from {}", relative(root, path), relative(root, first)));
+            violations.push(format!("{} differs from {}", relative(root, path), relative(root, first)));
         }
     }
     Ok(())
@@ -173,9 +173,9 @@ fn is_member(root: &Path, path: &Path) -> bool {
 }
 
 /// Visits all repository files in order, skipping build output, dependencies and hidden files.
-fn walk(folder: &Path, visit: &mut impl FnMut(&Path)) -> anyhow::Result<()> {
+fn walk(directory: &Path, visit: &mut impl FnMut(&Path)) -> anyhow::Result<()> {
     let mut entries: Vec<_> =
-        fs::read_dir(folder).with_context(|| folder.display().to_string())?.collect::<Result<_, _>>()?;
+        fs::read_dir(directory).with_context(|| directory.display().to_string())?.collect::<Result<_, _>>()?;
     entries.sort_by_key(fs::DirEntry::path);
     for entry in entries {
         let name = entry.file_name();
@@ -214,38 +214,38 @@ mod tests {
     }
 
     #[test]
-    fn sees_what_is_wrong_in_a_rust_file() {
-        let mut wrong = Vec::new();
-        check_rust("a.rs", &format!("fn a() {{ {}{}) }}", "to", "do!("), &mut wrong);
-        assert_eq!(wrong.len(), 2, "{wrong:?}");
-        wrong.clear();
-        check_rust("a.rs", "//! What it is for.\n\nfn a() {}\n", &mut wrong);
-        assert_eq!(wrong, [""; 0]);
+    fn detects_violations_in_rust_file() {
+        let mut violations = Vec::new();
+        check_rust("a.rs", &format!("fn a() {{ {}{}) }}", "to", "do!("), &mut violations);
+        assert_eq!(violations.len(), 2, "{violations:?}");
+        violations.clear();
+        check_rust("a.rs", "//! What it is for.\n\nfn a() {}\n", &mut violations);
+        assert_eq!(violations, [""; 0]);
     }
 
     #[test]
-    fn sees_a_part_of_the_broker_that_names_one_above_it() {
-        let mut wrong = Vec::new();
+    fn detects_broker_layering_violation() {
+        let mut violations = Vec::new();
         let text =
             "use crate::config::BrokerConfig;\n// crate::share\nuse crate::replication::Replication;\n";
-        check_part("storage/mod.rs", "storage/mod.rs", text, &mut wrong);
-        assert_eq!(wrong.len(), 1, "{wrong:?}");
-        assert!(wrong[0].starts_with("storage/mod.rs:3: `storage` depends on `replication`"), "{wrong:?}");
-        wrong.clear();
-        check_part("broker.rs", "broker.rs", text, &mut wrong);
-        assert_eq!(wrong, [""; 0]);
-        check_part("new/mod.rs", "new/mod.rs", text, &mut wrong);
-        assert_eq!(wrong.len(), 1, "a module missing from the layer list is reported");
+        check_layer("storage/mod.rs", "storage/mod.rs", text, &mut violations);
+        assert_eq!(violations.len(), 1, "{violations:?}");
+        assert!(violations[0].starts_with("storage/mod.rs:3: `storage` depends on `replication`"), "{violations:?}");
+        violations.clear();
+        check_layer("broker.rs", "broker.rs", text, &mut violations);
+        assert_eq!(violations, [""; 0]);
+        check_layer("new/mod.rs", "new/mod.rs", text, &mut violations);
+        assert_eq!(violations.len(), 1, "a module missing from the layer list is reported");
     }
 
     #[test]
-    fn sees_a_link_that_leads_nowhere() {
-        let folder = tempfile::tempdir().unwrap();
-        fs::write(folder.path().join("here.md"), "").unwrap();
-        let page = folder.path().join("page.md");
-        let mut wrong = Vec::new();
+    fn detects_broken_link() {
+        let directory = tempfile::tempdir().unwrap();
+        fs::write(directory.path().join("here.md"), "").unwrap();
+        let page = directory.path().join("page.md");
+        let mut violations = Vec::new();
         let text = "[a](here.md#part) [b](https://example.org/x) [c](gone.md)";
-        check_links(folder.path(), &page, text, &mut wrong);
-        assert_eq!(wrong, ["page.md:1: broken link to gone.md"]);
+        check_links(directory.path(), &page, text, &mut violations);
+        assert_eq!(violations, ["page.md:1: broken link to gone.md"]);
     }
 }

@@ -19,16 +19,16 @@ pub(super) fn table(messages: &[Message]) -> Result<String> {
     let mut table = Table::default();
     // Program 0 is for responses without an address.
     table.index_of(Vec::new());
-    let mut answers = BTreeMap::new();
+    let mut responses = BTreeMap::new();
     for message in messages.iter().filter(|message| message.kind == "response") {
         let key = message.api_key.context("a response without apiKey")?;
         let programs = (message.versions.min..=message.versions.max)
-            .map(|version| table.answer(message, version))
+            .map(|version| table.response(message, version))
             .collect::<Result<Vec<_>>>()
             .with_context(|| message.name.clone())?;
-        answers.insert(key, (message.versions.min, programs));
+        responses.insert(key, (message.versions.min, programs));
     }
-    table.render(&answers)
+    table.render(&responses)
 }
 
 /// The deduplicated programs.
@@ -45,10 +45,10 @@ impl Table {
     }
 
     /// Builds the program for a response, from its header to its last address.
-    fn answer(&mut self, message: &Message, version: i16) -> Result<usize> {
+    fn response(&mut self, message: &Message, version: i16) -> Result<usize> {
         let (mut last, mut is_tagged) = (None, false);
         for (at, field) in message.fields.iter().enumerate() {
-            if leads(message, &message.fields, field, version)? {
+            if contains_address(message, &message.fields, field, version)? {
                 last = Some(at);
                 is_tagged |= field.tagged.contains(version);
             }
@@ -113,7 +113,7 @@ impl Table {
         if message.flexible.contains(version) {
             let mut tags = Vec::new();
             for field in fields.iter().filter(|field| field.tagged.and(field.versions).contains(version)) {
-                if leads(message, fields, field, version)? {
+                if contains_address(message, fields, field, version)? {
                     let mut content = Ops::default();
                     self.field(&mut content, message, field, version, named)?;
                     let program = self.index_of(content.done());
@@ -174,7 +174,7 @@ impl Table {
         Ok(())
     }
 
-    fn render(&self, answers: &BTreeMap<i16, (i16, Vec<usize>)>) -> Result<String> {
+    fn render(&self, responses: &BTreeMap<i16, (i16, Vec<usize>)>) -> Result<String> {
         let mut out = format!(
             "//! The way to every address in each answer.\n\n{BANNER}\n
             use super::Op::{{self, Array, Compact, CompactArray, CompactHost, Host, Node, Port, Short, Skip, Tags}};
@@ -203,8 +203,8 @@ impl Table {
             "];\n\n/// Each answer's programs, by version; the place is the API key.
             pub(super) static ANSWERS: &[Layout] = &["
         )?;
-        for key in 0..=answers.keys().next_back().copied().unwrap_or_default() {
-            let (first, programs) = answers.get(&key).cloned().unwrap_or_default();
+        for key in 0..=responses.keys().next_back().copied().unwrap_or_default() {
+            let (first, programs) = responses.get(&key).cloned().unwrap_or_default();
             writeln!(out, "Layout {{ first_version: {first}, programs: &{programs:?} }},")?;
         }
         out.push_str("];\n");
@@ -219,7 +219,7 @@ fn is_address(fields: &[Field], version: i16) -> bool {
 }
 
 /// Returns whether a field is part of an address, or contains one at any depth.
-fn leads(message: &Message, fields: &[Field], field: &Field, version: i16) -> Result<bool> {
+fn contains_address(message: &Message, fields: &[Field], field: &Field, version: i16) -> Result<bool> {
     if !field.versions.contains(version) {
         return Ok(false);
     }
@@ -232,7 +232,7 @@ fn leads(message: &Message, fields: &[Field], field: &Field, version: i16) -> Re
 /// Whether a struct is an address, or has one in it.
 fn has_address(message: &Message, fields: &[Field], version: i16) -> Result<bool> {
     for field in fields {
-        if leads(message, fields, field, version)? {
+        if contains_address(message, fields, field, version)? {
             return Ok(true);
         }
     }
@@ -246,7 +246,7 @@ mod tests {
     /// Fails when a Kafka version moves or adds an address. Regenerate the table with
     /// `KLAMM_WRITE_TABLES=1 cargo test -p xtask addresses`.
     #[test]
-    fn the_table_is_what_the_schemas_of_kafka_say() {
+    fn address_table_matches_kafka_schemas() {
         if toolchain::skip("the schemas of kafka-clients", &java::PROGRAMS) {
             return;
         }
@@ -255,14 +255,14 @@ mod tests {
             .split(':')
             .find(|jar| jar.contains("/kafka-clients-"))
             .expect("kafka-clients is on the class path");
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let mut unpack = std::process::Command::new("jar");
-        unpack.args(["--extract", "--file", jar, "common/message"]).current_dir(folder.path());
-        process::run("schemas", unpack, folder.path(), TIMEOUT).unwrap();
-        let messages = super::super::read_messages(&folder.path().join("common/message")).unwrap();
+        unpack.args(["--extract", "--file", jar, "common/message"]).current_dir(directory.path());
+        process::run("schemas", unpack, directory.path(), TIMEOUT).unwrap();
+        let messages = super::super::read_messages(&directory.path().join("common/message")).unwrap();
         let style = "rustfmt.toml";
-        std::fs::copy(workspace::root().join(style), folder.path().join(style)).unwrap();
-        let new = folder.path().join("table.rs");
+        std::fs::copy(workspace::root().join(style), directory.path().join(style)).unwrap();
+        let new = directory.path().join("table.rs");
         super::super::write(&new, &super::table(&messages).unwrap()).unwrap();
         let committed = workspace::root().join("crates/klamm-wire/src/addresses/table.rs");
         if std::env::var_os("KLAMM_WRITE_TABLES").is_some() {

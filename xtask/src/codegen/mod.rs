@@ -32,7 +32,7 @@ pub(crate) struct Arguments {
 
 /// The APIs for which `kafka-protocol` lacks a version that klamm supports. Their requests and
 /// responses are generated in full.
-const BESIDE: &[&str] = &[
+const GENERATED_APIS: &[&str] = &[
     "AddRaftVoter",
     "AlterReplicaLogDirs",
     "ApiVersions",
@@ -60,7 +60,7 @@ const BESIDE: &[&str] = &[
 ];
 
 /// The subset that klamm also supports in Kafka 3.9's versions, for its older profiles.
-const REACHING_BACK: &[&str] = &[
+const LEGACY_APIS: &[&str] = &[
     "AlterReplicaLogDirs",
     "CreateTopics",
     "DeleteTopics",
@@ -77,9 +77,9 @@ const REACHING_BACK: &[&str] = &[
 const REQUESTS: &str = "clients/src/main/resources/common/message";
 
 /// A directory of generated modules, and the location of its schemas in Kafka's tree.
-struct Room {
+struct SchemaGroup {
     /// The path, relative to the output directory.
-    folder: &'static str,
+    directory: &'static str,
     about: &'static str,
     source: &'static str,
     /// The filter for schema names.
@@ -88,54 +88,54 @@ struct Room {
     index: records::Index,
 }
 
-const ROOMS: &[Room] = &[
-    Room {
-        folder: "internal/offsets",
+const SCHEMA_GROUPS: &[SchemaGroup] = &[
+    SchemaGroup {
+        directory: "internal/offsets",
         about: "The records of `__consumer_offsets`",
         source: "group-coordinator/src/main/resources/common/message",
         wanted: |_| true,
         index: records::Index::Keys("GroupRecordKey"),
     },
-    Room {
-        folder: "internal/txn",
+    SchemaGroup {
+        directory: "internal/txn",
         about: "The records of `__transaction_state`",
         source: "transaction-coordinator/src/main/resources/common/message",
         wanted: |_| true,
         index: records::Index::Keys("TransactionRecordKey"),
     },
-    Room {
-        folder: "internal/share",
+    SchemaGroup {
+        directory: "internal/share",
         about: "The records of `__share_group_state`",
         source: "share-coordinator/src/main/resources/common/message",
         wanted: |_| true,
         index: records::Index::Keys("ShareRecordKey"),
     },
-    Room {
-        folder: "internal/metadata",
+    SchemaGroup {
+        directory: "internal/metadata",
         about: "The records of `__cluster_metadata`",
         source: "metadata/src/main/resources/common/metadata",
         wanted: |_| true,
         index: records::Index::Metadata,
     },
-    Room {
-        folder: "internal/quorum",
+    SchemaGroup {
+        directory: "internal/quorum",
         about: "What the metadata quorum writes down of itself (KIP-853)",
         source: REQUESTS,
         wanted: |name| matches!(name, "KRaftVersionRecord" | "LeaderChangeMessage" | "VotersRecord"),
         index: records::Index::None,
     },
-    Room {
-        folder: "internal/storage",
+    SchemaGroup {
+        directory: "internal/storage",
         about: "Files beside the log segments",
         source: "storage/src/main/resources/message",
         wanted: |name| name == "ProducerSnapshot",
         index: records::Index::None,
     },
-    Room {
-        folder: "messages/schemas",
+    SchemaGroup {
+        directory: "messages/schemas",
         about: "Requests and responses that `kafka-protocol` does not have in each version that is served",
         source: REQUESTS,
-        wanted: |name| is_of(BESIDE, name),
+        wanted: |name| is_of(GENERATED_APIS, name),
         index: records::Index::Messages,
     },
 ];
@@ -147,16 +147,16 @@ fn is_of(requests: &[&str], message: &str) -> bool {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
-    for room in ROOMS {
-        let mut messages = arguments.messages(room.source)?;
-        messages.retain(|message| (room.wanted)(&message.name));
-        let out = arguments.out.join(room.folder);
+    for group in SCHEMA_GROUPS {
+        let mut messages = arguments.messages(group.source)?;
+        messages.retain(|message| (group.wanted)(&message.name));
+        let out = arguments.out.join(group.directory);
         fs::create_dir_all(&out)?;
         for message in &messages {
             let file = out.join(format!("{}.rs", rust::snake(&message.name)));
             write(&file, &rust::message(message)?)?;
         }
-        write(&out.join("mod.rs"), &records::index(room.about, &messages, room.index)?)?;
+        write(&out.join("mod.rs"), &records::index(group.about, &messages, group.index)?)?;
     }
     write(
         &arguments.out.join("addresses/table.rs"),
@@ -167,28 +167,28 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
 
 impl Arguments {
     /// Reads the messages in a directory of Kafka's tree, with every version that klamm supports.
-    fn messages(&self, folder: &str) -> Result<Vec<Message>> {
-        let mut messages = read_messages(&self.kafka.join(folder))?;
-        if folder != REQUESTS {
+    fn messages(&self, directory: &str) -> Result<Vec<Message>> {
+        let mut messages = read_messages(&self.kafka.join(directory))?;
+        if directory != REQUESTS {
             return Ok(messages);
         }
-        let mut old = read_messages(&self.kafka_3_9.join(folder))?;
-        old.retain(|message| is_of(REACHING_BACK, &message.name));
+        let mut old = read_messages(&self.kafka_3_9.join(directory))?;
+        old.retain(|message| is_of(LEGACY_APIS, &message.name));
         for old in old {
             let message = messages.iter_mut().find(|message| message.name == old.name);
-            message.with_context(|| format!("Kafka has no {} any more", old.name))?.reach_back(old);
+            message.with_context(|| format!("Kafka has no {} any more", old.name))?.merge_older(old);
         }
         Ok(messages)
     }
 }
 
-fn read_messages(folder: &Path) -> Result<Vec<Message>> {
-    let entries = fs::read_dir(folder).with_context(|| format!("cannot list {}", folder.display()))?;
+fn read_messages(directory: &Path) -> Result<Vec<Message>> {
+    let entries = fs::read_dir(directory).with_context(|| format!("cannot list {}", directory.display()))?;
     let mut files = entries.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "json"));
     files.sort();
     if files.is_empty() {
-        bail!("{} contains no schemas", folder.display());
+        bail!("{} contains no schemas", directory.display());
     }
     let read = |file: &PathBuf| -> Result<Option<Message>> {
         schema::parse(&fs::read_to_string(file)?).with_context(|| format!("in {}", file.display()))
@@ -197,8 +197,8 @@ fn read_messages(folder: &Path) -> Result<Vec<Message>> {
 }
 
 fn write(file: &Path, text: &str) -> Result<()> {
-    if let Some(folder) = file.parent() {
-        fs::create_dir_all(folder)?;
+    if let Some(directory) = file.parent() {
+        fs::create_dir_all(directory)?;
     }
     fs::write(file, text).with_context(|| format!("cannot write {}", file.display()))?;
     let status = Command::new("rustfmt").args(["--edition", "2024"]).arg(file).status()?;

@@ -28,7 +28,7 @@ pub(super) fn index(about: &str, messages: &[Message], index: Index) -> Result<S
         writeln!(out, "pub mod {};", snake(&message.name))?;
     }
     let imports = match index {
-        Index::Messages => return Ok(out + &messages_beside(messages)),
+        Index::Messages => return Ok(out + &message_reexports(messages)),
         Index::None => "",
         Index::Keys(_) => "use bytes::{Buf, BufMut, Bytes, BytesMut};\n",
         Index::Metadata => "use bytes::{Bytes, BytesMut};\n",
@@ -42,7 +42,7 @@ pub(super) fn index(about: &str, messages: &[Message], index: Index) -> Result<S
     Ok(out)
 }
 
-fn messages_beside(messages: &[Message]) -> String {
+fn message_reexports(messages: &[Message]) -> String {
     let mut out = "\npub use kafka_protocol::messages::*;\n\n".to_owned();
     for message in messages {
         out.push_str(&format!("pub use {}::{};\n", snake(&message.name), message.name));

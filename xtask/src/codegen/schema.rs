@@ -136,7 +136,7 @@ impl Message {
     }
 
     /// Merges in the earlier versions and removed fields of an older schema of the same message.
-    pub(super) fn reach_back(&mut self, mut old: Self) {
+    pub(super) fn merge_older(&mut self, mut old: Self) {
         self.versions.min = self.versions.min.min(old.versions.min);
         add_dropped(&mut self.fields, old.fields);
         for (name, fields) in &mut self.structs {

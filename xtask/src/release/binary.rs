@@ -14,7 +14,7 @@ use super::{Release, call, cargo};
 const FLAGS: &str = "-C target-feature=+crt-static -C relocation-model=static -C strip=symbols";
 
 /// The maximum binary size, in bytes.
-const MOST: u64 = 25_000_000;
+const MAX_SIZE: u64 = 25_000_000;
 
 /// Builds the binary for the host platform.
 pub(super) fn build(root: &Path) -> anyhow::Result<PathBuf> {
@@ -29,15 +29,15 @@ pub(super) fn build(root: &Path) -> anyhow::Result<PathBuf> {
     call(&mut build)?;
     let program = root.join("target").join(&target).join("dist/klamm");
     let size = fs::metadata(&program)?.len();
-    ensure!(size <= MOST, "{} is {size} bytes, over the limit of {MOST}", program.display());
+    ensure!(size <= MAX_SIZE, "{} is {size} bytes, over the limit of {MAX_SIZE}", program.display());
     Ok(program)
 }
 
 /// Writes `klamm-VERSION-MACHINE.tar.gz`.
 pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
     let name = format!("klamm-{}-{}-{}", release.version, std::env::consts::ARCH, std::env::consts::OS);
-    let folder = tempfile::tempdir()?;
-    let inside = folder.path().join(&name);
+    let directory = tempfile::tempdir()?;
+    let inside = directory.path().join(&name);
     fs::create_dir(&inside)?;
     fs::copy(&release.binary, inside.join("klamm"))?;
     for file in ["LICENSE-MIT", "LICENSE-APACHE", "CHANGELOG.md"] {
@@ -48,7 +48,7 @@ pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
     let mut tar = Command::new("tar");
     tar.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--mtime=2000-01-01 00:00Z"]);
     tar.args(["--use-compress-program=gzip -9n", "--create", "--file"]).arg(archive);
-    call(tar.arg("--directory").arg(folder.path()).arg(name))
+    call(tar.arg("--directory").arg(directory.path()).arg(name))
 }
 
 /// Returns the host target triple.

@@ -20,8 +20,8 @@ pub(super) fn write(dist: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn list(dist: &Path, folder: &Path, files: &mut Vec<String>) -> anyhow::Result<()> {
-    for entry in fs::read_dir(folder)? {
+fn list(dist: &Path, directory: &Path, files: &mut Vec<String>) -> anyhow::Result<()> {
+    for entry in fs::read_dir(directory)? {
         let path = entry?.path();
         if path.is_dir() {
             list(dist, &path, files)?;

@@ -10,9 +10,9 @@ use super::{Release, call};
 pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
     let binaries = tempfile::tempdir()?;
     let platform = format!("{}-{}", std::env::consts::OS, std::env::consts::ARCH);
-    let folder = binaries.path().join(platform);
-    fs::create_dir(&folder)?;
-    fs::copy(&release.binary, folder.join("klamm"))?;
+    let directory = binaries.path().join(platform);
+    fs::create_dir(&directory)?;
+    fs::copy(&release.binary, directory.join("klamm"))?;
     let (mut maven, _alone) = java::package()?;
     maven.args(["--quiet", "--batch-mode", "-Prelease", "-DskipTests", "clean", "package"]);
     maven.arg("org.apache.maven.plugins:maven-deploy-plugin:3.1.4:deploy");

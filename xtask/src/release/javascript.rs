@@ -6,13 +6,13 @@ use super::{Release, call};
 
 /// Writes `klamm-VERSION.tgz` and `klamm-SYSTEM-MACHINE-VERSION.tgz`, as npm's registry takes them.
 pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
-    let folder = release.root.join("packages/javascript");
+    let directory = release.root.join("packages/javascript");
     let run = |program: &str, arguments: &[&str]| {
         let mut command = Command::new(program);
-        command.args(arguments).current_dir(&folder);
+        command.args(arguments).current_dir(&directory);
         command
     };
-    if !folder.join("node_modules/typescript").exists() {
+    if !directory.join("node_modules/typescript").exists() {
         call(&mut run("npm", &["ci", "--ignore-scripts", "--no-audit", "--no-fund"]))?;
     }
     let binary = format!("{}={}", machine(), release.binary.display());
@@ -26,10 +26,10 @@ pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
 /// Returns Node's name for the host platform.
 fn machine() -> String {
     let system = if cfg!(target_os = "macos") { "darwin" } else { std::env::consts::OS };
-    let processor = match std::env::consts::ARCH {
+    let arch = match std::env::consts::ARCH {
         "x86_64" => "x64",
         "aarch64" => "arm64",
         other => other,
     };
-    format!("{system}-{processor}")
+    format!("{system}-{arch}")
 }

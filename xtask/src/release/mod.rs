@@ -51,17 +51,17 @@ struct Release {
 
 impl Release {
     /// Lists the artifacts with this extension.
-    fn files(&self, ending: &str) -> anyhow::Result<Vec<PathBuf>> {
+    fn files(&self, suffix: &str) -> anyhow::Result<Vec<PathBuf>> {
         let files = fs::read_dir(&self.dist)?.map(|entry| Ok(entry?.path()));
         let files: Vec<PathBuf> = files.collect::<anyhow::Result<_>>()?;
-        Ok(files.into_iter().filter(|path| path.extension().is_some_and(|it| it == ending)).collect())
+        Ok(files.into_iter().filter(|path| path.extension().is_some_and(|it| it == suffix)).collect())
     }
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let root = workspace::root();
     let version = env!("CARGO_PKG_VERSION");
-    versions::agree(&root, version)?;
+    versions::check_versions(&root, version)?;
     let dist = std::path::absolute(&arguments.to)?;
     empty(&dist)?;
     let binary = match &arguments.binary {

@@ -15,7 +15,7 @@ const MANIFESTS: &[(&str, &str)] = &[
 
 /// Fails if a package's version differs from the binary's, since the package would reject the
 /// binary or warn.
-pub(super) fn agree(root: &Path, version: &str) -> anyhow::Result<()> {
+pub(super) fn check_versions(root: &Path, version: &str) -> anyhow::Result<()> {
     for (manifest, before) in MANIFESTS {
         let text = fs::read_to_string(root.join(manifest)).with_context(|| (*manifest).to_owned())?;
         let (_, after) =
@@ -33,8 +33,8 @@ mod tests {
     #[test]
     fn every_package_has_the_version_of_the_binary() {
         let root = klamm_tests::workspace::root();
-        agree(&root, env!("CARGO_PKG_VERSION")).unwrap();
-        let error = agree(&root, "9.9.9").unwrap_err().to_string();
+        check_versions(&root, env!("CARGO_PKG_VERSION")).unwrap();
+        let error = check_versions(&root, "9.9.9").unwrap_err().to_string();
         assert!(error.ends_with("but klamm has version 9.9.9"), "{error}");
     }
 }

@@ -12,7 +12,7 @@ use klamm_wire::messages::{
     AlterUserScramCredentialsRequest, ResponseKind, SaslAuthenticateRequest, SaslHandshakeRequest,
 };
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
-use klamm_world::{BrokerSpec, ClientRequest, Command, Input, LoginStage, Output, World, WorldSettings};
+use klamm_world::{BrokerSpec, ClientRequest, Command, Input, SaslState, Output, World, WorldSettings};
 use libfuzzer_sys::fuzz_target;
 
 const BROKER: NodeId = NodeId(1);
@@ -154,7 +154,7 @@ fuzz_target!(|data: &[u8]| {
         }
         // There is no other connection.
         let is_open = door.world.connections() > 0;
-        let is_in = is_open && door.world.login_stage(connection) == LoginStage::Over;
+        let is_in = is_open && door.world.login_stage(connection) == SaslState::Over;
         assert!(!is_in, "authenticated without the password");
         door.input(Input::Disconnect { connection });
     });

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use klamm_wire::Compression;
 use klamm_wire::RecordBatch;
 use klamm_wire::record::inspect::{DECOMPRESSED_LIMIT, inspect_batches, inspect_produced};
-use klamm_wire::record::recode::{Codec, recode};
+use klamm_wire::record::recompress::{Codec, recompress};
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|data: &[u8]| {
@@ -20,7 +20,7 @@ fuzz_target!(|data: &[u8]| {
         assert!(inspected.batch.crc_holds());
         let codec = Codec { compression: Compression::Lz4, level: None };
         let again =
-            recode(&inspected.batch, codec, DECOMPRESSED_LIMIT).expect("decoded records can be recompressed");
+            recompress(&inspected.batch, codec, DECOMPRESSED_LIMIT).expect("decoded records can be recompressed");
         assert_eq!(
             inspect_batches(&again.to_bytes()).expect("recompressed records decode")[0].facts,
             inspected.facts

@@ -10,14 +10,14 @@ use klamm_tests::{TIMEOUT, wait_until};
 /// Profiles a cluster from startup to shutdown while running `load`, which receives
 /// `bootstrap.servers`.
 pub(crate) fn profile(klamm: &Path, load: impl FnOnce(&str) -> Result<()>) -> Result<String> {
-    let folder = tempfile::tempdir()?;
-    let profile = folder.path().join("callgrind.out");
+    let directory = tempfile::tempdir()?;
+    let profile = directory.path().join("callgrind.out");
     let mut command = Command::new("valgrind");
     command.args(["--tool=callgrind", "--demangle=no"]);
     command.arg(format!("--callgrind-out-file={}", profile.display()));
     command.arg(klamm).args(["serve", "--json", "--port", "0"]);
-    let process = Running::start("klamm", command, folder.path()).context("is valgrind installed?")?;
-    let line = wait_until(TIMEOUT, || Some(process.stdout()).filter(|said| said.contains('\n')))
+    let process = Running::start("klamm", command, directory.path()).context("is valgrind installed?")?;
+    let line = wait_until(TIMEOUT, || Some(process.stdout()).filter(|output| output.contains('\n')))
         .with_context(|| format!("klamm did not start: {}", process.stderr()))?;
     let line: serde_json::Value = serde_json::from_str(&line)?;
     load(line["bootstrap"].as_str().context("no bootstrap address in klamm's output")?)?;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 
-use crate::busy;
+use crate::latency_probe;
 use crate::cluster;
 use crate::compaction;
 use crate::coordinators::{classic, commits as offsets, consumer_protocol, transactions};
@@ -15,8 +15,8 @@ use crate::in_process;
 use crate::load::{self, Shape};
 use crate::perf_test;
 use crate::report::{self, Samples};
-use crate::spent::Spent;
-use crate::strangers::Strangers;
+use crate::cpu_time::CpuTime;
+use crate::cpu_noise::CpuNoise;
 use crate::target::{Peers, Running, Target, Topic};
 
 /// The workload size of each case.
@@ -183,12 +183,12 @@ fn starts(target: Target, peers: &Peers, scale: Scale, samples: &mut Samples) ->
         if matches!(target, Target::Klamm | Target::KlammFile) {
             in_process.push(millis(in_process::start(target == Target::KlammFile)?));
         }
-        let begun = Instant::now();
+        let started_at = Instant::now();
         let running = target.start(peers, &TOPICS)?;
         let listening = Instant::now();
         ready(target, &running, FIRST)?;
         first_acknowledged(&running)?;
-        as_process.push(millis(begun.elapsed()));
+        as_process.push(millis(started_at.elapsed()));
         in_process.extend(running.own_start().map(|own| millis(own + listening.elapsed())));
         last = Some(running);
     }
@@ -197,8 +197,8 @@ fn starts(target: Target, peers: &Peers, scale: Scale, samples: &mut Samples) ->
         [(IN_PROCESS, FIRST_IN_PROCESS, in_process), (AS_A_PROCESS, FIRST_AS_A_PROCESS, as_process)]
     {
         if times.is_empty() {
-            samples.cannot(target, median_row, "ms", "is a process");
-            samples.cannot(target, first_row, "ms", "is a process");
+            samples.unsupported(target, median_row, "ms", "is a process");
+            samples.unsupported(target, first_row, "ms", "is a process");
             continue;
         }
         samples.add(target, median_row, "ms", report::median(&times));
@@ -219,7 +219,7 @@ fn memory(target: Target, running: &Running, scale: Scale, samples: &mut Samples
         Target::Klamm | Target::KlammOneCopy | Target::Kfake => None,
     };
     if let Some(why) = why_not {
-        ROWS.iter().for_each(|row| samples.cannot(target, row, "B", why));
+        ROWS.iter().for_each(|row| samples.unsupported(target, row, "B", why));
         return Ok(());
     }
     let leaders = warm(target, running, KEPT)?;
@@ -270,7 +270,7 @@ fn busy(target: Target, running: &Running, scale: Scale, samples: &mut Samples) 
     let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     let write = || load::produce(&leaders, BUSY.name, LARGE_BATCHES, scale.busy_batches).map(drop);
     let slowest =
-        busy::answers(address, || Ok(Spent::default()), write)?.pop().context("no request was sent")?;
+        latency_probe::samples(address, || Ok(CpuTime::default()), write)?.pop().context("no request was sent")?;
     samples.add(target, "slowest answer to ApiVersions while 1 GB is produced", "ms", millis(slowest.took));
     done(target, running, BUSY)
 }
@@ -307,9 +307,9 @@ fn shared(target: Target, running: &Running, scale: Scale, samples: &mut Samples
     let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     let count = scale.latency_records / 4;
     let flow = load::Flow { value: 1024, per_second: SHARED_RATE, count };
-    let strangers = Strangers::start()?;
+    let cpu_noise = CpuNoise::start()?;
     let histogram = flow.consumed(address, LATENCY.name)?;
-    drop(strangers);
+    drop(cpu_noise);
     for (quantile, label) in [(0.5, "p50"), (0.99, "p99")] {
         let millis = histogram.value_at_quantile(quantile) as f64 / 1e6;
         samples.add(target, &format!("end-to-end latency {label}, processors shared"), "ms", millis);
@@ -320,7 +320,7 @@ fn shared(target: Target, running: &Running, scale: Scale, samples: &mut Samples
 fn thousand_partitions(target: Target, running: &Running, _: Scale, samples: &mut Samples) -> Result<()> {
     const ROW: &str = "1,000 partitions × 3 created, all led";
     if !target.creates_topics() {
-        samples.cannot(target, ROW, "ms", "no CreateTopics");
+        samples.unsupported(target, ROW, "ms", "no CreateTopics");
         return Ok(());
     }
     let start = Instant::now();
@@ -337,7 +337,7 @@ fn perf_test(target: Target, running: &Running, scale: Scale, samples: &mut Samp
         Ok(rate) => samples.add(target, ROW, "MB/s", rate),
         Err(error) => {
             eprintln!("{}: kafka-producer-perf-test: {error:#}", target.name());
-            samples.cannot(target, ROW, "MB/s", "the client fails");
+            samples.unsupported(target, ROW, "MB/s", "the client fails");
         }
     }
     Ok(())
@@ -378,8 +378,8 @@ fn compaction(target: Target, _: &Running, scale: Scale, samples: &mut Samples) 
     const ROW: &str = "10 million records of 1 million keys compacted";
     const PEAK: &str = "resident memory meanwhile, at its peak";
     if !matches!(target, Target::Klamm | Target::KlammFile) {
-        samples.cannot(target, ROW, "s", "cannot be asked to");
-        samples.cannot(target, PEAK, "MiB", "cannot be asked to");
+        samples.unsupported(target, ROW, "s", "cannot be asked to");
+        samples.unsupported(target, PEAK, "MiB", "cannot be asked to");
         return Ok(());
     }
     let compaction = compaction::compact(target == Target::KlammFile, scale.keys)?;
@@ -400,7 +400,7 @@ fn note(
         Ok(value) => samples.add(target, row, unit, value),
         Err(error) => {
             eprintln!("{}: {row}: {error:#}", target.name());
-            samples.cannot(target, row, unit, "refuses");
+            samples.unsupported(target, row, unit, "refuses");
         }
     }
 }

@@ -30,13 +30,13 @@ pub(crate) struct Compaction {
 ///
 /// Runs in-process and only for klamm, because the Kafka protocol cannot trigger a compaction.
 pub(crate) fn compact(files: bool, keys: usize) -> Result<Compaction> {
-    let folder = tempfile::Builder::new().prefix("klamm-bench-").tempdir()?;
+    let directory = tempfile::Builder::new().prefix("klamm-bench-").tempdir()?;
     let mut topic = TopicSpec::new(TOPIC, 1, 1);
     topic.config.insert("cleanup.policy".into(), "compact".into());
     // Keep the cleaner from running until it is triggered.
     let builder =
         klamm::Cluster::builder().brokers(1).topic_spec(topic).config("log.cleaner.backoff.ms", "86400000");
-    let builder = if files { builder.data_dir(folder.path().join("data")) } else { builder };
+    let builder = if files { builder.data_dir(directory.path().join("data")) } else { builder };
     let cluster = builder.start_blocking()?;
     let leaders = cluster::leaders(&cluster.bootstrap_servers(), TOPIC, 1)?;
     let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
@@ -45,7 +45,7 @@ pub(crate) fn compact(files: bool, keys: usize) -> Result<Compaction> {
     // A record in the segment that is not compacted, to read up to.
     load::pump(Connection::open(address)?, &keyed(RECORDS_A_BATCH)?, 1, 1)?;
 
-    memory::forget_peak()?;
+    memory::reset_peak()?;
     let start = Instant::now();
     let mut trace = cluster.trace();
     cluster.faults().compact_now(TOPIC, 0)?;

@@ -12,11 +12,11 @@ const TOPIC: &str = "first";
 /// Measures the time from starting a cluster until three replicas acknowledge a record sent over a
 /// socket.
 pub(crate) fn start(files: bool) -> Result<Duration> {
-    let folder = tempfile::Builder::new().prefix("klamm-bench-").tempdir()?;
+    let directory = tempfile::Builder::new().prefix("klamm-bench-").tempdir()?;
     let start = Instant::now();
     let server = Server::start(ServerSettings {
         topics: vec![TopicSpec::new(TOPIC, 1, 3)],
-        data_dir: files.then(|| folder.path().join("data")),
+        data_dir: files.then(|| directory.path().join("data")),
         ..ServerSettings::default()
     })?;
     let leaders = cluster::leaders(&server.bootstrap_servers(), TOPIC, 1)?;

@@ -17,7 +17,7 @@ const TIMES: (usize, usize) = (300, 1_500);
 
 /// The workloads. Records come sequentially from one client, transactions from six producers and
 /// offset commits from six groups. One request creates all partitions.
-const ASKED: [(&str, Ask); 5] = [
+const WORKLOADS: [(&str, Workload); 5] = [
     ("a record of 1 KiB, acks=all, 1 replica", |bootstrap, times| produce(bootstrap, 1, times)),
     ("a record of 1 KiB, acks=all, 3 replicas", |bootstrap, times| produce(bootstrap, 3, times)),
     ("a transaction of one record", |bootstrap, times| {
@@ -37,13 +37,13 @@ const ASKED: [(&str, Ask); 5] = [
     }),
 ];
 
-type Ask = fn(&str, usize) -> Result<()>;
+type Workload = fn(&str, usize) -> Result<()>;
 
 /// Returns a table of the process's user-space instructions per operation.
 pub(crate) fn count(klamm: &Path) -> Result<String> {
     let mut table = String::from("| operation | instructions |\n|---|--:|\n");
-    for (what, ask) in ASKED {
-        let run = |times| total(&profile(klamm, |bootstrap| ask(bootstrap, times))?);
+    for (what, workload) in WORKLOADS {
+        let run = |times| total(&profile(klamm, |bootstrap| workload(bootstrap, times))?);
         let more = run(TIMES.1)?.saturating_sub(run(TIMES.0)?);
         writeln!(table, "| {what} | {} |", more / (TIMES.1 - TIMES.0) as u64)?;
     }
@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_profiles_total_is_read() {
+    fn parses_profile_total() {
         assert_eq!(total("fn=(1) main\n0 7\ntotals: 42\n").ok(), Some(42));
         assert!(total("fn=(1) main\n0 7\n").is_err());
     }

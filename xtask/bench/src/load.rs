@@ -68,13 +68,13 @@ fn check_produced(response: &ResponseKind) -> Result<i64> {
     let ResponseKind::Produce(response) = response else {
         bail!("expected a Produce response, got {response:?}")
     };
-    let answer = response
+    let response = response
         .responses
         .first()
         .and_then(|t| t.partition_responses.first())
         .context("a produce response without a partition")?;
-    ensure!(answer.error_code == 0, "produce failed with error {}", answer.error_code);
-    Ok(answer.base_offset)
+    ensure!(response.error_code == 0, "produce failed with error {}", response.error_code);
+    Ok(response.base_offset)
 }
 
 /// Produces one record, retrying while the cluster starts, and returns its offset.
@@ -130,11 +130,11 @@ pub(crate) fn pump(
     // buffers.
     const BURST_BYTES: usize = 1 << 20;
     let total = each * prepared.len();
-    let (mut sent, mut answered) = (0, 0);
-    while answered < total {
+    let (mut sent, mut completed) = (0, 0);
+    while completed < total {
         let mut burst = Vec::new();
         let mut bytes = 0;
-        while sent < total && sent - answered < window && bytes < BURST_BYTES {
+        while sent < total && sent - completed < window && bytes < BURST_BYTES {
             let request = &prepared[sent % prepared.len()];
             bytes += request.len();
             burst.push(request);
@@ -145,8 +145,8 @@ pub(crate) fn pump(
         }
         loop {
             check_produced(&connection.receive_for(&prepared[0])?)?;
-            answered += 1;
-            if answered == sent || !connection.has_buffered() {
+            completed += 1;
+            if completed == sent || !connection.has_buffered() {
                 break;
             }
         }

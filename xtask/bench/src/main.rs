@@ -2,7 +2,7 @@
 //!
 //! Started by `cargo xtask bench`, which builds this and `klamm` with optimizations.
 
-mod busy;
+mod latency_probe;
 mod callgrind;
 mod cases;
 mod cluster;
@@ -16,8 +16,8 @@ mod memory;
 mod perf_test;
 mod report;
 mod sim;
-mod spent;
-mod strangers;
+mod cpu_time;
+mod cpu_noise;
 mod target;
 mod wire;
 

@@ -7,13 +7,13 @@ pub(crate) fn resident_kib(pid: u32) -> Result<u64> {
     field(&pid.to_string(), "VmRSS:")
 }
 
-/// The most resident memory that this process had since [`forget_peak`], in KiB.
+/// The most resident memory that this process had since [`reset_peak`], in KiB.
 pub(crate) fn peak_kib() -> Result<u64> {
     field("self", "VmHWM:")
 }
 
 /// Resets the peak resident memory.
-pub(crate) fn forget_peak() -> Result<()> {
+pub(crate) fn reset_peak() -> Result<()> {
     std::fs::write("/proc/self/clear_refs", "5").context("cannot reset the peak of resident memory")
 }
 

@@ -11,7 +11,7 @@ use crate::target::Target;
 #[derive(Default)]
 struct Cell {
     values: Vec<f64>,
-    cannot: Option<&'static str>,
+    unsupported: Option<&'static str>,
 }
 
 struct Row {
@@ -33,8 +33,8 @@ impl Samples {
     }
 
     /// Records that a target does not support a case.
-    pub(crate) fn cannot(&mut self, target: Target, row: &str, unit: &'static str, why: &'static str) {
-        self.cell(target, row, unit).cannot = Some(why);
+    pub(crate) fn unsupported(&mut self, target: Target, row: &str, unit: &'static str, why: &'static str) {
+        self.cell(target, row, unit).unsupported = Some(why);
     }
 
     fn cell(&mut self, target: Target, name: &str, unit: &'static str) -> &mut Cell {
@@ -86,7 +86,7 @@ impl Cell {
     fn render(&self) -> String {
         let values = self.values.iter().copied();
         let (Some(low), Some(high)) = (values.clone().reduce(f64::min), values.reduce(f64::max)) else {
-            return self.cannot.unwrap_or("–").to_owned();
+            return self.unsupported.unwrap_or("–").to_owned();
         };
         let median = median(&self.values);
         if self.values.len() == 1 {

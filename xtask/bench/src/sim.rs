@@ -39,7 +39,7 @@ pub(crate) fn measure(quick: bool) -> String {
         ("one small topic", Profile::Small, whole),
         ("one small topic, brief", Profile::Small, run_until_recovered),
     ] {
-        let begun = Instant::now();
+        let started_at = Instant::now();
         let (mut events, mut simulated) = (0, Duration::ZERO);
         for seed in 1..=seeds {
             let plan = Plan::from_seed(seed, &PlanParams { profile, minutes: 1, ..PlanParams::default() });
@@ -47,7 +47,7 @@ pub(crate) fn measure(quick: bool) -> String {
             events += outcome.events;
             simulated += outcome.simulated;
         }
-        let took = begun.elapsed().as_secs_f64();
+        let took = started_at.elapsed().as_secs_f64();
         lines.push(format!(
             "{name}, every invariant checked: {:.0} seeds a minute, {:.0} events a second, {:.0} simulated seconds a second",
             seeds as f64 * 60.0 / took,
@@ -103,12 +103,12 @@ fn busy(seconds: u64) -> (Duration, u64) {
     }
     let spec = ConsumerSpec { topic: "t".into(), max_wait_ms: 500, read_committed: false };
     command(&mut world, Command::AddClient(ClientSpec::Consumer(spec)));
-    let begun = Instant::now();
+    let started_at = Instant::now();
     let end = world.now() + Duration::from_secs(seconds);
     let mut events = 0_u64;
     while world.step_next(end, &mut out) {
         events += 1;
         out.clear();
     }
-    (begun.elapsed(), events)
+    (started_at.elapsed(), events)
 }

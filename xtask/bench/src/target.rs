@@ -10,7 +10,7 @@ use anyhow::{Context, Result, bail, ensure};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 
 use crate::memory;
-use crate::spent::Spent;
+use crate::cpu_time::CpuTime;
 
 /// A Kafka protocol implementation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, clap::ValueEnum)]
@@ -64,8 +64,8 @@ impl Target {
     }
 
     /// Returns the replication factor to use instead of the requested one.
-    pub(crate) const fn replicas(self, asked: i16) -> i16 {
-        if matches!(self, Self::KlammOneCopy) { 1 } else { asked }
+    pub(crate) const fn replicas(self, requested: i16) -> i16 {
+        if matches!(self, Self::KlammOneCopy) { 1 } else { requested }
     }
 
     /// Starts the target and waits for its bootstrap address.
@@ -230,8 +230,8 @@ impl Running {
     }
 
     /// Returns the CPU time of all the target's processes so far.
-    pub(crate) fn spent(&self) -> Result<Spent> {
-        self.pids().into_iter().map(Spent::by_process).sum()
+    pub(crate) fn cpu_time(&self) -> Result<CpuTime> {
+        self.pids().into_iter().map(CpuTime::by_process).sum()
     }
 
     fn pids(&self) -> Vec<u32> {

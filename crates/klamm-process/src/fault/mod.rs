@@ -36,7 +36,7 @@ impl Cluster {
     }
 
     /// Starts configuring a breakpoint, which holds a node at a named point such as
-    /// `after_append_before_ack`.
+    /// `breakpoint_holds_ack_after_append`.
     pub fn breakpoint(&self, name: &str) -> BreakpointBuilder<'_> {
         BreakpointBuilder::new(self.handle(), name)
     }

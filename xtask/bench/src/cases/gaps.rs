@@ -11,11 +11,11 @@ use super::{
     BUSY, COORDINATED, Case, GROUP, LARGE_BATCHES, LATENCY, LATENCY_RATE, Scale, TOPICS, done, millis, ready,
     warm,
 };
-use crate::busy;
+use crate::latency_probe;
 use crate::coordinators::{consumer_protocol, transactions};
 use crate::load::{self, Shape};
 use crate::report::Samples;
-use crate::spent::Spent;
+use crate::cpu_time::CpuTime;
 use crate::target::{Peers, Running, Target, Topic};
 
 pub(crate) const TARGETS: [Target; 4] = [Target::Klamm, Target::KlammOneCopy, Target::Kfake, Target::Mock];
@@ -30,10 +30,10 @@ pub(crate) fn round(target: Target, peers: &Peers, scale: Scale, samples: &mut S
 }
 
 /// Returns the result of `work` and the CPU time that the target used during it.
-fn spending<T>(running: &Running, work: impl FnOnce() -> Result<T>) -> Result<(T, Duration)> {
-    let before = running.spent()?;
+fn with_cpu_time<T>(running: &Running, work: impl FnOnce() -> Result<T>) -> Result<(T, Duration)> {
+    let before = running.cpu_time()?;
     let result = work()?;
-    Ok((result, running.spent()?.since(before).running))
+    Ok((result, running.cpu_time()?.since(before).running))
 }
 
 fn micros_each(all: Duration, count: usize) -> f64 {
@@ -44,15 +44,15 @@ fn one_record(target: Target, running: &Running, scale: Scale, samples: &mut Sam
     let leaders = warm(target, running, LATENCY)?;
     let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     let flow = load::Flow { value: 1024, per_second: LATENCY_RATE, count: scale.latency_records / 2 };
-    let (waits, spent) = spending(running, || flow.acknowledged(address, LATENCY.name))?;
+    let (waits, cpu_time) = with_cpu_time(running, || flow.acknowledged(address, LATENCY.name))?;
     samples.add(target, "one record every 2 ms: p50", "µs", waits.value_at_quantile(0.5) as f64 / 1e3);
     let sent = usize::try_from(flow.warm() + flow.count)?;
-    samples.add(target, "one record every 2 ms: processor time", "µs", micros_each(spent, sent));
+    samples.add(target, "one record every 2 ms: processor time", "µs", micros_each(cpu_time, sent));
 
     let (one, count) = (Shape { value: 1024, records: 1, acks: -1, window: 1 }, scale.batches);
-    let (took, spent) = spending(running, || load::produce(&leaders, LATENCY.name, one, count))?;
+    let (took, cpu_time) = with_cpu_time(running, || load::produce(&leaders, LATENCY.name, one, count))?;
     samples.add(target, "one record after the other: each", "µs", micros_each(took, count));
-    samples.add(target, "one record after the other: processor time", "µs", micros_each(spent, count));
+    samples.add(target, "one record after the other: processor time", "µs", micros_each(cpu_time, count));
     done(target, running, LATENCY)
 }
 
@@ -60,8 +60,8 @@ fn versions(target: Target, running: &Running, scale: Scale, samples: &mut Sampl
     let leaders = warm(target, running, BUSY)?;
     let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     let write = || load::produce(&leaders, BUSY.name, LARGE_BATCHES, scale.busy_batches).map(drop);
-    let spent = || [running.spent(), Spent::by_this_thread()].into_iter().sum();
-    let answers = busy::answers(address, spent, write)?;
+    let cpu_time = || [running.cpu_time(), CpuTime::by_this_thread()].into_iter().sum();
+    let answers = latency_probe::samples(address, cpu_time, write)?;
     let slowest = answers.last().context("no request was sent")?;
     samples.add(
         target,
@@ -74,7 +74,7 @@ fn versions(target: Target, running: &Running, scale: Scale, samples: &mut Sampl
         target,
         "ApiVersions: threads wait for a processor meanwhile",
         "ms",
-        millis(slowest.spent.queued),
+        millis(slowest.cpu_time.queued),
     );
     done(target, running, BUSY)
 }
@@ -84,22 +84,22 @@ fn transactions(target: Target, running: &Running, scale: Scale, samples: &mut S
     let commit = |count| transactions::commit(running.bootstrap(), &leaders, COORDINATED.name, count);
     // Create and load the coordinator's topic first.
     commit(scale.transactions / 10)?;
-    let (took, spent) = spending(running, || commit(scale.transactions))?;
+    let (took, cpu_time) = with_cpu_time(running, || commit(scale.transactions))?;
     samples.add(target, "transactions", "k/s", scale.transactions as f64 / took.as_secs_f64() / 1e3);
-    samples.add(target, "a transaction: processor time", "µs", micros_each(spent, scale.transactions));
+    samples.add(target, "a transaction: processor time", "µs", micros_each(cpu_time, scale.transactions));
     done(target, running, COORDINATED)
 }
 
 fn partitions(target: Target, running: &Running, _: Scale, samples: &mut Samples) -> Result<()> {
     const THOUSAND: Topic = Topic { name: "bench-thousand", partitions: 1_000, replication: 3 };
     let before = running.resident_kib()?;
-    let (took, spent) = spending(running, || {
+    let (took, cpu_time) = with_cpu_time(running, || {
         let start = Instant::now();
         ready(target, running, THOUSAND)?;
         Ok(start.elapsed())
     })?;
     samples.add(target, "1,000 partitions", "ms", millis(took));
-    samples.add(target, "1,000 partitions: processor time", "ms", millis(spent));
+    samples.add(target, "1,000 partitions: processor time", "ms", millis(cpu_time));
     let more = running.resident_kib()?.saturating_sub(before);
     samples.add(target, "1,000 partitions: new memory", "MiB", more as f64 / 1024.0);
     done(target, running, THOUSAND)
@@ -110,11 +110,11 @@ fn join(target: Target, running: &Running, scale: Scale, samples: &mut Samples) 
     let partitions = usize::try_from(GROUP.partitions)?;
     let mut one_more =
         consumer_protocol::stable_group(running.bootstrap(), GROUP.name, partitions, scale.members)?;
-    let before = Spent::by_this_thread()?;
-    let (took, spent) = spending(running, &mut one_more)?;
-    let members = Spent::by_this_thread()?.since(before).running;
+    let before = CpuTime::by_this_thread()?;
+    let (took, cpu_time) = with_cpu_time(running, &mut one_more)?;
+    let members = CpuTime::by_this_thread()?.since(before).running;
     samples.add(target, "a member joins, KIP-848", "ms", millis(took));
-    samples.add(target, "a member joins: processor time", "ms", millis(spent));
+    samples.add(target, "a member joins: processor time", "ms", millis(cpu_time));
     samples.add(target, "a member joins: processor time of the members", "ms", millis(members));
     done(target, running, GROUP)
 }

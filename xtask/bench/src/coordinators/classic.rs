@@ -34,10 +34,10 @@ pub(crate) fn rebalance(bootstrap: &str, topic: &str, size: usize) -> Result<Dur
     let start = Instant::now();
     members.push(newcomer);
     let (newcomer, others) = members.split_last_mut().context("a group without members")?;
-    newcomer.ask_to_join()?;
+    newcomer.send_join()?;
     wait_for_rebalance(others)?;
     for member in others {
-        member.ask_to_join()?;
+        member.send_join()?;
     }
     finish(&mut members)?;
     Ok(start.elapsed())
@@ -48,7 +48,7 @@ struct Member {
     id: StrBytes,
     generation: i32,
     subscription: Bytes,
-    asked: Option<Prepared>,
+    pending: Option<Prepared>,
 }
 
 impl Member {
@@ -65,11 +65,11 @@ impl Member {
             id: StrBytes::default(),
             generation: -1,
             subscription: subscription.freeze(),
-            asked: None,
+            pending: None,
         };
         let required = Some(ErrorCode::MemberIdRequired);
         member.id = until(|| {
-            member.ask_to_join()?;
+            member.send_join()?;
             let joined = member.joined()?;
             Ok(if ErrorCode::from_code(joined.error_code) == required {
                 Ok(joined.member_id)
@@ -80,19 +80,19 @@ impl Member {
         Ok(member)
     }
 
-    fn ask(&mut self, api: ApiKey, version: i16, request: &RequestKind) -> Result<()> {
+    fn send_request(&mut self, api: ApiKey, version: i16, request: &RequestKind) -> Result<()> {
         let request = Prepared::new(api, version, request)?;
         self.connection.send(&[&request])?;
-        self.asked = Some(request);
+        self.pending = Some(request);
         Ok(())
     }
 
-    fn answer(&mut self) -> Result<ResponseKind> {
-        let asked = self.asked.take().context("no request is in flight")?;
-        self.connection.receive_for(&asked)
+    fn receive_response(&mut self) -> Result<ResponseKind> {
+        let pending = self.pending.take().context("no request is in flight")?;
+        self.connection.receive_for(&pending)
     }
 
-    fn ask_to_join(&mut self) -> Result<()> {
+    fn send_join(&mut self) -> Result<()> {
         let protocol = JoinGroupRequestProtocol::default()
             .with_name(text("range"))
             .with_metadata(self.subscription.clone());
@@ -103,11 +103,11 @@ impl Member {
             .with_member_id(self.id.clone())
             .with_protocol_type(text("consumer"))
             .with_protocols(vec![protocol]);
-        self.ask(ApiKey::JoinGroup, JOIN, &RequestKind::JoinGroup(request))
+        self.send_request(ApiKey::JoinGroup, JOIN, &RequestKind::JoinGroup(request))
     }
 
     fn joined(&mut self) -> Result<JoinGroupResponse> {
-        match self.answer()? {
+        match self.receive_response()? {
             ResponseKind::JoinGroup(response) => Ok(response),
             other => bail!("expected a JoinGroup response, got {other:?}"),
         }
@@ -118,14 +118,14 @@ impl Member {
 fn settle(coordinator: &str, members: &mut [Member]) -> Result<()> {
     let size = members.len();
     let (first, others) = members.split_first_mut().context("a group without members")?;
-    first.ask_to_join()?;
+    first.send_join()?;
     let opened = first.joined()?;
     ensure!(opened.error_code == 0, "the first join failed with error {}", opened.error_code);
     for member in others {
-        member.ask_to_join()?;
+        member.send_join()?;
     }
     wait_for_members(coordinator, size)?;
-    first.ask_to_join()?;
+    first.send_join()?;
     finish(members)
 }
 
@@ -178,10 +178,10 @@ fn sync(members: &mut [Member], leader: usize) -> Result<()> {
             .with_generation_id(member.generation)
             .with_member_id(member.id.clone())
             .with_assignments(if i == leader { std::mem::take(&mut assignments) } else { Vec::new() });
-        member.ask(ApiKey::SyncGroup, SYNC, &RequestKind::SyncGroup(request))?;
+        member.send_request(ApiKey::SyncGroup, SYNC, &RequestKind::SyncGroup(request))?;
     }
     for member in members {
-        match member.answer()? {
+        match member.receive_response()? {
             ResponseKind::SyncGroup(r) => {
                 ensure!(r.error_code == 0, "a sync failed with error {}", r.error_code)
             }
@@ -199,8 +199,8 @@ fn wait_for_rebalance(members: &mut [Member]) -> Result<()> {
                 .with_group_id(GroupId(text(GROUP)))
                 .with_generation_id(member.generation)
                 .with_member_id(member.id.clone());
-            member.ask(ApiKey::Heartbeat, HEARTBEAT, &RequestKind::Heartbeat(request))?;
-            let ResponseKind::Heartbeat(response) = member.answer()? else {
+            member.send_request(ApiKey::Heartbeat, HEARTBEAT, &RequestKind::Heartbeat(request))?;
+            let ResponseKind::Heartbeat(response) = member.receive_response()? else {
                 bail!("expected a Heartbeat response")
             };
             match ErrorCode::from_code(response.error_code) {

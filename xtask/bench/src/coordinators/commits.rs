@@ -23,7 +23,7 @@ pub(crate) fn commit(bootstrap: &str, topic: &str, count: usize) -> Result<Durat
         let request = Prepared::new(ApiKey::OffsetCommit, VERSION, &commit_of(&group, topic))?;
         until(|| {
             connection.send(&[&request])?;
-            answer(&mut connection, &request)
+            receive_response(&mut connection, &request)
         })?;
         work.push((connection, request));
     }
@@ -41,16 +41,16 @@ pub(crate) fn commit(bootstrap: &str, topic: &str, count: usize) -> Result<Durat
 }
 
 fn pump(mut connection: Connection, request: &Prepared, count: usize) -> Result<()> {
-    let (mut sent, mut answered) = (0, 0);
-    while answered < count {
-        let burst = vec![request; (count - sent).min(WINDOW - (sent - answered))];
+    let (mut sent, mut completed) = (0, 0);
+    while completed < count {
+        let burst = vec![request; (count - sent).min(WINDOW - (sent - completed))];
         sent += burst.len();
         connection.send(&burst)?;
         loop {
-            let code = answer(&mut connection, request)?.err();
+            let code = receive_response(&mut connection, request)?.err();
             ensure!(code.is_none(), "a commit failed with error {code:?}");
-            answered += 1;
-            if answered == sent || !connection.has_buffered() {
+            completed += 1;
+            if completed == sent || !connection.has_buffered() {
                 break;
             }
         }
@@ -74,7 +74,7 @@ fn commit_of(group: &str, topic: &str) -> RequestKind {
     )
 }
 
-fn answer(connection: &mut Connection, request: &Prepared) -> Result<Result<(), i16>> {
+fn receive_response(connection: &mut Connection, request: &Prepared) -> Result<Result<(), i16>> {
     let ResponseKind::OffsetCommit(response) = connection.receive_for(request)? else {
         bail!("expected an OffsetCommit response")
     };

@@ -53,10 +53,10 @@ fn settle(members: &mut [Member], partitions: usize) -> Result<()> {
     let deadline = Instant::now() + STABLE;
     loop {
         for member in &mut *members {
-            member.ask()?;
+            member.send_heartbeat()?;
         }
         for member in &mut *members {
-            member.answer()?;
+            member.receive_response()?;
         }
         let newest = members.iter().map(|m| m.epoch).max();
         let owned: usize = members.iter().map(Member::owned).sum();
@@ -76,7 +76,7 @@ struct Member {
     assigned: BTreeMap<Uuid, Vec<i32>>,
     /// Whether the next heartbeat must report the owned partitions.
     changed: bool,
-    asked: Option<Prepared>,
+    pending: Option<Prepared>,
 }
 
 impl Member {
@@ -87,7 +87,7 @@ impl Member {
             epoch: 0,
             assigned: BTreeMap::new(),
             changed: false,
-            asked: None,
+            pending: None,
         })
     }
 
@@ -120,7 +120,7 @@ impl Member {
         Ok(())
     }
 
-    fn ask(&mut self) -> Result<()> {
+    fn send_heartbeat(&mut self) -> Result<()> {
         let mut request = self.heartbeat();
         if std::mem::take(&mut self.changed) {
             let owned = self.assigned.iter().map(|(topic, partitions)| {
@@ -134,13 +134,13 @@ impl Member {
             &RequestKind::ConsumerGroupHeartbeat(request),
         )?;
         self.connection.send(&[&request])?;
-        self.asked = Some(request);
+        self.pending = Some(request);
         Ok(())
     }
 
-    fn answer(&mut self) -> Result<()> {
-        let asked = self.asked.take().context("no request is in flight")?;
-        let ResponseKind::ConsumerGroupHeartbeat(response) = self.connection.receive_for(&asked)? else {
+    fn receive_response(&mut self) -> Result<()> {
+        let pending = self.pending.take().context("no request is in flight")?;
+        let ResponseKind::ConsumerGroupHeartbeat(response) = self.connection.receive_for(&pending)? else {
             bail!("expected a ConsumerGroupHeartbeat response")
         };
         if response.error_code != 0 {

@@ -22,13 +22,13 @@ const PRODUCERS: usize = 6;
 
 /// Commits `count` transactions, spread over six producers, and returns how long that took.
 pub(crate) fn commit(bootstrap: &str, leaders: &Leaders, topic: &str, count: usize) -> Result<Duration> {
-    let places: Vec<(&String, i32)> = leaders
+    let partition_leaders: Vec<(&String, i32)> = leaders
         .iter()
         .flat_map(|(address, partitions)| partitions.iter().map(move |p| (address, *p)))
         .collect();
     let mut producers = Vec::new();
     for i in 0..PRODUCERS {
-        let (address, partition) = places.get(i % places.len()).context("a topic without partitions")?;
+        let (address, partition) = partition_leaders.get(i % partition_leaders.len()).context("a topic without partitions")?;
         let mut producer = Producer::new(bootstrap, &format!("bench-txn-{i}"), address, topic, *partition)?;
         producer.transaction()?;
         producers.push(producer);

@@ -6,50 +6,50 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, anyhow, bail};
 use klamm_wire::messages::{ApiKey, ApiVersionsRequest, RequestKind, ResponseKind};
 
-use crate::spent::Spent;
+use crate::cpu_time::CpuTime;
 use crate::wire::Connection;
 
 /// The delay between a response and the next request.
 const PAUSE: Duration = Duration::from_millis(2);
 
 /// One measured request.
-pub(crate) struct Answer {
+pub(crate) struct Sample {
     pub took: Duration,
     /// The CPU time used during the request.
-    pub spent: Spent,
+    pub cpu_time: CpuTime,
 }
 
 /// Runs `work` while a separate connection sends ApiVersions requests. Returns the samples, slowest
-/// last. The probe calls `spent` before and after each request.
-pub(crate) fn answers(
+/// last. The probe calls `cpu_time` before and after each request.
+pub(crate) fn samples(
     address: &str,
-    spent: impl Fn() -> Result<Spent> + Send,
+    cpu_time: impl Fn() -> Result<CpuTime> + Send,
     work: impl FnOnce() -> Result<()>,
-) -> Result<Vec<Answer>> {
+) -> Result<Vec<Sample>> {
     let is_done = &AtomicBool::new(false);
     std::thread::scope(|scope| {
-        let asking = scope.spawn(move || ask_until(address, spent, is_done));
+        let probe = scope.spawn(move || probe_until(address, cpu_time, is_done));
         let worked = work();
         is_done.store(true, Ordering::Relaxed);
-        let answers = asking.join().map_err(|_| anyhow!("the probe thread panicked"))?;
-        worked.and(answers)
+        let samples = probe.join().map_err(|_| anyhow!("the probe thread panicked"))?;
+        worked.and(samples)
     })
 }
 
-fn ask_until(address: &str, spent: impl Fn() -> Result<Spent>, is_done: &AtomicBool) -> Result<Vec<Answer>> {
+fn probe_until(address: &str, cpu_time: impl Fn() -> Result<CpuTime>, is_done: &AtomicBool) -> Result<Vec<Sample>> {
     let mut connection = Connection::open(address)?;
     let request = RequestKind::ApiVersions(ApiVersionsRequest::default());
-    let mut answers = Vec::new();
+    let mut samples = Vec::new();
     while !is_done.load(Ordering::Relaxed) {
-        let before = spent()?;
-        let asked = Instant::now();
+        let before = cpu_time()?;
+        let sent_at = Instant::now();
         match connection.call(ApiKey::ApiVersions, 0, &request)? {
             ResponseKind::ApiVersions(response) if response.error_code == 0 => {}
             other => bail!("expected an ApiVersions response, got {other:?}"),
         }
-        answers.push(Answer { took: asked.elapsed(), spent: spent()?.since(before) });
+        samples.push(Sample { took: sent_at.elapsed(), cpu_time: cpu_time()?.since(before) });
         std::thread::sleep(PAUSE);
     }
-    answers.sort_by_key(|answer| answer.took);
-    Ok(answers)
+    samples.sort_by_key(|sample| sample.took);
+    Ok(samples)
 }

@@ -6,25 +6,25 @@ use std::thread::available_parallelism;
 use anyhow::{Context, Result};
 
 /// CPU-bound processes, killed on drop.
-pub(crate) struct Strangers(Vec<Child>);
+pub(crate) struct CpuNoise(Vec<Child>);
 
-impl Strangers {
+impl CpuNoise {
     /// Starts two processes per CPU.
     pub(crate) fn start() -> Result<Self> {
-        let mut strangers = Self(Vec::new());
+        let mut cpu_noise = Self(Vec::new());
         for _ in 0..2 * available_parallelism()?.get() {
-            let stranger = Command::new("yes").stdout(Stdio::null()).spawn().context("yes")?;
-            strangers.0.push(stranger);
+            let child = Command::new("yes").stdout(Stdio::null()).spawn().context("yes")?;
+            cpu_noise.0.push(child);
         }
-        Ok(strangers)
+        Ok(cpu_noise)
     }
 }
 
-impl Drop for Strangers {
+impl Drop for CpuNoise {
     fn drop(&mut self) {
-        for stranger in &mut self.0 {
-            let _ = stranger.kill();
-            let _ = stranger.wait();
+        for child in &mut self.0 {
+            let _ = child.kill();
+            let _ = child.wait();
         }
     }
 }

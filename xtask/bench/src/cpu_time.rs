@@ -8,14 +8,14 @@ use anyhow::{Context, Result};
 
 /// The summed scheduler times of threads.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Spent {
+pub(crate) struct CpuTime {
     /// Time spent on a CPU.
     pub running: Duration,
     /// Time spent waiting in the run queue.
     pub queued: Duration,
 }
 
-impl Spent {
+impl CpuTime {
     /// Returns the sum over a process's current threads.
     pub(crate) fn by_process(pid: u32) -> Result<Self> {
         let threads = std::fs::read_dir(format!("/proc/{pid}/task"))?.flatten();
@@ -28,8 +28,8 @@ impl Spent {
         Self::by_thread(Path::new("/proc/thread-self"))
     }
 
-    fn by_thread(folder: &Path) -> Result<Self> {
-        let text = std::fs::read_to_string(folder.join("schedstat"))?;
+    fn by_thread(directory: &Path) -> Result<Self> {
+        let text = std::fs::read_to_string(directory.join("schedstat"))?;
         let mut numbers = text.split_whitespace().map(str::parse);
         let mut next = || anyhow::Ok(Duration::from_nanos(numbers.next().context("a short schedstat")??));
         Ok(Self { running: next()?, queued: next()? })
@@ -44,7 +44,7 @@ impl Spent {
     }
 }
 
-impl Sum for Spent {
+impl Sum for CpuTime {
     fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
         all.fold(Self::default(), |sum, one| Self {
             running: sum.running + one.running,

@@ -27,7 +27,7 @@ impl Tls {
         ))
     }
 
-    pub(crate) fn begin(&self, _: &str, _: TcpStream, _: Instant) -> Result<TlsStream, String> {
+    pub(crate) fn connect(&self, _: &str, _: TcpStream, _: Instant) -> Result<TlsStream, String> {
         match *self {}
     }
 }

@@ -17,7 +17,7 @@ pub(crate) struct ApiError {
     pub(crate) message: String,
     /// The individual errors, if the request contained invalid steps.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(with = "Option<Vec<Mistake>>")]
+    #[schemars(with = "Option<Vec<StepError>>")]
     pub(crate) mistakes: Option<Value>,
 }
 

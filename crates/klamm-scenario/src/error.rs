@@ -57,7 +57,7 @@ impl fmt::Display for ScenarioError {
 
 /// All errors in one scenario, rendered with their source lines. Nothing in the scenario was run.
 #[derive(Debug, Clone, thiserror::Error)]
-#[error("{name} is not a valid scenario: {} {}", .mistakes.len(), if .mistakes.len() == 1 { "error" } else { "errors" })]
+#[error("{name} is not a valid scenario: {} {}", .diagnostics.len(), if .diagnostics.len() == 1 { "error" } else { "errors" })]
 pub struct ScenarioErrors {
     name: String,
     source_code: NamedSource<String>,

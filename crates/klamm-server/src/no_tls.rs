@@ -44,7 +44,7 @@ impl Keyring {
     pub(crate) async fn handshake(
         &self,
         _driver: &Arc<Driver>,
-        _place: (NodeId, &str),
+        _listener_key: (NodeId, &str),
         _socket: TcpStream,
         _limits: Limits,
     ) -> Result<(TlsStream, Option<StrBytes>), String> {
@@ -101,7 +101,7 @@ impl TlsStream {
         match self.0 {}
     }
 
-    pub(crate) fn push(&mut self) -> io::Result<bool> {
+    pub(crate) fn flush_buffered(&mut self) -> io::Result<bool> {
         match self.0 {}
     }
 }

@@ -5,7 +5,7 @@
 //! through the exported `klamm_*` functions.
 
 #[cfg(target_arch = "wasm32")]
-mod door;
+mod ffi;
 mod engine;
 mod messages;
 mod snapshot;

@@ -14,7 +14,7 @@ use klamm_metadata::{
     PartitionRegistration, SnapshotId,
 };
 use klamm_node::{Ctx, NodeId, SendError, Sensor, TopicPartition, TraceKind};
-use klamm_wire::messages::fetch_request::{FetchPartition as Asked, FetchTopic, ReplicaState};
+use klamm_wire::messages::fetch_request::{FetchPartition as Requested, FetchTopic, ReplicaState};
 use klamm_wire::messages::{BrokerId, FetchRequest, ResponseKind, TopicName};
 use klamm_wire::{ErrorCode, FetchPartition, Response, StrBytes, Uuid};
 
@@ -224,7 +224,7 @@ impl Metadata {
     }
 
     fn fetch_request(&self, config: &BrokerConfig, directory: Uuid) -> FetchRequest {
-        let partition = Asked::default()
+        let partition = Requested::default()
             .with_partition(0)
             .with_current_leader_epoch(self.leader_epoch)
             .with_fetch_offset(self.log.log_end_offset())

@@ -5,7 +5,7 @@ use bytes::{Bytes, BytesMut};
 use klamm_log::{Disk, Log, LogError};
 use klamm_metadata::{METADATA_TOPIC, MetadataPublisher, SnapshotId};
 use klamm_wire::Uuid;
-use klamm_wire::messages::fetch_snapshot_request::{PartitionSnapshot, SnapshotId as AskedId, TopicSnapshot};
+use klamm_wire::messages::fetch_snapshot_request::{PartitionSnapshot, SnapshotId as RequestedId, TopicSnapshot};
 use klamm_wire::messages::fetch_snapshot_response::PartitionSnapshot as Piece;
 use klamm_wire::messages::{BrokerId, FetchSnapshotRequest, TopicName};
 
@@ -34,7 +34,7 @@ impl SnapshotDownload {
         leader_epoch: i32,
         directory: Uuid,
     ) -> FetchSnapshotRequest {
-        let id = AskedId::default().with_end_offset(self.id.end_offset).with_epoch(self.id.epoch);
+        let id = RequestedId::default().with_end_offset(self.id.end_offset).with_epoch(self.id.epoch);
         let partition = PartitionSnapshot::default()
             .with_current_leader_epoch(leader_epoch)
             .with_snapshot_id(id)

@@ -5,7 +5,7 @@ use klamm_metadata::LeaderRecoveryState;
 use klamm_node::{CallId, Ctx, NodeId, SendError, TopicIdPartition, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
-use klamm_wire::messages::alter_partition_response::PartitionData as Answer;
+use klamm_wire::messages::alter_partition_response::PartitionData as PartitionResponse;
 use klamm_wire::messages::{AlterPartitionRequest, BrokerId, ResponseKind};
 use klamm_wire::{ErrorCode, Response};
 
@@ -134,7 +134,7 @@ impl AlterPartitionManager {
         ctx: &Ctx<'_>,
         key: TopicIdPartition,
         proposal: IsrProposal,
-        response: &Answer,
+        response: &PartitionResponse,
     ) {
         let Some(slot) = replicas.slot_by_id(key.topic_id, key.partition) else { return };
         let env = LeaderEnv::new(&services.config, &services.controller_link, ctx);

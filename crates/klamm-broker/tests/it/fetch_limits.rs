@@ -9,7 +9,7 @@ use klamm_wire::{ErrorCode, FetchPartition, FetchResponse};
 use klamm_world::Command;
 
 use crate::cluster::{Cluster, fetch, topic_name};
-use klamm_wire::messages::fetch_request::FetchPartition as Asked;
+use klamm_wire::messages::fetch_request::FetchPartition as Requested;
 
 /// The size of a batch that contains the value "0123456789".
 const BATCH: i32 = 79;
@@ -31,7 +31,7 @@ fn cluster() -> Cluster {
 fn read(c: &mut Cluster, offset: i64, max: i32, partition_max: i32) -> Vec<(Vec<i64>, i32)> {
     let mut request = fetch("t", 0, offset, 0);
     let requested = |partition| {
-        Asked::default()
+        Requested::default()
             .with_partition(partition)
             .with_fetch_offset(offset)
             .with_current_leader_epoch(-1)

@@ -162,7 +162,7 @@ pub(super) struct Outcome {
     held: bool,
     /// A result for each step that ran, in the format of `klamm scenario run --json`. If a step
     /// failed, it is the last one.
-    #[schemars(with = "Vec<Row>")]
+    #[schemars(with = "Vec<TimelineEntry>")]
     steps: Vec<Value>,
     /// A human-readable failure message, with the expected and actual values and the events since
     /// the previous step.

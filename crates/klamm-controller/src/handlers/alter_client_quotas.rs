@@ -3,7 +3,7 @@
 use klamm_metadata::{MetadataRecord, QuotaEntity};
 use klamm_node::{Ctx, ReplyTo};
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::messages::alter_client_quotas_request::EntryData as Asked;
+use klamm_wire::messages::alter_client_quotas_request::EntryData as Requested;
 use klamm_wire::messages::alter_client_quotas_response::{EntityData, EntryData};
 use klamm_wire::messages::{AlterClientQuotasRequest, AlterClientQuotasResponse, ResponseKind};
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
@@ -51,7 +51,7 @@ pub(super) fn handle(
 }
 
 /// Returns the requested values by key, or `None` if a key appears twice.
-fn values(requested: &Asked) -> Option<SortedMap<StrBytes, Option<f64>>> {
+fn values(requested: &Requested) -> Option<SortedMap<StrBytes, Option<f64>>> {
     let mut seen = SortedSet::new();
     let is_unique = requested.ops.iter().all(|op| seen.insert(&op.key));
     is_unique.then(|| requested.ops.iter().map(|op| (op.key.clone(), (!op.remove).then_some(op.value))).collect())

@@ -3,7 +3,7 @@
 use klamm_log::LogError;
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
 use klamm_node::{Ctx, NodeId, TopicPartition, TraceKind};
-use klamm_wire::messages::fetch_request::{FetchPartition as Asked, FetchTopic, ReplicaState as Asker};
+use klamm_wire::messages::fetch_request::{FetchPartition as Requested, FetchTopic, ReplicaState as FetchReplicaState};
 use klamm_wire::messages::fetch_response::EpochEndOffset;
 use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
 use klamm_wire::{ErrorCode, FetchPartition, FetchResponse, StrBytes, Uuid};
@@ -205,7 +205,7 @@ impl Raft {
             let request = self.fetch_snapshot_request(download);
             return self.send(ctx, to, 1, request.into(), RequestKind::FetchSnapshot);
         }
-        let fetch_partition = Asked::default()
+        let fetch_partition = Requested::default()
             .with_partition(0)
             .with_current_leader_epoch(self.epoch)
             .with_fetch_offset(self.log.log_end_offset())
@@ -220,7 +220,7 @@ impl Raft {
             .with_partitions(vec![fetch_partition]);
         let request = FetchRequest::default()
             .with_cluster_id(Some(self.cluster_id.clone()))
-            .with_replica_state(Asker::default().with_replica_id(BrokerId(self.me.0)))
+            .with_replica_state(FetchReplicaState::default().with_replica_id(BrokerId(self.me.0)))
             .with_max_wait_ms(MAX_FETCH_WAIT_MS)
             .with_min_bytes(0)
             .with_max_bytes(self.config.fetch_max_bytes)

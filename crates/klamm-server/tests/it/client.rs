@@ -14,7 +14,7 @@ use klamm_wire::api::{RequestHeader, decode_response, encode_request};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ApiKey, Request};
 
-use crate::jwks::{JwksSource, Signed, settings};
+use crate::authority::{Authority, Signed, settings};
 
 /// Timeout for anything that is expected to happen.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
@@ -35,7 +35,7 @@ pub(crate) fn start(keys: SortedMap<String, String>, more: &[(&str, &str)]) -> S
 }
 
 /// Returns a client TLS configuration that trusts `ca`, optionally with a client certificate.
-pub(crate) fn trusting(ca: &JwksSource, identity: Option<&Signed>) -> Arc<ClientConfig> {
+pub(crate) fn trusting(ca: &Authority, identity: Option<&Signed>) -> Arc<ClientConfig> {
     let anonymous =
         settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &ca.pem)]);
     let properties = identity.map_or(anonymous, |identity| identity.settings(&ca.pem));

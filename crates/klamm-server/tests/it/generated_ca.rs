@@ -12,7 +12,7 @@ use klamm_wire::messages::MetadataRequest;
 use klamm_world::fault::{NodeFault, WrongCertificate};
 use klamm_world::{Fault, FaultId};
 
-use crate::jwks::settings;
+use crate::authority::settings;
 use crate::client::{Client, socket};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);

@@ -10,19 +10,19 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, Request, StrBytes};
 
-use crate::jwks::{JwksSource, Signed, settings};
+use crate::authority::{Authority, Signed, settings};
 use crate::client::{Client, start, trusting, wait_until};
 
 const KEY: &str = "listener.name.ssl.ssl.keystore.location";
 
 /// Returns the certificate presented to a new client.
-fn presented(server: &Server, ca: &JwksSource) -> CertificateDer<'static> {
+fn presented(server: &Server, ca: &Authority) -> CertificateDer<'static> {
     let client = Client::connect(server.brokers()[0].port, &trusting(ca, None)).unwrap();
     client.0.conn.peer_certificates().unwrap()[0].clone().into_owned()
 }
 
 /// Sets the keystore location with IncrementalAlterConfigs. The error is the broker's message.
-fn alter(server: &Server, ca: &JwksSource, location: &str) -> Result<(), String> {
+fn alter(server: &Server, ca: &Authority, location: &str) -> Result<(), String> {
     let config = AlterableConfig::default()
         .with_name(StrBytes::from_static_str(KEY))
         .with_value(Some(StrBytes::from(location.to_owned())));
@@ -36,7 +36,7 @@ fn alter(server: &Server, ca: &JwksSource, location: &str) -> Result<(), String>
 }
 
 /// Like `alter`, with the legacy AlterConfigs API, which replaces all dynamic configs.
-fn replace(server: &Server, ca: &JwksSource, location: &str) -> Result<(), String> {
+fn replace(server: &Server, ca: &Authority, location: &str) -> Result<(), String> {
     let config = alter_configs_request::AlterableConfig::default()
         .with_name(StrBytes::from_static_str(KEY))
         .with_value(Some(StrBytes::from(location.to_owned())));
@@ -56,7 +56,7 @@ fn replace(server: &Server, ca: &JwksSource, location: &str) -> Result<(), Strin
 
 fn send(
     server: &Server,
-    ca: &JwksSource,
+    ca: &Authority,
     key: ApiKey,
     version: i16,
     request: impl Into<Request>,
@@ -75,7 +75,7 @@ fn outcome(error: i16, message: Option<&StrBytes>) -> Result<(), String> {
 
 #[test]
 fn new_connections_get_the_reloaded_certificate() {
-    let ca = JwksSource::new();
+    let ca = Authority::new();
     let dir = tempfile::tempdir().unwrap();
     let file = |name: &str, signed: &Signed| {
         let path = dir.path().join(name);

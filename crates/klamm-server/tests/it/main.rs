@@ -2,7 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
 #[path = "../../../klamm-tls/tests/it/authority.rs"]
-mod jwks;
+mod authority;
 mod client;
 mod early_clients;
 #[cfg(feature = "authority")]

@@ -9,12 +9,12 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, StrBytes};
 
-use crate::jwks::{JwksSource, settings};
+use crate::authority::{Authority, settings};
 use crate::client::{Client, socket, start, trusting};
 
 #[test]
 fn principal_is_derived_from_the_client_certificate() {
-    let ca = JwksSource::new();
+    let ca = Authority::new();
     let keys = ca.sign("broker", &["localhost"]).settings(&ca.pem);
     let rules = [
         ("ssl.client.auth", "requested"),
@@ -44,7 +44,7 @@ fn principal_is_derived_from_the_client_certificate() {
 /// This also covers a connection that moves to a bulk runtime.
 #[test]
 fn large_requests_and_responses_pass_through_tls() {
-    let ca = JwksSource::new();
+    let ca = Authority::new();
     let server = start(ca.sign("broker", &["localhost"]).settings(&ca.pem), &[]);
     let mut client = Client::connect(server.brokers()[0].port, &trusting(&ca, None)).unwrap();
     let name = |i: usize| StrBytes::from(format!("{i:0>200}"));
@@ -62,7 +62,7 @@ fn large_requests_and_responses_pass_through_tls() {
 
 #[test]
 fn sasl_ssl_listener_authenticates_with_sasl() {
-    let ca = JwksSource::new();
+    let ca = Authority::new();
     let mut config = ca.sign("broker", &["localhost"]).settings(&ca.pem);
     // A SASL listener requests client certificates only if that is set with its own prefix.
     config.extend(settings(&[

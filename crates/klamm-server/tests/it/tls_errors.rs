@@ -7,7 +7,7 @@ use klamm_server::{Server, ServerSettings, StartError};
 use klamm_wire::ApiKey;
 use klamm_wire::messages::MetadataRequest;
 
-use crate::jwks::{JwksSource, settings};
+use crate::authority::{Authority, settings};
 use crate::client::{Client, socket, start, trusting, wait_until};
 
 /// A ClientHello that offers only TLS 1.0.
@@ -25,7 +25,7 @@ fn read_until_closed(mut socket: TcpStream) -> Vec<u8> {
 
 #[test]
 fn invalid_tls_clients_are_disconnected() {
-    let ca = JwksSource::new();
+    let ca = Authority::new();
     let keys = ca.sign("broker", &["localhost"]).settings(&ca.pem);
     let server = start(keys, &[("ssl.client.auth", "required"), ("connections.max.idle.ms", "1000")]);
     let port = server.brokers()[0].port;
@@ -51,7 +51,7 @@ fn invalid_tls_clients_are_disconnected() {
         assert_eq!(read_until_closed(socket).first(), Some(&21), "{sent:?}");
     }
     // Try without a certificate, and with one from another CA.
-    let untrusted = JwksSource::new().sign("alice", &[]);
+    let untrusted = Authority::new().sign("alice", &[]);
     for identity in [None, Some(&untrusted)] {
         let result = Client::connect(port, &trusting(&ca, identity))
             .and_then(|mut client| client.send(ApiKey::Metadata, 12, MetadataRequest::default()));
@@ -66,7 +66,7 @@ fn invalid_tls_clients_are_disconnected() {
 #[test]
 fn plaintext_listener_rejects_a_tls_handshake() {
     let server = Server::start(ServerSettings { brokers: 1, ..ServerSettings::default() }).unwrap();
-    let ca = JwksSource::new();
+    let ca = Authority::new();
     let error = Client::connect(server.brokers()[0].port, &trusting(&ca, None)).err().unwrap();
     // The broker closes the connection instead of waiting for what looks like a very large request.
     assert!(matches!(error.kind(), ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset), "{error}");
@@ -74,7 +74,7 @@ fn plaintext_listener_rejects_a_tls_handshake() {
 
 #[test]
 fn broker_crash_aborts_pending_handshakes() {
-    let ca = JwksSource::new();
+    let ca = Authority::new();
     let server = start(ca.sign("broker", &["localhost"]).settings(&ca.pem), &[]);
     let mut half = socket(server.brokers()[0].port);
     half.write_all(&TLS_1_0[..9]).unwrap();

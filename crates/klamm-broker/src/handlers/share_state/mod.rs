@@ -6,8 +6,8 @@
 macro_rules! state_handler {
     (
         $request:ident, $kind:ident($response:ident), $result:ident, $partition:ident,
-        $asked:ident => $ask:expr,
-        ($told:ident, $answer:ident) => $tell:expr $(,)?
+        $input:ident => $operation:expr,
+        ($base:ident, $outcome:ident) => $build:expr $(,)?
     ) => {
         /// Passes the request to the share coordinator.
         pub(crate) fn handle(
@@ -17,31 +17,31 @@ macro_rules! state_handler {
             request: &$request,
         ) {
             if !broker.services.authorizer(rc).allows_cluster(klamm_metadata::AclOperation::ClusterAction) {
-                let refused = request.topics.iter().map(|topic| {
+                let unauthorized = request.topics.iter().map(|topic| {
                     let partitions = topic.partitions.iter().map(|p| super::unauthorized_partition(p.partition));
                     (topic.topic_id, partitions.collect())
                 });
-                return ctx.reply(rc.reply_to, respond(refused.collect()));
+                return ctx.reply(rc.reply_to, respond(unauthorized.collect()));
             }
-            let asks = request.topics.iter().map(|topic| {
-                let partitions = topic.partitions.iter().map(|$asked| ($asked.partition, $ask));
+            let operations = request.topics.iter().map(|topic| {
+                let partitions = topic.partitions.iter().map(|$input| ($input.partition, $operation));
                 (topic.topic_id, partitions.collect())
             });
-            let (asks, group) = (asks.collect(), &request.group_id);
+            let (operations, group) = (operations.collect(), &request.group_id);
             let (share_coordinator, host) = &mut broker.share_coordinator();
-            share_coordinator.ask(host, ctx, rc.reply_to, group, asks, respond);
+            share_coordinator.handle(host, ctx, rc.reply_to, group, operations, respond);
         }
 
         fn respond(
             topics: Vec<klamm_coordinator::share_coordinator::request::TopicResults>,
         ) -> klamm_wire::messages::ResponseKind {
-            let results = topics.into_iter().map(|(topic_id, answers)| {
-                let partitions = answers.iter().map(|$answer| {
-                    let $told = $partition::default()
-                        .with_partition($answer.partition)
-                        .with_error_code($answer.error.code())
-                        .with_error_message($answer.message.clone());
-                    $tell
+            let results = topics.into_iter().map(|(topic_id, outcomes)| {
+                let partitions = outcomes.iter().map(|$outcome| {
+                    let $base = $partition::default()
+                        .with_partition($outcome.partition)
+                        .with_error_code($outcome.error.code())
+                        .with_error_message($outcome.message.clone());
+                    $build
                 });
                 $result::default().with_topic_id(topic_id).with_partitions(partitions.collect())
             });

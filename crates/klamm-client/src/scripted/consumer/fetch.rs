@@ -1,7 +1,7 @@
 //! Sends Fetch requests and handles their responses (`AbstractFetch`, `FetchCollector`).
 
 use klamm_node::{NodeId, TopicPartition};
-use klamm_wire::messages::fetch_request::{FetchPartition as Asked, FetchTopic};
+use klamm_wire::messages::fetch_request::{FetchPartition as Requested, FetchTopic};
 use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, FetchPartition, FetchResponse, Request, Response, StrBytes, Uuid};
 
@@ -64,7 +64,7 @@ impl Consumer {
         let version = base.network.version(to, ApiKey::Fetch, if by_id { VERSION } else { TOPIC_NAME_VERSION });
         let mut topics: Vec<FetchTopic> = Vec::new();
         for (name, id, position) in &partitions {
-            let requested = Asked::default()
+            let requested = Requested::default()
                 .with_partition(name.partition)
                 .with_current_leader_epoch(position.leader.map_or(-1, |leader| leader.epoch))
                 .with_fetch_offset(position.offset)

@@ -4,7 +4,7 @@
 
 use klamm_node::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestTopic as AskedTopic;
+use klamm_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestTopic as RequestedTopic;
 use klamm_wire::messages::describe_share_group_offsets_response::{
     DescribeShareGroupOffsetsResponseGroup as GroupOffsets,
     DescribeShareGroupOffsetsResponsePartition as PartitionOffset,
@@ -86,7 +86,7 @@ fn partition_name(host: &dyn Host, key: &SharePartitionKey) -> Option<TopicParti
 pub(crate) fn summary_requests_for_topics(
     host: &dyn Host,
     group: &StrBytes,
-    topics: Vec<AskedTopic>,
+    topics: Vec<RequestedTopic>,
 ) -> (PersisterRequests, Vec<TopicOffsets>) {
     let (mut requests, mut unknown) = (PersisterRequests::new(), Vec::new());
     for topic in topics {

@@ -2,7 +2,7 @@
 
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
-use klamm_wire::internal::offsets::streams_group_topology_value::TopicInfo as KeptTopic;
+use klamm_wire::internal::offsets::streams_group_topology_value::TopicInfo as StoredTopic;
 use klamm_wire::messages::streams_group_describe_response::{
     Assignment, DescribedGroup, Endpoint, KeyValue, Member, Subtopology, TaskIds, TaskOffset, TopicInfo,
     Topology,
@@ -72,7 +72,7 @@ fn names<'t>(topics: impl Iterator<Item = &'t StrBytes>) -> Vec<TopicName> {
     names
 }
 
-fn topics<'t>(topics: impl Iterator<Item = &'t KeptTopic>) -> Vec<TopicInfo> {
+fn topics<'t>(topics: impl Iterator<Item = &'t StoredTopic>) -> Vec<TopicInfo> {
     let described = topics.map(|topic| {
         let configs = topic.topic_configs.iter();
         TopicInfo::default()

@@ -1,6 +1,6 @@
 //! Manages ACLs with `kafka-acls`, and checks that they survive a cluster restart.
 
-use klamm_node::config::STANDARD_AUTHORIZER;
+use klamm_common::config::STANDARD_AUTHORIZER;
 use klamm_tests::serve::Serve;
 use klamm_tests::tools::{Tool, Tools};
 use klamm_tests::{java, toolchain};

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::{ApiKey, StrBytes};
 use klamm_world::fault::{

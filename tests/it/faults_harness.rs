@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use klamm::blocking::Cluster;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_tests::clients::{self, DEADLINE};
 use klamm_tests::process::Running;
 use klamm_tests::{TIMEOUT, toolchain, wait_until};

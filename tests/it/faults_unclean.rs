@@ -1,7 +1,7 @@
 //! Tests an unclean election of a leader that lacks acknowledged records. Exactly those records are
 //! lost, and the consumer detects where the logs diverge (KIP-320).
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_tests::{TIMEOUT, wait_until};
 use klamm_world::fault::{Fault, Link, NetworkFault, NodeFault, Peer};
 

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use klamm::blocking::Cluster;
 use klamm::{PartitionStatus, World};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_tests::history::History;
 use klamm_tests::process::Running;
 use klamm_tests::{TIMEOUT, clients, toolchain, wait_until, workspace};

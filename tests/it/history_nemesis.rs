@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant, SystemTime};
 
 use klamm::World;
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 use klamm_world::FaultId;
 use klamm_world::fault::{

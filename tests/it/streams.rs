@@ -8,7 +8,7 @@
 use std::time::Instant;
 
 use klamm::blocking::Cluster;
-use klamm_node::config::STANDARD_AUTHORIZER;
+use klamm_common::config::STANDARD_AUTHORIZER;
 use klamm_tests::process::Running;
 use klamm_tests::tools::{Tool, Tools};
 use klamm_tests::{TIMEOUT, clients, toolchain, wait_until};

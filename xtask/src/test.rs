@@ -14,7 +14,7 @@ pub(crate) const CORE: &[&str] = &[
     "klamm-sorted",
     "klamm-wire",
     "klamm-log",
-    "klamm-node",
+    "klamm-common",
     "klamm-client",
     "klamm-metadata",
     "klamm-controller",

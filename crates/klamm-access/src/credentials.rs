@@ -3,8 +3,8 @@
 
 use std::fmt;
 
-use klamm_node::config::LoginModule;
-use klamm_node::sasl::Mechanism;
+use klamm_common::config::LoginModule;
+use klamm_common::sasl::Mechanism;
 use klamm_sorted::SortedMap;
 
 use crate::security_config::SecurityConfigError;
@@ -87,7 +87,7 @@ impl Credentials {
 
 #[cfg(test)]
 mod tests {
-    use klamm_node::scram::ScramMechanism;
+    use klamm_common::scram::ScramMechanism;
 
     use super::*;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_node::sasl::SaslClientExchange;
+use klamm_common::sasl::SaslClientExchange;
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::{
     ApiVersionsRequest, ApiVersionsResponse, ResponseKind, SaslAuthenticateRequest, SaslAuthenticateResponse,

@@ -5,7 +5,7 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use klamm_node::config::read_properties;
+use klamm_common::config::read_properties;
 use klamm_sorted::SortedMap;
 
 use crate::credentials::Credentials;

@@ -13,8 +13,8 @@ use klamm_coordinator::{CoordinatorEvent, CoordinatorTimer};
 use klamm_log::disk::FlushOutcome;
 use klamm_log::{Disk, LogConfig, LogError};
 use klamm_metadata::{Admission, METADATA_TOPIC, METADATA_TOPIC_ID};
-use klamm_node::config::{broker, log_dir_paths};
-use klamm_node::{
+use klamm_common::config::{broker, log_dir_paths};
+use klamm_common::{
     CallId, ConnectionId, Ctx, Effect, EventId, Incoming, Principal, ReplyTo, SendError, Timestamp,
     TopicPartition, WallTime,
 };
@@ -378,7 +378,7 @@ impl Broker {
     }
 
     /// Starts a controlled shutdown: requests that the controller move leadership away, then stops
-    /// with [`klamm_node::Effect::Halt`].
+    /// with [`klamm_common::Effect::Halt`].
     pub fn start_controlled_shutdown(&mut self, ctx: &mut Ctx<'_>) {
         let BrokerServices { config, storage, controller_link, .. } = &mut self.components.services;
         let event = controller_link.start_controlled_shutdown(config, &storage.dirs, ctx);

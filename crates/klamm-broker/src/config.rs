@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use klamm_log::{LogConfig, LogLimits};
 use klamm_metadata::{AuthorizerSettings, ConfigResource, ConfigsImage};
-use klamm_node::config::{
+use klamm_common::config::{
     BrokerConfig as Layers, ConfigType, DEFAULT_LOG_DIR, Key, RACK_AWARE_REPLICA_SELECTOR, TOPIC_KEYS,
     broker, cordoned_log_dirs,
 };
-use klamm_node::{Eras, NodeId, host_port};
+use klamm_common::{Eras, NodeId, host_port};
 use klamm_sorted::SortedMap;
 use klamm_wire::{KafkaVersion, StrBytes};
 
@@ -186,7 +186,7 @@ impl BrokerConfig {
     /// # Errors
     ///
     /// Returns an error if a key is unknown or a value is invalid.
-    pub(crate) fn new(settings: BrokerSettings) -> Result<Self, klamm_node::config::ConfigError> {
+    pub(crate) fn new(settings: BrokerSettings) -> Result<Self, klamm_common::config::ConfigError> {
         let layers = Layers::for_release(settings.kafka_version, properties(&settings))?;
         let hot = HotConfig::read(&layers);
         let authorizer = AuthorizerSettings::read(&layers);

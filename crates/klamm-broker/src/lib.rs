@@ -1,6 +1,6 @@
 //! A single broker: its replicas, purgatories and coordinators, and one handler file per API key.
 //!
-//! A broker is a state machine (see [`klamm_node`]). Its only view of the cluster is the metadata
+//! A broker is a state machine (see [`klamm_common`]). Its only view of the cluster is the metadata
 //! log that it fetches from the controller, and it reaches the controller only by sending requests.
 //!
 //! Each module owns its state and depends only on the layers below it (enforced by

@@ -3,7 +3,7 @@
 
 use klamm_coordinator::CoordinatorEvent;
 use klamm_metadata::{ConfigResourceKind, MetadataDelta};
-use klamm_node::{Ctx, TopicPartition};
+use klamm_common::{Ctx, TopicPartition};
 use klamm_wire::StrBytes;
 
 use crate::components::BrokerComponents;

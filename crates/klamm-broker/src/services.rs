@@ -7,7 +7,7 @@
 //! explicit arguments.
 
 use klamm_metadata::{Authorizer, MetadataImage};
-use klamm_node::RequestContext;
+use klamm_common::RequestContext;
 
 use crate::config::BrokerConfig;
 use crate::controller_link::ControllerLink;

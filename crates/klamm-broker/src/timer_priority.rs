@@ -5,7 +5,7 @@
 
 use klamm_coordinator::CoordinatorTimer;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
-use klamm_node::{TimerTable, Timestamp};
+use klamm_common::{TimerTable, Timestamp};
 
 use crate::controller_link::controller_channel as control;
 use crate::handlers::pending_requests as requests;

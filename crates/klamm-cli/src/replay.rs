@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_server::Extent;
 use klamm_world::recording::{Fidelity, RecordingError};
 

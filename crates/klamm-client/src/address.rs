@@ -1,7 +1,7 @@
 //! Network addresses. Each client is a node with a negative id, and a connection id encodes the
 //! client that owns it.
 
-use klamm_node::{ConnectionId, NodeId};
+use klamm_common::{ConnectionId, NodeId};
 use klamm_sorted::SortedMap;
 
 /// The id of a simulated client.

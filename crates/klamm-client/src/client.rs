@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_node::{ConnectionId, EventId, NodeId, Rng, Timestamp, TopicPartition, WallTime};
+use klamm_common::{ConnectionId, EventId, NodeId, Rng, Timestamp, TopicPartition, WallTime};
 use klamm_wire::{Response, StrBytes};
 
 use crate::address::{ClientId, Connections, node_of};

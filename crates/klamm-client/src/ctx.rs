@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{ConnectionId, NodeId, Rng, Timestamp, WallTime};
+use klamm_common::{ConnectionId, NodeId, Rng, Timestamp, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ApiKey, Request, Response};
 

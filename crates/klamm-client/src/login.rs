@@ -7,9 +7,9 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_node::Rng;
-pub use klamm_node::sasl::Mechanism;
-use klamm_node::sasl::{SaslClientExchange, nonce};
+use klamm_common::Rng;
+pub use klamm_common::sasl::Mechanism;
+use klamm_common::sasl::{SaslClientExchange, nonce};
 use klamm_wire::messages::{
     ResponseKind, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest,
 };

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_node::{ConnectionId, NodeId, Timestamp, TopicPartition, WallTime};
+use klamm_common::{ConnectionId, NodeId, Timestamp, TopicPartition, WallTime};
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
 use crate::address::ClientId;

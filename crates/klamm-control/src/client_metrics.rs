@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_world::ClientSeries;
 
 /// Label names and values.

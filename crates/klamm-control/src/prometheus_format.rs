@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_world::{ClientSeries, MetricValue, Series, MetricFormat};
 use prometheus::proto::{Counter, Gauge, LabelPair, Metric, MetricFamily, MetricType};
 use prometheus::{Encoder as _, TextEncoder};

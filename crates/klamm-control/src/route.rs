@@ -4,7 +4,7 @@ use std::fs::File;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_node::TraceEvent;
+use klamm_common::TraceEvent;
 use klamm_server::TraceStream;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::Serialize;

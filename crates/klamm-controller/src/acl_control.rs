@@ -5,7 +5,7 @@ use klamm_metadata::record::RemoveAccessControlEntryRecord;
 use klamm_metadata::{
     Acl, AclOperation, AclPermission, AclsImage, MetadataRecord, PatternType, ResourceType,
 };
-use klamm_node::Rng;
+use klamm_common::Rng;
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use klamm_wire::messages::delete_acls_request::DeleteAclsFilter;

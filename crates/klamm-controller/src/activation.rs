@@ -4,8 +4,8 @@
 use klamm_log::LogError;
 use klamm_metadata::record::AbortTransactionRecord;
 use klamm_metadata::{MetadataPublisher, MetadataRecord};
-use klamm_node::config::BrokerConfig;
-use klamm_node::{Ctx, NodeId, TraceKind};
+use klamm_common::config::BrokerConfig;
+use klamm_common::{Ctx, NodeId, TraceKind};
 use klamm_wire::error_response::error_response;
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::{ApiError, ErrorCode, StrBytes};

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{EventId, NodeId, Timestamp};
+use klamm_common::{EventId, NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 
 /// A broker's state as the controller tracks it (`BrokerControlState`).

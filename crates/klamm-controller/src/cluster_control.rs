@@ -3,7 +3,7 @@
 
 use klamm_metadata::record::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
 use klamm_metadata::{MetadataRecord, features, is_reserved_directory};
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_wire::messages::{BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest};
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
 

@@ -4,7 +4,7 @@
 use klamm_metadata::client_metrics::ClientMetricsSubscription;
 use klamm_metadata::record::{ClearElrRecord, ConfigRecord};
 use klamm_metadata::{ConfigResource, ConfigResourceKind, MetadataRecord};
-use klamm_node::config::{
+use klamm_common::config::{
     ConfigError, ConfigKey, ConfigKind, broker, broker_key, cordoned_log_dirs, topic, topic_key,
     validate_dynamic_broker_configs, validate_group_configs, validate_group_defaults, validate_topic_configs,
 };
@@ -333,7 +333,7 @@ fn check_exists(state: &ClusterState, resource: &ConfigResource) -> Result<(), A
             format!("The topic '{}' does not exist.", resource.name),
         )),
         ConfigResourceKind::Broker if !resource.name.is_empty() => {
-            let id = klamm_node::NodeId(resource.name.parse().unwrap_or(-1));
+            let id = klamm_common::NodeId(resource.name.parse().unwrap_or(-1));
             if state.image.cluster.broker(id).is_none() && id != state.node {
                 return Err(ApiError::new(
                     ErrorCode::BrokerIdNotRegistered,

@@ -13,8 +13,8 @@ use klamm_metadata::tokens::TokenKey;
 use klamm_metadata::{
     Admission, Authorizer, AuthorizerSettings, ConnectionQuotas, MetadataImage, MetadataRecord,
 };
-use klamm_node::config::{BrokerConfig, broker};
-use klamm_node::{
+use klamm_common::config::{BrokerConfig, broker};
+use klamm_common::{
     Address, CallId, Ctx, Effect, Era, EventId, NodeId, Origin, ReplyTo, SendError, TimerTable, Timestamp,
     TraceKind,
 };

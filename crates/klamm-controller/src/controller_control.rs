@@ -8,7 +8,7 @@ use klamm_metadata::record::{
     ControllerEndpoint, ControllerFeature, RegisterControllerRecord, UnregisterControllerRecord,
 };
 use klamm_metadata::{MetadataRecord, supported_features};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::ControllerRegistrationRequest;
 use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};

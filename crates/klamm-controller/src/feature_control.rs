@@ -5,8 +5,8 @@ use klamm_metadata::record::{
     BeginTransactionRecord, ConfigRecord, EndTransactionRecord, FeatureLevelRecord, NoOpRecord,
 };
 use klamm_metadata::{ConfigResourceKind, FeaturesImage, MetadataRecord, features, supported_features};
-use klamm_node::NodeId;
-use klamm_node::config::{BrokerConfig, topic};
+use klamm_common::NodeId;
+use klamm_common::config::{BrokerConfig, topic};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::update_features_request::FeatureUpdateKey;
 use klamm_wire::{ApiError, ErrorCode, KafkaVersion, StrBytes};

@@ -3,7 +3,7 @@
 
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::record::PartitionChangeRecord;
-use klamm_node::{Ctx, NodeId, TopicPartition};
+use klamm_common::{Ctx, NodeId, TopicPartition};
 
 use crate::controller::Controller;
 use crate::replication_control;

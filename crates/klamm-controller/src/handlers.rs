@@ -37,7 +37,7 @@ mod update_raft_voter;
 use klamm_log::LogError;
 use klamm_metadata::Authorizer;
 use klamm_metadata::handlers::illegal_sasl_state;
-use klamm_node::{Ctx, EventId, Incoming, Origin, ReplyTo, Timestamp};
+use klamm_common::{Ctx, EventId, Incoming, Origin, ReplyTo, Timestamp};
 use klamm_wire::error_response::error_response;
 use klamm_wire::{ApiError, ErrorCode, Request, Response};
 

@@ -1,8 +1,8 @@
 //! The controller's idle traffic and timers, and how it skips over idle time (see
-//! [`klamm_node::idle`]).
+//! [`klamm_common::idle`]).
 
-use klamm_node::idle::{IdleClock, IdleHeartbeat, IdlePeers, IdleTraffic, next_occurrence};
-use klamm_node::{CallId, NodeId, Timestamp};
+use klamm_common::idle::{IdleClock, IdleHeartbeat, IdlePeers, IdleTraffic, next_occurrence};
+use klamm_common::{CallId, NodeId, Timestamp};
 
 use crate::broker_heartbeat::{BrokerState, HeartbeatInfo};
 use crate::controller::{Controller, Timer};

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_node::idle::next_occurrence;
-use klamm_node::{NodeId, Timestamp, TopicIdPartition};
+use klamm_common::idle::next_occurrence;
+use klamm_common::{NodeId, Timestamp, TopicIdPartition};
 use klamm_wire::Uuid;
 use klamm_wire::record::batch::BatchHeader;
 

@@ -4,7 +4,7 @@
 //! changed entries are checked.
 
 use klamm_metadata::{MetadataDelta, MetadataImage, PartitionRegistration};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 /// Panics in debug builds if a change in `delta` violates an invariant. `image` already includes
 /// the changes.

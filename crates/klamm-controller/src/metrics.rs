@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use klamm_metadata::{LeaderRecoveryState, MetadataImage, MetadataRecord};
-use klamm_node::{NodeId, Sensor};
+use klamm_common::{NodeId, Sensor};
 
 use crate::controller::Controller;
 

@@ -7,8 +7,8 @@
 
 use klamm_metadata::ClientQuotasImage;
 use klamm_metadata::quotas::{CONTROLLER_MUTATION_RATE, QuotaTags};
-use klamm_node::Incoming;
-use klamm_node::config::{BrokerConfig, broker};
+use klamm_common::Incoming;
+use klamm_common::config::{BrokerConfig, broker};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ApiError, ErrorCode};
 

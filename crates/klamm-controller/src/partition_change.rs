@@ -3,7 +3,7 @@
 
 use klamm_metadata::record::PartitionChangeRecord;
 use klamm_metadata::{LeaderRecoveryState, NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration};
-use klamm_node::{Era, Eras, NodeId};
+use klamm_common::{Era, Eras, NodeId};
 use klamm_sorted::SortedSet;
 use klamm_wire::Uuid;
 

@@ -2,7 +2,7 @@
 //! partitions (`BrokersToIsrs`, `BrokersToElrs`).
 
 use klamm_metadata::{MetadataDelta, MetadataImage, PartitionRegistration};
-use klamm_node::{NodeId, TopicIdPartition};
+use klamm_common::{NodeId, TopicIdPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Uuid;
 

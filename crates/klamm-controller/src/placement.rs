@@ -4,7 +4,7 @@
 //! are assigned to racks round-robin, preferring unfenced brokers within a rack. Each partition
 //! starts one position further on.
 
-use klamm_node::{NodeId, Rng};
+use klamm_common::{NodeId, Rng};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

@@ -2,7 +2,7 @@
 
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::record::ProducerIdsRecord;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::{ApiError, ErrorCode};
 
 use crate::state::ClusterState;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_log::LogError;
 use klamm_metadata::record::RegisterControllerRecord;
-use klamm_node::{CallId, Ctx, NodeId, Rng, SendError, Timestamp};
+use klamm_common::{CallId, Ctx, NodeId, Rng, SendError, Timestamp};
 use klamm_wire::messages::controller_registration_request::{Feature, Listener};
 use klamm_wire::messages::{ControllerRegistrationRequest, ResponseKind};
 use klamm_wire::{Response, Uuid};

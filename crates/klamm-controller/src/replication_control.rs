@@ -25,7 +25,7 @@ pub(crate) use reassignments::{alter_reassignments, list_reassignments};
 
 use klamm_metadata::record::PartitionRecord;
 use klamm_metadata::{ClusterImage, DIRECTORY_UNASSIGNED};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::{ApiError, ErrorCode, KafkaVersion, Uuid};
 
 use crate::placement::UsableBroker;

@@ -2,7 +2,7 @@
 
 use klamm_metadata::features::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use klamm_metadata::supported_features;
-use klamm_node::{Address, Era, Eras, NodeId};
+use klamm_common::{Address, Era, Eras, NodeId};
 use klamm_sorted::SortedMap;
 use klamm_wire::{KafkaVersion, StrBytes};
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_node::Timestamp;
-use klamm_node::config::{BrokerConfig, broker};
+use klamm_common::Timestamp;
+use klamm_common::config::{BrokerConfig, broker};
 
 /// The bytes written and the time elapsed since the last snapshot.
 #[derive(Debug, Clone)]

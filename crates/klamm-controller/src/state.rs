@@ -8,8 +8,8 @@ use klamm_metadata::{
     ConfigResource, MetadataDelta, MetadataError, MetadataImage, MetadataPublisher, MetadataRecord,
     Provenance,
 };
-use klamm_node::config::{BrokerConfig, broker, topic};
-use klamm_node::{Eras, EventId, NodeId, Timestamp};
+use klamm_common::config::{BrokerConfig, broker, topic};
+use klamm_common::{Eras, EventId, NodeId, Timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::record::batch::RecordBatch;
 use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};

@@ -3,8 +3,8 @@
 use klamm_metadata::record::RemoveDelegationTokenRecord;
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
 use klamm_metadata::{MetadataRecord, TokensImage};
-use klamm_node::config::broker;
-use klamm_node::{Principal, Rng, uuid_text};
+use klamm_common::config::broker;
+use klamm_common::{Principal, Rng, uuid_text};
 use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::state::ClusterState;

@@ -1,8 +1,8 @@
 //! Emits trace events for metadata changes.
 
 use klamm_metadata::{ConfigResource, ConfigResourceKind, MetadataDelta, PartitionRegistration, TopicDelta};
-use klamm_node::config::{ConfigKey, broker_key, listener_key};
-use klamm_node::{Ctx, NodeId, TopicPartition, TraceKind};
+use klamm_common::config::{ConfigKey, broker_key, listener_key};
+use klamm_common::{Ctx, NodeId, TopicPartition, TraceKind};
 use klamm_wire::{StrBytes, Uuid};
 
 use crate::state::ClusterState;

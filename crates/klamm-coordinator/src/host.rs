@@ -4,8 +4,8 @@
 //! without a broker.
 
 use klamm_log::AppendOptions;
-use klamm_node::config::BrokerConfig;
-use klamm_node::{Ctx, NodeId, Timestamp, TopicPartition};
+use klamm_common::config::BrokerConfig;
+use klamm_common::{Ctx, NodeId, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::WriteTxnMarkersRequest;
 use klamm_wire::messages::create_topics_request::CreatableTopic;

@@ -1,7 +1,7 @@
 //! Transaction markers, which end a producer's transaction in one partition.
 
 use klamm_log::{AppendOptions, AppendOrigin};
-use klamm_node::{Ctx, TopicPartition, TransactionEvent};
+use klamm_common::{Ctx, TopicPartition, TransactionEvent};
 use klamm_wire::record::control::EndTxnMarker;
 use klamm_wire::{ErrorCode, RecordBatch};
 

@@ -1,8 +1,8 @@
 //! Client metrics subscriptions (`ClientMetricsConfigs`, KIP-714), which define the clients that
 //! push metrics, the metrics and the push interval.
 
-use klamm_node::config::client_metrics::{INTERVAL_MS, MATCH, METRICS};
-use klamm_node::config::{ConfigType, Key, client_metrics_key};
+use klamm_common::config::client_metrics::{INTERVAL_MS, MATCH, METRICS};
+use klamm_common::config::{ConfigType, Key, client_metrics_key};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiError, ErrorCode};
 use regex::{Regex, RegexBuilder};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_node::config::{BrokerConfig, broker};
-use klamm_node::{Rate, Timestamp};
+use klamm_common::config::{BrokerConfig, broker};
+use klamm_common::{Rate, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

@@ -37,7 +37,7 @@ pub use publisher::MetadataPublisher;
 pub use record::{MetadataError, MetadataRecord};
 pub use snapshot::SnapshotId;
 
-pub use klamm_node::scram;
+pub use klamm_common::scram;
 use klamm_wire::Uuid;
 
 /// The name of the metadata topic (`Topic.CLUSTER_METADATA_TOPIC_NAME`).

@@ -1,7 +1,7 @@
 //! Loads the metadata log into a node's own image (`MetadataLoader`, `BrokerMetadataPublisher`).
 
 use bytes::{Bytes, BytesMut};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::record::batch::{BatchIter, RecordBatch};
 

@@ -192,8 +192,8 @@ fn registration(broker: &BrokerRegistration) -> RegisterBrokerRecord {
 
 /// Builds a partition's record. If ELR is disabled, leftover ELR state is omitted.
 fn partition(topic_id: Uuid, partition_id: i32, p: &PartitionRegistration, elr: bool) -> PartitionRecord {
-    let ids = |list: &[klamm_node::NodeId]| -> Vec<i32> { list.iter().map(|id| id.0).collect() };
-    let some = |list: &[klamm_node::NodeId]| (elr && !list.is_empty()).then(|| ids(list));
+    let ids = |list: &[klamm_common::NodeId]| -> Vec<i32> { list.iter().map(|id| id.0).collect() };
+    let some = |list: &[klamm_common::NodeId]| (elr && !list.is_empty()).then(|| ids(list));
     PartitionRecord {
         partition_id,
         topic_id,

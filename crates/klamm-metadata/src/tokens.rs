@@ -5,8 +5,8 @@ use std::fmt;
 
 use bytes::Bytes;
 use hmac::{Hmac, Mac as _};
-use klamm_node::Principal;
-use klamm_node::config::{BrokerConfig, broker};
+use klamm_common::Principal;
+use klamm_common::config::{BrokerConfig, broker};
 use klamm_wire::StrBytes;
 use sha2::Sha512;
 

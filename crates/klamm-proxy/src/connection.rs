@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_access::AsyncStream;
-use klamm_node::{ConnectionId, NodeId};
+use klamm_common::{ConnectionId, NodeId};
 use klamm_wire::api::{decode_request, decode_response, encode_response};
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::{FetchRequest, ResponseKind};

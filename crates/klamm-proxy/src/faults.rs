@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_wire::Api;
 use klamm_world::fault::{
     Aim, Asked, Fate, Fault, FaultError, FaultId, FaultStatus, Link, Messages, NetworkFault, NetworkRules,

@@ -7,7 +7,7 @@ use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_node::{ConnectionId, NodeId, host_port};
+use klamm_common::{ConnectionId, NodeId, host_port};
 use klamm_server::{BrokerEndpoint, StartError, resolve_bind_and_advertised};
 use klamm_wire::ApiKey;
 use klamm_wire::addresses::Address;

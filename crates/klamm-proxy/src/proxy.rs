@@ -5,7 +5,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use klamm_access::{ClientSecurityConfig, Channel, Timeouts};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_server::BrokerEndpoint;
 use klamm_world::fault::{Fault, FaultError, FaultId, FaultStatus, NetworkFault};
 use tokio::sync::watch;
@@ -111,7 +111,7 @@ impl Proxy {
 
     /// Returns the advertised endpoints as a `bootstrap.servers` value.
     pub fn bootstrap_servers(&self) -> String {
-        let address = |broker: BrokerEndpoint| klamm_node::host_port(&broker.host, i32::from(broker.port));
+        let address = |broker: BrokerEndpoint| klamm_common::host_port(&broker.host, i32::from(broker.port));
         self.brokers().into_iter().map(address).collect::<Vec<_>>().join(",")
     }
 

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::{FetchRequest, TopicName};
 use klamm_wire::{StrBytes, Uuid};

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_metadata::MetadataImage;
-use klamm_node::{NodeId, Timestamp, TopicPartition};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::login::Credentials;
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, TopicPartition, TracePattern};
+use klamm_common::{NodeId, TopicPartition, TracePattern};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Expectation {

@@ -4,7 +4,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use klamm_node::Address;
+use klamm_common::Address;
 use klamm_wire::StrBytes;
 use socket2::Socket;
 use tokio::sync::mpsc;

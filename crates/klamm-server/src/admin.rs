@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_metadata::Acl;
-use klamm_node::scram::ScramMechanism;
+use klamm_common::scram::ScramMechanism;
 use klamm_wire::messages::alter_user_scram_credentials_request::ScramCredentialDeletion;
 use klamm_wire::messages::{
     AlterUserScramCredentialsRequest, CreateAclsRequest, DeleteAclsRequest, ResponseKind,

@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::endpoint::{BrokerEndpoint, Listener};
 use crate::listener::Port;

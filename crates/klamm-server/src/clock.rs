@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 
 /// A controllable clock.
 #[derive(Debug)]

@@ -1,7 +1,7 @@
 //! Decodes received bytes into requests for the world.
 
 use bytes::{Bytes, BytesMut};
-use klamm_node::ConnectionId;
+use klamm_common::ConnectionId;
 use klamm_wire::api::{Api, FrameError, decode_request_in, unsupported_api_versions};
 use klamm_wire::messages::{ResponseKind, SaslAuthenticateRequest};
 use klamm_wire::record::inspect::{

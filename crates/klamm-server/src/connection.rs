@@ -10,7 +10,7 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use bytes::{Buf, Bytes, BytesMut};
-use klamm_node::{ConnectionId, NodeId, ClientAddress};
+use klamm_common::{ConnectionId, NodeId, ClientAddress};
 use klamm_wire::api::encode_response;
 use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{ApiKey, KafkaVersion, StrBytes, frame};

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use klamm_log::disk::FileDisk;
 use klamm_log::{ClosedLog, Disk, LogError, MetaProperties, closed_logs};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_world::cluster_id;

@@ -9,8 +9,8 @@ use klamm_controller::{ControllerSettings, Handover, StoredMetadata};
 use klamm_log::{ClosedLog, LogError};
 use klamm_metadata::features::{self, METADATA_VERSION};
 use klamm_metadata::{ConfigResource, METADATA_TOPIC, MetadataImage, supported_features};
-use klamm_node::config::{DEFAULT_LOG_DIR, log_dir_paths};
-use klamm_node::{Eras, NodeId};
+use klamm_common::config::{DEFAULT_LOG_DIR, log_dir_paths};
+use klamm_common::{Eras, NodeId};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use klamm_node::{ConnectionId, NodeId, ClientAddress, Timestamp, TraceEvent};
+use klamm_common::{ConnectionId, NodeId, ClientAddress, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_wire::record::recompress::Codecs;

@@ -1,6 +1,6 @@
 //! The brokers' advertised endpoints.
 
-use klamm_node::{NodeId, host_port};
+use klamm_common::{NodeId, host_port};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_node::{NodeId, ClientAddress};
+use klamm_common::{NodeId, ClientAddress};
 use klamm_wire::StrBytes;
 use klamm_world::NodeState;
 use socket2::{Domain, Protocol, SockRef, Socket, Type};

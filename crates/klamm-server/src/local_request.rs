@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_node::{ConnectionId, NodeId, IN_PROCESS_HOST};
+use klamm_common::{ConnectionId, NodeId, IN_PROCESS_HOST};
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::ClientRequest;
 

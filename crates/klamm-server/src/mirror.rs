@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::io::{self, Read, Write};
 use std::sync::mpsc::Sender;
 
-use klamm_node::{Timestamp, host_port};
+use klamm_common::{Timestamp, host_port};
 use klamm_world::recording::{RecordingError, RecordingReader, RecordingWriter};
 use klamm_world::{Input, Output, World, WorldSettings};
 
@@ -148,7 +148,7 @@ impl Mirror {
 mod tests {
     use std::sync::mpsc::channel;
 
-    use klamm_node::NodeId;
+    use klamm_common::NodeId;
     use klamm_world::Command;
 
     use super::*;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use bytes::BytesMut;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::{Response, StrBytes};
 use klamm_world::ClientRequest;

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
-use klamm_node::config::{
+use klamm_common::config::{
     ConfigError, ConfigKey, Scope, broker_key, is_tls_property, is_foreign, is_unsupported_class, is_unused,
     listener_key, read_properties, validate_static_broker_config,
 };

@@ -10,7 +10,7 @@ pub use memory::NoRecording;
 use std::io::{self, Write};
 use std::time::Duration;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_world::recording::RecordingWriter;
 use klamm_world::{Input, World, WorldSettings};
 

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_world::recording::{RecordingReader, RecordingWriter};
 use klamm_world::{Input, WorldSettings};
 use parking_lot::Mutex;

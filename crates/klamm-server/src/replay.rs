@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::BufReader;
 use std::path::Path;
 
-use klamm_node::TraceEvent;
+use klamm_common::TraceEvent;
 use klamm_world::World;
 use klamm_world::recording::{Fidelity, RecordingError, RecordingReader, Replay};
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_node::config::{self, validate_static_broker_config};
-use klamm_node::{Eras, NodeId};
+use klamm_common::config::{self, validate_static_broker_config};
+use klamm_common::{Eras, NodeId};
 use klamm_sorted::SortedMap;
 use klamm_wire::release::UnknownRelease;
 use klamm_wire::{KafkaVersion, StrBytes};

@@ -10,7 +10,7 @@ use std::sync::{Arc, LazyLock};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::Thread;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use tokio::runtime::{Builder, Handle};
 
 static WORKERS: LazyLock<Box<[LazyLock<Handle>]>> = LazyLock::new(|| {

@@ -5,9 +5,9 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 #[cfg(feature = "oauth")]
-use klamm_node::config::JwtValidatorConfig;
-use klamm_node::config::{self, OAUTHBEARER, plain_jaas_config, plain_users};
-use klamm_node::scram::ScramMechanism;
+use klamm_common::config::JwtValidatorConfig;
+use klamm_common::config::{self, OAUTHBEARER, plain_jaas_config, plain_users};
+use klamm_common::scram::ScramMechanism;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{AlterUserScramCredentialsRequest, ResponseKind};
 use klamm_wire::{ApiKey, Request, Response};

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use klamm_metadata::Acl;
-use klamm_node::{Address, NodeId, Timestamp, TraceEvent, WallTime};
+use klamm_common::{Address, NodeId, Timestamp, TraceEvent, WallTime};
 use klamm_world::fault::ClusterFault;
 use klamm_world::{Command, Fault, FaultError, FaultId, Input, PartitionStatus, World, WorldSettings};
 use parking_lot::Mutex;

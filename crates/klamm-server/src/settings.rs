@@ -8,7 +8,7 @@ use std::str::FromStr;
 use std::sync::mpsc::Sender;
 use std::time::Duration;
 
-use klamm_node::WallTime;
+use klamm_common::WallTime;
 use klamm_sorted::SortedMap;
 use klamm_world::LinkSettings;
 

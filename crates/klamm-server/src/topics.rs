@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_metadata::PartitionRegistration;
-use klamm_node::NodeId;
-use klamm_node::config::{suggest_key, topic_key};
+use klamm_common::NodeId;
+use klamm_common::config::{suggest_key, topic_key};
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::create_topics_response::CreatableTopicResult;
 use klamm_wire::messages::delete_topics_request::DeleteTopicState;

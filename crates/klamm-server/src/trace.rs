@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_node::TraceEvent;
+use klamm_common::TraceEvent;
 use tokio::sync::broadcast::{self, error};
 
 use crate::runtime::block_on;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_world::World;
 use schemars::JsonSchema;
 use serde::Serialize;

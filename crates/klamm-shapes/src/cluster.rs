@@ -1,6 +1,6 @@
 //! The cluster as a whole.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_world::World;
 use schemars::JsonSchema;
 use serde::Serialize;

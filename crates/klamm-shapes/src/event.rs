@@ -1,6 +1,6 @@
 //! Trace events.
 
-use klamm_node::{Timestamp, TraceEvent};
+use klamm_common::{Timestamp, TraceEvent};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -1,6 +1,6 @@
 //! Plain-English explanations of a cluster's state.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_world::{Explanation, Question};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_world::fault::Fate;
 use klamm_world::{CapturedMessage, MessageSummary};
 use schemars::JsonSchema;

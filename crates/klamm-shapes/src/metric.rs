@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_world::{MetricValue, Series, World};
 use schemars::JsonSchema;
 use serde::Serialize;

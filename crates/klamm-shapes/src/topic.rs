@@ -1,6 +1,6 @@
 //! Topics and their partitions.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_world::{PartitionStatus, ReplicaStatus, World};
 use schemars::JsonSchema;
 use serde::Serialize;

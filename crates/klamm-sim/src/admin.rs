@@ -1,6 +1,6 @@
 //! Admin requests that the simulator sends to a broker without waiting for the response.
 
-use klamm_node::{ConnectionId, NodeId};
+use klamm_common::{ConnectionId, NodeId};
 use klamm_wire::messages::add_raft_voter_request::{AddRaftVoterRequest, Listener};
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_node::Rng;
+use klamm_common::Rng;
 
 /// A topic's retention and compaction settings.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_node::Rng;
+use klamm_common::Rng;
 use klamm_sorted::SortedMap;
 use klamm_world::scripted::{
     Assignor, ClientSettings, GroupProtocol, GroupSettings, OffsetReset, ScriptedConsumerSpec,

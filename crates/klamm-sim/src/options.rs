@@ -4,8 +4,8 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use klamm_node::Rng;
-use klamm_node::era::Eras;
+use klamm_common::Rng;
+use klamm_common::era::Eras;
 use klamm_sorted::SortedMap;
 use klamm_world::{LinkSettings, ProducerSpec, TransactionalSpec, WatcherSpec};
 
@@ -497,7 +497,7 @@ mod tests {
     fn generated_broker_configs_are_valid() {
         for seed in 0..100 {
             let config = Options::from_seed(seed, &PlanParams::default()).config;
-            assert!(klamm_node::config::BrokerConfig::new(config.clone()).is_ok(), "{config:?}");
+            assert!(klamm_common::config::BrokerConfig::new(config.clone()).is_ok(), "{config:?}");
         }
     }
 

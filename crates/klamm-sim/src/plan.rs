@@ -3,8 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_node::breakpoint::PausePoint;
-use klamm_node::{NodeId, Rng, Timestamp};
+use klamm_common::breakpoint::PausePoint;
+use klamm_common::{NodeId, Rng, Timestamp};
 use klamm_world::WorldSettings;
 
 use crate::fault_kind::FaultKind;

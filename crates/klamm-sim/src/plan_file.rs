@@ -4,9 +4,9 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use kdl::{KdlDocument, KdlNode, KdlValue};
-use klamm_node::era::Eras;
-use klamm_node::breakpoint::{PausePoint, UnknownPausePoint};
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::era::Eras;
+use klamm_common::breakpoint::{PausePoint, UnknownPausePoint};
+use klamm_common::{NodeId, Timestamp};
 use klamm_world::{LinkSettings, ProducerSpec, TransactionalSpec, WatcherSpec};
 
 use crate::cleanup_policy::CleanupPolicy;

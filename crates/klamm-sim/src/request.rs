@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_node::{NodeId, Rng};
+use klamm_common::{NodeId, Rng};
 use klamm_wire::{ApiKey, ErrorCode};
 use klamm_world::fault::{Chance, RequestAction, RequestFault, RequestMatch};
 

@@ -5,7 +5,7 @@ mod recovery;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp, TraceEvent, WallTime};
+use klamm_common::{NodeId, Timestamp, TraceEvent, WallTime};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_world::fault::{
     Breakpoint, ClusterFault, DiskFault, DiskOperation, DiskScope, Fate, Link, Messages, NetworkFault,

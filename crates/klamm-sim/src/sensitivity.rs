@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_node::era::{Era, EraInfo, Eras};
-use klamm_node::{NodeId, Rng, Timestamp};
+use klamm_common::era::{Era, EraInfo, Eras};
+use klamm_common::{NodeId, Rng, Timestamp};
 
 use crate::fault_kind::FaultKind;
 use crate::options::{Profile, SeedRange, PlanParams};

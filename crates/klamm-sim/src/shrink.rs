@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::plan::{Plan, Action};
 use crate::run::{Outcome, run_with_invariants};

@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use klamm_node::{NodeId, Rng};
+use klamm_common::{NodeId, Rng};
 use klamm_sorted::SortedMap;
 use klamm_wire::ApiKey;
 use klamm_world::TransactionalSpec;

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use klamm_access::ClientSecurityConfig;
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};
 use klamm_server::{BrokerEndpoint, ClientCertificates, Server, block_on};
 use klamm_wire::{ApiKey, Request};

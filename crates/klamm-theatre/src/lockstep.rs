@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use klamm_node::{ConnectionId, NodeId, Timestamp, WallTime};
+use klamm_common::{ConnectionId, NodeId, Timestamp, WallTime};
 use klamm_scenario::RunSetup;
 use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};
 use klamm_server::{MirrorMessage, Mirror, Server, ServerSettings, RemoteControlClient};
@@ -267,7 +267,7 @@ impl LockstepBackend {
         }
         let mut brokers = self.mirror.world().settings().brokers.iter();
         let found = brokers.find(|spec| spec.node == broker);
-        found.map(|spec| klamm_node::host_port(&spec.host, spec.port)).unwrap_or_default()
+        found.map(|spec| klamm_common::host_port(&spec.host, spec.port)).unwrap_or_default()
     }
 
     /// Sends a request, retrying until the cluster has received it. Returns `false` if the broker

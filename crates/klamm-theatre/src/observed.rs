@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_node::ConnectionId;
+use klamm_common::ConnectionId;
 use klamm_world::{Input, Output};
 
 /// The cluster activity that the runner must wait for or report.

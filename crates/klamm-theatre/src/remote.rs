@@ -6,7 +6,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use klamm_access::{ClientSecurityConfig, Channel, Timeouts};
 use klamm_metadata::LeaderRecoveryState;
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::metadata_response::MetadataResponseBroker;
@@ -71,7 +71,7 @@ impl RemoteBackend {
         let outcome = self.send_to_broker(None, (ApiKey::Metadata, METADATA_VERSION), &request)?;
         let Response::Other(kind) = outcome else { return None };
         let ResponseKind::Metadata(metadata) = *kind else { return None };
-        let address = |broker: &MetadataResponseBroker| klamm_node::host_port(&broker.host, broker.port);
+        let address = |broker: &MetadataResponseBroker| klamm_common::host_port(&broker.host, broker.port);
         let brokers = metadata.brokers.iter().map(|broker| (NodeId(broker.node_id.0), address(broker)));
         *self.addresses.borrow_mut() = brokers.collect();
         Some(metadata)

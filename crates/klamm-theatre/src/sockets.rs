@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::{Buf as _, BytesMut};
 use klamm_access::{ClientSecurityConfig, Channel, ConnectionError, Timeouts};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_server::BrokerEndpoint;
 use klamm_wire::api::{decode_response, encode_request};
@@ -225,7 +225,7 @@ impl Sockets {
 }
 
 pub(crate) fn address_of(endpoint: &BrokerEndpoint) -> String {
-    klamm_node::host_port(&endpoint.host, endpoint.port)
+    klamm_common::host_port(&endpoint.host, endpoint.port)
 }
 
 impl Connection {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_scenario::report::json;
 use klamm_scenario::backend::Backend as _;
 use klamm_scenario::{ScenarioErrors, OpenOptions, OpenError};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_scenario::SimulatedBackend;
 use klamm_scenario::backend::Transport as _;
 use klamm_shapes::{Message, messages};

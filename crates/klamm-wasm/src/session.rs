@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_scenario::report::{TimelineEntry, json};
 use klamm_scenario::{ScenarioErrors, Session, SimulatedBackend, OpenError, records_per_log};
 use klamm_world::World;

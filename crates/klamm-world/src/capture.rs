@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 
 use klamm_client::ClientEvent;
-use klamm_node::{CallId, ConnectionId, NodeId, Timestamp};
+use klamm_common::{CallId, ConnectionId, NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_wire::api::api_of;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Timestamp, WallTime};
+use klamm_common::{Timestamp, WallTime};
 
 /// A node's monotonic clock and wall clock, as functions of world time.
 #[derive(Debug, Clone, Copy)]

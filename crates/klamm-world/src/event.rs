@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use klamm_client::{ClientEvent, ClientId};
 use klamm_log::disk::FlushOutcome;
-use klamm_node::{ConnectionId, Effect, Incoming, NodeId, ReplyTo};
+use klamm_common::{ConnectionId, Effect, Incoming, NodeId, ReplyTo};
 use klamm_wire::{Request, Response};
 
 use crate::input::{ClientRequest, Output};

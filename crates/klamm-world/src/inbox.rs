@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use klamm_node::{EventId, Incoming, Timestamp};
+use klamm_common::{EventId, Incoming, Timestamp};
 
 use crate::event::Event;
 use crate::fault::FaultId;

@@ -3,7 +3,7 @@
 use klamm_client::scripted::ClientOp;
 use klamm_client::{ClientId, ClientSpec};
 use klamm_log::disk::FlushOutcome;
-use klamm_node::{Address, ConnectionId, NodeId, ClientAddress, Timestamp};
+use klamm_common::{Address, ConnectionId, NodeId, ClientAddress, Timestamp};
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_sorted::SortedMap;
 
 /// A livelock: the world exceeded its step budget at a single instant.

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::time::Duration;
 
-use klamm_node::{ClientIdentity, CallId, ConnectionId, EventId, NodeId, Rng, SendError, Timestamp};
+use klamm_common::{ClientIdentity, CallId, ConnectionId, EventId, NodeId, Rng, SendError, Timestamp};
 use klamm_sorted::SortedSet;
 use klamm_wire::{Request, Response};
 use rustc_hash::FxHashMap;

@@ -6,8 +6,8 @@ use klamm_controller::Controller;
 use klamm_log::Disk;
 use klamm_log::disk::FlushOutcome;
 use klamm_metadata::Admission;
-use klamm_node::idle::{IdleClock, IdlePeers, IdleTraffic};
-use klamm_node::{
+use klamm_common::idle::{IdleClock, IdlePeers, IdleTraffic};
+use klamm_common::{
     CallId, ConnectionId, Ctx, Effect, EventId, Incoming, NodeId, Rng, SendError, Timestamp, Trace,
 };
 use klamm_wire::{Response, StrBytes};

@@ -1,7 +1,7 @@
 //! A scripted node for the world's unit tests. It has a fixed behavior and logs the events that it
 //! receives.
 
-use klamm_node::{CallId, Ctx, Effect, Incoming, NodeId, Origin, ReplyTo, SendError, Timestamp};
+use klamm_common::{CallId, Ctx, Effect, Incoming, NodeId, Origin, ReplyTo, SendError, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{ApiVersionsRequest, ApiVersionsResponse, ResponseKind};
 use klamm_wire::{Request, Response};
@@ -102,7 +102,7 @@ impl World {
     /// Starts a probe in a node's slot.
     pub(crate) fn install(&mut self, id: NodeId, behavior: Behavior, out: &mut Vec<Output>) {
         let (slot, now) = (self.slot(id).unwrap(), self.now());
-        let booted = self.slots[slot].boot(now, &mut klamm_node::Trace::new(0), &mut Vec::new(), |_, _| {
+        let booted = self.slots[slot].boot(now, &mut klamm_common::Trace::new(0), &mut Vec::new(), |_, _| {
             Ok::<_, ()>(Node::Probe(Probe::new(behavior)))
         });
         assert_eq!(booted, Some(Ok(())));

@@ -1,6 +1,6 @@
 //! Traces error responses between nodes.
 
-use klamm_node::{CallId, NodeId, TraceKind};
+use klamm_common::{CallId, NodeId, TraceKind};
 use klamm_wire::Response;
 
 use crate::world::World;

@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 
-use klamm_node::{EventId, Timestamp};
+use klamm_common::{EventId, Timestamp};
 
 /// An event queue. Events for the current instant bypass the heap. The heap stores slot indexes
 /// because events are too large to move.

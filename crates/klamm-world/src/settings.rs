@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Address, Eras, NodeId, WallTime};
+use klamm_common::{Address, Eras, NodeId, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::{KafkaVersion, StrBytes};
 

@@ -7,7 +7,7 @@ use std::fmt;
 use klamm_broker::{Broker, ReplicaView};
 use klamm_controller::QuorumView;
 use klamm_metadata::PartitionRegistration;
-use klamm_node::{NodeId, Timestamp, TopicPartition};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_wire::StrBytes;
 
 use crate::node::Node;

@@ -1,6 +1,6 @@
 //! The tap, which observes every request that reaches a node and every response that it sends.
 
-use klamm_node::{NodeId, ReplyTo, Timestamp};
+use klamm_common::{NodeId, ReplyTo, Timestamp};
 use klamm_wire::{Request, Response};
 
 /// A request or response observed at a node.

@@ -7,7 +7,7 @@ use klamm_client::{Actions, Client, ClientEvent};
 use klamm_log::checkpoint::encode_uuid;
 use klamm_log::disk::FlushJob;
 use klamm_log::{Disk, MemoryDisk};
-use klamm_node::{Effect, NodeId, ReplyTo, Rng, SendError, Timestamp, Trace, TraceEvent};
+use klamm_common::{Effect, NodeId, ReplyTo, Rng, SendError, Timestamp, Trace, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_server::{NodeError, Server};
 use klamm_world::{Command, PartitionStatus, QuorumView, Snapshot, World};
 
@@ -93,7 +93,7 @@ impl Cluster {
         let brokers = self.handle.brokers();
         match brokers.iter().find(|broker| broker.id == id) {
             Some(endpoint) => {
-                let address = klamm_node::host_port(&endpoint.host, endpoint.port);
+                let address = klamm_common::host_port(&endpoint.host, endpoint.port);
                 Ok(Broker { handle: &self.handle, id, address })
             }
             None if brokers[0].id != 1 => Err(NodeError::Unknown(id).into()),

@@ -70,8 +70,8 @@ pub use cluster::{Broker, BrokerId, Cluster, Controller};
 pub use error::Error;
 pub use fault::{ArmedBreakpoint, BreakpointBuilder, FaultHandle, Faults, Network, Node, RequestRule};
 pub use klamm_metadata::{Acl, AclOperation, AclPermission, LeaderRecoveryState, PatternType, ResourceType};
-pub use klamm_node::config::STANDARD_AUTHORIZER;
-pub use klamm_node::{
+pub use klamm_common::config::STANDARD_AUTHORIZER;
+pub use klamm_common::{
     ClientDid, ConnectionId, EventId, EventKind, GroupEvent, NodeId, PausePoint, ShareEvent, Timestamp,
     TopicPartition, Trace, TraceEvent, TraceKind, TracePattern, TransactionEvent,
 };
@@ -95,6 +95,6 @@ fn str_bytes(str_bytes: &str) -> klamm_wire::StrBytes {
     klamm_wire::StrBytes::from_string(str_bytes.to_owned())
 }
 
-fn topic_partition(topic: &str, partition: i32) -> klamm_node::TopicPartition {
-    klamm_node::TopicPartition::new(str_bytes(topic), partition)
+fn topic_partition(topic: &str, partition: i32) -> klamm_common::TopicPartition {
+    klamm_common::TopicPartition::new(str_bytes(topic), partition)
 }

@@ -5,7 +5,7 @@ use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use klamm_failure::last_panic;
-use klamm_node::{EventKind, TraceEvent};
+use klamm_common::{EventKind, TraceEvent};
 use klamm_page::{PageError, StartData};
 use klamm_server::{NoRecording, Server};
 

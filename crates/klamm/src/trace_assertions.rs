@@ -1,6 +1,6 @@
 //! Assertions on a cluster's trace.
 
-use klamm_node::{Trace, TraceEvent, TracePattern};
+use klamm_common::{Trace, TraceEvent, TracePattern};
 use klamm_server::TraceStream;
 
 use crate::cluster::Cluster;

@@ -3,7 +3,7 @@
 use anyhow::{Context as _, bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use klamm_node::scram::ScramMechanism;
+use klamm_common::scram::ScramMechanism;
 use klamm_wire::messages::{SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest};
 
 use crate::connection::{Connection, Outcome};

@@ -5,8 +5,8 @@
 
 use std::cell::RefCell;
 
-use klamm_node::config::{plain_jaas_config, plain_users};
-use klamm_node::{ConnectionId, NodeId, Timestamp};
+use klamm_common::config::{plain_jaas_config, plain_users};
+use klamm_common::{ConnectionId, NodeId, Timestamp};
 use klamm_wire::messages::alter_user_scram_credentials_request::ScramCredentialUpsertion;
 use klamm_wire::messages::{
     AlterUserScramCredentialsRequest, ResponseKind, SaslAuthenticateRequest, SaslHandshakeRequest,

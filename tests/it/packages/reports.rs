@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_tests::{TIMEOUT, browser, engine, java, process, serve, studio, toolchain, workspace};
 
 use super::{go, javascript, python};

@@ -5,7 +5,7 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpListener;
 use std::sync::{Arc, Mutex};
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_proxy::{Proxy, ProxySettings};
 use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::ErrorCode;

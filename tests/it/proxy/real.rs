@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_proxy::{Proxy, ProxySettings};
 use klamm_tests::clients::{self, DEADLINE};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};

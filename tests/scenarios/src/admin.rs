@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_scenario::backend::Backend as _;
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};

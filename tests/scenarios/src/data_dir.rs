@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 use klamm_log::EpochEntry;
 use klamm_metadata::{MetadataDelta, MetadataImage, MetadataRecord};
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::record::batch::{BatchIter, RecordBatch};
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_world::{QuorumView, ReplicaStatus, StoredLog, StoredRecord};

@@ -1,8 +1,8 @@
 //! Decides which faults are supported on a real Kafka cluster, and which messages each fault
 //! matches.
 
-use klamm_node::NodeId;
-use klamm_node::breakpoint::PausePoint;
+use klamm_common::NodeId;
+use klamm_common::breakpoint::PausePoint;
 use klamm_wire::ApiKey;
 use klamm_world::Fault;
 use klamm_world::fault::{

@@ -2,7 +2,7 @@
 
 use std::io::{self, Read, Write};
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 /// The maximum frame size.
 const MAX_FRAME: usize = 64 << 20;

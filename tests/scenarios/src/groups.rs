@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::internal::Schema as _;
 use klamm_wire::internal::offsets::{GroupMetadataValue, GroupRecordKey};
 use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestGroup;
@@ -49,7 +49,7 @@ impl Kafka {
         groups
     }
 
-    fn describe_classic(&self, coordinator: klamm_node::NodeId, id: &StrBytes, view: &mut GroupView) {
+    fn describe_classic(&self, coordinator: klamm_common::NodeId, id: &StrBytes, view: &mut GroupView) {
         let request = DescribeGroupsRequest::default().with_groups(vec![GroupId(id.clone())]);
         let described = self.send_for_kind(coordinator, ApiKey::DescribeGroups, 5, request);
         let Some(ResponseKind::DescribeGroups(described)) = described else { return };
@@ -62,7 +62,7 @@ impl Kafka {
         view.generation = generation(&self.data_dir_of(coordinator), id).unwrap_or(0);
     }
 
-    fn describe_consumer(&self, coordinator: klamm_node::NodeId, id: &StrBytes, view: &mut GroupView) {
+    fn describe_consumer(&self, coordinator: klamm_common::NodeId, id: &StrBytes, view: &mut GroupView) {
         let request = ConsumerGroupDescribeRequest::default().with_group_ids(vec![GroupId(id.clone())]);
         let described = self.send_for_kind(coordinator, ApiKey::ConsumerGroupDescribe, 1, request);
         let Some(ResponseKind::ConsumerGroupDescribe(described)) = described else { return };
@@ -73,7 +73,7 @@ impl Kafka {
         view.members = group.members.into_iter().map(|member| (member.member_id, member.client_id)).collect();
     }
 
-    fn describe_share(&self, coordinator: klamm_node::NodeId, id: &StrBytes, view: &mut GroupView) {
+    fn describe_share(&self, coordinator: klamm_common::NodeId, id: &StrBytes, view: &mut GroupView) {
         let request = ShareGroupDescribeRequest::default().with_group_ids(vec![GroupId(id.clone())]);
         let described = self.send_for_kind(coordinator, ApiKey::ShareGroupDescribe, 1, request);
         let Some(ResponseKind::ShareGroupDescribe(described)) = described else { return };
@@ -84,7 +84,7 @@ impl Kafka {
         view.members = group.members.into_iter().map(|member| (member.member_id, member.client_id)).collect();
     }
 
-    fn committed(&self, coordinator: klamm_node::NodeId, id: &GroupId) -> BTreeMap<TopicPartition, i64> {
+    fn committed(&self, coordinator: klamm_common::NodeId, id: &GroupId) -> BTreeMap<TopicPartition, i64> {
         let group = OffsetFetchRequestGroup::default()
             .with_group_id(id.clone())
             .with_member_id(None)
@@ -106,7 +106,7 @@ impl Kafka {
 
     fn send_for_kind(
         &self,
-        broker: klamm_node::NodeId,
+        broker: klamm_common::NodeId,
         key: ApiKey,
         version: i16,
         request: impl Into<Request>,

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use bytes::Bytes;
 use klamm_metadata::MetadataImage;
-use klamm_node::{NodeId, Timestamp, TopicPartition, WallTime};
+use klamm_common::{NodeId, Timestamp, TopicPartition, WallTime};
 use klamm_scenario::RunSetup;
 use klamm_scenario::backend::{RequestOutcome, Capability, Backend, Ticket, Transport};
 use klamm_theatre::Sockets;

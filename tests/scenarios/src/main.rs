@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use clap::Parser;
-use klamm_node::era::{Era, Eras};
+use klamm_common::era::{Era, Eras};
 use klamm_scenario::report::text;
 use klamm_scenario::{Requirement, Options, Report, RunSetup};
 

@@ -5,7 +5,7 @@ use std::net::{Shutdown, TcpStream};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_world::fault::{Fate, Link, NetworkFault, RequestAction};
 use klamm_world::{Fault, FaultId};
 

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use klamm_node::NodeId;
-use klamm_node::era::{Era, Eras};
+use klamm_common::NodeId;
+use klamm_common::era::{Era, Eras};
 use klamm_scenario::ClusterSpec;
 use klamm_tests::kafka::copy_bootstrap;
 use klamm_tests::process::{self, Running};

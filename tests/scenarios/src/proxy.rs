@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_world::FaultId;
 use klamm_world::fault::RequestAction;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use klamm_node::{ConnectionId, NodeId, Timestamp, TopicPartition, WallTime};
+use klamm_common::{ConnectionId, NodeId, Timestamp, TopicPartition, WallTime};
 use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_theatre::Sockets;
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use klamm_node::TraceKind;
+use klamm_common::TraceKind;
 use klamm_server::TopicSpec;
 use klamm_wire::record::builder::BatchBuilder;
 

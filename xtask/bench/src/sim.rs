@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use klamm_node::{NodeId, Timestamp, WallTime};
+use klamm_common::{NodeId, Timestamp, WallTime};
 use klamm_sim::{Outcome, Plan, Profile, Topic, PlanParams, run, run_until_recovered};
 use klamm_sorted::SortedMap;
 use klamm_world::{

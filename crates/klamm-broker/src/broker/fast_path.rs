@@ -2,7 +2,7 @@
 //! or latency and their messages are not being observed. See [`crate::replication::fast_path`] for
 //! how it differs from the general path.
 
-use klamm_node::{CallId, Ctx, Incoming, NodeId, Origin, ReplyTo};
+use klamm_common::{CallId, Ctx, Incoming, NodeId, Origin, ReplyTo};
 
 use super::Broker;
 use crate::components::BrokerComponents;

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use bytes::Bytes;
 use klamm_log::{AppendError, LogError};
 use klamm_metadata::SnapshotId;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 /// An action that the broker must take after a controller response or a timer.
 #[derive(Debug, Clone)]

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use klamm_metadata::supported_features;
-use klamm_node::config::broker;
-use klamm_node::{Ctx, Effect, SendError, TraceKind};
+use klamm_common::config::broker;
+use klamm_common::{Ctx, Effect, SendError, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::broker_registration_request::{Feature, Listener};
 use klamm_wire::messages::{BrokerHeartbeatRequest, BrokerId, BrokerRegistrationRequest, ResponseKind};

@@ -13,7 +13,7 @@ use klamm_metadata::{
     METADATA_TOPIC, METADATA_TOPIC_ID, MetadataDelta, MetadataImage, MetadataPublisher,
     PartitionRegistration, SnapshotId,
 };
-use klamm_node::{Ctx, NodeId, SendError, Sensor, TopicPartition, TraceKind};
+use klamm_common::{Ctx, NodeId, SendError, Sensor, TopicPartition, TraceKind};
 use klamm_wire::messages::fetch_request::{FetchPartition as Requested, FetchTopic, ReplicaState};
 use klamm_wire::messages::{BrokerId, FetchRequest, ResponseKind, TopicName};
 use klamm_wire::{ErrorCode, FetchPartition, Response, StrBytes, Uuid};

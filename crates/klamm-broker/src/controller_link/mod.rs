@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_metadata::{MetadataDelta, SnapshotId};
-use klamm_node::{ClientIdentity, ConnectionId, Ctx, NodeId, ReplyTo, SendError, TraceKind};
+use klamm_common::{ClientIdentity, ConnectionId, Ctx, NodeId, ReplyTo, SendError, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::{Response, StrBytes, Uuid};

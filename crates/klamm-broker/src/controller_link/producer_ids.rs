@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use klamm_node::{ConnectionId, Ctx, ReplyTo, SendError};
+use klamm_common::{ConnectionId, Ctx, ReplyTo, SendError};
 use klamm_wire::messages::{
     AllocateProducerIdsRequest, BrokerId, InitProducerIdResponse, ProducerId, ResponseKind,
 };

@@ -8,7 +8,7 @@
 use klamm_metadata::AclOperation;
 use klamm_metadata::handlers::acls::{describe, security_disabled_response, has_unknown_elements};
 use klamm_metadata::authorizer::cluster_authorization_error;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::Request;
 use klamm_wire::error_response::error_response;
 

@@ -4,7 +4,7 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::StrBytes;
 use klamm_wire::messages::AddOffsetsToTxnRequest;
 

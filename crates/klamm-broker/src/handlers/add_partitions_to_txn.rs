@@ -8,7 +8,7 @@
 //! never responds to it.
 
 use klamm_metadata::AclOperation;
-use klamm_node::{Ctx, RequestContext, TopicPartition};
+use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::AddPartitionsToTxnRequest;
 use klamm_wire::messages::add_partitions_to_txn_request::{

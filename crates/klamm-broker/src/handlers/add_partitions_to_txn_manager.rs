@@ -9,7 +9,7 @@
 use std::collections::VecDeque;
 
 use klamm_log::VerificationGuard;
-use klamm_node::{
+use klamm_common::{
     CallId, Ctx, NodeId, RequestContext, SendError, Timestamp, TopicPartition, TransactionEvent,
 };
 use klamm_sorted::SortedMap;

@@ -3,7 +3,7 @@
 //! If this broker does not host the replica yet, it will be created in the requested directory.
 //! Until then the response is `REPLICA_NOT_AVAILABLE`, and admin clients retry.
 
-use klamm_node::{Ctx, RequestContext, TopicPartition};
+use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::alter_replica_log_dirs_response::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult,

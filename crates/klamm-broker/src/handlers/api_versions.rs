@@ -8,7 +8,7 @@
 //! Differences from Kafka: none known.
 
 use klamm_metadata::handlers::api_versions::{api_versions_response, is_valid};
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::{ApiVersionsRequest, ApiVersionsResponse, ResponseKind};
 use klamm_wire::{Api, ErrorCode, StrBytes};
 

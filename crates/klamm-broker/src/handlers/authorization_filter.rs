@@ -5,7 +5,7 @@
 //! describe are filtered out.
 
 use klamm_metadata::Authorizer;
-use klamm_node::{ConnectionId, Effect, ReplyTo};
+use klamm_common::{ConnectionId, Effect, ReplyTo};
 use klamm_wire::Response;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::messages::alter_share_group_offsets_response::AlterShareGroupOffsetsResponseTopic;

@@ -3,7 +3,7 @@
 //! Checks for individual topics, groups or transactions are in each request's handler.
 
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
-use klamm_node::RequestContext;
+use klamm_common::RequestContext;
 use klamm_wire::messages::TopicName;
 use klamm_wire::{ErrorCode, Request};
 

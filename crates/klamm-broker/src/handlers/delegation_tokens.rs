@@ -10,7 +10,7 @@
 use klamm_metadata::handlers::delegation_tokens::{create_token_error_response, owner, authorize_token_request};
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
-use klamm_node::{Ctx, Principal, RequestContext};
+use klamm_common::{Ctx, Principal, RequestContext};
 use klamm_wire::messages::describe_delegation_token_response::{
     DescribedDelegationToken, DescribedDelegationTokenRenewer,
 };

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use klamm_log::ReadError;
 use klamm_metadata::AclOperation;
-use klamm_node::{Ctx, RequestContext, TopicPartition};
+use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
 use klamm_wire::messages::{DeleteRecordsRequest, DeleteRecordsResponse};

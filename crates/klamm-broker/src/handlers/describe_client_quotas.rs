@@ -7,7 +7,7 @@
 
 use klamm_metadata::quotas::{CLIENT_ID, IP, USER};
 use klamm_metadata::{ClientQuotasImage, QuotaEntity};
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_client_quotas_response::{EntityData, EntryData, ValueData};
 use klamm_wire::messages::{DescribeClientQuotasRequest, DescribeClientQuotasResponse, ResponseKind};

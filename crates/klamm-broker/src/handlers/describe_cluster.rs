@@ -5,7 +5,7 @@
 //! Differences from Kafka: none known.
 
 use klamm_metadata::handlers::describe_cluster::{EndpointType, base_response};
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::describe_cluster_response::DescribeClusterBroker;
 use klamm_wire::messages::{BrokerId, DescribeClusterRequest, ResponseKind};
 

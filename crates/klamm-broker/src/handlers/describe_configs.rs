@@ -6,7 +6,7 @@
 //! logging.
 
 use klamm_metadata::handlers::describe_configs::{DescribeConfigsContext, describe_configs_response, take_unauthorized};
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::{DescribeConfigsRequest, ResponseKind};
 
 use crate::components::BrokerComponents;

@@ -8,7 +8,7 @@
 //! then the size of the directory's logs plus the free space. Otherwise total and usable bytes are
 //! -1 (unknown).
 
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::StrBytes;

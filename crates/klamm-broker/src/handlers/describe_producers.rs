@@ -4,7 +4,7 @@
 //! Differences from Kafka: none known.
 
 use klamm_metadata::{AclOperation, topic_name};
-use klamm_node::{Ctx, RequestContext, TopicPartition};
+use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_wire::messages::describe_producers_response::{PartitionResponse, ProducerState, TopicResponse};
 use klamm_wire::messages::{DescribeProducersRequest, DescribeProducersResponse, ProducerId, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};

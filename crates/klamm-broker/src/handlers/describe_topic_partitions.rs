@@ -4,7 +4,7 @@
 //! Differences from Kafka: none known.
 
 use klamm_metadata::{ResourceType, topic_name};
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
@@ -87,7 +87,7 @@ pub(crate) fn handle(
             continue;
         };
         let start = if name == cursor_topic { cursor_partition.unsigned_abs() as usize } else { 0 };
-        let ids = |list: &[klamm_node::NodeId]| list.iter().map(|id| BrokerId(id.0)).collect::<Vec<_>>();
+        let ids = |list: &[klamm_common::NodeId]| list.iter().map(|id| BrokerId(id.0)).collect::<Vec<_>>();
         for (index, partition) in topic.iter().skip(start).take(remaining) {
             let leader = if image.cluster.is_unfenced(partition.leader) { partition.leader.0 } else { -1 };
             topic_response.partitions.push(

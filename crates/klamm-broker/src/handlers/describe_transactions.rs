@@ -4,7 +4,7 @@
 //! Differences from Kafka: none known.
 
 use klamm_metadata::{AclOperation, ResourceType};
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_transactions_response::TransactionState;
 use klamm_wire::messages::{DescribeTransactionsRequest, DescribeTransactionsResponse, ResponseKind};

@@ -2,7 +2,7 @@
 //! `ScramImage.describe`.
 
 use klamm_metadata::ScramImage;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_user_scram_credentials_response::{
     CredentialInfo, DescribeUserScramCredentialsResult,

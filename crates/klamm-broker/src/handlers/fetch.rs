@@ -12,7 +12,7 @@
 use indexmap::IndexMap;
 use klamm_log::FetchIsolation;
 use klamm_metadata::AclOperation;
-use klamm_node::{Ctx, NodeId, RequestContext};
+use klamm_common::{Ctx, NodeId, RequestContext};
 use klamm_wire::messages::{FetchRequest, TopicName};
 use klamm_wire::{ErrorCode, FetchPartition, FetchResponse, FetchTopic, Uuid};
 

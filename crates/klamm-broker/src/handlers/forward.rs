@@ -10,7 +10,7 @@
 use std::time::Duration;
 
 use klamm_metadata::quotas::CONTROLLER_MUTATION_RATE;
-use klamm_node::{Ctx, RequestContext, SendError};
+use klamm_common::{Ctx, RequestContext, SendError};
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::throttle::throttle_time;

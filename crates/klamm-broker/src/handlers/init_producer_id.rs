@@ -6,7 +6,7 @@
 //! Differences from Kafka: a request that needs a new producer ID block waits for it. Kafka makes
 //! the client retry (`COORDINATOR_LOAD_IN_PROGRESS`).
 
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{InitProducerIdRequest, InitProducerIdResponse, ProducerId, ResponseKind};
 

@@ -7,7 +7,7 @@
 //! Differences from Kafka: resources come in a stable order; Kafka's is that of hash tables.
 
 use klamm_metadata::ConfigResourceKind;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::list_config_resources_response::ConfigResource;
 use klamm_wire::messages::{ListConfigResourcesRequest, ListConfigResourcesResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};

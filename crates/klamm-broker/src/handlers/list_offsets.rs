@@ -10,7 +10,7 @@
 //! Differences from Kafka: none known.
 
 use klamm_log::{TimestampOffset, special_timestamp};
-use klamm_node::{Ctx, Era, RequestContext, TopicPartition};
+use klamm_common::{Ctx, Era, RequestContext, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};

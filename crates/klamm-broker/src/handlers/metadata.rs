@@ -11,7 +11,7 @@
 use klamm_metadata::{
     AclOperation, Authorizer, MetadataImage, PartitionRegistration, ResourceType, TopicImage, topic_name,
 };
-use klamm_node::{Ctx, NodeId, RequestContext};
+use klamm_common::{Ctx, NodeId, RequestContext};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::metadata_response::{

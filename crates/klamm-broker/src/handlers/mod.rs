@@ -44,7 +44,7 @@ mod authorize;
 pub(crate) mod write_txn_markers;
 
 use klamm_metadata::handlers::illegal_sasl_state;
-use klamm_node::{Ctx, Incoming, RequestContext};
+use klamm_common::{Ctx, Incoming, RequestContext};
 use klamm_wire::error_response::error_response;
 use klamm_wire::{ErrorCode, Request};
 

@@ -6,7 +6,7 @@
 //! Differences from Kafka: none known.
 
 use klamm_metadata::AclOperation;
-use klamm_node::{Ctx, RequestContext, TopicPartition};
+use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use klamm_wire::messages::offset_for_leader_epoch_response::{EpochEndOffset, OffsetForLeaderTopicResult};

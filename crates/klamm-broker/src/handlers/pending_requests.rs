@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use klamm_node::{ClientIdentity, CallId, ConnectionId, ReplyTo, RequestContext, TimerTable, Timestamp};
+use klamm_common::{ClientIdentity, CallId, ConnectionId, ReplyTo, RequestContext, TimerTable, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::Request;
 use klamm_wire::messages::FindCoordinatorRequest;

@@ -4,8 +4,8 @@
 //! Differences from Kafka: the API is always enabled. Kafka advertises it only if a plugin receives
 //! the metrics.
 
-use klamm_node::config::broker::TELEMETRY_MAX_BYTES;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::config::broker::TELEMETRY_MAX_BYTES;
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::{PushTelemetryRequest, PushTelemetryResponse, ResponseKind};
 
 use crate::components::BrokerComponents;

@@ -6,7 +6,7 @@
 //! * v6 topic ids instead of names, `GROUP_ID_NOT_FOUND` and `STALE_MEMBER_EPOCH` (KIP-1319)
 
 use klamm_metadata::AclOperation;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::txn_offset_commit_response::TxnOffsetCommitResponseTopic;
 use klamm_wire::messages::{TopicName, TxnOffsetCommitRequest, TxnOffsetCommitResponse};

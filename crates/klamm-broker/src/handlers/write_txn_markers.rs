@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Ctx, RequestContext, TopicPartition};
+use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::write_txn_markers_request::WritableTxnMarker;

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use klamm_coordinator::CoordinatorTimer;
 use klamm_coordinator::group::{GroupInspection, GroupTimer};
-use klamm_node::idle::IdleClock;
-use klamm_node::{Era, NodeId, Timestamp, TopicPartition};
+use klamm_common::idle::IdleClock;
+use klamm_common::{Era, NodeId, Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 

@@ -1,7 +1,7 @@
 //! Hooks through which injected faults act on a broker.
 
-use klamm_node::breakpoint::PausePoint;
-use klamm_node::{Ctx, TopicPartition};
+use klamm_common::breakpoint::PausePoint;
+use klamm_common::{Ctx, TopicPartition};
 use klamm_wire::StrBytes;
 
 use crate::broker::Broker;

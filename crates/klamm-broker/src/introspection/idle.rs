@@ -1,5 +1,5 @@
 //! A broker's background activity while the cluster is idle, and how to skip over a period of it
-//! (see [`klamm_node::idle`]).
+//! (see [`klamm_common::idle`]).
 //!
 //! Each timer is either known here to have no effect before some time, or is treated as real
 //! activity.
@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use klamm_coordinator::CoordinatorTimer;
 use klamm_coordinator::group::GroupTimer;
-use klamm_node::idle::{
+use klamm_common::idle::{
     IdleClock, IdleHeartbeat, IdlePeers, IdleTraffic, ParkedFetch, RepeatedFetch, next_occurrence,
 };
-use klamm_node::{CallId, NodeId, ReplyTo, Timestamp};
+use klamm_common::{CallId, NodeId, ReplyTo, Timestamp};
 
 use crate::services::BrokerServices;
 use crate::broker::Broker;

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use klamm_log::producer_state::ActiveProducer;
 use klamm_log::{Disk, EpochEntry, FetchIsolation};
 use klamm_metadata::{LeaderRecoveryState, NO_LEADER};
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::Uuid;
 use klamm_wire::record::batch::BatchHeader;
 

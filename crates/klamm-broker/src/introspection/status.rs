@@ -7,7 +7,7 @@ use klamm_coordinator::group::{GroupInspection, GroupView};
 use klamm_coordinator::transaction::TransactionViews;
 use klamm_log::Disk;
 use klamm_metadata::MetadataImage;
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::InspectedProduce;

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use klamm_log::{EpochEntry, FetchIsolation};
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::StrBytes;
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;

@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use klamm_log::{CleanReport, CleanerSettings, LogError};
-use klamm_node::config::broker;
-use klamm_node::{Ctx, TopicPartition, TraceKind};
+use klamm_common::config::broker;
+use klamm_common::{Ctx, TopicPartition, TraceKind};
 
 use super::{Timer, LogMaintenance};
 use crate::services::BrokerServices;

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use klamm_log::disk::{FlushId, FlushOutcome};
 use klamm_log::{DeletedSegments, LogError};
-use klamm_node::config::broker;
-use klamm_node::{Ctx, TraceKind};
+use klamm_common::config::broker;
+use klamm_common::{Ctx, TraceKind};
 use klamm_sorted::SortedMap;
 
 use super::{Timer, LogMaintenance};

@@ -7,7 +7,7 @@
 pub(crate) mod cleaner;
 mod log_tasks;
 
-use klamm_node::{Ctx, TimerTable, TopicPartition};
+use klamm_common::{Ctx, TimerTable, TopicPartition};
 use klamm_sorted::SortedSet;
 
 use crate::services::BrokerServices;

@@ -15,8 +15,8 @@ use klamm_metadata::quotas::{
     CONSUMER_BYTE_RATE, ClientLimits, PRODUCER_BYTE_RATE, QuotaTags, REQUEST_PERCENTAGE,
 };
 use klamm_metadata::{ClientQuotasImage, ConnectionQuotas};
-use klamm_node::config::broker;
-use klamm_node::{Ctx, Rate, ReplyTo, Sensor, TraceKind};
+use klamm_common::config::broker;
+use klamm_common::{Ctx, Rate, ReplyTo, Sensor, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

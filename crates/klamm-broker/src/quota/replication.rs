@@ -6,10 +6,10 @@
 //! leave the ISR.
 
 use klamm_log::LogConfig;
-use klamm_node::{NodeId, Samples};
+use klamm_common::{NodeId, Samples};
 
 use crate::config::BrokerConfig;
-use klamm_node::config::broker;
+use klamm_common::config::broker;
 
 /// The roles in which a partition's replication is throttled on this broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use klamm_log::{Disk, FetchIsolation, Log, LogError, ReadError};
-use klamm_node::{Ctx, TopicIdPartition, TraceKind};
+use klamm_common::{Ctx, TopicIdPartition, TraceKind};
 use klamm_wire::ErrorCode;
 
 use super::ReplicaManager;

@@ -2,7 +2,7 @@
 //! for each partition (`AlterPartitionManager`).
 
 use klamm_metadata::LeaderRecoveryState;
-use klamm_node::{CallId, Ctx, NodeId, SendError, TopicIdPartition, TraceKind};
+use klamm_common::{CallId, Ctx, NodeId, SendError, TopicIdPartition, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use klamm_wire::messages::alter_partition_response::PartitionData as PartitionResponse;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_coordinator::host::InternalAppend;
 use klamm_log::{AppendOptions, AppendError, AppendOrigin, LogAppendInfo, ReadError, VerificationGuard};
-use klamm_node::{Ctx, TopicPartition};
+use klamm_common::{Ctx, TopicPartition};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::record::inspect::{BatchFacts, InspectedBatch};
 use klamm_wire::{ErrorCode, RecordBatch};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use klamm_coordinator::host::CoordinatorEvent;
 use klamm_metadata::{MetadataDelta, PartitionRegistration};
-use klamm_node::{Ctx, Era, NodeId, TopicIdPartition, TraceKind};
+use klamm_common::{Ctx, Era, NodeId, TopicIdPartition, TraceKind};
 use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 

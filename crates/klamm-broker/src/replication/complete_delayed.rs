@@ -1,8 +1,8 @@
 //! Completes delayed operations and notifies listeners when a partition changes.
 
 use klamm_coordinator::host::CoordinatorEvent;
-use klamm_node::breakpoint::PausePoint;
-use klamm_node::{Ctx, TopicPartition, TraceKind};
+use klamm_common::breakpoint::PausePoint;
+use klamm_common::{Ctx, TopicPartition, TraceKind};
 use klamm_wire::ErrorCode;
 
 use super::ReplicaManager;

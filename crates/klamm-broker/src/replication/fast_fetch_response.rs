@@ -2,7 +2,7 @@
 //! It must produce the same response as the general path in `fetch_messages.rs`.
 
 use klamm_log::{Disk, FetchIsolation};
-use klamm_node::{CallId, Ctx, NodeId, ReplyTo, TopicIdPartition};
+use klamm_common::{CallId, Ctx, NodeId, ReplyTo, TopicIdPartition};
 use klamm_wire::ErrorCode;
 use klamm_wire::fetch_response::{FetchPartition, FetchResponse, FetchTopic};
 use smallvec::SmallVec;

@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use klamm_log::FetchIsolation;
-use klamm_node::{Ctx, Principal, ReplyTo};
+use klamm_common::{Ctx, Principal, ReplyTo};
 use smallvec::SmallVec;
 
 use super::ReplicaManager;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Ctx, NodeId, ReplyTo};
+use klamm_common::{Ctx, NodeId, ReplyTo};
 use klamm_wire::{ErrorCode, FetchResponse};
 
 use super::ReplicaManager;

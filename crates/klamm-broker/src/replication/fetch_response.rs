@@ -1,6 +1,6 @@
 //! Builds fetch responses: leader hints, and the response size that counts against quotas.
 
-use klamm_node::Ctx;
+use klamm_common::Ctx;
 use klamm_wire::fetch_response::FetchSize;
 use klamm_wire::messages::BrokerId;
 use klamm_wire::messages::fetch_response::{LeaderIdAndEpoch, NodeEndpoint};

@@ -1,7 +1,7 @@
 //! A follower's state for each leader: the partitions that it fetches, and their fetch session
 //! (`AbstractFetcherManager`, `FetchSessionHandler`).
 
-use klamm_node::{Era, Eras, NodeId, Timestamp, TopicIdPartition};
+use klamm_common::{Era, Eras, NodeId, Timestamp, TopicIdPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, FetchResponse};
 use rustc_hash::FxHashMap;

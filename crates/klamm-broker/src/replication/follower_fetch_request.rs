@@ -1,7 +1,7 @@
 //! A follower's next fetch. It is normally converted to a request, but the fast path passes it as a
 //! value (`broker/fast_path.rs`).
 
-use klamm_node::{CallId, Effect, NodeId, TopicIdPartition};
+use klamm_common::{CallId, Effect, NodeId, TopicIdPartition};
 use klamm_wire::Uuid;
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
 use klamm_wire::messages::{BrokerId, FetchRequest};

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use klamm_log::{Log, LogConfig};
 use klamm_metadata::{DIRECTORY_UNASSIGNED, PartitionRegistration};
-use klamm_node::config::broker;
-use klamm_node::{Ctx, TopicIdPartition, TopicPartition, TraceKind};
+use klamm_common::config::broker;
+use klamm_common::{Ctx, TopicIdPartition, TopicPartition, TraceKind};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::ReplicaManager;

@@ -2,7 +2,7 @@
 //! the controller is notified (`ReplicaManager.handleLogDirFailure`, KIP-112, KIP-858).
 
 use klamm_log::LogError;
-use klamm_node::Ctx;
+use klamm_common::Ctx;
 use klamm_wire::ErrorCode;
 
 use super::ReplicaManager;

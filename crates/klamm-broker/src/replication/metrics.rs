@@ -5,7 +5,7 @@
 
 use std::ops::AddAssign;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, Uuid};
 

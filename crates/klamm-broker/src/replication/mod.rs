@@ -34,9 +34,9 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use klamm_coordinator::CoordinatorEvent;
-use klamm_node::config::broker;
-use klamm_node::breakpoint::Breakpoints;
-use klamm_node::{CallId, ConnectionId, Ctx, NodeId, SendError, TimerTable, Timestamp};
+use klamm_common::config::broker;
+use klamm_common::breakpoint::Breakpoints;
+use klamm_common::{CallId, ConnectionId, Ctx, NodeId, SendError, TimerTable, Timestamp};
 use klamm_sorted::SortedSet;
 use klamm_wire::{Response, Uuid};
 use rustc_hash::FxHashMap;

@@ -4,7 +4,7 @@ use bytes::{Bytes, BytesMut};
 use klamm_coordinator::host::LogChunk;
 use klamm_log::{FetchData, FetchIsolation, ReadError};
 use klamm_metadata::{AclOperation, ResourceType};
-use klamm_node::{Ctx, NodeId, TopicPartition};
+use klamm_common::{Ctx, NodeId, TopicPartition};
 use klamm_wire::messages::BrokerId;
 use klamm_wire::messages::fetch_response::{AbortedTransaction, EpochEndOffset};
 use klamm_wire::record::batch::BatchIter;

@@ -7,8 +7,8 @@
 
 use bytes::Bytes;
 use klamm_log::AppendError;
-use klamm_node::breakpoint::PausePoint;
-use klamm_node::{CallId, Ctx, Era, NodeId, SendError, TopicIdPartition, TopicPartition, TraceKind};
+use klamm_common::breakpoint::PausePoint;
+use klamm_common::{CallId, Ctx, Era, NodeId, SendError, TopicIdPartition, TopicPartition, TraceKind};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName};
 use klamm_wire::{ErrorCode, FetchPartition, Response};

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use klamm_log::{LogConfig, LogError, LogLimits};
-use klamm_node::{TopicIdPartition, TopicPartition};
+use klamm_common::{TopicIdPartition, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::{StrBytes, Uuid};
 use rustc_hash::FxHashMap;

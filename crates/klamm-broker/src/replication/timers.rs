@@ -1,6 +1,6 @@
 //! The replica manager's timers and in-flight requests.
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 
 /// The timers of the replica manager.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,8 +1,8 @@
 //! The SASL mechanisms and their token exchanges.
 
-use klamm_node::config::{broker, plain_users};
-use klamm_node::scram::ScramMechanism;
-use klamm_node::{Ctx, Principal, WallTime};
+use klamm_common::config::{broker, plain_users};
+use klamm_common::scram::ScramMechanism;
+use klamm_common::{Ctx, Principal, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
@@ -36,7 +36,7 @@ impl Mechanism {
             Self::Plain => "PLAIN",
             Self::Scram(mechanism) => mechanism.name(),
             #[cfg(feature = "oauth")]
-            Self::OAuthBearer => klamm_node::config::OAUTHBEARER,
+            Self::OAuthBearer => klamm_common::config::OAUTHBEARER,
         }
     }
 

@@ -12,8 +12,8 @@ mod scram;
 use std::time::Duration;
 
 use klamm_metadata::handlers::api_versions::is_valid;
-use klamm_node::config::{PrincipalRules, SSL_PRINCIPAL_MAPPING_RULES, broker};
-use klamm_node::{
+use klamm_common::config::{PrincipalRules, SSL_PRINCIPAL_MAPPING_RULES, broker};
+use klamm_common::{
     ConnectionId, Ctx, Effect, Incoming, Origin, Principal, ReplyTo, Timestamp, TraceKind, WallTime,
 };
 use klamm_sorted::SortedMap;

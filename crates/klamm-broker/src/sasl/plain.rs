@@ -1,7 +1,7 @@
 //! The PLAIN mechanism: a single token with the username and password (RFC 4616,
 //! `PlainSaslServer`).
 
-use klamm_node::scram::constant_time_eq;
+use klamm_common::scram::constant_time_eq;
 use klamm_sorted::SortedMap;
 
 use super::mechanism::{AuthenticatedUser, Progress, AuthenticationError};

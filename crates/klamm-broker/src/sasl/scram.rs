@@ -5,8 +5,8 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use klamm_metadata::tokens::TokenKey;
-use klamm_node::scram::{ITERATIONS, ScramCredential, ScramMechanism, constant_time_eq, xor};
-use klamm_node::{Principal, Rng, WallTime, sasl};
+use klamm_common::scram::{ITERATIONS, ScramCredential, ScramMechanism, constant_time_eq, xor};
+use klamm_common::{Principal, Rng, WallTime, sasl};
 
 use super::mechanism::{AuthenticatedUser, Progress, AuthenticationError};
 use crate::services::BrokerServices;

@@ -1,7 +1,7 @@
 //! Acknowledgement, renewal, release and lock expiry of acquired records
 //! (`SharePartition.acknowledge`, `releaseAcquiredRecords`, `releaseAcquisitionLockOnTimeout`).
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_wire::ErrorCode;
 
 use super::acquire::OffsetRange;

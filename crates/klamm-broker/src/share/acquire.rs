@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_wire::StrBytes;
 
 use super::batch::InFlightBatch;

@@ -1,7 +1,7 @@
 //! Consecutive records that were acquired together (`InFlightBatch`). They share one state until
 //! their states diverge.
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 
 use super::record_state::InFlightState;
 

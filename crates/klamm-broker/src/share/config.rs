@@ -4,7 +4,7 @@
 use klamm_log::FetchIsolation;
 use klamm_metadata::features::SHARE_VERSION;
 use klamm_metadata::{ConfigResource, ConfigsImage, MetadataImage};
-use klamm_node::config::{Key, duration_ms, group_resource as own, share};
+use klamm_common::config::{Key, duration_ms, group_resource as own, share};
 use klamm_wire::StrBytes;
 
 use super::partition::Limits;

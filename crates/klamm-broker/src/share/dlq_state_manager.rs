@@ -9,11 +9,11 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use klamm_metadata::ConfigResource;
-use klamm_node::config::share::{
+use klamm_common::config::share::{
     ERRORS_DEADLETTERQUEUE_AUTO_CREATE_TOPICS_ENABLE, ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX,
 };
-use klamm_node::config::{broker, topic};
-use klamm_node::{CallId, Ctx, NodeId, SendError, TimerTable};
+use klamm_common::config::{broker, topic};
+use klamm_common::{CallId, Ctx, NodeId, SendError, TimerTable};
 use klamm_sorted::SortedMap;
 use klamm_wire::api::api_of;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_log::{FetchData, FetchIsolation};
-use klamm_node::{Ctx, NodeId, ReplyTo, ShareEvent};
+use klamm_common::{Ctx, NodeId, ReplyTo, ShareEvent};
 use klamm_wire::messages::share_fetch_response::{AcquiredRecords, PartitionData};
 use klamm_wire::messages::{ResponseKind, ShareFetchResponse};
 use klamm_wire::record::batch::BatchIter;
@@ -135,7 +135,7 @@ impl SharePartitionManager {
     }
 
     /// Returns the earliest deadline of any delayed operation.
-    pub(crate) fn next_deadline(&self) -> Option<klamm_node::Timestamp> {
+    pub(crate) fn next_deadline(&self) -> Option<klamm_common::Timestamp> {
         self.pending_count.next_deadline()
     }
 

@@ -2,7 +2,7 @@
 //! fetches (`SharePartitionManager`).
 
 use klamm_log::{ReadError, special_timestamp};
-use klamm_node::{ConnectionId, Ctx, ShareEvent, TimerTable, TopicPartition};
+use klamm_common::{ConnectionId, Ctx, ShareEvent, TimerTable, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use klamm_log::special_timestamp;
-use klamm_node::{CallId, Ctx, NodeId, SendError, TimerTable, TopicPartition};
+use klamm_common::{CallId, Ctx, NodeId, SendError, TimerTable, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName};

@@ -1,7 +1,7 @@
 //! Pending share consumer requests and their responses, which combine fetched records with
 //! acknowledgement results (`KafkaApis.handleShareFetchRequest`, `handleShareAcknowledgeRequest`).
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::share_acknowledge_response::{
     self as acknowledge_response, ShareAcknowledgeTopicResponse,
 };

@@ -7,7 +7,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use klamm_node::{CallId, Ctx, SendError, TimerTable};
+use klamm_common::{CallId, Ctx, SendError, TimerTable};
 use klamm_sorted::SortedMap;
 use klamm_wire::api::api_of;
 use klamm_wire::messages::read_share_group_state_request::ReadStateData;

@@ -2,7 +2,7 @@
 
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 use klamm_log::FetchIsolation;
-use klamm_node::{ConnectionId, ReplyTo};
+use klamm_common::{ConnectionId, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::share_fetch_response::PartitionData;
 use klamm_wire::{ErrorCode, StrBytes, Uuid};

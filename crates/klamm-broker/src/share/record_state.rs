@@ -1,6 +1,6 @@
 //! The states of in-flight records and their transitions (`RecordState`, `InFlightState`).
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_wire::StrBytes;
 
 use super::partition::Limits;

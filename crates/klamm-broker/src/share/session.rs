@@ -4,7 +4,7 @@
 use std::hash::BuildHasherDefault;
 
 use indexmap::IndexMap;
-use klamm_node::ConnectionId;
+use klamm_common::ConnectionId;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 use rustc_hash::FxHasher;

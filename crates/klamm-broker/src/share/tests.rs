@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 use proptest::prelude::*;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use klamm_log::{
     Disk, LoadedLog, LogConfig, LogError, LogLimits, LogManager, LogManagerSettings, MetaProperties,
 };
-use klamm_node::{Ctx, TopicPartition, TraceKind};
+use klamm_common::{Ctx, TopicPartition, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 

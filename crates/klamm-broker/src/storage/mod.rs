@@ -7,7 +7,7 @@
 pub(crate) mod log_dirs;
 
 use klamm_log::{Disk, LogError};
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 
 use self::log_dirs::{Dir, LoadedLogs, LogDirs};

@@ -11,7 +11,7 @@ mod store;
 
 use klamm_metadata::client_metrics::ClientMetricsSubscription;
 use klamm_metadata::{ConfigResourceKind, ConfigsImage};
-use klamm_node::{ConnectionId, Ctx, Origin, RequestContext, TraceKind};
+use klamm_common::{ConnectionId, Ctx, Origin, RequestContext, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{
     GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse, PushTelemetryRequest,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::describe_configs_response::DescribeConfigsResult;

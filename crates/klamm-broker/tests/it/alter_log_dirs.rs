@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_log::Disk;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use klamm_wire::messages::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest, ResponseKind};

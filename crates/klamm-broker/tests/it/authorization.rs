@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use klamm_metadata::acl::CLUSTER_NAME;
 use klamm_metadata::{AclOperation, ResourceType};
-use klamm_node::ConnectionId;
-use klamm_node::config::STANDARD_AUTHORIZER;
+use klamm_common::ConnectionId;
+use klamm_common::config::STANDARD_AUTHORIZER;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use klamm_wire::messages::delete_acls_request::DeleteAclsFilter;
 use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};

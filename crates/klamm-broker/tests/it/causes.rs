@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, TraceEvent, TraceKind};
+use klamm_common::{NodeId, TraceEvent, TraceKind};
 use klamm_world::Command;
 
 use crate::cluster::Cluster;

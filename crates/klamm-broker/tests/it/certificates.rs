@@ -1,6 +1,6 @@
 //! Client authentication with TLS certificates (`SslPrincipalMapper`).
 
-use klamm_node::config::STANDARD_AUTHORIZER;
+use klamm_common::config::STANDARD_AUTHORIZER;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{DescribeAclsRequest, ResponseKind};
 use klamm_world::Input;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::BytesMut;
-use klamm_node::{NodeId, Rng};
+use klamm_common::{NodeId, Rng};
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
 use klamm_wire::record::batch::BatchIter;

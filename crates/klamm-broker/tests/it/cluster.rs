@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_log::Disk;
-use klamm_node::{ConnectionId, Eras, NodeId, ClientAddress, Timestamp, WallTime};
+use klamm_common::{ConnectionId, Eras, NodeId, ClientAddress, Timestamp, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::messages::create_topics_request::{

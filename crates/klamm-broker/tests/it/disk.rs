@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_log::Disk;
-use klamm_node::{NodeId, TraceKind};
+use klamm_common::{NodeId, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use klamm_wire::messages::describe_topic_partitions_request::TopicRequest;
@@ -171,7 +171,7 @@ fn failed_directory_takes_only_its_own_partitions_offline() {
     let described = log_dirs(&mut c, broker, "t");
     assert_eq!((described[0].1, described[1].1), (0, ErrorCode::KafkaStorageError.code()));
     assert!(described[1].2.is_empty(), "{described:?}");
-    let offline = |event: &klamm_node::TraceEvent| matches!(&event.kind, TraceKind::LogDirectoryOffline { directory, .. } if directory == "/d1");
+    let offline = |event: &klamm_common::TraceEvent| matches!(&event.kind, TraceKind::LogDirectoryOffline { directory, .. } if directory == "/d1");
     assert_eq!(c.world.trace().events().filter(|e| offline(e)).count(), 1);
     // New topics go to the remaining directory.
     c.create_topic("later", 2, 3, &[]);

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Era, Eras, NodeId, TraceKind};
+use klamm_common::{Era, Eras, NodeId, TraceKind};
 use klamm_wire::ErrorCode;
 use klamm_world::{Command, LinkSettings, WorldSettings};
 

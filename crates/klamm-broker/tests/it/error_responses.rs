@@ -8,7 +8,7 @@
 
 use std::time::Duration;
 
-use klamm_node::ConnectionId;
+use klamm_common::ConnectionId;
 use klamm_wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
 use klamm_wire::messages::consumer_group_heartbeat_request::TopicPartitions as Owned;
 use klamm_wire::messages::describe_producers_request::TopicRequest;
@@ -364,7 +364,7 @@ impl Fixture {
         let snapshot = self.c.world.snapshot();
         self.transcript.push(format!("{:#?} {:#?}", snapshot.partitions, snapshot.groups));
         for topic in ["t", "k"] {
-            self.transcript.push(format!("{:?}", self.c.world.stored_log(klamm_node::NodeId(1), topic, 0)));
+            self.transcript.push(format!("{:?}", self.c.world.stored_log(klamm_common::NodeId(1), topic, 0)));
         }
     }
 

@@ -1,6 +1,6 @@
 //! Feature levels, and how an administrator changes them.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::messages::update_features_request::FeatureUpdateKey;
 use klamm_wire::messages::{ApiVersionsRequest, ResponseKind, UpdateFeaturesRequest};
 use klamm_wire::{ErrorCode, StrBytes};

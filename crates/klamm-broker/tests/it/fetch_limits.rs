@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::{ErrorCode, FetchPartition, FetchResponse};
 use klamm_world::Command;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::join_group_request::JoinGroupRequestProtocol;
 use klamm_wire::messages::leave_group_request::MemberIdentity;

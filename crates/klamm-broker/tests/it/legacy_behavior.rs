@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Era, Eras, NodeId};
+use klamm_common::{Era, Eras, NodeId};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::messages::elect_leaders_request::TopicPartitions;

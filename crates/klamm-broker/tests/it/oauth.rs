@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use klamm_node::ConnectionId;
+use klamm_common::ConnectionId;
 use klamm_wire::ErrorCode;
 use klamm_world::Command;
 use ring::signature::{Ed25519KeyPair, KeyPair as _};
@@ -281,7 +281,7 @@ fn signed_token_is_validated() {
     // A key rotation takes effect immediately, and also after a broker restart.
     set_jwks(&mut c, &other.keys("one"));
     assert_eq!(authenticate(&mut c, &good), Err(INVALID.to_owned()));
-    let node = klamm_node::NodeId(1);
+    let node = klamm_common::NodeId(1);
     c.command(Command::Crash(node));
     c.command(Command::Start(node));
     c.wait_for("the broker", Duration::from_secs(30), |c| c.world.is_ready());

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, TraceKind};
+use klamm_common::{NodeId, TraceKind};
 use klamm_wire::ErrorCode;
 use klamm_world::{Command, LinkSettings, WorldSettings};
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_log::Disk;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::ResponseKind;
 

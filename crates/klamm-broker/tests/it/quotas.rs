@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
 use klamm_wire::messages::create_topics_request::CreatableTopic;

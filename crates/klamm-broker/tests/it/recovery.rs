@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_log::Disk;
-use klamm_node::{NodeId, TraceKind};
+use klamm_common::{NodeId, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{DescribeLogDirsRequest, ResponseKind};
 use klamm_wire::record::batch::BatchIter;

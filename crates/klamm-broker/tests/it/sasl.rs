@@ -6,8 +6,8 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use klamm_node::ConnectionId;
-use klamm_node::scram::{ScramMechanism, xor};
+use klamm_common::ConnectionId;
+use klamm_common::scram::{ScramMechanism, xor};
 use klamm_wire::messages::alter_user_scram_credentials_request::{
     ScramCredentialDeletion, ScramCredentialUpsertion,
 };

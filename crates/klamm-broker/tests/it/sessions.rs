@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::BytesMut;
-use klamm_node::Rng;
+use klamm_common::Rng;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::FetchRequest;
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{ConnectionId, EventKind, NodeId, TracePattern};
+use klamm_common::{ConnectionId, EventKind, NodeId, TracePattern};
 use klamm_wire::messages::share_acknowledge_request::{
     self as acknowledge, AcknowledgePartition, AcknowledgeTopic,
 };

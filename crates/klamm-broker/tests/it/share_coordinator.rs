@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::messages::initialize_share_group_state_request::{self as initialize, InitializeStateData};
 use klamm_wire::messages::read_share_group_state_request::{self as read, ReadStateData};
 use klamm_wire::messages::read_share_group_state_response::PartitionResult;

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_node::{EventKind, NodeId, TracePattern};
+use klamm_common::{EventKind, NodeId, TracePattern};
 use klamm_wire::ErrorCode;
 use klamm_wire::record::batch::BatchIter;
 use klamm_world::{Command, Input, LinkSettings};

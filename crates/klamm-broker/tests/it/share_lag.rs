@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::{ApiKey, ErrorCode};
 use klamm_world::fault::{RequestAction, RequestFault, RequestMatch};
 use klamm_world::{Command, FaultId};

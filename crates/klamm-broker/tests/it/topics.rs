@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;

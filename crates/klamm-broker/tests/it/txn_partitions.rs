@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_wire::messages::describe_producers_request::TopicRequest;
 use klamm_wire::messages::describe_producers_response::ProducerState;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use klamm_node::era::Eras;
+use klamm_common::era::Eras;
 use klamm_sim::{FaultKind, Plan, Profile, SeedRange, PlanParams, shrink};
 
 /// Like `std::println!`, but does not panic if the reader (such as `| head`) has closed the pipe.

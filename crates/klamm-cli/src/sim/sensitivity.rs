@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use klamm_node::era::Era;
+use klamm_common::era::Era;
 use klamm_sim::{ShrinkResult, invariants_violated_by_version, sensitivity_in, version_sensitivity_in};
 use serde_json::{Value, json};
 

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{BufWriter, Read as _, Write as _};
 use std::path::Path;
 
-use klamm_node::{NodeId, NarrativeEvent, Timestamp, TraceEvent};
+use klamm_common::{NodeId, NarrativeEvent, Timestamp, TraceEvent};
 use klamm_world::recording::Fidelity;
 use serde_json::{Map, Value, json};
 

@@ -6,7 +6,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klamm_node::{Timestamp, narrate};
+use klamm_common::{Timestamp, narrate};
 
 use self::file::Entry;
 use crate::errors::UsageError;
@@ -29,7 +29,7 @@ pub(crate) struct Arguments {
     #[arg(long)]
     node: Option<i32>,
     /// Show only events of this kind, such as `HighWatermarkMoved`
-    #[arg(long, value_parser = clap::builder::PossibleValuesParser::new(klamm_node::TraceKind::NAMES), hide_possible_values = true)]
+    #[arg(long, value_parser = clap::builder::PossibleValuesParser::new(klamm_common::TraceKind::NAMES), hide_possible_values = true)]
     kind: Option<String>,
     /// Show only events at or after this time since cluster start, such as 1.5s, 200ms, 2m or 1h
     #[arg(long, value_parser = time)]

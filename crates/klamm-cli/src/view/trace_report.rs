@@ -1,6 +1,6 @@
 //! Converts a trace to a run report. The report has events and their causes, but no cluster state.
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_scenario::importance_of;
 use serde_json::{Value, json};
 

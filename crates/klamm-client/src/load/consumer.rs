@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, RecordBatch, Request, Response, StrBytes};

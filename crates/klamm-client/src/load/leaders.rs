@@ -1,6 +1,6 @@
 //! A client's cached partition leaders for one topic.
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::{MetadataRequest, ResponseKind, TopicName};
 use klamm_wire::{ApiKey, Request, Response, StrBytes};

@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::time::Duration;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use klamm_wire::messages::{InitProducerIdRequest, ProduceRequest, ProducerId, ResponseKind, TopicName};
 use klamm_wire::record::builder::BatchBuilder;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::Rng;
+use klamm_common::Rng;
 
 /// A delay that doubles with each attempt up to a maximum, with 20% jitter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

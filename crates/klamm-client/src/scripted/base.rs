@@ -1,6 +1,6 @@
 //! State shared by all kinds of scripted clients: settings, connections and metadata.
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_wire::{ApiKey, Request};
 
 use super::backoff::Backoff;

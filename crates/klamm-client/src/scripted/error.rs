@@ -3,7 +3,7 @@
 //! The `Display` strings are recorded in trace events, so changing them breaks the replay of
 //! existing recordings.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::ErrorCode;
 
 /// The reason that an operation failed, as far as the client knows.

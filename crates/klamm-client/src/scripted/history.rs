@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::fmt;
 
 use bytes::Bytes;
-use klamm_node::{NodeId, Timestamp, TopicPartition};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 
 use super::error::ClientError;

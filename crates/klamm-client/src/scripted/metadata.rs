@@ -1,7 +1,7 @@
 //! A scripted client's cache of topics and partition leaders (`Metadata`). It may be stale, but
 //! never reverts to an older leader epoch.
 
-use klamm_node::{NodeId, Timestamp, TopicPartition};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::metadata_response::MetadataResponseTopic;

@@ -24,7 +24,7 @@ mod settings;
 
 use std::collections::BTreeMap;
 
-use klamm_node::{NodeId, Timestamp, TopicPartition};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_wire::StrBytes;
 
 use self::base::ClientBase;

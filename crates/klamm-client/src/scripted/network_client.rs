@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{ApiVersionsRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};

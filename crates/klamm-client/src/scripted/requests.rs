@@ -1,6 +1,6 @@
 //! Raw requests, which any client can send to any broker.
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::Api;
 

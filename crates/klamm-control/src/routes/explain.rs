@@ -1,6 +1,6 @@
 //! The endpoint that explains the cluster's state in plain sentences.
 
-use klamm_node::{EventId, NodeId, NarrativeEvent, narrate};
+use klamm_common::{EventId, NodeId, NarrativeEvent, narrate};
 use klamm_server::Server;
 use klamm_shapes::{About, Sentence, Why, partition};
 use klamm_wire::StrBytes;

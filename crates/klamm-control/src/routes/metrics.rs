@@ -1,7 +1,7 @@
 //! Endpoints for Prometheus scrapes and for reading single metrics.
 
 use hyper::StatusCode;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_shapes::Measured;
 use klamm_world::{MetricError, NodeRole, World};
 use schemars::JsonSchema;

@@ -1,6 +1,6 @@
 //! Endpoints to inspect brokers and controllers and to control their processes.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_server::{NodeError, Server, block_on};
 use klamm_shapes::{Node, nodes};
 use klamm_world::Fault;
@@ -14,7 +14,7 @@ use crate::hosted::HostedCluster;
 /// Returns each broker's id and advertised `host:port`.
 pub(super) fn addresses(server: &Server) -> Vec<(i32, String)> {
     let brokers = server.brokers().iter();
-    brokers.map(|endpoint| (endpoint.id, klamm_node::host_port(&endpoint.host, endpoint.port))).collect()
+    brokers.map(|endpoint| (endpoint.id, klamm_common::host_port(&endpoint.host, endpoint.port))).collect()
 }
 
 fn all(hosted: &HostedCluster) -> Vec<Node> {

@@ -1,6 +1,6 @@
 //! The endpoint that reads a replica's log.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_shapes::Record;
 use schemars::JsonSchema;
 use serde::Deserialize;

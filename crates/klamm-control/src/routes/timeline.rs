@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_scenario::Timeline;
 use klamm_scenario::report::{self, json};
 use klamm_server::NetworkCapture;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_node::TraceEvent;
+use klamm_common::TraceEvent;
 use klamm_shapes::Event;
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -2,7 +2,7 @@
 
 use klamm_metadata::Acl;
 use klamm_metadata::handlers::acls::{describe, security_disabled_response, has_unknown_elements};
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use klamm_wire::messages::create_acls_response::AclCreationResult;

@@ -1,6 +1,6 @@
 //! AllocateProducerIds (key 67): allocates a block of producer ids to a broker (KIP-730).
 
-use klamm_node::{Ctx, NodeId, ReplyTo};
+use klamm_common::{Ctx, NodeId, ReplyTo};
 use klamm_wire::messages::{
     AllocateProducerIdsRequest, AllocateProducerIdsResponse, ProducerId, ResponseKind,
 };

@@ -1,7 +1,7 @@
 //! AlterClientQuotas (key 49): sets and removes quotas of users and client ids (KIP-546).
 
 use klamm_metadata::{MetadataRecord, QuotaEntity};
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::alter_client_quotas_request::EntryData as Requested;
 use klamm_wire::messages::alter_client_quotas_response::{EntityData, EntryData};

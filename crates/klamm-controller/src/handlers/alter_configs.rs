@@ -2,7 +2,7 @@
 //! IncrementalAlterConfigs.
 
 use klamm_metadata::Authorizer;
-use klamm_node::{Ctx, Incoming};
+use klamm_common::{Ctx, Incoming};
 use klamm_wire::ApiError;
 use klamm_wire::messages::alter_configs_response::AlterConfigsResourceResponse;
 use klamm_wire::messages::{AlterConfigsRequest, AlterConfigsResponse, ResponseKind};

@@ -1,6 +1,6 @@
 //! AlterPartition (key 56): a partition leader requests an ISR change (KIP-497, KIP-841, KIP-903).
 
-use klamm_node::{Ctx, NodeId, ReplyTo, TopicPartition, TraceKind};
+use klamm_common::{Ctx, NodeId, ReplyTo, TopicPartition, TraceKind};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{AlterPartitionRequest, AlterPartitionResponse, ResponseKind};
 

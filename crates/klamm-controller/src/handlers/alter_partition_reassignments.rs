@@ -1,6 +1,6 @@
 //! AlterPartitionReassignments (key 45): starts or cancels reassignments (KIP-455, KIP-860).
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::ApiError;
 use klamm_wire::messages::alter_partition_reassignments_request::ReassignableTopic;
 use klamm_wire::messages::alter_partition_reassignments_response::{

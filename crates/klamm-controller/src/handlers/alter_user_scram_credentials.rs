@@ -3,8 +3,8 @@
 
 use klamm_metadata::record::RemoveUserScramCredentialRecord;
 use klamm_metadata::{MetadataRecord, ScramImage, credential_record};
-use klamm_node::scram::ScramMechanism;
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::scram::ScramMechanism;
+use klamm_common::{Ctx, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_user_scram_credentials_request::{
     ScramCredentialDeletion, ScramCredentialUpsertion,

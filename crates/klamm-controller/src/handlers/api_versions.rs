@@ -3,7 +3,7 @@
 //! `ControllerApis.handleApiVersionsRequest`.
 
 use klamm_metadata::handlers::api_versions::{api_versions_response, is_valid};
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::{ApiVersionsRequest, ApiVersionsResponse, ResponseKind};
 use klamm_wire::{Api, ErrorCode};
 

@@ -1,6 +1,6 @@
 //! AssignReplicasToDirs (key 73): a broker reports the log directories of its replicas (KIP-858).
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, ResponseKind};
 
 use crate::controller::Controller;

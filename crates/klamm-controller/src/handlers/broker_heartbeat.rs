@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Ctx, EventId, NodeId, ReplyTo, Timestamp, TraceKind};
+use klamm_common::{Ctx, EventId, NodeId, ReplyTo, Timestamp, TraceKind};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{BrokerHeartbeatRequest, BrokerHeartbeatResponse, ResponseKind};
 

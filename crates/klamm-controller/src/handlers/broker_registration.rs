@@ -1,6 +1,6 @@
 //! BrokerRegistration (key 62): a broker incarnation joins the cluster and receives its epoch.
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::{BrokerRegistrationRequest, BrokerRegistrationResponse, ResponseKind};
 
 use crate::cluster_control;

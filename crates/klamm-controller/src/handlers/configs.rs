@@ -3,7 +3,7 @@
 //! requests unchanged.
 
 use klamm_metadata::{AclOperation, Authorizer, ConfigResource, ConfigResourceKind, MetadataRecord};
-use klamm_node::{NodeId, Origin};
+use klamm_common::{NodeId, Origin};
 use klamm_sorted::SortedSet;
 use klamm_wire::{ApiError, ErrorCode, KafkaVersion, StrBytes};
 

@@ -1,6 +1,6 @@
 //! ControllerRegistration (key 70): a controller registers with the active controller (KIP-919).
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::ApiError;
 use klamm_wire::messages::{ControllerRegistrationRequest, ControllerRegistrationResponse, ResponseKind};
 

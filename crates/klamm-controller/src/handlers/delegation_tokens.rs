@@ -4,7 +4,7 @@
 use klamm_metadata::handlers::delegation_tokens::{create_token_response, owner, authorize_token_request};
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
 use klamm_metadata::{Authorizer, MetadataRecord};
-use klamm_node::{Ctx, Incoming, Principal};
+use klamm_common::{Ctx, Incoming, Principal};
 use klamm_wire::messages::{
     CreateDelegationTokenRequest, ExpireDelegationTokenRequest, ExpireDelegationTokenResponse,
     RenewDelegationTokenRequest, RenewDelegationTokenResponse, ResponseKind,

@@ -4,7 +4,7 @@
 use klamm_metadata::acl::CLUSTER_NAME;
 use klamm_metadata::handlers::describe_cluster::{EndpointType, base_response};
 use klamm_metadata::{Authorizer, ResourceType};
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::describe_cluster_response::DescribeClusterBroker;
 use klamm_wire::messages::{BrokerId, DescribeClusterRequest, DescribeClusterResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};

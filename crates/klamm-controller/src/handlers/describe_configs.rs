@@ -3,7 +3,7 @@
 
 use klamm_metadata::Authorizer;
 use klamm_metadata::handlers::describe_configs::{DescribeConfigsContext, describe_configs_response, take_unauthorized};
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::{DescribeConfigsRequest, ResponseKind};
 
 use crate::controller::Controller;

@@ -2,7 +2,7 @@
 //! KIP-836, KIP-853).
 
 use klamm_metadata::METADATA_TOPIC;
-use klamm_node::{Ctx, NodeId, ReplyTo};
+use klamm_common::{Ctx, NodeId, ReplyTo};
 use klamm_wire::messages::describe_quorum_response::{Listener, Node, PartitionData, TopicData};
 use klamm_wire::messages::{BrokerId, DescribeQuorumRequest, DescribeQuorumResponse, ResponseKind};
 use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};

@@ -1,6 +1,6 @@
 //! ElectLeaders (key 43): preferred and unclean elections on request (KIP-460).
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::ApiError;
 use klamm_wire::messages::elect_leaders_request::TopicPartitions;
 use klamm_wire::messages::elect_leaders_response::{PartitionResult, ReplicaElectionResult};

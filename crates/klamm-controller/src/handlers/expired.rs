@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use klamm_node::config::broker;
-use klamm_node::{Ctx, Incoming, Timestamp, TraceKind};
+use klamm_common::config::broker;
+use klamm_common::{Ctx, Incoming, Timestamp, TraceKind};
 use klamm_wire::error_response::error_response;
 use klamm_wire::{ErrorCode, Request};
 

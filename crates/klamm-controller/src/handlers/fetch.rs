@@ -2,7 +2,7 @@
 //! data is delayed until there is some or its max wait time expires.
 
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
-use klamm_node::{Ctx, NodeId, ReplyTo};
+use klamm_common::{Ctx, NodeId, ReplyTo};
 use klamm_wire::messages::FetchRequest;
 use klamm_wire::{ErrorCode, FetchResponse};
 

@@ -2,7 +2,7 @@
 //! (KIP-339).
 
 use klamm_metadata::{Authorizer, ConfigResource, MetadataRecord};
-use klamm_node::{Ctx, Incoming};
+use klamm_common::{Ctx, Incoming};
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
 use klamm_wire::messages::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse, ResponseKind};

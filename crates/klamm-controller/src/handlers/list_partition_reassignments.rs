@@ -1,6 +1,6 @@
 //! ListPartitionReassignments (key 46): lists the reassignments in progress (KIP-455).
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::{ListPartitionReassignmentsRequest, ResponseKind};
 
 use crate::controller::Controller;

@@ -1,6 +1,6 @@
 //! UnregisterBroker (key 64): permanently removes a broker from the cluster.
 
-use klamm_node::{Ctx, NodeId, ReplyTo};
+use klamm_common::{Ctx, NodeId, ReplyTo};
 use klamm_wire::messages::{ResponseKind, UnregisterBrokerRequest, UnregisterBrokerResponse};
 use klamm_wire::{ApiError, ErrorCode};
 

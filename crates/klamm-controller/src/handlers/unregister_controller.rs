@@ -1,7 +1,7 @@
 //! UnregisterController (key 94): removes the registration of a decommissioned controller
 //! (KIP-1312).
 
-use klamm_node::{Ctx, NodeId, ReplyTo};
+use klamm_common::{Ctx, NodeId, ReplyTo};
 use klamm_wire::messages::{ResponseKind, UnregisterControllerRequest, UnregisterControllerResponse};
 
 use crate::controller::Controller;

@@ -3,7 +3,7 @@
 
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::features::KRAFT_VERSION;
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::update_features_response::UpdatableFeatureResult;
 use klamm_wire::messages::{ResponseKind, UpdateFeaturesRequest, UpdateFeaturesResponse};
 use klamm_wire::{ErrorCode, StrBytes};

@@ -4,7 +4,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 use klamm_log::AppendError;
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::record::version_of;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::ErrorCode;
 use klamm_wire::record::batch::RecordBatch;
 use klamm_wire::record::builder::BatchBuilder;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_log::LogError;
 use klamm_metadata::METADATA_TOPIC;
-use klamm_node::{Ctx, NodeId, ReplyTo, TraceKind};
+use klamm_common::{Ctx, NodeId, ReplyTo, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{
     BrokerId, ResponseKind, TopicName, VoteRequest, VoteResponse, vote_request, vote_response,

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use klamm_log::LogError;
-use klamm_node::{Ctx, NodeId, ReplyTo};
+use klamm_common::{Ctx, NodeId, ReplyTo};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{
     BeginQuorumEpochRequest, BeginQuorumEpochResponse, BrokerId, EndQuorumEpochRequest,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Ctx, EventId, ReplyTo, TimerTable, Timestamp};
+use klamm_common::{Ctx, EventId, ReplyTo, TimerTable, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 

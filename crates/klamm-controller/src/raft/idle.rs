@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_node::idle::{IdleClock, IdlePeers, IdleTraffic, ParkedFetch, RepeatedFetch, next_occurrence};
-use klamm_node::{CallId, NodeId, ReplyTo, Timestamp};
+use klamm_common::idle::{IdleClock, IdlePeers, IdleTraffic, ParkedFetch, RepeatedFetch, next_occurrence};
+use klamm_common::{CallId, NodeId, ReplyTo, Timestamp};
 use klamm_sorted::SortedSet;
 
 use super::Raft;

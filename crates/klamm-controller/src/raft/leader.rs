@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_metadata::Voter;
-use klamm_node::{Ctx, NodeId, Timestamp};
+use klamm_common::{Ctx, NodeId, Timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Uuid;
 use klamm_wire::messages::BrokerId;

@@ -34,8 +34,8 @@ use std::time::Duration;
 use klamm_log::disk::FlushId;
 use klamm_log::{Disk, Log, LogError, LogManager, LogManagerSettings};
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
-use klamm_node::config::{BrokerConfig, broker};
-use klamm_node::{CallId, Ctx, Era, Eras, EventId, NodeId, Rng, SendError, Timestamp};
+use klamm_common::config::{BrokerConfig, broker};
+use klamm_common::{CallId, Ctx, Era, Eras, EventId, NodeId, Rng, SendError, Timestamp};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{Request, Response, StrBytes, Uuid};
 

@@ -3,7 +3,7 @@
 
 use klamm_log::disk::FlushState;
 use klamm_log::{Disk, LogError};
-use klamm_node::{Ctx, NodeId, Timestamp, TraceKind};
+use klamm_common::{Ctx, NodeId, Timestamp, TraceKind};
 use klamm_sorted::SortedSet;
 
 use super::Raft;

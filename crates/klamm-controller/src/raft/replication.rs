@@ -2,7 +2,7 @@
 
 use klamm_log::LogError;
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
-use klamm_node::{Ctx, NodeId, TopicPartition, TraceKind};
+use klamm_common::{Ctx, NodeId, TopicPartition, TraceKind};
 use klamm_wire::messages::fetch_request::{FetchPartition as Requested, FetchTopic, ReplicaState as FetchReplicaState};
 use klamm_wire::messages::fetch_response::EpochEndOffset;
 use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{CallId, NodeId, Rng, Timestamp};
+use klamm_common::{CallId, NodeId, Rng, Timestamp};
 use klamm_sorted::SortedMap;
 
 /// The initial reconnect backoff (`KafkaRaftManager.buildNetworkClient`).

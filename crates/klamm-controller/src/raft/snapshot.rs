@@ -7,7 +7,7 @@ use bytes::{Bytes, BytesMut};
 use klamm_log::disk::{FlushId, FlushState};
 use klamm_log::{Disk, LogError};
 use klamm_metadata::{METADATA_TOPIC, MetadataImage, SnapshotId, snapshot};
-use klamm_node::{Ctx, NodeId, ReplyTo, Timestamp, TraceKind};
+use klamm_common::{Ctx, NodeId, ReplyTo, Timestamp, TraceKind};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{BrokerId, FetchSnapshotRequest, FetchSnapshotResponse, ResponseKind, TopicName};
 use klamm_wire::messages::{fetch_snapshot_request, fetch_snapshot_response};

@@ -8,8 +8,8 @@ use klamm_log::{
     ReadError,
 };
 use klamm_metadata::MetadataRecord;
-use klamm_node::config::{BrokerConfig, broker};
-use klamm_node::{Ctx, NodeId};
+use klamm_common::config::{BrokerConfig, broker};
+use klamm_common::{Ctx, NodeId};
 use klamm_wire::Uuid;
 use klamm_wire::record::inspect::inspect_batches;
 

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use klamm_log::LogError;
 use klamm_metadata::features::{KRAFT_VERSION, KRAFT_VERSIONS};
 use klamm_metadata::{QuorumImage, Voter};
-use klamm_node::{Ctx, NodeId, ReplyTo, SendError, Timestamp};
+use klamm_common::{Ctx, NodeId, ReplyTo, SendError, Timestamp};
 use klamm_wire::messages::add_raft_voter_request::Listener;
 use klamm_wire::messages::{
     AddRaftVoterRequest, AddRaftVoterResponse, ApiVersionsRequest, ApiVersionsResponse,

@@ -7,7 +7,7 @@
 
 use klamm_log::LogError;
 use klamm_metadata::Voter;
-use klamm_node::{Ctx, NodeId};
+use klamm_common::{Ctx, NodeId};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::UpdateRaftVoterRequest;
 

@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use klamm_log::{FetchIsolation, LogError};
 use klamm_metadata::{QuorumImage, Voter};
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_wire::Uuid;
 use klamm_wire::record::batch::{BatchIter, RecordBatch};
 

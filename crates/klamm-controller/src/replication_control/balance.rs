@@ -2,8 +2,8 @@
 //! (`maybeBalancePartitionLeaders`).
 
 use klamm_metadata::MetadataRecord;
-use klamm_node::config::broker;
-use klamm_node::{NodeId, TopicIdPartition};
+use klamm_common::config::broker;
+use klamm_common::{NodeId, TopicIdPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 
 use super::leaders::elect_all;

@@ -4,8 +4,8 @@ use klamm_metadata::record::TopicRecord;
 use klamm_metadata::{
     AclOperation, Authorizer, ConfigResource, METADATA_TOPIC, MetadataRecord, ResourceType,
 };
-use klamm_node::config::{ConfigSource, ConfigEntry, broker, topic_key};
-use klamm_node::{NodeId, Rng};
+use klamm_common::config::{ConfigSource, ConfigEntry, broker, topic_key};
+use klamm_common::{NodeId, Rng};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};

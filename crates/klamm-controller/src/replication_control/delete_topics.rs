@@ -2,7 +2,7 @@
 
 use klamm_metadata::record::RemoveTopicRecord;
 use klamm_metadata::{AclOperation, Authorizer, MetadataRecord, ResourceType};
-use klamm_node::config::broker;
+use klamm_common::config::broker;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::delete_topics_response::DeletableTopicResult;
 use klamm_wire::messages::{DeleteTopicsRequest, DeleteTopicsResponse};

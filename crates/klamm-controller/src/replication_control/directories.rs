@@ -1,7 +1,7 @@
 //! Log directory assignment and failure handling (KIP-112, KIP-858).
 
 use klamm_metadata::MetadataRecord;
-use klamm_node::{NodeId, TopicIdPartition};
+use klamm_common::{NodeId, TopicIdPartition};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::assign_replicas_to_dirs_response::{DirectoryData, PartitionData, TopicData};
 use klamm_wire::messages::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse};

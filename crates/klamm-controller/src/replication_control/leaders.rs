@@ -2,7 +2,7 @@
 
 use klamm_metadata::record::{BrokerRegistrationChangeRecord, UnregisterBrokerRecord};
 use klamm_metadata::{MetadataRecord, PartitionRegistration};
-use klamm_node::{NodeId, TopicIdPartition};
+use klamm_common::{NodeId, TopicIdPartition};
 use klamm_wire::Uuid;
 
 use super::default_dir;

@@ -6,7 +6,7 @@
 //! same record (`PartitionChangeBuilder`).
 
 use klamm_metadata::{MetadataRecord, PartitionRegistration, TopicImage};
-use klamm_node::{NodeId, TopicIdPartition};
+use klamm_common::{NodeId, TopicIdPartition};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::alter_partition_reassignments_request::ReassignablePartition;
 use klamm_wire::messages::alter_partition_reassignments_response::{

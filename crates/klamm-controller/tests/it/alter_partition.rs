@@ -1,6 +1,6 @@
 //! Validation of AlterPartition requests, check by check in Kafka's order.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::messages::BrokerId;
 use klamm_wire::messages::alter_partition_request::PartitionData;
 use klamm_wire::{ErrorCode, Request, Response, Uuid};

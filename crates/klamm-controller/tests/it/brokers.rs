@@ -1,6 +1,6 @@
 //! Broker registration, heartbeats, sessions and shutdown.
 
-use klamm_node::{NodeId, TraceKind};
+use klamm_common::{NodeId, TraceKind};
 use klamm_wire::messages::{BrokerId, UnregisterBrokerRequest};
 use klamm_wire::{ErrorCode, Uuid};
 
@@ -94,7 +94,7 @@ fn brokers_with_expired_sessions_are_fenced_one_at_a_time() {
         .skip(1)
         .collect();
     let isr = |from: &[i32], to: &[i32], partition_epoch| TraceKind::IsrChanged {
-        partition: klamm_node::TopicPartition::new("t", 0),
+        partition: klamm_common::TopicPartition::new("t", 0),
         from: from.iter().copied().map(NodeId).collect(),
         to: to.iter().copied().map(NodeId).collect(),
         partition_epoch,

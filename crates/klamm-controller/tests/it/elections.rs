@@ -2,7 +2,7 @@
 //! `PartitionChangeBuilder`).
 
 use klamm_metadata::{LeaderRecoveryState, NO_LEADER, PartitionRegistration};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{CreateTopicsRequest, ElectLeadersRequest};
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use klamm_controller::{Controller, ControllerSettings};
 use klamm_log::MemoryDisk;
 use klamm_metadata::{MetadataImage, MetadataPublisher, PartitionRegistration, SUPPORTED_FEATURES};
-use klamm_node::{
+use klamm_common::{
     CallId, Ctx, Effect, Incoming, NodeId, Origin, ReplyTo, Rng, Timestamp, Trace, TraceKind, WallTime,
 };
 use klamm_sorted::SortedMap;

@@ -52,7 +52,7 @@ fn delayed_fetch_completes_before_client_response() {
         .effects
         .iter()
         .filter_map(|effect| match effect {
-            klamm_node::Effect::Reply { to, .. } => Some(*to),
+            klamm_common::Effect::Reply { to, .. } => Some(*to),
             _ => None,
         })
         .collect();
@@ -107,9 +107,9 @@ fn metadata_survives_restart() {
         assert_eq!(h.controller.epoch(), 2);
         // The new controller starts a full session for a broker that was alive before.
         h.advance(8_900);
-        assert!(h.image().cluster.is_active(klamm_node::NodeId(1)));
+        assert!(h.image().cluster.is_active(klamm_common::NodeId(1)));
         h.advance(2_000);
-        assert!(!h.image().cluster.is_active(klamm_node::NodeId(1)));
+        assert!(!h.image().cluster.is_active(klamm_common::NodeId(1)));
         // The broker is then unfenced again, with the same broker epoch.
         assert!(!h.heartbeat(1).is_fenced);
     }

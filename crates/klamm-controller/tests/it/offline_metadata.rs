@@ -2,7 +2,7 @@
 
 use klamm_controller::{Handover, StoredMetadata};
 use klamm_log::{Disk, MemoryDisk};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::UpdateFeaturesRequest;
 use klamm_wire::messages::update_features_request::FeatureUpdateKey;

@@ -57,7 +57,7 @@ fn run(mut h: Harness, step: &Step) -> Harness {
             h.register_broker(Harness::registration(*broker, *incarnation));
         }
         Step::Heartbeat { broker } | Step::WantFence { broker } | Step::WantShutDown { broker } => {
-            if h.image().cluster.broker(klamm_node::NodeId(*broker)).is_some() {
+            if h.image().cluster.broker(klamm_common::NodeId(*broker)).is_some() {
                 let request = h
                     .heartbeat_request(*broker)
                     .with_want_fence(matches!(step, Step::WantFence { .. }))
@@ -81,7 +81,7 @@ fn run(mut h: Harness, step: &Step) -> Harness {
         }
         Step::Propose { name: topic, sender, isr, stale } => {
             let topic = name(*topic);
-            let known = h.image().cluster.broker(klamm_node::NodeId(*sender)).is_some();
+            let known = h.image().cluster.broker(klamm_common::NodeId(*sender)).is_some();
             if known && h.image().topics.id(&topic).is_some() {
                 let isr: Vec<i32> = (1..=BROKERS).filter(|id| isr & (1 << id) != 0).collect();
                 let mut request = h.proposal(&topic, *sender, &isr);

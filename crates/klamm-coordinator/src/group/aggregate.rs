@@ -1,6 +1,6 @@
 //! Aggregates responses that span several groups, whose results may be ready at different times.
 
-use klamm_node::Ctx;
+use klamm_common::Ctx;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
 use klamm_wire::messages::describe_share_group_offsets_response::DescribeShareGroupOffsetsResponseGroup as ShareOffsets;

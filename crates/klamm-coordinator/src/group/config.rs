@@ -1,11 +1,11 @@
 //! Group coordinator configuration (Kafka's `GroupCoordinatorConfig`).
 
-use klamm_node::config::{Key, group, share, streams};
+use klamm_common::config::{Key, group, share, streams};
 use klamm_wire::record::compress::Compression;
 use klamm_wire::{KafkaVersion, Uuid};
 
 use super::modern::assignor::Assignor;
-use klamm_node::config::BrokerConfig;
+use klamm_common::config::BrokerConfig;
 
 /// The maximum time that a new member's JoinGroup stays parked before the member is removed, in
 /// milliseconds (`CLASSIC_GROUP_NEW_MEMBER_JOIN_TIMEOUT_MS`, not configurable in Kafka either).

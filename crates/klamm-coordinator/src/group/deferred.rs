@@ -2,7 +2,7 @@
 //! [`complete`](super::complete) runs it.
 
 use bytes::Bytes;
-use klamm_node::ReplyTo;
+use klamm_common::ReplyTo;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use klamm_node::config::Key;
-use klamm_node::config::group_resource::{
+use klamm_common::config::Key;
+use klamm_common::config::group_resource::{
     CONSUMER_ASSIGNMENT_INTERVAL_MS, CONSUMER_HEARTBEAT_INTERVAL_MS, CONSUMER_SESSION_TIMEOUT_MS,
 };
-use klamm_node::{Ctx, Timestamp};
+use klamm_common::{Ctx, Timestamp};
 use klamm_wire::StrBytes;
 
 use super::config::GroupConfig;

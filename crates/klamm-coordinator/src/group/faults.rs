@@ -1,6 +1,6 @@
 //! Fault injection for groups: forces a rebalance or expires a member.
 
-use klamm_node::Ctx;
+use klamm_common::Ctx;
 use klamm_wire::StrBytes;
 
 use super::GroupCoordinator;

@@ -1,6 +1,6 @@
 //! Detailed group snapshots for the cluster-wide invariant checker.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{StrBytes, Uuid};
 

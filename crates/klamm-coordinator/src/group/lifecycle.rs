@@ -1,6 +1,6 @@
 //! Loading and unloading of a shard.
 
-use klamm_node::GroupEvent;
+use klamm_common::GroupEvent;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::classic::state::ClassicState;

@@ -34,8 +34,8 @@ mod write;
 
 use std::time::Duration;
 
-use klamm_node::config::BrokerConfig;
-use klamm_node::{Ctx, RequestContext, TopicPartition};
+use klamm_common::config::BrokerConfig;
+use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use crate::host::{CoordinatorEvent, GROUP_METADATA_TOPIC, Host};

@@ -1,6 +1,6 @@
 //! Builds and sends group coordinator responses, adapted to each API version.
 
-use klamm_node::{Ctx, GroupEvent, ReplyTo};
+use klamm_common::{Ctx, GroupEvent, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::join_group_response::JoinGroupResponseMember;
 use klamm_wire::messages::offset_commit_response::OffsetCommitResponseTopic;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::{StrBytes, Uuid};
 
 use super::GroupCoordinator;

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 
 /// Events that wait for the high watermark, in offset order.
 #[derive(Debug, Clone)]

@@ -1,7 +1,7 @@
 //! Tracks the loaded, written and committed offsets of one partition of a coordinator's topic.
 
 use klamm_log::AppendOptions;
-use klamm_node::{Ctx, Timestamp, TopicPartition};
+use klamm_common::{Ctx, Timestamp, TopicPartition};
 use klamm_wire::{ErrorCode, RecordBatch};
 
 use super::topic::StateTopic;

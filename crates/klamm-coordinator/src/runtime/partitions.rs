@@ -1,6 +1,6 @@
 //! The partitions of a coordinator's topic that this broker leads.
 
-use klamm_node::Ctx;
+use klamm_common::Ctx;
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
 

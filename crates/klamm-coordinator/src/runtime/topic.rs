@@ -1,6 +1,6 @@
 //! The internal topic in which a coordinator stores its state.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::StrBytes;
 
 use crate::host::CoordinatorTimer;

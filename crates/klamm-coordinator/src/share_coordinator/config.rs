@@ -1,9 +1,9 @@
 //! Share coordinator configuration (`ShareCoordinatorConfig`).
 
-use klamm_node::config::{Key, share};
+use klamm_common::config::{Key, share};
 use klamm_wire::record::compress::Compression;
 
-use klamm_node::config::BrokerConfig;
+use klamm_common::config::BrokerConfig;
 
 /// The share coordinator's settings. None of them can change at run time.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -19,8 +19,8 @@ pub(crate) mod timer;
 
 use std::time::Duration;
 
-use klamm_node::config::BrokerConfig;
-use klamm_node::{Ctx, ReplyTo, ShareEvent};
+use klamm_common::config::BrokerConfig;
+use klamm_common::{Ctx, ReplyTo, ShareEvent};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use crate::host::{CoordinatorEvent, Host, SHARE_GROUP_STATE_TOPIC};

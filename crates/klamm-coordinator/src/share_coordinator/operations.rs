@@ -1,7 +1,7 @@
 //! Validates a request for one share-partition, and computes its result and the record to write.
 //! Does not modify any state.
 
-use klamm_node::Ctx;
+use klamm_common::Ctx;
 use klamm_wire::ErrorCode;
 
 use super::request::{ShareStateResult, ShareStateRequest};

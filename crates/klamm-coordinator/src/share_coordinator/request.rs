@@ -1,7 +1,7 @@
 //! The share coordinator's per-partition requests and results. All five APIs have the same
 //! structure: topics, partitions, and one operation per partition.
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, StrBytes, Uuid};

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::Ctx;
+use klamm_common::Ctx;
 use klamm_wire::{ErrorCode, Uuid};
 
 use super::request::{ShareStateResult, ShareStateRequest, ResponseId, ResponseAggregator};

@@ -1,8 +1,8 @@
 //! A fake broker for coordinator tests, with one in-memory log, a timer table and topic metadata.
 
 use klamm_log::AppendOptions;
-use klamm_node::config::BrokerConfig;
-use klamm_node::{Ctx, NodeId, TimerTable, Timestamp, TopicPartition};
+use klamm_common::config::BrokerConfig;
+use klamm_common::{Ctx, NodeId, TimerTable, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::WriteTxnMarkersRequest;
 use klamm_wire::messages::create_topics_request::CreatableTopic;

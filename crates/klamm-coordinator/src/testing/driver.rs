@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{
+use klamm_common::{
     ConnectionId, Ctx, Effect, EventKind, NodeId, Origin, Principal, ReplyTo, RequestContext, Rng, Timestamp,
     Trace, WallTime,
 };

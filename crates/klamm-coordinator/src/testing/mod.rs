@@ -4,7 +4,7 @@
 mod broker;
 mod driver;
 
-use klamm_node::config::BrokerConfig;
+use klamm_common::config::BrokerConfig;
 use klamm_wire::{ErrorCode, KafkaVersion, StrBytes};
 
 pub(crate) use broker::{FakeBroker, topic_id};

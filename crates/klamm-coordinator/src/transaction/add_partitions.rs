@@ -1,7 +1,7 @@
 //! Adds partitions to a transaction, or verifies for a broker that they were added
 //! (`handleAddPartitionsToTransaction`, `handleVerifyPartitionsInTransaction`).
 
-use klamm_node::{Ctx, ReplyTo, TopicPartition};
+use klamm_common::{Ctx, ReplyTo, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::add_partitions_to_txn_response::AddPartitionsToTxnResult;

@@ -1,7 +1,7 @@
 //! Aggregates AddPartitionsToTxn responses. Since version 4 a request can name several
 //! transactions.
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::add_partitions_to_txn_response::AddPartitionsToTxnResult;
 use klamm_wire::messages::{AddPartitionsToTxnResponse, ResponseKind};

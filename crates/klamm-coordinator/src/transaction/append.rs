@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Ctx, TransactionEvent};
+use klamm_common::{Ctx, TransactionEvent};
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes};
 
 use super::change::{CompletionAction, PendingChange};

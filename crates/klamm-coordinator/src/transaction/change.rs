@@ -1,6 +1,6 @@
 //! State transitions that are waiting to be committed, and their completion actions.
 
-use klamm_node::ReplyTo;
+use klamm_common::ReplyTo;
 use klamm_wire::StrBytes;
 
 use super::metadata::TxnTransitMetadata;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::config::{BrokerConfig, Key, broker, transaction};
+use klamm_common::config::{BrokerConfig, Key, broker, transaction};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TransactionConfig {

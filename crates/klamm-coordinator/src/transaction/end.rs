@@ -1,7 +1,7 @@
 //! Commits or aborts a transaction (`endTransaction`): at its producer's request, when a new
 //! producer fences the old one, or on timeout.
 
-use klamm_node::{Ctx, TransactionEvent};
+use klamm_common::{Ctx, TransactionEvent};
 use klamm_wire::messages::{EndTxnResponse, ProducerId, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 

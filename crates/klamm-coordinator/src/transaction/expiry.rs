@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Ctx, Timestamp};
+use klamm_common::{Ctx, Timestamp};
 use klamm_wire::StrBytes;
 
 use super::change::{CompletionAction, PendingChange};

@@ -1,6 +1,6 @@
 //! InitProducerId for transactional producers (`handleInitProducerId`).
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{InitProducerIdResponse, ProducerId, ResponseKind};
 

@@ -1,7 +1,7 @@
 //! ListTransactions and DescribeTransactions (`handleListTransactions`,
 //! `handleDescribeTransactions`).
 
-use klamm_node::Ctx;
+use klamm_common::Ctx;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_transactions_response::{self, TopicData};
 use klamm_wire::messages::{

@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Ctx, NodeId, SendError, TopicPartition, TransactionEvent};
+use klamm_common::{Ctx, NodeId, SendError, TopicPartition, TransactionEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{ResponseKind, WriteTxnMarkersRequest};
 use klamm_wire::{ErrorCode, Response, StrBytes};

@@ -4,7 +4,7 @@
 //! A transition is prepared, appended to the log, and completed once it is committed. Until then
 //! its target state is *pending*, and no other transition may start.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::SortedSet;
 use klamm_wire::{ErrorCode, StrBytes};
 

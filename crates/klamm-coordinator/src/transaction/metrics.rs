@@ -1,6 +1,6 @@
 //! Transaction coordinator metrics (`TransactionMarkerChannelManager`, `TransactionStateManager`).
 
-use klamm_node::Sensor;
+use klamm_common::Sensor;
 use klamm_sorted::SortedMap;
 
 use super::TransactionCoordinator;

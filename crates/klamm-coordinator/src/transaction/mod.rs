@@ -30,8 +30,8 @@ pub(crate) mod timer;
 
 use std::collections::VecDeque;
 
-use klamm_node::config::BrokerConfig;
-use klamm_node::{ConnectionId, Ctx, ReplyTo, Timestamp, TransactionEvent};
+use klamm_common::config::BrokerConfig;
+use klamm_common::{ConnectionId, Ctx, ReplyTo, Timestamp, TransactionEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 

@@ -1,6 +1,6 @@
 //! Queues of transaction markers for the partition leaders.
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};

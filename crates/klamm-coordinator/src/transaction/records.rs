@@ -2,7 +2,7 @@
 //! it: `kafka-dump-log --transaction-log-decoder`.
 
 use bytes::Bytes;
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::internal::txn::{
     PartitionsSchema, TransactionLogKey, TransactionLogValue, TransactionRecordKey,

@@ -1,6 +1,6 @@
 //! Requests to the transaction coordinator, from producers or from the coordinator itself.
 
-use klamm_node::{ReplyTo, TopicPartition};
+use klamm_common::{ReplyTo, TopicPartition};
 use klamm_wire::messages::add_partitions_to_txn_response::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnResult, AddPartitionsToTxnTopicResult,
 };

@@ -143,7 +143,7 @@ impl Cluster {
         self.brokers = response
             .brokers
             .iter()
-            .map(|broker| (broker.node_id.0, klamm_node::host_port(&broker.host, broker.port)))
+            .map(|broker| (broker.node_id.0, klamm_common::host_port(&broker.host, broker.port)))
             .collect();
         Ok(response)
     }

@@ -157,7 +157,7 @@ fn addresses(metadata: &MetadataResponse) -> Vec<(i32, String)> {
     let mut brokers: Vec<_> = metadata
         .brokers
         .iter()
-        .map(|broker| (broker.node_id.0, klamm_node::host_port(&broker.host, broker.port)))
+        .map(|broker| (broker.node_id.0, klamm_common::host_port(&broker.host, broker.port)))
         .collect();
     brokers.sort();
     brokers

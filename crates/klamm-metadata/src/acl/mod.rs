@@ -3,7 +3,7 @@
 mod filter;
 mod subnet;
 
-use klamm_node::Principal;
+use klamm_common::Principal;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use klamm_wire::messages::delete_acls_request::DeleteAclsFilter;
 use klamm_wire::{StrBytes, Uuid};

@@ -8,7 +8,7 @@ mod tests;
 
 use std::sync::Arc;
 
-use klamm_node::{IN_PROCESS_HOST, Origin, Principal};
+use klamm_common::{IN_PROCESS_HOST, Origin, Principal};
 use klamm_wire::api::api_of;
 use klamm_wire::{ApiError, ErrorCode, Request, StrBytes};
 

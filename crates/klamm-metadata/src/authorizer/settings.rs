@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_node::config::{
+use klamm_common::config::{
     ALLOW_EVERYONE_IF_NO_ACL_IS_FOUND, BrokerConfig, STANDARD_AUTHORIZER, SUPER_USERS, broker, super_users,
 };
 use klamm_sorted::SortedSet;

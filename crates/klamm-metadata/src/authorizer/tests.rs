@@ -1,6 +1,6 @@
 //! Tests of the rules in `StandardAuthorizerData` and `Authorizer.authorizeByResourceType`.
 
-use klamm_node::config::{BrokerConfig, STANDARD_AUTHORIZER};
+use klamm_common::config::{BrokerConfig, STANDARD_AUTHORIZER};
 use klamm_wire::Uuid;
 
 use super::*;

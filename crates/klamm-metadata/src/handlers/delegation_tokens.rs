@@ -2,7 +2,7 @@
 //! ExpireDelegationToken (40) and DescribeDelegationToken (41) (KIP-48, KIP-373; `KafkaApis`,
 //! `ControllerApis`).
 
-use klamm_node::Principal;
+use klamm_common::Principal;
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::{
     CreateDelegationTokenRequest, CreateDelegationTokenResponse, ExpireDelegationTokenResponse,

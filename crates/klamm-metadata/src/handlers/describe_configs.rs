@@ -1,7 +1,7 @@
 //! DescribeConfigs (key 32) for brokers and controllers (`ConfigHelper.describeConfigs`).
 
-use klamm_node::NodeId;
-use klamm_node::config::{BrokerConfig, ConfigKind, ConfigEntry, describe_client_metrics, describe_group};
+use klamm_common::NodeId;
+use klamm_common::config::{BrokerConfig, ConfigKind, ConfigEntry, describe_client_metrics, describe_group};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::describe_configs_response::{

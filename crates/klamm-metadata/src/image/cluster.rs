@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::{StrBytes, Uuid};
 

@@ -63,7 +63,7 @@ impl ConfigResource {
         Self { kind: ConfigResourceKind::Topic, name: name.into() }
     }
 
-    pub fn broker(id: klamm_node::NodeId) -> Self {
+    pub fn broker(id: klamm_common::NodeId) -> Self {
         Self { kind: ConfigResourceKind::Broker, name: StrBytes::from_string(id.to_string()) }
     }
 

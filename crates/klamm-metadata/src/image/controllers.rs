@@ -1,6 +1,6 @@
 //! Registered controllers (`ClusterImage.controllers`, KIP-919, KIP-1312).
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::{StrBytes, Uuid};
 

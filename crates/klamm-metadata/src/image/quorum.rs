@@ -4,7 +4,7 @@
 //! committed or not. An image includes them once they are committed.
 
 use bytes::{Bytes, BytesMut};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::Uuid;
 use klamm_wire::internal::codec::Schema;
 use klamm_wire::internal::quorum::voters_record::Voter as VoterRecord;

@@ -1,6 +1,6 @@
 //! Validates configuration keys and values against Kafka's definitions.
 
-use klamm_node::config::{self, ConfigKey, Scope, TOPIC_KEYS};
+use klamm_common::config::{self, ConfigKey, Scope, TOPIC_KEYS};
 
 use super::Planner;
 use super::values::LineValues;

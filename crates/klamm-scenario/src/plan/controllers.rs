@@ -1,6 +1,6 @@
 //! Plans expectations about controllers.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use super::Planner;
 use super::values::LineValues as _;

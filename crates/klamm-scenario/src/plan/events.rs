@@ -1,6 +1,6 @@
 //! Parses trace event patterns.
 
-use klamm_node::{EventKind, TraceKind, TracePattern};
+use klamm_common::{EventKind, TraceKind, TracePattern};
 
 use super::Planner;
 use super::values::LineValues;

@@ -1,6 +1,6 @@
 //! Plans expectations.
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 
 use super::Planner;
 use super::values::LineValues;

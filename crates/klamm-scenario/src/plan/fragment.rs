@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Eras, NodeId};
+use klamm_common::{Eras, NodeId};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 

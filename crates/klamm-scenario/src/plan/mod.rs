@@ -26,7 +26,7 @@ mod users;
 use std::time::Duration;
 
 use klamm_metadata::Acl;
-use klamm_node::{Eras, NodeId, TopicPartition};
+use klamm_common::{Eras, NodeId, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 

@@ -1,6 +1,6 @@
 //! Resolves node ids against the cluster's nodes.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use super::Planner;
 use super::values::LineValues;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_metadata::quotas::{CONSUMER_BYTE_RATE, CONTROLLER_MUTATION_RATE, PRODUCER_BYTE_RATE};
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 
 use super::values::LineValues;
 use super::{PlannedStep, Planner};

@@ -1,6 +1,6 @@
 //! Plans topic creation, replica placement and partitioning by key.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 
 use super::Planner;
 use super::values::LineValues;

@@ -2,8 +2,8 @@
 
 use klamm_metadata::acl::{CLUSTER_NAME, WILDCARD};
 use klamm_metadata::{Acl, AclOperation, AclPermission, ResourceType};
-use klamm_node::Principal;
-use klamm_node::config::{STANDARD_AUTHORIZER, SUPER_USERS, broker, plain_jaas_config};
+use klamm_common::Principal;
+use klamm_common::config::{STANDARD_AUTHORIZER, SUPER_USERS, broker, plain_jaas_config};
 use klamm_world::login::{Credentials, Mechanism};
 
 use super::Planner;

@@ -1,7 +1,7 @@
 //! Static checks for steps that are impossible at their position in the file.
 
-use klamm_node::breakpoint::PausePoint;
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::breakpoint::PausePoint;
+use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_world::Fault;
 use klamm_world::fault::{ClusterFault, NetworkFault, NodeFault};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp, TraceEvent};
+use klamm_common::{NodeId, Timestamp, TraceEvent};
 use serde_json::{Value, json};
 
 use super::{LogState, PartitionState, Report, TimelineEntry, State};

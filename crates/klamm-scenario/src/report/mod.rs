@@ -7,7 +7,7 @@ pub mod text;
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp, TopicPartition, TraceEvent};
+use klamm_common::{NodeId, Timestamp, TopicPartition, TraceEvent};
 use klamm_sorted::SortedMap;
 
 /// The result of one run of a scenario.

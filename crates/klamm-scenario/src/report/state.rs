@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_world::{NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus, StoredRecord, World};
 

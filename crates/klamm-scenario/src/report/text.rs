@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use super::{LogState, PartitionState, Record, Report, TimelineEntry, State};
 use crate::run::time;

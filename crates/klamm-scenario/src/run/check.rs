@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_metadata::{BrokerRegistration, LeaderRecoveryState};
-use klamm_node::{NodeId, TopicPartition, TraceEvent, TracePattern};
+use klamm_common::{NodeId, TopicPartition, TraceEvent, TracePattern};
 
 use super::producer::Producer;
 use super::quorum::controller_capability;

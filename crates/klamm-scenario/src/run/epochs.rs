@@ -1,6 +1,6 @@
 //! Sets a transactional id's producer epoch, to test epoch exhaustion.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::internal::Schema as _;
 use klamm_wire::internal::txn::{TransactionLogKey, TransactionLogValue, TransactionRecordKey};
 use klamm_wire::record::builder::BatchBuilder;

@@ -1,6 +1,6 @@
 //! Manually aborts hanging transactions (KIP-664).
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::messages::describe_producers_request::TopicRequest;
 use klamm_wire::messages::describe_producers_response::ProducerState;
 use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};

@@ -29,7 +29,7 @@ mod explain;
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Rng, Timestamp, TraceEvent};
+use klamm_common::{NodeId, Rng, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ApiKey, Request};
 use klamm_world::{Command, Fault, LinkSettings};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_metadata::MetadataImage;
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_world::World;
 
 use super::Runner;
@@ -91,7 +91,7 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Returns a replica's records as offset, leader epoch and value.
-    pub(super) fn records(&self, broker: klamm_node::NodeId, at: &TopicPartition) -> Vec<(i64, i32, String)> {
+    pub(super) fn records(&self, broker: klamm_common::NodeId, at: &TopicPartition) -> Vec<(i64, i32, String)> {
         let stored = self.backend.stored_log(broker, &at.topic, at.partition).unwrap_or_default();
         stored.records.into_iter().map(record).collect()
     }

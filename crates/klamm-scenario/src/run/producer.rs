@@ -5,7 +5,7 @@ mod discovery;
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp, TopicPartition};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 

@@ -5,7 +5,7 @@ use super::check::{Check, node};
 use crate::expect::ControllerFact;
 use crate::report::Failure;
 use crate::backend::{Capability, Backend};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 impl<T: Backend> Runner<T> {
     pub(super) fn check_controller(&self, controller: NodeId, facts: &[ControllerFact]) -> Vec<Failure> {

@@ -3,7 +3,7 @@
 
 use std::ops::{Deref, DerefMut};
 
-use klamm_node::{NodeId, Rng, Timestamp};
+use klamm_common::{NodeId, Rng, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{ResponseKind, SaslAuthenticateResponse};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_wire::KafkaVersion;
 use klamm_world::{FaultId, NodeRole, NodeState, World};
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::share_acknowledge_request::{
     AcknowledgePartition, AcknowledgeTopic, AcknowledgementBatch,

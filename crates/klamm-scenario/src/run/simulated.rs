@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{ConnectionId, NodeId, Timestamp, WallTime};
+use klamm_common::{ConnectionId, NodeId, Timestamp, WallTime};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
 use klamm_wire::messages::txn_offset_commit_request::{

@@ -1,6 +1,6 @@
 //! Client credentials and SCRAM users.
 
-use klamm_node::scram::ScramMechanism;
+use klamm_common::scram::ScramMechanism;
 use klamm_wire::messages::AlterUserScramCredentialsRequest;
 use klamm_wire::messages::alter_user_scram_credentials_request::ScramCredentialDeletion;
 use klamm_wire::{ApiKey, ErrorCode, Request, StrBytes};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 
 use super::{Runner, observe};
 use crate::report::Failure;

@@ -1,7 +1,7 @@
 //! Summarizes client activity between two timeline entries.
 
 use bytes::Bytes;
-use klamm_node::{ClientDid, ConnectionId, Timestamp, TopicPartition, TraceEvent, TraceKind};
+use klamm_common::{ClientDid, ConnectionId, Timestamp, TopicPartition, TraceEvent, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{BatchHeader, BatchIter, ErrorCode, Request, Response, Uuid};

@@ -1,6 +1,6 @@
 //! Ranks trace events by their relevance to someone who is debugging a failure.
 
-use klamm_node::{EventKind, TraceKind};
+use klamm_common::{EventKind, TraceKind};
 
 /// The importance of an error returned to a client.
 pub(super) const ERROR: u8 = 5;

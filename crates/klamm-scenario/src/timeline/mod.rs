@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
+use klamm_common::{NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_world::{ClientRequest, Output, World};
 

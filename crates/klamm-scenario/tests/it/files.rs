@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use klamm_node::EventKind;
+use klamm_common::EventKind;
 use klamm_scenario::{Options, parse, report::text, run};
 
 fn folder() -> PathBuf {

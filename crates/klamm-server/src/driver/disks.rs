@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::mpsc as threads;
 
 use klamm_log::disk::FlushJob;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_world::Input;
 use tokio::sync::{mpsc, oneshot};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_node::{Timestamp, TraceEvent};
+use klamm_common::{Timestamp, TraceEvent};
 use klamm_world::Input;
 
 use super::{Driver, State};

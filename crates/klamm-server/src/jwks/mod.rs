@@ -12,8 +12,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_node::Timestamp;
-use klamm_node::config::SignedJwtConfig;
+use klamm_common::Timestamp;
+use klamm_common::config::SignedJwtConfig;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_world::{Command, signing_keys};

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_world::{Input, World, WorldSettings};
 
 use super::Recorder;

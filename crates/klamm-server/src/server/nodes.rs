@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_world::{Command, Fault, FaultError, FaultId};
 use tokio::time::timeout;
 

@@ -8,7 +8,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_tls::ca::{IssuedCertificate, Validity};
 use klamm_tls::rustls::ServerConfig;

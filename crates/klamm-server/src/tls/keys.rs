@@ -4,8 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use klamm_node::NodeId;
-use klamm_node::config::is_tls_property;
+use klamm_common::NodeId;
+use klamm_common::config::is_tls_property;
 use klamm_sorted::SortedMap;
 use klamm_tls::rustls::ServerConfig;
 use klamm_tls::{Error, Stores, Subject, listener_settings, server_config};

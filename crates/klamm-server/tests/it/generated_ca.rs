@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_server::{ClientCertificates, SecurityProtocol, Server, ServerSettings, block_on};
 use klamm_tls::rustls::ClientConfig;
 use klamm_tls::{Stores, client_config};

@@ -5,7 +5,7 @@ mod sensitivity;
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_sim::{PlannedFault, FaultKind, Plan, Profile, PlanParams, Action, run, run_until_recovered};
 
 #[test]

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_sim::{PlannedFault, Plan, Profile, PlanParams, Action, run};
 use proptest::prelude::*;
 

@@ -1,7 +1,7 @@
 //! Sensitivity tests of the checker: legacy behaviors must violate their invariants. The seeds here
 //! were found by `klamm sim --sensitivity`, which prints them as a table.
 
-use klamm_node::era::Era;
+use klamm_common::era::Era;
 use klamm_sim::{PlanFile, SeedRange, first_violation, first_violation_without, run_with_invariants, sensitivity, sensitivity_in, first_violation_at_version};
 
 fn assert_detected(era: Era, seed: u64, invariant: &str) {

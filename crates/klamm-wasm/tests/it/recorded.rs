@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wasm::Engine;
 use klamm_world::Command;
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{ConnectionId, NodeId, Timestamp};
+use klamm_common::{ConnectionId, NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic};
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};

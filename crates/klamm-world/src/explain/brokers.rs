@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_node::trace::phrases::seconds;
-use klamm_node::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
+use klamm_common::trace::phrases::seconds;
+use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::{ApiKey, StrBytes};
 
 use super::Explainer;

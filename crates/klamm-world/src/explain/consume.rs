@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use klamm_broker::LeaderReasons;
-use klamm_node::trace::phrases::seconds;
-use klamm_node::{EventKind, TopicPartition, WallTime};
+use klamm_common::trace::phrases::seconds;
+use klamm_common::{EventKind, TopicPartition, WallTime};
 
 use super::{Explainer, ago};
 

@@ -1,8 +1,8 @@
 //! Explains why a group is rebalancing or stalled.
 
 use klamm_broker::{GroupMemberInspection, GroupReasons};
-use klamm_node::trace::phrases::{List, seconds};
-use klamm_node::{EventKind, GroupEvent, NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
+use klamm_common::trace::phrases::{List, seconds};
+use klamm_common::{EventKind, GroupEvent, NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::StrBytes;
 
 use super::Explainer;

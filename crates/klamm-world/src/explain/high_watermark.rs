@@ -1,8 +1,8 @@
 //! Explains what holds back a high watermark, since when, and what will release it.
 
 use klamm_broker::{FollowerReasons, LeaderReasons};
-use klamm_node::trace::phrases::{replicas, seconds};
-use klamm_node::{EventKind, NodeId, TopicPartition};
+use klamm_common::trace::phrases::{replicas, seconds};
+use klamm_common::{EventKind, NodeId, TopicPartition};
 
 use super::{Explainer, ago, replicas_are};
 

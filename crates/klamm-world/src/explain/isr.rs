@@ -1,8 +1,8 @@
 //! Explains why a replica is not in the ISR, and what it needs to rejoin.
 
 use klamm_broker::LeaderReasons;
-use klamm_node::trace::phrases::replicas;
-use klamm_node::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
+use klamm_common::trace::phrases::replicas;
+use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
 
 use super::Explainer;
 

@@ -1,8 +1,8 @@
 //! Explains which broker leads a partition, or why none does.
 
 use klamm_broker::LeaderReasons;
-use klamm_node::trace::phrases::List;
-use klamm_node::{EventKind, NodeId, TopicPartition};
+use klamm_common::trace::phrases::List;
+use klamm_common::{EventKind, NodeId, TopicPartition};
 
 use super::{Explainer, replicas_are};
 

@@ -16,9 +16,9 @@ mod produce;
 use std::fmt;
 use std::time::Duration;
 
-use klamm_node::idle::IdleClock;
-use klamm_node::trace::phrases::{replicas, seconds};
-use klamm_node::{EventId, EventKind, NodeId, Timestamp, TopicPartition, TraceEvent, TracePattern};
+use klamm_common::idle::IdleClock;
+use klamm_common::trace::phrases::{replicas, seconds};
+use klamm_common::{EventId, EventKind, NodeId, Timestamp, TopicPartition, TraceEvent, TracePattern};
 use klamm_wire::StrBytes;
 
 use crate::world::World;

@@ -1,7 +1,7 @@
 //! Explains why a Produce request with `acks=all` is waiting or being rejected.
 
-use klamm_node::trace::phrases::{replicas, seconds};
-use klamm_node::{EventKind, TopicPartition};
+use klamm_common::trace::phrases::{replicas, seconds};
+use klamm_common::{EventKind, TopicPartition};
 use klamm_wire::ErrorCode;
 
 use super::{Explainer, replicas_are};

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use klamm_node::breakpoint::PausePoint;
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::breakpoint::PausePoint;
+use klamm_common::{NodeId, TopicPartition};
 
 /// A breakpoint: holds the work that follows a named point until it is healed (released).
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::StrBytes;
 
 /// A forced change of the cluster's state.

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 
 /// The files that a disk fault applies to.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

@@ -1,6 +1,6 @@
 //! Errors for invalid faults.
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::{ApiKey, StrBytes};
 
 use super::FaultId;

@@ -23,7 +23,7 @@ mod request;
 
 use std::fmt;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 pub use armed::{Aim, NetworkRules, Passage};
 pub use breakpoint::Breakpoint;

@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use klamm_client::ClientId;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 /// One end of a link.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_node::{ConnectionId, NodeId, TopicPartition};
+use klamm_common::{ConnectionId, NodeId, TopicPartition};
 use klamm_wire::request_topics::{TopicRef, any_topic_matches};
 use klamm_wire::{ApiKey, ErrorCode, Request, StrBytes, Uuid};
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_sorted::SortedSet;
 
 /// The point at which an invariant is checked.

@@ -1,7 +1,7 @@
 //! Broker metrics: replicas, groups and metadata.
 
 use klamm_broker::{Broker, TopicMetrics};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use super::table::*;
 use super::{Collector, MetricValue, Series};

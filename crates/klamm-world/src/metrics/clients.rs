@@ -1,6 +1,6 @@
 //! The metrics that clients push to a broker (KIP-714), under the names that the clients use.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::node::Node;
 use crate::world::World;

@@ -1,7 +1,7 @@
 //! The metrics of `kafka_exporter` (<https://github.com/danielqsj/kafka_exporter>), which queries a
 //! cluster as a client.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 
 use super::Collector;
@@ -14,7 +14,7 @@ pub(super) fn gather(world: &World, to: &mut Collector) {
         .map_or(0, |metadata| metadata.cluster.brokers().filter(|broker| !broker.fenced).count());
     to.add(&BROKERS, &[], brokers);
     for broker in world.metadata().into_iter().flat_map(|metadata| metadata.cluster.brokers()) {
-        let address = broker.endpoints.first().map(|at| klamm_node::host_port(&at.host, at.port));
+        let address = broker.endpoints.first().map(|at| klamm_common::host_port(&at.host, at.port));
         let address = address.unwrap_or_default();
         to.add(&BROKER_INFO, &[("address", &address as &dyn ToString), ("id", &broker.id)], 1);
     }

@@ -10,7 +10,7 @@ mod requests;
 mod table;
 
 use klamm_metadata::MetadataImage;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 pub use self::query::{MetricResult, MetricError};
 pub use self::clients::ClientSeries;

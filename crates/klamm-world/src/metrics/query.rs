@@ -1,7 +1,7 @@
 //! Queries for one cluster-wide metric by its Kafka name.
 
-use klamm_node::NodeId;
-use klamm_node::config::edit_distance;
+use klamm_common::NodeId;
+use klamm_common::config::edit_distance;
 use klamm_sorted::{SortedMap, SortedSet};
 
 use super::table::{Aggregation, METRICS, Metric, MetricFormat};

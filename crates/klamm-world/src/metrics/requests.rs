@@ -1,6 +1,6 @@
 //! A node's request metrics.
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_wire::api::Api;
 
 use super::table::*;

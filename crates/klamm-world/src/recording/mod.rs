@@ -26,7 +26,7 @@ use std::fmt;
 use std::io::{self, Read, Write};
 
 use bytes::{Buf as _, BufMut as _, Bytes};
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_wire::record::crc::crc32c_of_two;
 
 use self::codec::{Decoder, Encoder};

@@ -1,7 +1,7 @@
 //! The header of a recording with digests: the release that wrote it and the event kinds that the
 //! digests cover.
 
-use klamm_node::TraceKind;
+use klamm_common::TraceKind;
 
 use super::codec::{Decoded, Decoder, Encoder};
 use super::value::Value;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::io::Read;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_sorted::SortedMap;
 
 use super::{RecordingOrigin, Recorded, RecordingError, RecordingReader};

@@ -9,7 +9,7 @@ use klamm_client::scripted::{
 };
 use klamm_client::{ClientId, ClientSpec, ConsumerSpec, ProducerSpec, TransactionalSpec, WatcherSpec};
 use klamm_log::disk::{DiskError, DiskErrorKind, FlushId, FlushOutcome};
-use klamm_node::{Address, ConnectionId, Era, Eras, NodeId, ClientAddress, TopicPartition, WallTime};
+use klamm_common::{Address, ConnectionId, Era, Eras, NodeId, ClientAddress, TopicPartition, WallTime};
 use klamm_wire::messages::MetadataRequest;
 use klamm_wire::{ApiKey, KafkaVersion, Request};
 
@@ -49,7 +49,7 @@ fn client_op(op: ClientOp) -> Input {
 
 /// Returns one fault of every kind, covering every type of field.
 fn faults() -> Vec<crate::Fault> {
-    use klamm_node::{PausePoint, TopicPartition};
+    use klamm_common::{PausePoint, TopicPartition};
     use klamm_wire::ErrorCode;
 
     use crate::fault::*;

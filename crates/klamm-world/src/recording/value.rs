@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_client::ClientId;
-use klamm_node::breakpoint::PausePoint;
-use klamm_node::{ConnectionId, NodeId, TopicPartition};
+use klamm_common::breakpoint::PausePoint;
+use klamm_common::{ConnectionId, NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use super::codec::{Decoded, Decoder, Encoder, invalid};

@@ -1,6 +1,6 @@
 //! A latency histogram with quantiles over the last few minutes.
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 
 /// The minimum time for which a sample counts, in nanoseconds. Kafka's histograms weight the last
 /// five minutes most.

@@ -5,7 +5,7 @@ pub(crate) mod histogram;
 
 use std::time::Duration;
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_wire::ApiKey;
 
 use self::histogram::Histogram;

@@ -1,6 +1,6 @@
 //! The world's API for message capture.
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 
 use super::World;
 use crate::event::Event;

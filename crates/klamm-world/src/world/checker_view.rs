@@ -1,7 +1,7 @@
 //! Read-only views of a world that only the invariant checker uses.
 
 use klamm_client::Client;
-use klamm_node::{ConnectionId, NodeId};
+use klamm_common::{ConnectionId, NodeId};
 
 use super::World;
 

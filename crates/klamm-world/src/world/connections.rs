@@ -15,7 +15,7 @@ use klamm_broker::SaslState;
 use klamm_client::{self as client, ClientEvent};
 use klamm_metadata::Admission;
 use klamm_metadata::quotas::CONNECTION_CREATION_RATE;
-use klamm_node::{ConnectionId, Incoming, NodeId, Origin, Principal, ReplyTo, ClientAddress, TraceKind};
+use klamm_common::{ConnectionId, Incoming, NodeId, Origin, Principal, ReplyTo, ClientAddress, TraceKind};
 use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{Request, Response, StrBytes};
 

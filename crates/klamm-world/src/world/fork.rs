@@ -2,7 +2,7 @@
 
 use klamm_client::Actions;
 use klamm_log::Disk;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use super::World;
 use super::replication_fast_path::FastPath;

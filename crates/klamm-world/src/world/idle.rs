@@ -9,8 +9,8 @@
 use std::time::Duration;
 
 use klamm_client::Client;
-use klamm_node::idle::{IdleHeartbeat, IdlePeers, IdleTraffic, next_occurrence};
-use klamm_node::{CallId, NodeId, Timestamp, TraceKind};
+use klamm_common::idle::{IdleHeartbeat, IdlePeers, IdleTraffic, next_occurrence};
+use klamm_common::{CallId, NodeId, Timestamp, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::ApiKey;
 

@@ -2,7 +2,7 @@
 
 use klamm_broker::Broker;
 use klamm_controller::Controller;
-use klamm_node::{NodeId, WallTime};
+use klamm_common::{NodeId, WallTime};
 
 use super::World;
 use crate::node::Node;

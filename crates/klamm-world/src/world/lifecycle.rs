@@ -2,7 +2,7 @@
 
 use klamm_broker::{Broker, BrokerSettings};
 use klamm_controller::{Controller, ControllerSettings};
-use klamm_node::{Address, NodeId, Rng, SendError, TraceKind};
+use klamm_common::{Address, NodeId, Rng, SendError, TraceKind};
 use klamm_wire::StrBytes;
 
 use super::{World, empty_disk};

@@ -18,7 +18,7 @@
 //! A client's request comes from `connections.rs` and joins this path at `receive_request`. Its
 //! response leaves the path at `reply`.
 
-use klamm_node::{CallId, Incoming, NodeId, Origin, ReplyTo, SendError};
+use klamm_common::{CallId, Incoming, NodeId, Origin, ReplyTo, SendError};
 use klamm_wire::api::api_of;
 use klamm_wire::size::{quorum_request_size, quorum_response_size};
 use klamm_wire::{Request, Response};

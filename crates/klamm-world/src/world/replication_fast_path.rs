@@ -10,7 +10,7 @@
 //! [`World::watch_network`]), links have no latency, and no armed fault could affect them.
 
 use klamm_broker::{FETCH_VERSION, FastFetchResponse, FollowerFetchRequest};
-use klamm_node::{CallId, Ctx, Effect, EventId, NodeId, ReplyTo};
+use klamm_common::{CallId, Ctx, Effect, EventId, NodeId, ReplyTo};
 use klamm_wire::{ApiKey, Response};
 
 use super::World;

@@ -7,7 +7,7 @@ use klamm_client::scripted::{ClientOp, History, HistoryEvent, KnownLeader, Membe
 use klamm_client::{
     Client, ClientEvent, ClientId, ClientSpec, ConsumerReport, ProducerReport, OutgoingRequest, TransactionalReport,
 };
-use klamm_node::{ClientDid, ConnectionId, NodeId, TopicPartition, WallTime};
+use klamm_common::{ClientDid, ConnectionId, NodeId, TopicPartition, WallTime};
 
 use super::World;
 use crate::event::Event;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use klamm_log::disk::FlushOutcome;
 use klamm_metadata::quotas::REQUEST_PERCENTAGE;
-use klamm_node::{CallId, Ctx, Effect, EventId, NodeId, ReplyTo, Timestamp, TraceKind};
+use klamm_common::{CallId, Ctx, Effect, EventId, NodeId, ReplyTo, Timestamp, TraceKind};
 use klamm_wire::api::api_of;
 use klamm_wire::throttle::{set_throttle_time, throttle_time};
 

@@ -1,6 +1,6 @@
 //! The world's API for tapping the requests and responses of nodes.
 
-use klamm_node::{Effect, NodeId, ReplyTo};
+use klamm_common::{Effect, NodeId, ReplyTo};
 use klamm_wire::{FetchResponse, Response};
 
 use super::World;

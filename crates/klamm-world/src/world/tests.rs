@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{ConnectionId, NodeId, Timestamp};
+use klamm_common::{ConnectionId, NodeId, Timestamp};
 use klamm_wire::ApiKey;
 
 use super::*;

@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Era, NodeId};
+use klamm_common::{Era, NodeId};
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::messages::{
     FindCoordinatorRequest, GroupId, InitProducerIdRequest, OffsetCommitRequest, ResponseKind, TopicName,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{ConnectionId, NodeId, Rng, Timestamp, TraceKind, WallTime};
+use klamm_common::{ConnectionId, NodeId, Rng, Timestamp, TraceKind, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};

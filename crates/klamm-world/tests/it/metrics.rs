@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, PausePoint, Timestamp, TopicPartition};
+use klamm_common::{NodeId, PausePoint, Timestamp, TopicPartition};
 use klamm_wire::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
 use klamm_wire::messages::{AlterClientQuotasRequest, ResponseKind};
 use klamm_wire::{ApiKey, StrBytes};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{ConnectionId, Era, Eras, NodeId, Timestamp, TopicPartition, TraceKind, WallTime};
+use klamm_common::{ConnectionId, Era, Eras, NodeId, Timestamp, TopicPartition, TraceKind, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::{CreateTopicsRequest, ResponseKind, TopicName};

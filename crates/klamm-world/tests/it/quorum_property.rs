@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use klamm_log::disk::FlushOutcome;
-use klamm_node::{NodeId, Rng, TraceKind};
+use klamm_common::{NodeId, Rng, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::record::batch::BatchIter;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, TraceKind};
+use klamm_common::{NodeId, TraceKind};
 use klamm_wire::messages::{ResponseKind, UnregisterControllerRequest};
 use klamm_wire::{ApiKey, ErrorCode, KafkaVersion};
 use klamm_world::fault::ClusterFault;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Rng};
+use klamm_common::{NodeId, Rng};
 use klamm_world::fault::{Fate, Link, Messages, NetworkFault, NodeFault};
 use klamm_world::{Command, Fault, FaultId, Input, Output, World};
 

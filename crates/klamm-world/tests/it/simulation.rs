@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use klamm_node::{ConnectionId, NodeId, Rng, WallTime};
+use klamm_common::{ConnectionId, NodeId, Rng, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::{CreateTopicsRequest, ResponseKind, TopicName};

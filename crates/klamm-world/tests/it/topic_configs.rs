@@ -7,8 +7,8 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use klamm_node::config::topic::{NO_EFFECT, TOPIC_KEYS};
-use klamm_node::{NodeId, Timestamp, TraceKind};
+use klamm_common::config::topic::{NO_EFFECT, TOPIC_KEYS};
+use klamm_common::{NodeId, Timestamp, TraceKind};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::{

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::messages::describe_quorum_request::{PartitionData, TopicData};
 use klamm_wire::messages::describe_quorum_response::PartitionData as Described;
 use klamm_wire::messages::update_features_request::FeatureUpdateKey;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::PausePoint;
+use klamm_common::PausePoint;
 use klamm_server::block_on;
 use klamm_world::fault::Breakpoint;
 

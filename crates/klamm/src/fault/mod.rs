@@ -100,7 +100,7 @@ impl<'a> Faults<'a> {
     ///
     /// Returns an error if `isr` includes a broker that is not a replica, or omits the leader.
     pub fn set_isr(self, topic: &str, partition: i32, isr: &[i32]) -> Result<(), Error> {
-        let isr = isr.iter().map(|id| klamm_node::NodeId(*id)).collect();
+        let isr = isr.iter().map(|id| klamm_common::NodeId(*id)).collect();
         let partition = crate::topic_partition(topic, partition);
         self.inject(ClusterFault::SetIsr { partition, isr }).map(drop)
     }
@@ -148,7 +148,7 @@ impl<'a> Faults<'a> {
     ///
     /// Returns an error if the id is in use or the cluster has a data directory.
     pub fn add_controller(self, id: i32) -> Result<(), Error> {
-        self.inject(ClusterFault::AddController { node: klamm_node::NodeId(id) }).map(drop)
+        self.inject(ClusterFault::AddController { node: klamm_common::NodeId(id) }).map(drop)
     }
 
     /// Makes a group's coordinator start a rebalance.
@@ -216,7 +216,7 @@ impl Cluster {
     /// Returns a broker or controller, to inject node and disk faults. The first controller's id is
     /// 100 by default.
     pub const fn node(&self, id: i32) -> Node<'_> {
-        Node { handle: self.handle(), id: klamm_node::NodeId(id) }
+        Node { handle: self.handle(), id: klamm_common::NodeId(id) }
     }
 
     /// Starts configuring a breakpoint, which holds a node at a named point.

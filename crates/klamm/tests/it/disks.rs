@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use klamm::{Cluster, DiskFault, DiskOperation, DiskScope, ErrorCode};
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};

@@ -226,6 +226,6 @@ fn replay_does_not_need_jwks_source() {
     std::fs::remove_file(&file).unwrap();
     let replayed = klamm_server::replay_world(&run).unwrap();
     assert_eq!((replayed.status(), replayed.trace().hash(), replayed.trace().recorded()), live);
-    let is_authentication = |event: &klamm_node::TraceEvent| event.to_string().contains("logged in as User:alice");
+    let is_authentication = |event: &klamm_common::TraceEvent| event.to_string().contains("logged in as User:alice");
     assert!(replayed.trace().events().any(is_authentication));
 }

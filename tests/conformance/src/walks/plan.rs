@@ -7,7 +7,7 @@
 use std::fmt;
 
 use anyhow::{Context as _, ensure};
-use klamm_node::Rng;
+use klamm_common::Rng;
 use klamm_wire::{Api, ApiKey, KafkaVersion};
 
 use super::steps::KINDS;

@@ -5,7 +5,7 @@
 //! share coordinator and returns the resulting error.
 
 use klamm_metadata::{AclOperation, Authorizer};
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::alter_share_group_offsets_request::AlterShareGroupOffsetsRequestTopic;
 use klamm_wire::messages::alter_share_group_offsets_response::{
     AlterShareGroupOffsetsResponsePartition, AlterShareGroupOffsetsResponseTopic,

@@ -7,7 +7,7 @@
 //! yet; Kafka returns the committed state. A group that is requested twice is described once.
 
 use klamm_metadata::ResourceType;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::consumer_group_describe_response::DescribedGroup;
 use klamm_wire::messages::{
     ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, GroupId, ResponseKind,

@@ -7,8 +7,8 @@
 //! rare syntax.
 
 use klamm_metadata::GROUP_VERSION;
-use klamm_node::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, ResponseKind};
 

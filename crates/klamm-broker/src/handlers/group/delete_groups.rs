@@ -6,7 +6,7 @@
 //! Differences from Kafka: none known.
 
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
 use klamm_wire::messages::{DeleteGroupsRequest, GroupId};

@@ -6,7 +6,7 @@
 //! Differences from Kafka: a group that is requested twice is described once.
 
 use klamm_metadata::ResourceType;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_sorted::SortedSet;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_groups_response::DescribedGroup;

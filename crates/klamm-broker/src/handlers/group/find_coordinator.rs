@@ -12,7 +12,7 @@
 use std::time::Duration;
 
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
-use klamm_node::{Ctx, RequestContext, Timestamp};
+use klamm_common::{Ctx, RequestContext, Timestamp};
 use klamm_wire::messages::find_coordinator_response::Coordinator;
 use klamm_wire::messages::{BrokerId, FindCoordinatorRequest, FindCoordinatorResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};

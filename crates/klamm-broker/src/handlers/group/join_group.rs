@@ -8,7 +8,7 @@
 //! Differences from Kafka: when a member sends a second JoinGroup, its pending first one completes
 //! with `REBALANCE_IN_PROGRESS`. Kafka drops the first one.
 
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::JoinGroupRequest;
 
 use crate::components::BrokerComponents;

@@ -5,7 +5,7 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::LeaveGroupRequest;
 
 use crate::components::BrokerComponents;

@@ -6,7 +6,7 @@
 //! Differences from Kafka: none known.
 
 use klamm_metadata::AclOperation;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::{ListGroupsRequest, ListGroupsResponse, ResponseKind};
 
 use crate::components::BrokerComponents;

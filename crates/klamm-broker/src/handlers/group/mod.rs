@@ -23,7 +23,7 @@ pub(super) mod streams_group_heartbeat;
 mod streams_group_topology_description_update;
 mod sync_group;
 
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::Request;
 
 use super::pending_requests::PendingRequests;

@@ -6,7 +6,7 @@
 //!   (KIP-848)
 
 use klamm_metadata::AclOperation;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::offset_commit_response::{
     OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };

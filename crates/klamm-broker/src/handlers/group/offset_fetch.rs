@@ -8,7 +8,7 @@
 //! Differences from Kafka: if a group is requested twice, only the first entry gets a result.
 
 use klamm_metadata::Authorizer;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestTopics;
 use klamm_wire::messages::offset_fetch_response::{

@@ -5,7 +5,7 @@
 //! yet; Kafka returns the committed state. A group that is requested twice is described once.
 
 use klamm_metadata::ResourceType;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::share_group_describe_response::DescribedGroup;
 use klamm_wire::messages::{GroupId, ResponseKind, ShareGroupDescribeRequest, ShareGroupDescribeResponse};
 use klamm_wire::{ErrorCode, StrBytes};

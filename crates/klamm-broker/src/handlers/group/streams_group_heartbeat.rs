@@ -6,8 +6,8 @@
 use klamm_coordinator::host::is_internal;
 use klamm_metadata::features::STREAMS_VERSION;
 use klamm_metadata::{Authorizer, topic_name};
-use klamm_node::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
+use klamm_common::{Ctx, RequestContext};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::streams_group_heartbeat_request::Topology;
 use klamm_wire::messages::{ResponseKind, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};

@@ -4,7 +4,7 @@
 //! Kafka passes topology descriptions to a plugin. klamm has none, so like a Kafka broker without
 //! one it rejects descriptions and never requests them.
 
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::{ResponseKind, StreamsGroupTopologyDescriptionUpdateResponse};
 use klamm_wire::{ErrorCode, StrBytes};
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use klamm_coordinator::host::is_internal;
 use klamm_log::{AppendOptions, AppendError, AppendOrigin, LogAppendInfo};
 use klamm_metadata::AclOperation;
-use klamm_node::{Ctx, Effect, RequestContext, TopicPartition};
+use klamm_common::{Ctx, Effect, RequestContext, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::produce_request::PartitionProduceData;
 use klamm_wire::messages::produce_response::{

@@ -2,7 +2,7 @@
 //! This runs before the request is handled, so that the caller can recompress without blocking
 //! other requests.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::record::recompress::{Codec, Codecs};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_log::AppendError;
 use klamm_metadata::AclOperation;
-use klamm_node::{Ctx, RequestContext, TopicPartition};
+use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::InspectedProduce;

@@ -3,7 +3,7 @@
 //!
 //! * v2 lock renewal (KIP-1222)
 
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{ResponseKind, ShareAcknowledgeRequest, ShareAcknowledgeResponse};
 

@@ -4,7 +4,7 @@
 //! * v2 lock renewal (KIP-1222), a strict record limit (KIP-1206)
 
 use klamm_metadata::{AclOperation, Authorizer};
-use klamm_node::{Ctx, ReplyTo, RequestContext};
+use klamm_common::{Ctx, ReplyTo, RequestContext};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::share_fetch_response::PartitionData;

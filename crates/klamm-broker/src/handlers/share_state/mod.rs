@@ -12,8 +12,8 @@ macro_rules! state_handler {
         /// Passes the request to the share coordinator.
         pub(crate) fn handle(
             broker: &mut crate::components::BrokerComponents,
-            ctx: &mut klamm_node::Ctx<'_>,
-            rc: &klamm_node::RequestContext,
+            ctx: &mut klamm_common::Ctx<'_>,
+            rc: &klamm_common::RequestContext,
             request: &$request,
         ) {
             if !broker.services.authorizer(rc).allows_cluster(klamm_metadata::AclOperation::ClusterAction) {
@@ -58,7 +58,7 @@ mod summary;
 mod write;
 
 use klamm_coordinator::share_coordinator::request::ShareStateResult;
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::{ErrorCode, Request};
 
 use crate::components::BrokerComponents;

@@ -1,7 +1,7 @@
 //! A broker's fetch sessions and their eviction policy (`FetchSessionCache`,
 //! `FetchSessionCacheShard`).
 
-use klamm_node::Rng;
+use klamm_common::Rng;
 use klamm_sorted::SortedSet;
 use klamm_wire::ErrorCode;
 use rustc_hash::FxHashMap;

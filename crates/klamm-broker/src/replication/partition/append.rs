@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use klamm_log::{AppendOptions, AppendError, Disk, LogAppendInfo};
-use klamm_node::{Era, NodeId};
+use klamm_common::{Era, NodeId};
 use klamm_wire::ErrorCode;
 use klamm_wire::record::inspect::InspectedBatch;
 

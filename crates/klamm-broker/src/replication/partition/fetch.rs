@@ -2,7 +2,7 @@
 //! to the log end offset for followers.
 
 use klamm_log::{Disk, EpochEndOffset, FetchData, FetchIsolation, LogError, ReadError};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use crate::replication::partition::proposal::IsrProposal;

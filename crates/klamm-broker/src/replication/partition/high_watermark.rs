@@ -1,7 +1,7 @@
 //! The high watermark on leaders and followers, and the low watermark that DeleteRecords waits for.
 
 use klamm_metadata::ClusterImage;
-use klamm_node::Era;
+use klamm_common::Era;
 
 use crate::replication::partition::isr::is_eligible;
 use crate::replication::partition::replica::Replica;

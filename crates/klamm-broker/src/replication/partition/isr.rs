@@ -2,7 +2,7 @@
 //! KIP-903).
 
 use klamm_metadata::{ClusterImage, LeaderRecoveryState};
-use klamm_node::{Era, Eras, NodeId};
+use klamm_common::{Era, Eras, NodeId};
 use klamm_wire::ErrorCode;
 
 use crate::replication::partition::proposal::{IsrProposal, IsrState};

@@ -13,7 +13,7 @@ pub(crate) mod replica;
 
 use klamm_log::{Disk, Log, LogError};
 use klamm_metadata::{ClusterImage, LeaderRecoveryState, PartitionRegistration};
-use klamm_node::{Ctx, Era, Eras, NodeId, TopicPartition};
+use klamm_common::{Ctx, Era, Eras, NodeId, TopicPartition};
 use klamm_wire::{ErrorCode, Uuid};
 use smallvec::SmallVec;
 

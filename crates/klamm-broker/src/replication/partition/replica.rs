@@ -1,6 +1,6 @@
 //! The leader's state for a follower (`Replica`, `ReplicaState`).
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 /// The offset of a follower that has not fetched yet (`UnifiedLog.UNKNOWN_OFFSET`).
 pub(crate) const UNKNOWN_OFFSET: i64 = -1;

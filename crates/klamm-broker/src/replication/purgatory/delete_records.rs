@@ -1,7 +1,7 @@
 //! DeleteRecords requests that wait until every live replica has advanced its log start offset
 //! (`DelayedDeleteRecords`).
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::messages::delete_records_response::DeleteRecordsResponse;

@@ -8,7 +8,7 @@ pub(crate) mod produce;
 
 use std::ops::RangeBounds;
 
-use klamm_node::{EventId, Timestamp};
+use klamm_common::{EventId, Timestamp};
 use klamm_sorted::SortedSet;
 use rustc_hash::FxHashMap;
 

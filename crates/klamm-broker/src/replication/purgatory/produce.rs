@@ -3,7 +3,7 @@
 //! records.
 
 use klamm_coordinator::marker::{MarkerOutcome, MarkersId};
-use klamm_node::ReplyTo;
+use klamm_common::ReplyTo;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::produce_response::ProduceResponse;
 

@@ -1,7 +1,7 @@
 //! Validates signed JWTs (`BrokerJwtValidator`, and the defaults of jose4j, which it uses).
 
-use klamm_node::WallTime;
-use klamm_node::config::SignedJwtConfig;
+use klamm_common::WallTime;
+use klamm_common::config::SignedJwtConfig;
 use serde_json::{Map, Value};
 
 use super::jwks::{Algorithm, Key};

@@ -7,8 +7,8 @@ mod jwks;
 mod jwt_validator;
 mod unsecured;
 
-use klamm_node::config::JwtValidatorConfig;
-use klamm_node::{Ctx, WallTime};
+use klamm_common::config::JwtValidatorConfig;
+use klamm_common::{Ctx, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

@@ -1,8 +1,8 @@
 //! Validates unsecured (unsigned) JWTs, which are for testing
 //! (`OAuthBearerUnsecuredValidatorCallbackHandler`, `OAuthBearerUnsecuredJws`).
 
-use klamm_node::WallTime;
-use klamm_node::config::UnsecuredJwtConfig;
+use klamm_common::WallTime;
+use klamm_common::config::UnsecuredJwtConfig;
 use serde_json::Value;
 
 use super::{Token, JwtValidationError, json};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::ErrorCode;
 use klamm_world::fault::{Fault, NodeFault};
 use klamm_world::{Command, FaultId};

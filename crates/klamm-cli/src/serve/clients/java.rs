@@ -1,6 +1,6 @@
 //! Generates `client.properties` for Java clients.
 
-use klamm_node::config::client_jaas_config;
+use klamm_common::config::client_jaas_config;
 use klamm_server::ClientSettings;
 
 use super::{ClientFiles, STORE_PASSWORD};
@@ -69,7 +69,7 @@ mod tests {
         assert_eq!(escaped(" a=b: c\\d\n"), "\\ a=b: c\\\\d\\n");
         assert_eq!(escaped("ü𝄞"), "\\u00fc\\ud834\\udd1e");
         let read =
-            klamm_node::config::read_properties(format!("k={}", escaped(" ü𝄞\\\t#")).as_bytes()).unwrap();
+            klamm_common::config::read_properties(format!("k={}", escaped(" ü𝄞\\\t#")).as_bytes()).unwrap();
         assert_eq!(read[0].value, " ü𝄞\\\t#");
     }
 }

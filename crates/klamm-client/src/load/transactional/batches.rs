@@ -1,6 +1,6 @@
 //! The batches of one transaction, and sending them to their partitions.
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use klamm_wire::messages::{ProduceRequest, ResponseKind, TopicName, TransactionalId};

@@ -13,7 +13,7 @@ mod requests;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use klamm_node::{NodeId, Rng, Timestamp};
+use klamm_common::{NodeId, Rng, Timestamp};
 use klamm_wire::{ErrorCode, StrBytes};
 
 use self::batches::Transaction;

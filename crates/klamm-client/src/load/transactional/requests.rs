@@ -1,7 +1,7 @@
 //! Requests from the transactional load producer to coordinators and to the leaders of its input
 //! topic.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};

@@ -1,6 +1,6 @@
 //! Response handling of the transactional load producer.
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::{ErrorCode, FetchPartition, Response};

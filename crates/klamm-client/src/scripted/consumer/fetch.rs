@@ -1,6 +1,6 @@
 //! Sends Fetch requests and handles their responses (`AbstractFetch`, `FetchCollector`).
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::messages::fetch_request::{FetchPartition as Requested, FetchTopic};
 use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, FetchPartition, FetchResponse, Request, Response, StrBytes, Uuid};

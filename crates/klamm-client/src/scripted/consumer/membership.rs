@@ -1,6 +1,6 @@
 //! Applies a consumer's group assignment and initializes its positions from the committed offsets.
 
-use klamm_node::{Timestamp, TopicPartition};
+use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::SortedSet;
 
 use super::subscription_state::{TopicPartitionState, Position, FetchState};

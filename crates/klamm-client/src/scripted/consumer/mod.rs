@@ -15,7 +15,7 @@ mod validate;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp, TopicPartition};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

@@ -1,6 +1,6 @@
 //! ListOffsets requests, for position resets and explicit offset lookups (`OffsetFetcher`).
 
-use klamm_node::{Timestamp, TopicPartition};
+use klamm_common::{Timestamp, TopicPartition};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::list_offsets_response::ListOffsetsPartitionResponse;
 use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName};

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::{FetchPartition, RecordBatch};
 
 use super::subscription_state::Position;

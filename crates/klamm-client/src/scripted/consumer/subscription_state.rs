@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 
 use crate::scripted::metadata::KnownLeader;
 use crate::scripted::op::ConsumedRecord;

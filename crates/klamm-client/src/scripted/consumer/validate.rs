@@ -2,7 +2,7 @@
 //! consumer returns an error or seeks to the divergence offset (KIP-320,
 //! `SubscriptionState.maybeCompleteValidation`).
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use klamm_wire::messages::offset_for_leader_epoch_response::EpochEndOffset;
 use klamm_wire::messages::{BrokerId, OffsetForLeaderEpochRequest, ResponseKind, TopicName};

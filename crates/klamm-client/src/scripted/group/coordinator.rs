@@ -1,6 +1,6 @@
 //! Group coordinator discovery (`AbstractCoordinator.lookupCoordinator`).
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_wire::messages::{FindCoordinatorRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 

@@ -9,7 +9,7 @@ mod coordinator;
 mod modern;
 mod offsets;
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_wire::messages::GroupId;
 use klamm_wire::{ErrorCode, StrBytes};
 

@@ -1,6 +1,6 @@
 //! Committing and fetching a group's offsets (`ConsumerCoordinator`).
 
-use klamm_node::{Timestamp, TopicPartition};
+use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::messages::offset_fetch_request::{

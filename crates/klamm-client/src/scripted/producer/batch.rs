@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_node::{NodeId, Timestamp, TopicPartition};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use klamm_wire::messages::{ProduceRequest, TopicName};
 use klamm_wire::record::builder::BatchBuilder;

@@ -15,7 +15,7 @@ mod sequences;
 
 use std::collections::VecDeque;
 
-use klamm_node::{NodeId, Timestamp, TopicPartition};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ApiKey, ErrorCode};
 

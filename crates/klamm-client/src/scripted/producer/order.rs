@@ -1,6 +1,6 @@
 //! Ordering rules for the batches of an idempotent producer.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 
 use super::producer_id::ProducerIdState;

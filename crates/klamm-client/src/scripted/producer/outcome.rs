@@ -1,6 +1,6 @@
 //! Handles Produce responses (`Sender.completeBatch`, `TransactionManager.canRetry`).
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::messages::produce_response::PartitionProduceResponse;
 use klamm_wire::{ErrorCode, Response};
@@ -151,7 +151,7 @@ impl Producer {
         }
     }
 
-    fn acked(&mut self, partition: &klamm_node::TopicPartition, batch: &super::Batch, base_offset: i64) {
+    fn acked(&mut self, partition: &klamm_common::TopicPartition, batch: &super::Batch, base_offset: i64) {
         if let Some(last_sequence) = batch.last_sequence()
             && let Some(queue) = self.queues.get_mut(partition)
         {
@@ -163,7 +163,7 @@ impl Producer {
     /// Returns `true` if the error allows a retry.
     fn can_retry(
         &mut self,
-        partition: &klamm_node::TopicPartition,
+        partition: &klamm_common::TopicPartition,
         batch: &super::Batch,
         outcome: &Outcome,
     ) -> bool {

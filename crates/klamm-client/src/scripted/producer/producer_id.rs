@@ -1,7 +1,7 @@
 //! The producer id and epoch of an idempotent producer. It requests them once and bumps the epoch
 //! locally (`TransactionManager.bumpIdempotentEpochAndResetIdIfNeeded`).
 
-use klamm_node::{Timestamp, TopicPartition};
+use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::{InitProducerIdRequest, ProducerId, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_proxy::Proxy;
 use klamm_scenario::backend::{RequestOutcome, Capability, Backend, Ticket, Transport};
 use klamm_theatre::{RemoteBackend, Sockets};

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_node::{NodeId, host_port};
+use klamm_common::{NodeId, host_port};
 use klamm_proxy::Proxy;
 use klamm_theatre::RemoteBackend;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};

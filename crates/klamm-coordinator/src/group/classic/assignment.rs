@@ -1,7 +1,7 @@
 //! Parses the assignments that the leader of a classic group computes.
 
 use bytes::{Buf as _, Bytes};
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::StrBytes;
 
 /// Returns the partitions in a classic consumer's assignment (`ConsumerProtocolAssignment`, whose

@@ -1,6 +1,6 @@
 //! JoinGroup handling for classic groups (Kafka's `GroupMetadataManager.classicGroupJoin*`).
 
-use klamm_node::{GroupEvent, RequestContext};
+use klamm_common::{GroupEvent, RequestContext};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::JoinGroupRequest;
 use klamm_wire::{ErrorCode, StrBytes};

@@ -1,6 +1,6 @@
 //! LeaveGroup handling for classic groups (Kafka's `GroupMetadataManager.classicGroupLeave*`).
 
-use klamm_node::RequestContext;
+use klamm_common::RequestContext;
 use klamm_sorted::Entry;
 
 use klamm_sorted::SortedMap;

@@ -1,7 +1,7 @@
 //! A member of a classic group (Kafka's `ClassicGroupMember`).
 
 use bytes::Bytes;
-use klamm_node::ReplyTo;
+use klamm_common::ReplyTo;
 use klamm_wire::StrBytes;
 
 /// A request whose response has not been sent yet.

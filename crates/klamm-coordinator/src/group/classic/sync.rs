@@ -2,7 +2,7 @@
 //! `GroupMetadataManager.classicGroupSync*`, `classicGroupHeartbeat*`).
 
 use bytes::Bytes;
-use klamm_node::RequestContext;
+use klamm_common::RequestContext;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{HeartbeatRequest, SyncGroupRequest, SyncGroupResponse};
 use klamm_wire::{ErrorCode, StrBytes};

@@ -1,6 +1,6 @@
 //! Trace events for classic groups.
 
-use klamm_node::{Ctx, GroupEvent};
+use klamm_common::{Ctx, GroupEvent};
 use klamm_wire::StrBytes;
 
 use super::group::ClassicGroup;

@@ -1,7 +1,7 @@
 //! OffsetCommit, OffsetDelete, DeleteGroups and offset expiration (the write path of Kafka's
 //! `OffsetMetadataManager`).
 
-use klamm_node::RequestContext;
+use klamm_common::RequestContext;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
 use klamm_wire::messages::offset_commit_request::OffsetCommitRequestPartition;

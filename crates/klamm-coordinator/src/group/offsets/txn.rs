@@ -2,7 +2,7 @@
 //! `OffsetMetadataManager`, KIP-98, KIP-447).
 
 use klamm_log::{AppendOptions, AppendOrigin, VerificationGuard};
-use klamm_node::{Ctx, ReplyTo, RequestContext};
+use klamm_common::{Ctx, ReplyTo, RequestContext};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::txn_offset_commit_request::TxnOffsetCommitRequestPartition;
 use klamm_wire::messages::txn_offset_commit_response::{

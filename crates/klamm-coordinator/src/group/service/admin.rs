@@ -1,6 +1,6 @@
 //! Admin requests that list, describe and delete groups.
 
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::GroupId;
 use klamm_wire::messages::consumer_group_describe_response::DescribedGroup as ConsumerDescribed;

@@ -1,7 +1,7 @@
 //! Heartbeat requests of consumer groups (KIP-848), share groups (KIP-932) and streams groups
 //! (KIP-1071).
 
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::{
     ConsumerGroupHeartbeatRequest, ResponseKind, ShareGroupHeartbeatRequest, StreamsGroupHeartbeatRequest,
 };

@@ -1,6 +1,6 @@
 //! Requests that commit, fetch and delete offsets.
 
-use klamm_node::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::offset_commit_response::OffsetCommitResponseTopic;
 use klamm_wire::messages::{OffsetCommitRequest, OffsetDeleteRequest, OffsetDeleteResponse, ResponseKind};
 

@@ -3,7 +3,7 @@
 use std::ops::{Deref, DerefMut};
 
 use bytes::Bytes;
-use klamm_node::Ctx;
+use klamm_common::Ctx;
 use klamm_wire::messages::leave_group_request::MemberIdentity;
 use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestTopics;
 use klamm_wire::messages::sync_group_request::SyncGroupRequestAssignment;

@@ -263,7 +263,7 @@ proptest! {
         runner.h.resign();
         prop_assert_eq!(runner.h.requests_sent(), runner.h.responses_received() + runner.h.requests_dropped());
         prop_assert_eq!(runner.h.coordinator.aggregator.len(), 0);
-        let left: Vec<_> = std::iter::from_fn(|| runner.h.broker.timers.pop_due(klamm_node::Timestamp::MAX))
+        let left: Vec<_> = std::iter::from_fn(|| runner.h.broker.timers.pop_due(klamm_common::Timestamp::MAX))
             .map(|(timer, _)| timer)
             .collect();
         prop_assert!(left.iter().all(|t| matches!(t, CoordinatorTimer::Group(GroupTimer::Session { .. }))), "{:?}", left);

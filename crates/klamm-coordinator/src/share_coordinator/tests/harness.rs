@@ -2,7 +2,7 @@
 
 use std::ops::{Deref, DerefMut};
 
-use klamm_node::Ctx;
+use klamm_common::Ctx;
 use klamm_wire::messages::read_share_group_state_response::{PartitionResult, ReadStateResult};
 use klamm_wire::messages::read_share_group_state_summary_response as summary;
 use klamm_wire::messages::{ReadShareGroupStateResponse, ReadShareGroupStateSummaryResponse, ResponseKind};

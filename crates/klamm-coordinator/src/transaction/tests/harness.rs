@@ -2,7 +2,7 @@
 
 use std::ops::{Deref, DerefMut};
 
-use klamm_node::{Ctx, NodeId, SendError, TopicPartition};
+use klamm_common::{Ctx, NodeId, SendError, TopicPartition};
 use klamm_wire::messages::write_txn_markers_response::{
     WritableTxnMarkerPartitionResult, WritableTxnMarkerResult, WritableTxnMarkerTopicResult,
 };

@@ -1,6 +1,6 @@
 //! Marker delivery: retries, leader changes and fatal errors.
 
-use klamm_node::{NodeId, SendError};
+use klamm_common::{NodeId, SendError};
 use klamm_wire::ErrorCode;
 
 use super::harness::{Harness, t};

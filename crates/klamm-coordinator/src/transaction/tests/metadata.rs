@@ -1,6 +1,6 @@
 //! Unit and property tests of the state machine of one transactional id.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::SortedSet;
 use klamm_wire::{ErrorCode, StrBytes};
 use proptest::prelude::*;

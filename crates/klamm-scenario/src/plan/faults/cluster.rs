@@ -1,7 +1,7 @@
 //! Plans cluster-level faults and breakpoints.
 
-use klamm_node::TopicPartition;
-use klamm_node::breakpoint::PausePoint;
+use klamm_common::TopicPartition;
+use klamm_common::breakpoint::PausePoint;
 use klamm_world::fault::{Breakpoint, ClusterFault, LogWork};
 
 use crate::error::ScenarioError;

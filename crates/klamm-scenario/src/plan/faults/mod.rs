@@ -8,7 +8,7 @@ mod requests;
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_world::Fault;
 use klamm_world::fault::{ClusterFault, LogWork, NetworkFault, NodeFault};
 

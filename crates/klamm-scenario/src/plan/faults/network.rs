@@ -1,6 +1,6 @@
 //! Plans network faults.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::ApiKey;
 use klamm_world::fault::{Fate, Link, Messages, NetworkFault, Peer, RequestAction, RequestMatch};
 

@@ -1,6 +1,6 @@
 //! Adds explanations to failed expectations about partitions.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_world::Question;
 
 use super::Runner;

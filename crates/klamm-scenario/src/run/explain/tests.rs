@@ -1,6 +1,6 @@
 //! Checks the exact text of the explanations for cluster states that are set up by steps.
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_world::{LinkSettings, Question};
 
 use crate::plan::ClusterSpec;
@@ -28,7 +28,7 @@ fn run_steps(session: &mut Session<SimulatedBackend>, steps: &str) {
 fn explanation_of(session: &mut Session<SimulatedBackend>, question: &Question) -> String {
     let explanation = session.backend().with_world(|world| {
         let explanation = world.why(question)?;
-        let kept = |event: &klamm_node::EventId| world.trace().event(*event).is_some();
+        let kept = |event: &klamm_common::EventId| world.trace().event(*event).is_some();
         assert!(explanation.reasons.iter().flat_map(|reason| &reason.events).all(kept), "{explanation:?}");
         Some(explanation.to_string())
     });

@@ -1,7 +1,7 @@
 //! The requests that precede a Produce: InitProducerId, FindCoordinator, AddPartitionsToTxn and
 //! Metadata.
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_wire::{ApiKey, ErrorCode, Request};
 
 use super::{Batch, Producer, State};

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use klamm_node::{Timestamp, TopicPartition};
+use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
 

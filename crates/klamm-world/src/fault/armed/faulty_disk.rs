@@ -10,7 +10,7 @@ use klamm_log::Disk;
 use klamm_log::disk::{
     DirEntry, DiskError, DiskErrorKind, FileId, FileKind, FlushJob, FlushOutcome, FlushState,
 };
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 
 use super::batches;

@@ -8,7 +8,7 @@ mod throttled;
 mod registry;
 mod request;
 
-use klamm_node::ReplyTo;
+use klamm_common::ReplyTo;
 use klamm_sorted::SortedMap;
 
 pub(crate) use self::faulty_disk::FaultyDisk;

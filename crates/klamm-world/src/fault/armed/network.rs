@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use klamm_client::{is_client, node_of};
-use klamm_node::{NodeId, Rng, Timestamp};
+use klamm_common::{NodeId, Rng, Timestamp};
 use klamm_sorted::SortedMap;
 
 use crate::event::Event;

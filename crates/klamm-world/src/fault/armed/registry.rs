@@ -1,6 +1,6 @@
 //! The registry of injected faults and their fire counts.
 
-use klamm_node::{NodeId, Timestamp, Trace, TraceKind};
+use klamm_common::{NodeId, Timestamp, Trace, TraceKind};
 use klamm_sorted::SortedMap;
 
 use crate::fault::{Fault, FaultId, FaultStatus};

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use klamm_node::{Incoming, NodeId, ReplyTo, Rng};
+use klamm_common::{Incoming, NodeId, ReplyTo, Rng};
 use klamm_wire::{ApiKey, Response};
 
 use crate::fault::{FaultId, RequestAction, RequestMatch};

@@ -3,7 +3,7 @@
 //! Kafka's nodes also use `NetworkClient` to talk to each other, and it sends nothing on a
 //! connection for the throttle time given in the response (KIP-219).
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::ApiKey;
 

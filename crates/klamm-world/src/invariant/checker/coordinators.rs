@@ -1,6 +1,6 @@
 //! The checker's model of group coordinators.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

@@ -3,7 +3,7 @@
 
 use klamm_broker::{GroupInspection, TransactionView, partition_for_group};
 use klamm_client::scripted::HistoryEvent;
-use klamm_node::{NodeId, Timestamp, TopicPartition};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{OffsetCommitRequest, OffsetCommitResponse};
 use klamm_wire::{Request, StrBytes};

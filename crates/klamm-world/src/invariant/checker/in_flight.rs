@@ -1,6 +1,6 @@
 //! In-flight requests, with the state that the checker needs when their responses are sent.
 
-use klamm_node::{NodeId, ReplyTo, TopicPartition};
+use klamm_common::{NodeId, ReplyTo, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{OffsetFetchRequest, ResponseKind};
 use klamm_wire::{Request, StrBytes};

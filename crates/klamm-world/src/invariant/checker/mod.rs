@@ -16,9 +16,9 @@ mod transactions;
 use klamm_broker::Broker;
 use klamm_client::DELIVERY_TIMEOUT;
 use klamm_metadata::MetadataPublisher;
-use klamm_node::config::BrokerConfig;
-use klamm_node::era::{Era, Eras};
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::config::BrokerConfig;
+use klamm_common::era::{Era, Eras};
+use klamm_common::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 

@@ -1,7 +1,7 @@
 //! The previous state of the replicas that changed in the current step.
 
 use klamm_broker::ReplicaView;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 /// Replica views keyed by partition index and node. A step changes only a few, so they are
 /// unsorted. Most steps change one, and the views of the previous step are reused to avoid

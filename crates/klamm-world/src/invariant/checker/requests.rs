@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_broker::assigned_partitions;
-use klamm_node::{ConnectionId, NodeId, ReplyTo};
+use klamm_common::{ConnectionId, NodeId, ReplyTo};
 use klamm_wire::messages::{
     DeleteRecordsRequest, FetchRequest, ListOffsetsRequest, ListOffsetsResponse, ProduceRequest, ResponseKind,
 };

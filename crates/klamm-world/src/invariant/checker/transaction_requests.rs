@@ -1,7 +1,7 @@
 //! Checks the transactional results that clients receive: `read_committed` fetches and transaction
 //! outcomes.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::FetchResponse;
 
 use super::Checker;

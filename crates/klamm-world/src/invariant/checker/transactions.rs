@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use klamm_broker::ReplicaInspection;
 use klamm_client::read_key;
-use klamm_node::{Timestamp, TopicPartition};
+use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::internal::Schema as _;
 use klamm_wire::internal::offsets::{GroupRecordKey, OffsetCommitValue};

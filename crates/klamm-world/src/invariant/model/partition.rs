@@ -5,7 +5,7 @@ use klamm_sorted::SortedSet;
 use std::sync::Arc;
 
 use klamm_metadata::{LeaderRecoveryState, PartitionRegistration};
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 

@@ -2,7 +2,7 @@
 
 use klamm_broker::ReplicaView;
 use klamm_log::EpochEntry;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedSet;
 
 use super::{Entry, LogModel};

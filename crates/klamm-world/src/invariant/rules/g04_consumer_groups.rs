@@ -2,7 +2,7 @@
 //! its coordinator.
 
 use klamm_broker::{GroupInspection, GroupMemberInspection};
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{KafkaVersion, StrBytes, Uuid};
 

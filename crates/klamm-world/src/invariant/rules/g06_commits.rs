@@ -1,6 +1,6 @@
 //! G6: acknowledged offset commits are durable.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

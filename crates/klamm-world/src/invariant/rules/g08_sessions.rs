@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_broker::GroupInspection;
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

@@ -1,6 +1,6 @@
 //! G9: a group that commits after consuming skips no records.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

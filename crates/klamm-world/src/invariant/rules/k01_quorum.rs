@@ -2,7 +2,7 @@
 //! properties of its own quorum.
 
 use klamm_controller::QuorumView;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 
 use crate::invariant::model::{Entry, LogModel};

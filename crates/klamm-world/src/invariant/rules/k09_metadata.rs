@@ -1,7 +1,7 @@
 //! K9, K10, K13 and K14: the interaction between brokers and the controller.
 
 use klamm_metadata::MetadataImage;
-use klamm_node::{NodeId, ReplyTo};
+use klamm_common::{NodeId, ReplyTo};
 use klamm_sorted::SortedMap;
 
 use crate::invariant::report::{Invariant, Report, When};
@@ -108,7 +108,7 @@ pub(crate) fn shutdown_granted(node: NodeId, image: &MetadataImage, report: &mut
 mod tests {
     use klamm_metadata::MetadataPublisher;
     use klamm_metadata::record::{PartitionRecord, TopicRecord};
-    use klamm_node::CallId;
+    use klamm_common::CallId;
     use klamm_wire::Uuid;
 
     use super::*;

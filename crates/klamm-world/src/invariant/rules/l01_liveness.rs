@@ -2,7 +2,7 @@
 //! healed.
 
 use klamm_metadata::NO_LEADER;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};

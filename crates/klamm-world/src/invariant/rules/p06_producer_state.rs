@@ -1,7 +1,7 @@
 //! P6: a replica's producer state matches its log.
 
 use klamm_log::producer_state::ActiveProducer;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 
 use crate::invariant::model::Partition;

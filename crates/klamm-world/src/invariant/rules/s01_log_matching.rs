@@ -1,7 +1,7 @@
 //! S1: replicas agree below their high watermarks, and up to any offset at which they have the same
 //! leader epoch.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};

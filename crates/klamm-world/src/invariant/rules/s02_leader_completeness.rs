@@ -2,7 +2,7 @@
 
 use crate::invariant::model::{Partition, Replica};
 use crate::invariant::report::{Invariant, Report, When};
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 pub(crate) const S2: Invariant = Invariant {
     id: "S2",

@@ -1,6 +1,6 @@
 //! S4: a leader waits for every replica that the controller could elect.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};

@@ -1,6 +1,6 @@
 //! S6: a record that was returned to a consumer never changes.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::Entry;
 use crate::invariant::model::Partition;

@@ -1,6 +1,6 @@
 //! S8: a replica's offsets are in order.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};

@@ -2,7 +2,7 @@
 //! it.
 
 use klamm_broker::ReplicaView;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};

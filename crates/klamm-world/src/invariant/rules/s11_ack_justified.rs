@@ -1,7 +1,7 @@
 //! S11 and P4: produce acknowledgements are accurate.
 
 use klamm_broker::ReplicaView;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::ErrorCode;
 
 use crate::invariant::model::Entry;

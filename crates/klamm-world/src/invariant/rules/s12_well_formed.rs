@@ -1,7 +1,7 @@
 //! S12: a log is well formed, and its leader epoch cache matches its batches.
 
 use klamm_log::EpochEntry;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::Entry;
 use crate::invariant::model::Partition;

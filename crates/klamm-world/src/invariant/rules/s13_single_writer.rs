@@ -1,6 +1,6 @@
 //! S13: each leader epoch has a single writer.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::Entry;
 use crate::invariant::model::Partition;

@@ -1,7 +1,7 @@
 //! S14: epochs only increase, and no broker is ahead of the controller.
 
 use klamm_metadata::PartitionRegistration;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};

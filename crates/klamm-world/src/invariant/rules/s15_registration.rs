@@ -20,7 +20,7 @@ pub(crate) const S15: Invariant = Invariant {
 pub(crate) fn check(partition: &Partition, cluster: &ClusterImage, report: &mut Report) {
     let Some(registration) = &partition.registration else { return };
     let r = &**registration;
-    let subset = |ids: &[klamm_node::NodeId]| {
+    let subset = |ids: &[klamm_common::NodeId]| {
         ids.iter().enumerate().all(|(i, id)| r.replicas.contains(id) && !ids[..i].contains(id))
     };
     let last_without_leader = !partition.elr_enabled && r.isr.len() == 1 && r.leader == NO_LEADER;
@@ -65,7 +65,7 @@ pub(crate) fn check(partition: &Partition, cluster: &ClusterImage, report: &mut 
 #[cfg(test)]
 mod tests {
     use klamm_metadata::{MetadataPublisher, PartitionRegistration, record::RegisterBrokerRecord};
-    use klamm_node::NodeId;
+    use klamm_common::NodeId;
 
     use super::*;
     use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, violations, healthy, registration};

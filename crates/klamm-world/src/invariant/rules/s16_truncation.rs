@@ -1,6 +1,6 @@
 //! S16: a leader candidate never truncates committed records.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};

@@ -1,6 +1,6 @@
 //! S18: each incarnation of a broker has its own broker epoch.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 

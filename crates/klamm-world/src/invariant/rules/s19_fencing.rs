@@ -1,7 +1,7 @@
 //! S19: a fenced or diverging fetch has no effect.
 
 use klamm_broker::ReplicaView;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, ReplyTo, Timestamp};
+use klamm_common::{NodeId, ReplyTo, Timestamp};
 use klamm_sorted::SortedMap;
 
 use crate::invariant::report::{Invariant, Report, When};
@@ -83,7 +83,7 @@ impl ResponseDeadlines {
     }
 
     /// Discards the deadlines of a closed connection.
-    pub(crate) fn remove_connection(&mut self, id: klamm_node::ConnectionId) {
+    pub(crate) fn remove_connection(&mut self, id: klamm_common::ConnectionId) {
         self.until
             .retain(|(_, peer), _| !matches!(peer, ReplyTo::Client { connection, .. } if *connection == id));
     }
@@ -127,7 +127,7 @@ pub(crate) fn check_prompt_ack(
 
 #[cfg(test)]
 mod tests {
-    use klamm_node::ConnectionId;
+    use klamm_common::ConnectionId;
 
     use super::*;
     use crate::invariant::fixture::{LEADER, violations, healthy, replica_mut};

@@ -1,6 +1,6 @@
 //! S21: retention deletes only records that exceed the time or size limit.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::invariant::model::{Partition, Retention};
 use crate::invariant::report::{Invariant, Report, When};

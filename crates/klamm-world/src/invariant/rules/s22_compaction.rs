@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use klamm_broker::StoredRecord;
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::invariant::model::{Partition, NewestRecord};

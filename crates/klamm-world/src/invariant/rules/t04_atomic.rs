@@ -2,7 +2,7 @@
 //! records that its producer sent in it.
 
 use klamm_client::{TransactionOutcome, TransactionalReport};
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::invariant::model::Entry;

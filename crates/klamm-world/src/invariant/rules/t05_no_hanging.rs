@@ -49,7 +49,7 @@ mod tests {
     use crate::invariant::model::OpenTxn;
     use crate::invariant::rules::t06_states::tests::states;
     use crate::invariant::rules::t06_states::{COMPLETE_ABORT, EMPTY};
-    use klamm_node::TopicPartition;
+    use klamm_common::TopicPartition;
 
     #[test]
     fn detects_hanging_transaction() {

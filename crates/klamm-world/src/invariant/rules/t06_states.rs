@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 

@@ -1,6 +1,6 @@
 //! T9: offsets committed as part of a transaction.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 

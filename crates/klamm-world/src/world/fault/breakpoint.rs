@@ -1,8 +1,8 @@
 //! Breakpoints. Most hold the message that leaves or reaches the named point. The others hold a
 //! continuation inside the broker.
 
-use klamm_node::breakpoint::PausePoint;
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::breakpoint::PausePoint;
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
 use crate::fault::armed::ExtraFilter;

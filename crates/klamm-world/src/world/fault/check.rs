@@ -1,6 +1,6 @@
 //! Fault validation.
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::{Api, StrBytes};
 
 use crate::fault::{

@@ -2,7 +2,7 @@
 
 use klamm_broker::{Broker, GroupView};
 use klamm_controller::{Controller, ForcedChangeError};
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::{ApiKey, StrBytes};
 
 use super::check::list_known;
@@ -181,7 +181,7 @@ impl World {
     fn step_controller(
         &mut self,
         out: &mut Vec<Output>,
-        step: impl FnOnce(&mut Controller, &mut klamm_node::Ctx<'_>),
+        step: impl FnOnce(&mut Controller, &mut klamm_common::Ctx<'_>),
     ) {
         let Some(slot) = self.responsive_controller().map(|(slot, _)| slot) else { return };
         self.run_step(slot, out, |node, ctx| {
@@ -195,7 +195,7 @@ impl World {
         &mut self,
         group: &StrBytes,
         out: &mut Vec<Output>,
-        step: impl FnOnce(&mut klamm_broker::Broker, &mut klamm_node::Ctx<'_>),
+        step: impl FnOnce(&mut klamm_broker::Broker, &mut klamm_common::Ctx<'_>),
     ) {
         let coordinator = self.groups().get(group).map(|status| status.coordinator);
         let Some(slot) = coordinator.and_then(|node| self.slot(node)) else { return };

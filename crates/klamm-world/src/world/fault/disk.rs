@@ -1,6 +1,6 @@
 //! Applies disk faults.
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 
 use crate::fault::armed::FaultyDisk;
 use crate::fault::{DiskFault, FaultError, FaultId};

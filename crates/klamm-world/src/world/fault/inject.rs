@@ -1,6 +1,6 @@
 //! Fault injection and healing.
 
-use klamm_node::{NodeId, Timestamp, TraceKind};
+use klamm_common::{NodeId, Timestamp, TraceKind};
 
 use crate::fault::armed::ExtraFilter;
 use crate::fault::{Fault, FaultError, FaultId, FaultStatus, NodeFault, RequestAction};

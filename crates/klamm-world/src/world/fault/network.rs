@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_client::{self as client, ClientEvent};
-use klamm_node::{ConnectionId, NodeId, SendError};
+use klamm_common::{ConnectionId, NodeId, SendError};
 
 use crate::event::Event;
 use crate::fault::armed::{HeldMessage, Passage};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp};
 
 use crate::fault::armed::ExtraFilter;
 use crate::fault::{Fault, FaultId, NodeFault, RequestAction, RequestMatch, WrongCertificate};

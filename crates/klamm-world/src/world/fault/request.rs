@@ -2,7 +2,7 @@
 
 use bytes::{Bytes, BytesMut};
 use klamm_client as client;
-use klamm_node::{Incoming, NodeId, Origin, ReplyTo, TopicPartition};
+use klamm_common::{Incoming, NodeId, Origin, ReplyTo, TopicPartition};
 use klamm_wire::api::api_of;
 use klamm_wire::error_response::error_response;
 use klamm_wire::throttle::set_throttle_time;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, PausePoint, TopicPartition};
+use klamm_common::{NodeId, PausePoint, TopicPartition};
 use klamm_wire::messages::read_share_group_state_request::{PartitionData, ReadStateData};
 use klamm_wire::messages::{
     DescribeGroupsRequest, FindCoordinatorRequest, GroupId, InitProducerIdRequest,

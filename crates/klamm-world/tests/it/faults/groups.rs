@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_world::ClientId;
 use klamm_world::fault::ClusterFault;
 use klamm_world::scripted::{ClientSettings, ConsumerOp, GroupSettings, MemberState, ScriptedConsumerSpec};

@@ -1,6 +1,6 @@
 //! Invalid faults are rejected and have no effect.
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 use klamm_world::fault::{
     Breakpoint, ClusterFault, DiskFault, DiskScope, Fate, Link, NetworkFault, NodeFault, Place,
@@ -94,7 +94,7 @@ fn invalid_fault_is_rejected_with_helpful_message() {
             "unknown topic u; known topics: t",
         ),
         (
-            Breakpoint::at(klamm_node::PausePoint::AfterAppendBeforeAck).nth(0).into(),
+            Breakpoint::at(klamm_common::PausePoint::AfterAppendBeforeAck).nth(0).into(),
             "a breakpoint's arrival number must be at least 1",
         ),
     ];

@@ -10,7 +10,7 @@ mod property;
 mod requests;
 mod invalid;
 
-use klamm_node::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_world::fault::{DiskFault, NodeFault};
 use klamm_world::{ClientId, Command, Fault, FaultError, FaultId};
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{ConnectionId, NodeId};
+use klamm_common::{ConnectionId, NodeId};
 use klamm_world::fault::{Fate, Link, Messages, NetworkFault, Peer};
 use klamm_world::{Command, Input, Output};
 

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Rng};
+use klamm_common::{NodeId, Rng};
 use klamm_wire::{ApiKey, ErrorCode};
 use klamm_world::fault::{
     Chance, ClusterFault, DiskFault, DiskOperation, DiskScope, Fate, Link, Messages, NetworkFault, NodeFault,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::{ApiKey, ErrorCode};
 use klamm_world::fault::{Chance, RequestAction, RequestMatch};
 
@@ -186,7 +186,7 @@ fn every_filter_of_a_request_match_is_applied() {
         produces().partition(TOPIC, 1),
         produces().nth(100),
         produces().chance(Chance::percent(0)),
-        produces().connection(klamm_node::ConnectionId(77)),
+        produces().connection(klamm_common::ConnectionId(77)),
     ]
     .map(|on| harness.inject(on.then(action)));
     let producer = harness.warm_producer(without_retries());

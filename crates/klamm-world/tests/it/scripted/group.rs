@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
 use klamm_wire::messages::{CreatePartitionsRequest, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, Request};

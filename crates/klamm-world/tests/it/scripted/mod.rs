@@ -8,7 +8,7 @@ mod property;
 
 use std::time::Duration;
 
-use klamm_node::{NodeId, Timestamp, WallTime};
+use klamm_common::{NodeId, Timestamp, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::{CreateTopicsRequest, ResponseKind, TopicName};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::NodeId;
+use klamm_common::NodeId;
 use klamm_wire::{ApiKey, ErrorCode};
 use klamm_world::fault::{Link, NetworkFault, NodeFault, Peer, RequestAction, RequestMatch};
 use klamm_world::scripted::{

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_node::{NodeId, Rng};
+use klamm_common::{NodeId, Rng};
 use klamm_sorted::SortedMap;
 use klamm_world::scripted::{ClientError, ClientOp, HistoryEvent, OpId, ScriptedProducerSpec, SendOp};
 use klamm_world::{ClientSpec, Command, ConsumerSpec, LinkSettings, PartitionStatus};

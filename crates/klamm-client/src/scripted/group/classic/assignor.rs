@@ -1,6 +1,6 @@
 //! Client-side partition assignors, run by the group leader.
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 

@@ -1,6 +1,6 @@
 //! Heartbeats and the poll timer (`Heartbeat`, `HeartbeatThread`).
 
-use klamm_node::Timestamp;
+use klamm_common::Timestamp;
 use klamm_wire::messages::{HeartbeatRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::join_group_request::JoinGroupRequestProtocol;
 use klamm_wire::messages::join_group_response::JoinGroupResponse;

@@ -6,7 +6,7 @@ mod heartbeat;
 mod join;
 mod protocol;
 
-use klamm_node::{Timestamp, TopicPartition};
+use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::LeaveGroupRequest;
 use klamm_wire::messages::leave_group_request::MemberIdentity;

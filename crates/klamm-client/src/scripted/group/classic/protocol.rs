@@ -4,7 +4,7 @@
 //! Both come from other members, so the decoder never preallocates from a declared count.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 

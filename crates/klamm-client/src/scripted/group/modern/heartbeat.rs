@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_node::{Timestamp, uuid_text};
+use klamm_common::{Timestamp, uuid_text};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::consumer_group_heartbeat_request::TopicPartitions;
 use klamm_wire::messages::{

@@ -1,7 +1,7 @@
 //! Target assignment and member reconciliation for consumer groups (Kafka's
 //! `maybeUpdateTargetAssignment`, `maybeReconcile` and `TargetAssignmentBuilder`).
 
-use klamm_node::{GroupEvent, TopicPartition};
+use klamm_common::{GroupEvent, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{StrBytes, Uuid};
 

@@ -6,7 +6,7 @@
 //! step, SyncGroup returns the member's current assignment, and Heartbeat returns
 //! `REBALANCE_IN_PROGRESS` when the next step is due.
 
-use klamm_node::{GroupEvent, RequestContext, uuid_text};
+use klamm_common::{GroupEvent, RequestContext, uuid_text};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::leave_group_request::MemberIdentity;
 use klamm_wire::messages::leave_group_response::MemberResponse;

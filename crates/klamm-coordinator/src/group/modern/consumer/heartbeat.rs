@@ -1,7 +1,7 @@
 //! ConsumerGroupHeartbeat (Kafka's `GroupMetadataManager.consumerGroupHeartbeat` and
 //! `GroupCoordinatorService.throwIfConsumerGroupHeartbeatRequestIsInvalid`).
 
-use klamm_node::{GroupEvent, ReplyTo, RequestContext, uuid_text};
+use klamm_common::{GroupEvent, ReplyTo, RequestContext, uuid_text};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
 use klamm_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, ResponseKind};

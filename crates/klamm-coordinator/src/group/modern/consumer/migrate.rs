@@ -179,7 +179,7 @@ pub(super) fn trace_conversion(
     epoch: i32,
 ) {
     if env.ctx.tracing() {
-        env.ctx.trace(klamm_node::GroupEvent::GroupConverted { group: group.clone(), from, to, epoch });
+        env.ctx.trace(klamm_common::GroupEvent::GroupConverted { group: group.clone(), from, to, epoch });
     }
 }
 

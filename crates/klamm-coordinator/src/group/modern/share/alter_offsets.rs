@@ -2,7 +2,7 @@
 //! (`GroupMetadataManager.alterShareGroupOffsets`, `GroupCoordinatorService.persisterInitialize`).
 //! Creates the group if it does not exist.
 
-use klamm_node::{Ctx, ReplyTo, RequestContext};
+use klamm_common::{Ctx, ReplyTo, RequestContext};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_share_group_offsets_response::{
     AlterShareGroupOffsetsResponsePartition as AlteredPartition,

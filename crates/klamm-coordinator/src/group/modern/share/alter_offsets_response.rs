@@ -1,6 +1,6 @@
 //! Builds the AlterShareGroupOffsets response.
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::alter_share_group_offsets_response::AlterShareGroupOffsetsResponseTopic as AlteredTopic;
 use klamm_wire::messages::{AlterShareGroupOffsetsResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};

@@ -1,7 +1,7 @@
 //! DeleteShareGroupOffsets: deletes an empty share group's state for the given topics
 //! (`GroupMetadataManager.sharePartitionsEligibleForOffsetDeletion`, `completeDeleteShareGroupOffsets`).
 
-use klamm_node::{Ctx, ReplyTo, RequestContext};
+use klamm_common::{Ctx, ReplyTo, RequestContext};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::DeleteShareGroupOffsetsRequest;
 use klamm_wire::{ErrorCode, StrBytes, Uuid};

@@ -1,6 +1,6 @@
 //! Builds the DeleteShareGroupOffsets response.
 
-use klamm_node::{Ctx, ReplyTo};
+use klamm_common::{Ctx, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::delete_share_group_offsets_response::DeleteShareGroupOffsetsResponseTopic as DeletedTopic;
 use klamm_wire::messages::{DeleteShareGroupOffsetsResponse, ResponseKind, TopicName};

@@ -1,10 +1,10 @@
 //! ShareGroupHeartbeat (Kafka's `GroupMetadataManager.shareGroupHeartbeat` and
 //! `GroupCoordinatorService.throwIfShareGroupHeartbeatRequestIsInvalid`).
 
-use klamm_node::config::group_resource::{
+use klamm_common::config::group_resource::{
     SHARE_ASSIGNMENT_INTERVAL_MS, SHARE_HEARTBEAT_INTERVAL_MS, SHARE_SESSION_TIMEOUT_MS,
 };
-use klamm_node::{GroupEvent, ReplyTo, RequestContext};
+use klamm_common::{GroupEvent, ReplyTo, RequestContext};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::share_group_heartbeat_response::{Assignment, TopicPartitions};
 use klamm_wire::messages::{ResponseKind, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};

@@ -2,7 +2,7 @@
 //! computes the lag
 //! (`GroupCoordinatorService.describeShareGroupOffsets`, `describeShareGroupAllOffsets`).
 
-use klamm_node::TopicPartition;
+use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestTopic as RequestedTopic;
 use klamm_wire::messages::describe_share_group_offsets_response::{

@@ -3,7 +3,7 @@
 //! The broker holds these while its requests are in flight and returns them with the results, which
 //! are handled elsewhere.
 
-use klamm_node::Ctx;
+use klamm_common::Ctx;
 use klamm_wire::messages::GroupId;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
 use klamm_wire::messages::describe_share_group_offsets_response::{

@@ -1,7 +1,7 @@
 //! Removes streams group members that leave, whose session expires, or that do not revoke tasks in
 //! time (Kafka's `streamsGroupLeave`, `streamsGroupFenceMember`).
 
-use klamm_node::config::group_resource::STREAMS_SESSION_TIMEOUT_MS;
+use klamm_common::config::group_resource::STREAMS_SESSION_TIMEOUT_MS;
 use klamm_wire::StrBytes;
 use klamm_wire::messages::StreamsGroupHeartbeatResponse;
 

@@ -1,7 +1,7 @@
 //! StreamsGroupHeartbeat.
 
-use klamm_node::config::group_resource::STREAMS_HEARTBEAT_INTERVAL_MS;
-use klamm_node::{GroupEvent, ReplyTo, RequestContext};
+use klamm_common::config::group_resource::STREAMS_HEARTBEAT_INTERVAL_MS;
+use klamm_common::{GroupEvent, ReplyTo, RequestContext};
 use klamm_wire::StrBytes;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::streams_group_heartbeat_response::TaskIds;
@@ -131,7 +131,7 @@ impl Env<'_, '_> {
     /// Returns the time that a streams group's first target assignment waits for more members, in
     /// milliseconds.
     pub(super) fn streams_initial_delay_ms(&self, group: &StrBytes) -> i32 {
-        use klamm_node::config::group_resource::STREAMS_INITIAL_REBALANCE_DELAY_MS;
+        use klamm_common::config::group_resource::STREAMS_INITIAL_REBALANCE_DELAY_MS;
         self.group_config_or(group, STREAMS_INITIAL_REBALANCE_DELAY_MS, self.config.streams.initial_delay_ms)
     }
 
@@ -140,7 +140,7 @@ impl Env<'_, '_> {
         &self,
         group: &StrBytes,
     ) -> klamm_sorted::SortedMap<StrBytes, StrBytes> {
-        use klamm_node::config::group_resource::{
+        use klamm_common::config::group_resource::{
             STREAMS_NUM_STANDBY_REPLICAS, STREAMS_RACK_AWARE_ASSIGNMENT_TAGS,
         };
         let streams = &self.config.streams;
@@ -162,7 +162,7 @@ impl Env<'_, '_> {
 }
 
 fn response(env: &Env<'_, '_>, heartbeat: &StreamsHeartbeat, plan: &HeartbeatPlan) -> StreamsGroupHeartbeatResponse {
-    use klamm_node::config::group_resource::{
+    use klamm_common::config::group_resource::{
         STREAMS_ACCEPTABLE_RECOVERY_LAG, STREAMS_TASK_OFFSET_INTERVAL_MS,
     };
     let streams = &env.config.streams;

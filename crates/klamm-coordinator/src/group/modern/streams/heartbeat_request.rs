@@ -1,6 +1,6 @@
 //! The coordinator's internal form of a StreamsGroupHeartbeat request.
 
-use klamm_node::{ReplyTo, RequestContext};
+use klamm_common::{ReplyTo, RequestContext};
 use klamm_sorted::SortedMap;
 use klamm_wire::internal::offsets::StreamsGroupTopologyValue;
 use klamm_wire::messages::StreamsGroupHeartbeatRequest;

@@ -1,7 +1,7 @@
 //! The target assignment of a streams group (Kafka's `maybeUpdateStreamsTargetAssignment` and the
 //! streams `TargetAssignmentBuilder`).
 
-use klamm_node::config::group_resource::STREAMS_ASSIGNMENT_INTERVAL_MS;
+use klamm_common::config::group_resource::STREAMS_ASSIGNMENT_INTERVAL_MS;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_wire::messages::streams_group_heartbeat_response::Status;

@@ -1,6 +1,6 @@
 //! Trace events for streams group records.
 
-use klamm_node::GroupEvent;
+use klamm_common::GroupEvent;
 use klamm_wire::StrBytes;
 
 use super::records::{CurrentTasks, StreamsRecord};

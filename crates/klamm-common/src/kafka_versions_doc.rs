@@ -10,8 +10,8 @@ use crate::era::{Era, Eras};
 
 const HEAD: &str = "# Emulating older Kafka versions
 
-This page is generated from the tables in `crates/klamm-wire/src/release.rs`, `crates/klamm-node/src/era.rs` and
-`crates/klamm-node/src/config/mod.rs`. A test checks that it is up to date.
+This page is generated from the tables in `crates/klamm-wire/src/release.rs`, `crates/klamm-common/src/era.rs` and
+`crates/klamm-common/src/config/mod.rs`. A test checks that it is up to date.
 
 klamm behaves like the newest supported Kafka release by default. To emulate an older release, select its **profile**, which sets
 that release's API versions, features, configuration defaults, and replication and control rules:
@@ -109,7 +109,7 @@ fn apis(page: &mut String) {
     }
 }
 
-/// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-node kafka_versions_page`.
+/// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-common kafka_versions_page`.
 #[test]
 fn kafka_versions_page_is_up_to_date() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/kafka-versions.md");
@@ -121,7 +121,7 @@ fn kafka_versions_page_is_up_to_date() {
     let written = std::fs::read(file).unwrap();
     assert!(
         String::from_utf8(written).unwrap() == page(),
-        "docs/reference/kafka-versions.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-node \
+        "docs/reference/kafka-versions.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-common \
          kafka_versions_page"
     );
 }

@@ -10,7 +10,7 @@ use crate::time::Timestamp;
 /// matches every event.
 ///
 /// ```
-/// use klamm_node::{EventKind, NodeId, TracePattern};
+/// use klamm_common::{EventKind, NodeId, TracePattern};
 ///
 /// let elected = TracePattern::kind(EventKind::LeaderElected);
 /// let elected = elected.partition("orders", 0).text("leader 2");

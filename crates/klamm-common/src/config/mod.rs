@@ -7,12 +7,12 @@
 //! [`transaction`] give typed access to single keys:
 //!
 //! ```
-//! use klamm_node::config::{BrokerConfig, group, topic};
+//! use klamm_common::config::{BrokerConfig, group, topic};
 //!
 //! let broker = BrokerConfig::new([("log.retention.hours".to_owned(), "1".to_owned())].into())?;
 //! assert_eq!(broker.get(group::GROUP_INITIAL_REBALANCE_DELAY_MS), 0);
 //! assert_eq!(broker.topic(&[].into()).get(topic::RETENTION_MS), 3_600_000);
-//! # Ok::<(), klamm_node::config::ConfigError>(())
+//! # Ok::<(), klamm_common::config::ConfigError>(())
 //! ```
 //!
 //! Every read parses the value again, so read values when the configuration changes and cache them.

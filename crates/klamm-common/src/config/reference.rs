@@ -9,7 +9,7 @@ use super::{ConfigKey, DIFFERENT_DEFAULTS, Scope, TOPIC_KEYS, UNUSED_KEYS, Valid
 pub fn reference() -> String {
     let mut page = String::from(
         "# Configuration reference\n\n\
-         This page is generated from the tables in `crates/klamm-node/src/config/`. A test checks that it is up to date.\n\n\
+         This page is generated from the tables in `crates/klamm-common/src/config/`. A test checks that it is up to date.\n\n\
          ## Defaults that differ from Kafka\n\n\
          | Key | Kafka | klamm | Reason |\n|---|---|---|---|\n",
     );
@@ -117,7 +117,7 @@ fn row(page: &mut String, cells: &[&str]) {
 mod tests {
     use super::*;
 
-    /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-node defaults_page`.
+    /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-common defaults_page`.
     #[test]
     fn defaults_page_is_up_to_date() {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/defaults.md");
@@ -129,7 +129,7 @@ mod tests {
         let written = std::fs::read(page).unwrap();
         assert!(
             String::from_utf8(written).unwrap() == reference(),
-            "docs/reference/defaults.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-node \
+            "docs/reference/defaults.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-common \
              defaults_page"
         );
     }

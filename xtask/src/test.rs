@@ -15,7 +15,7 @@ pub(crate) const CORE: &[&str] = &[
     "klamm-wire",
     "klamm-log",
     "klamm-common",
-    "klamm-client",
+    "klamm-sim-client",
     "klamm-metadata",
     "klamm-controller",
     "klamm-coordinator",

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use klamm_client::ClientEvent;
+use klamm_sim_client::ClientEvent;
 use klamm_common::{CallId, ConnectionId, NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;

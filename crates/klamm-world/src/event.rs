@@ -1,7 +1,7 @@
 //! The events that a world's schedule holds.
 
 use bytes::Bytes;
-use klamm_client::{ClientEvent, ClientId};
+use klamm_sim_client::{ClientEvent, ClientId};
 use klamm_log::disk::FlushOutcome;
 use klamm_common::{ConnectionId, Effect, Incoming, NodeId, ReplyTo};
 use klamm_wire::{Request, Response};

@@ -1,7 +1,7 @@
 //! The inputs and outputs of a world.
 
-use klamm_client::scripted::ClientOp;
-use klamm_client::{ClientId, ClientSpec};
+use klamm_sim_client::scripted::ClientOp;
+use klamm_sim_client::{ClientId, ClientSpec};
 use klamm_log::disk::FlushOutcome;
 use klamm_common::{Address, ConnectionId, NodeId, ClientAddress, Timestamp};
 use klamm_wire::record::inspect::InspectedProduce;

@@ -54,14 +54,14 @@ pub use klamm_broker::{
     FollowerView, GroupView, LeaderView, SaslState, ReplicaView, StoredLog, StoredRecord,
 };
 #[doc(inline)]
-pub use klamm_client::login;
+pub use klamm_sim_client::login;
 /// Scripted clients, which run one requested operation at a time. [`Command::AddClient`] adds one
 /// with a [`ClientSpec::ScriptedProducer`], `ScriptedConsumer` or `Admin`, and [`Command::Client`]
 /// starts an operation. [`World::client_op`] returns its result, and [`World::client_history`]
 /// returns the history of all clients.
 #[doc(inline)]
-pub use klamm_client::scripted;
-pub use klamm_client::{
+pub use klamm_sim_client::scripted;
+pub use klamm_sim_client::{
     Acknowledged, ClientId, ClientSpec, ConsumerReport, ConsumerSpec, ClientOutput, ClientInput, StandaloneClient,
     ProducerReport, ProducerSpec, SeenRecord, TransactionOutcome, TransactionalReport, TransactionalSpec,
     WatcherSpec,

@@ -53,7 +53,7 @@ pub const OUTSIDE: NodeId = NodeId(i32::MIN);
 
 /// Returns the node id that represents a connection's client in the network.
 pub(crate) fn client_of(connection: ConnectionId) -> NodeId {
-    klamm_client::owner(connection).map_or(OUTSIDE, klamm_client::node_of)
+    klamm_sim_client::owner(connection).map_or(OUTSIDE, klamm_sim_client::node_of)
 }
 
 /// Displays a network node id as a node or a client.
@@ -63,7 +63,7 @@ impl fmt::Display for PeerName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             OUTSIDE => f.write_str("clients"),
-            node if klamm_client::is_client(node) => write!(f, "client {}", -1 - node.0),
+            node if klamm_sim_client::is_client(node) => write!(f, "client {}", -1 - node.0),
             node => node.fmt(f),
         }
     }

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use klamm_client::scripted::History;
-use klamm_client::{Actions, Client, ClientEvent};
+use klamm_sim_client::scripted::History;
+use klamm_sim_client::{Actions, Client, ClientEvent};
 use klamm_log::checkpoint::encode_uuid;
 use klamm_log::disk::FlushJob;
 use klamm_log::{Disk, MemoryDisk};
@@ -394,7 +394,7 @@ impl World {
             Event::FromClient { broker, opens, request } => {
                 if opens {
                     let host = StrBytes::from_static_str("simulated");
-                    let client = klamm_client::owner(request.connection).and_then(|id| self.client(id));
+                    let client = klamm_sim_client::owner(request.connection).and_then(|id| self.client(id));
                     let sasl_listener = client.filter(|client| client.uses_sasl()).map(|_| SASL_LISTENER);
                     self.open_connection(request.connection, broker, host.into(), sasl_listener, out);
                 }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_client::ClientId;
+use klamm_sim_client::ClientId;
 use klamm_common::NodeId;
 
 /// One end of a link.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use klamm_client::{ClientId, ClientSpec, ConsumerSpec, ProducerSpec, WatcherSpec};
+use klamm_sim_client::{ClientId, ClientSpec, ConsumerSpec, ProducerSpec, WatcherSpec};
 use klamm_log::disk::{DiskError, DiskErrorKind, FlushId, FlushOutcome};
 use klamm_common::{Address, ConnectionId, Eras, NodeId, ClientAddress, Timestamp, WallTime};
 use klamm_sorted::SortedMap;

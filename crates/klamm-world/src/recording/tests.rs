@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use klamm_client::login::{Credentials, Mechanism};
-use klamm_client::scripted::{
+use klamm_sim_client::login::{Credentials, Mechanism};
+use klamm_sim_client::scripted::{
     AdminSpec, Assignor, ClientOp, ClientSettings, ConsumerOp, GroupProtocol, GroupSettings, NewRecord,
     RequestOp, ScriptedConsumerSpec, ScriptedProducerSpec, SeekTo, SendOp, Target,
 };
-use klamm_client::{ClientId, ClientSpec, ConsumerSpec, ProducerSpec, TransactionalSpec, WatcherSpec};
+use klamm_sim_client::{ClientId, ClientSpec, ConsumerSpec, ProducerSpec, TransactionalSpec, WatcherSpec};
 use klamm_log::disk::{DiskError, DiskErrorKind, FlushId, FlushOutcome};
 use klamm_common::{Address, ConnectionId, Era, Eras, NodeId, ClientAddress, TopicPartition, WallTime};
 use klamm_wire::messages::MetadataRequest;

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_client::ClientId;
+use klamm_sim_client::ClientId;
 use klamm_common::breakpoint::PausePoint;
 use klamm_common::{ConnectionId, NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};

@@ -1,6 +1,6 @@
 //! Read-only views of a world that only the invariant checker uses.
 
-use klamm_client::Client;
+use klamm_sim_client::Client;
 use klamm_common::{ConnectionId, NodeId};
 
 use super::World;

@@ -12,7 +12,7 @@
 use std::time::Duration;
 
 use klamm_broker::SaslState;
-use klamm_client::{self as client, ClientEvent};
+use klamm_sim_client::{self as client, ClientEvent};
 use klamm_metadata::Admission;
 use klamm_metadata::quotas::CONNECTION_CREATION_RATE;
 use klamm_common::{ConnectionId, Incoming, NodeId, Origin, Principal, ReplyTo, ClientAddress, TraceKind};

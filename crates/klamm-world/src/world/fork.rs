@@ -1,6 +1,6 @@
 //! Forking: an independent copy of a world at the current instant.
 
-use klamm_client::Actions;
+use klamm_sim_client::Actions;
 use klamm_log::Disk;
 use klamm_common::NodeId;
 

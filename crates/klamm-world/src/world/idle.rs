@@ -8,7 +8,7 @@
 
 use std::time::Duration;
 
-use klamm_client::Client;
+use klamm_sim_client::Client;
 use klamm_common::idle::{IdleHeartbeat, IdlePeers, IdleTraffic, next_occurrence};
 use klamm_common::{CallId, NodeId, Timestamp, TraceKind};
 use klamm_sorted::SortedMap;

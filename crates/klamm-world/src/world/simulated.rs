@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use klamm_client::scripted::{ClientOp, History, HistoryEvent, KnownLeader, MemberStatus, OpId, OpRecord};
-use klamm_client::{
+use klamm_sim_client::scripted::{ClientOp, History, HistoryEvent, KnownLeader, MemberStatus, OpId, OpRecord};
+use klamm_sim_client::{
     Client, ClientEvent, ClientId, ClientSpec, ConsumerReport, ProducerReport, OutgoingRequest, TransactionalReport,
 };
 use klamm_common::{ClientDid, ConnectionId, NodeId, TopicPartition, WallTime};

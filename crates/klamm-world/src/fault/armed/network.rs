@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_client::{is_client, node_of};
+use klamm_sim_client::{is_client, node_of};
 use klamm_common::{NodeId, Rng, Timestamp};
 use klamm_sorted::SortedMap;
 

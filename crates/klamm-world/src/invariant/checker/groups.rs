@@ -2,7 +2,7 @@
 //! that group.
 
 use klamm_broker::{GroupInspection, TransactionView, partition_for_group};
-use klamm_client::scripted::HistoryEvent;
+use klamm_sim_client::scripted::HistoryEvent;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{OffsetCommitRequest, OffsetCommitResponse};

@@ -14,7 +14,7 @@ mod transaction_requests;
 mod transactions;
 
 use klamm_broker::Broker;
-use klamm_client::DELIVERY_TIMEOUT;
+use klamm_sim_client::DELIVERY_TIMEOUT;
 use klamm_metadata::MetadataPublisher;
 use klamm_common::config::BrokerConfig;
 use klamm_common::era::{Era, Eras};

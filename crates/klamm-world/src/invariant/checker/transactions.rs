@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_broker::ReplicaInspection;
-use klamm_client::read_key;
+use klamm_sim_client::read_key;
 use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::internal::Schema as _;
@@ -376,7 +376,7 @@ fn state(bytes: &Bytes) -> Option<State> {
 mod tests {
     use super::*;
     use crate::invariant::fixture::{LEADER, entry, violations, healthy, log, replica_mut, registration};
-    use klamm_client::{TransactionOutcome, TransactionalReport};
+    use klamm_sim_client::{TransactionOutcome, TransactionalReport};
 
     /// Turns the fixture's first batch into part of transaction 4 of client 1, with producer id 7
     /// and epoch 3.

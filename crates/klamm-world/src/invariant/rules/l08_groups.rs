@@ -1,7 +1,7 @@
 //! L8: after the faults have healed, groups become stable and consume all records.
 
 use klamm_broker::GroupInspection;
-use klamm_client::scripted::{MemberState, MemberStatus};
+use klamm_sim_client::scripted::{MemberState, MemberStatus};
 use klamm_wire::StrBytes;
 
 use crate::invariant::model::Partition;

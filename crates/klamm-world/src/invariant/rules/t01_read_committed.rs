@@ -1,6 +1,6 @@
 //! T1, T2 and T12: the records that a `read_committed` consumer receives.
 
-use klamm_client::AbortedTxnFilter;
+use klamm_sim_client::AbortedTxnFilter;
 use klamm_common::NodeId;
 use klamm_wire::FetchPartition;
 use klamm_wire::messages::fetch_response::AbortedTransaction;

@@ -1,7 +1,7 @@
 //! T4 and T10: a transaction has the same outcome in every partition, and contains exactly the
 //! records that its producer sent in it.
 
-use klamm_client::{TransactionOutcome, TransactionalReport};
+use klamm_sim_client::{TransactionOutcome, TransactionalReport};
 use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_client::{self as client, ClientEvent};
+use klamm_sim_client::{self as client, ClientEvent};
 use klamm_common::{ConnectionId, NodeId, SendError};
 
 use crate::event::Event;

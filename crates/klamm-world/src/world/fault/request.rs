@@ -1,7 +1,7 @@
 //! Applies faults to requests and their responses.
 
 use bytes::{Bytes, BytesMut};
-use klamm_client as client;
+use klamm_sim_client as client;
 use klamm_common::{Incoming, NodeId, Origin, ReplyTo, TopicPartition};
 use klamm_wire::api::api_of;
 use klamm_wire::error_response::error_response;

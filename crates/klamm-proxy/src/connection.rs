@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_access::AsyncStream;
+use klamm_net_client::AsyncStream;
 use klamm_common::{ConnectionId, NodeId};
 use klamm_wire::api::{decode_request, decode_response, encode_response};
 use klamm_wire::error_response::error_response;

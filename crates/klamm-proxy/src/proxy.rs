@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use klamm_access::{ClientSecurityConfig, Channel, Timeouts};
+use klamm_net_client::{ClientSecurityConfig, Channel, Timeouts};
 use klamm_common::NodeId;
 use klamm_server::BrokerEndpoint;
 use klamm_world::fault::{Fault, FaultError, FaultId, FaultStatus, NetworkFault};

@@ -1,6 +1,6 @@
 //! Proxy settings and startup errors.
 
-use klamm_access::ClientSecurityConfig;
+use klamm_net_client::ClientSecurityConfig;
 use klamm_server::StartError;
 
 /// The configuration of a proxy.

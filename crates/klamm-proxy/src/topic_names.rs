@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_access::ClientSecurityConfig;
+use klamm_net_client::ClientSecurityConfig;
 use klamm_wire::request_topics::{TopicRef, any_topic_matches};
 use klamm_wire::{Request, StrBytes, Uuid};
 use parking_lot::Mutex;

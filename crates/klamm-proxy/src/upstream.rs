@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_access::{ClientSecurityConfig, SaslClientAuthenticator, SaslStep, AsyncStream};
+use klamm_net_client::{ClientSecurityConfig, SaslClientAuthenticator, SaslStep, AsyncStream};
 use klamm_wire::addresses::{self, Address};
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use klamm_access::ClientSecurityConfig;
+use klamm_net_client::ClientSecurityConfig;
 use klamm_common::{NodeId, Timestamp};
 use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};
 use klamm_server::{BrokerEndpoint, ClientCertificates, Server, block_on};

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant, SystemTime};
 
-use klamm_access::{ClientSecurityConfig, Channel, Timeouts};
+use klamm_net_client::{ClientSecurityConfig, Channel, Timeouts};
 use klamm_metadata::LeaderRecoveryState;
 use klamm_common::{NodeId, Timestamp};
 use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};

@@ -7,7 +7,7 @@ use std::io::{ErrorKind, Read as _, Write as _};
 use std::time::Duration;
 
 use bytes::{Buf as _, BytesMut};
-use klamm_access::{ClientSecurityConfig, Channel, ConnectionError, Timeouts};
+use klamm_net_client::{ClientSecurityConfig, Channel, ConnectionError, Timeouts};
 use klamm_common::NodeId;
 use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_server::BrokerEndpoint;

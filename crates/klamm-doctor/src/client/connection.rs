@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, anyhow, bail, ensure};
 use bytes::BytesMut;
 use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Request, StrBytes};
-use klamm_access::{ClientSecurityConfig, Channel, ConnectionError, Timeouts};
+use klamm_net_client::{ClientSecurityConfig, Channel, ConnectionError, Timeouts};
 use klamm_wire::messages::{ApiKey, ApiVersionsRequest, RequestHeader, ResponseHeader};
 
 /// A broker connection, with the API versions that the broker supports.

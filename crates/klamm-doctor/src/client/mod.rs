@@ -6,7 +6,7 @@ mod connection;
 
 pub use cluster::{Cluster, Partition, OffsetSpec, Topic};
 pub use connection::Connection;
-pub use klamm_access::{ClientSecurityConfig, SecurityConfigError, Timeouts};
+pub use klamm_net_client::{ClientSecurityConfig, SecurityConfigError, Timeouts};
 
 use klamm_wire::ErrorCode;
 

@@ -85,7 +85,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let Some(started) = started else { return Ok(()) };
     let proxy = Arc::new(started?.map_err(proxy_error)?);
     #[cfg(feature = "http")]
-    let _api = http.map(|http| klamm_control::ControlServer::open_for_proxy(http, proxy.clone())).transpose()?;
+    let _api = http.map(|http| klamm_http::ControlServer::open_for_proxy(http, proxy.clone())).transpose()?;
     print_banner(&proxy, api, arguments.json)?;
     runtime.block_on(shutdown.recv());
     Ok(())

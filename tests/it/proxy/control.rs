@@ -5,7 +5,7 @@ use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
 
 use klamm::blocking::Cluster;
-use klamm_control::ControlServer;
+use klamm_http::ControlServer;
 use klamm_tests::{TIMEOUT, wait_until};
 use serde_json::{Value, json};
 
@@ -157,7 +157,7 @@ fn assert_matches_schema(schema: &Value, all: &Value, value: &Value, place: &str
 
 #[test]
 fn responses_match_openapi_document() {
-    let (harness, api) = (Harness::start(), klamm_control::openapi());
+    let (harness, api) = (Harness::start(), klamm_http::openapi());
     harness.request_ok("POST /v1/faults", "fault Produce do=drop as=f");
     for (path, url) in [
         ("/v1/cluster", "/v1/cluster"),

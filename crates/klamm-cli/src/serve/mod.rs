@@ -56,7 +56,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
             print_banner(&server)?;
             #[cfg(feature = "http")]
             if let Some(http) = http {
-                let api = klamm_control::ControlServer::open(http, server, settings)?;
+                let api = klamm_http::ControlServer::open(http, server, settings)?;
                 runtime.block_on(shutdown.recv());
                 api.stop();
                 return join_trace_writer(tracer);

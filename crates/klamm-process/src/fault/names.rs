@@ -1,7 +1,7 @@
 //! What Kafka calls its requests and errors.
 //!
 //! Written from klamm's own tables by
-//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.
+//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words`.
 
 /// Which request it is: what Kafka calls an API key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -1,7 +1,7 @@
 //! The words of faults of requests.
 //!
 //! Written from klamm's own tables by
-//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.
+//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words`.
 
 use std::time::Duration;
 

@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_control::ControlServer;
+use klamm_http::ControlServer;
 use klamm_server::{Server, ServerSettings, TopicSpec};
 use serde_json::Value;
 

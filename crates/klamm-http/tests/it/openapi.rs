@@ -1,6 +1,6 @@
 //! Tests that the OpenAPI description is complete and covers every scenario keyword.
 
-use klamm_control::openapi;
+use klamm_http::openapi;
 use klamm_scenario::syntax::grammar::{Scope, keywords};
 use serde_json::Value;
 

@@ -15,7 +15,7 @@ const CODE_WIDTH: usize = 120;
 const HEAD: &str = r#"// The steps of the scenario language as methods.
 //
 // Written from the language's own table by
-// `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`. Do not edit.
+// `KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words`. Do not edit.
 
 import { Line, type Many, type Nodes, type Peer, type Scalar, type Time } from "./line.js";
 "#;

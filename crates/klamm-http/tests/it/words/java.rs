@@ -10,7 +10,7 @@ use super::shared::{DO_ACTIONS, assert_up_to_date, capitalize, fault, is_action,
 /// The maximum width of a comment line.
 const WIDTH: usize = 118;
 
-const HEAD: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\npackage klamm;\n\n";
+const HEAD: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words`.\npackage klamm;\n\n";
 
 /// For each scope: the factory class, the type of the lines that it creates, and its Javadoc.
 const CLASSES: [(Scope, &str, &str, &str); 4] = [

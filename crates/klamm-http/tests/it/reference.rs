@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 
-use klamm_control::openapi;
+use klamm_http::openapi;
 use serde_json::Value;
 
 const MARKER: &str =

@@ -10,7 +10,7 @@ use super::shared::{self, DO_ACTIONS, assert_up_to_date, fault, is_action, is_va
 /// The maximum width of a comment line.
 const WIDTH: usize = 130;
 
-const HEADER: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\n\n";
+const HEADER: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words`.\n\n";
 
 /// The Go interface for the lines of each scope, with its doc comment.
 const INTERFACES: [(Scope, &str, &str); 4] = [

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use klamm_control::ControlServer;
+use klamm_http::ControlServer;
 use klamm_server::{ServerSettings, TopicSpec};
 use klamm_tests::process::{self, Running};
 use klamm_tests::{TIMEOUT, toolchain, wait_until, workspace};

@@ -14,7 +14,7 @@ pub(super) const WIDTH: usize = 97;
 const HEAD: &str = r#""""The steps of the scenario language as methods.
 
 Written from the language's own table by
-`KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`. Do not edit.
+`KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words`. Do not edit.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 //! Generates the step methods of each language package, with their doc comments, from the grammar
 //! table.
 //!
-//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words` regenerates them.
+//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words` regenerates them.
 
 mod go;
 mod java;

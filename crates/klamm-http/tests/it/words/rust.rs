@@ -12,7 +12,7 @@ use super::shared::{DO_ACTIONS, assert_up_to_date, fault, is_action, sentence, w
 /// The maximum width of a comment line.
 const WIDTH: usize = 100;
 
-const HEADER: &str = "//!\n//! Written from klamm's own tables by\n//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\n\n";
+const HEADER: &str = "//!\n//! Written from klamm's own tables by\n//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words`.\n\n";
 
 /// The methods whose name in `klamm` differs from the scenario language's.
 const METHOD_NAMES: [(&str, &str); 6] = [

@@ -13,7 +13,7 @@ use klamm_scenario::syntax;
 use klamm_scenario::{ScenarioErrors, Options};
 use klamm_server::RemoteControlClient;
 
-use klamm_theatre::{RemoteBackend, LockstepBackend};
+use klamm_scenario_live::{RemoteBackend, LockstepBackend};
 
 use crate::client::{ClientSecurityConfig, security};
 use crate::errors::UsageError;

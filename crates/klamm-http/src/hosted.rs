@@ -8,7 +8,7 @@ use std::time::Duration;
 use hyper::StatusCode;
 use klamm_scenario::Session;
 use klamm_server::{Server, ServerSettings, block_on};
-use klamm_theatre::AttachedBackend;
+use klamm_scenario_live::AttachedBackend;
 use klamm_world::Command;
 use parking_lot::{Mutex, RwLock};
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use klamm_server::Server;
-use klamm_theatre::AttachedBackend;
+use klamm_scenario_live::AttachedBackend;
 
 use crate::step_queue::{CancellableBackend, StepQueue};
 

@@ -12,7 +12,7 @@ use klamm_metadata::MetadataImage;
 use klamm_common::{NodeId, Timestamp, TopicPartition, WallTime};
 use klamm_scenario::RunSetup;
 use klamm_scenario::backend::{RequestOutcome, Capability, Backend, Ticket, Transport};
-use klamm_theatre::Sockets;
+use klamm_scenario_live::Sockets;
 use klamm_wire::messages::{InitProducerIdRequest, ProducerId, ResponseKind};
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::fault::{ClusterFault, DiskFault, DiskScope, Keep, NetworkFault, NodeFault, Place};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use klamm_common::{ConnectionId, NodeId, Timestamp, TopicPartition, WallTime};
 use klamm_scenario::backend::{RequestOutcome, Ticket};
-use klamm_theatre::Sockets;
+use klamm_scenario_live::Sockets;
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};
 use klamm_world::{ClientId, ClientSpec, ClientOutput, ClientInput, StandaloneClient};
 

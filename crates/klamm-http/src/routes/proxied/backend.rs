@@ -9,7 +9,7 @@ use std::time::{Duration, Instant, SystemTime};
 use klamm_common::{NodeId, Timestamp};
 use klamm_proxy::Proxy;
 use klamm_scenario::backend::{RequestOutcome, Capability, Backend, Ticket, Transport};
-use klamm_theatre::{RemoteBackend, Sockets};
+use klamm_scenario_live::{RemoteBackend, Sockets};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{Command, Fault, FaultId, FaultStatus, PartitionStatus, World};
 

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use klamm_proxy::Proxy;
 use klamm_scenario::Session;
-use klamm_theatre::RemoteBackend;
+use klamm_scenario_live::RemoteBackend;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::metadata_response::MetadataResponseTopic;
 use klamm_wire::messages::{

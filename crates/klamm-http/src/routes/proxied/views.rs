@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use klamm_common::{NodeId, host_port};
 use klamm_proxy::Proxy;
-use klamm_theatre::RemoteBackend;
+use klamm_scenario_live::RemoteBackend;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
 use klamm_wire::messages::{BrokerId, ListOffsetsRequest, MetadataResponse, ResponseKind, TopicName};

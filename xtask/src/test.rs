@@ -23,7 +23,7 @@ pub(crate) const CORE: &[&str] = &[
     "klamm-world",
     "klamm-scenario",
     "klamm-sim",
-    "klamm-shapes",
+    "klamm-json",
     "klamm-wasm",
 ];
 

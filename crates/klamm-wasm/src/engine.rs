@@ -8,7 +8,7 @@ use klamm_common::Timestamp;
 use klamm_scenario::report::json;
 use klamm_scenario::backend::Backend as _;
 use klamm_scenario::{ScenarioErrors, OpenOptions, OpenError};
-use klamm_shapes::{About, Why, partition};
+use klamm_json::{About, Why, partition};
 use klamm_world::Question;
 use serde_json::{Value, json};
 
@@ -135,7 +135,7 @@ impl Engine {
                 let mut interactive = InteractiveSession::fork(world)?;
                 let mut outcome = interactive.outcome(&[], false);
                 if messages {
-                    outcome["messages"] = json!(klamm_shapes::messages(&flights, Timestamp::ZERO));
+                    outcome["messages"] = json!(klamm_json::messages(&flights, Timestamp::ZERO));
                 }
                 self.insert_session(interactive, outcome)
             }

@@ -1,7 +1,7 @@
 //! The requests of the engine.
 
 use klamm_scenario::{OpenOptions, Options};
-use klamm_shapes::About;
+use klamm_json::About;
 use serde::Deserialize;
 
 #[derive(Debug, Deserialize)]

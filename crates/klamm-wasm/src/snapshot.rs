@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp, host_port};
-use klamm_shapes::{Clock, Event, Record, Snapshot, metrics};
+use klamm_json::{Clock, Event, Record, Snapshot, metrics};
 use klamm_world::World;
 use serde_json::{Value, json};
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_scenario::syntax;
 use klamm_server::Server;
-use klamm_shapes::Clock;
+use klamm_json::Clock;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

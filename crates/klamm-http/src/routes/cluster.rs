@@ -1,6 +1,6 @@
 //! Endpoints for the cluster as a whole.
 
-use klamm_shapes::{Cluster, Snapshot};
+use klamm_json::{Cluster, Snapshot};
 
 use super::nodes::addresses;
 use crate::error::ApiError;

@@ -2,7 +2,7 @@
 
 use klamm_common::{EventId, NodeId, NarrativeEvent, narrate};
 use klamm_server::Server;
-use klamm_shapes::{About, Sentence, Why, partition};
+use klamm_json::{About, Sentence, Why, partition};
 use klamm_wire::StrBytes;
 use klamm_world::Question;
 use schemars::JsonSchema;

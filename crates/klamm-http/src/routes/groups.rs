@@ -1,6 +1,6 @@
 //! Endpoints for groups, as seen by their coordinators.
 
-use klamm_shapes::groups;
+use klamm_json::groups;
 
 use crate::error::ApiError;
 use crate::route::{Route, get};

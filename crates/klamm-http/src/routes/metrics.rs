@@ -2,7 +2,7 @@
 
 use hyper::StatusCode;
 use klamm_common::NodeId;
-use klamm_shapes::Measured;
+use klamm_json::Measured;
 use klamm_world::{MetricError, NodeRole, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -162,7 +162,7 @@ pub(super) fn routes() -> Vec<Route> {
             ("GET", "/v1/metrics"),
             "allMetrics",
             "Lists all metrics that currently have a value, by their Kafka names.",
-            |hosted, _| Ok(hosted.server().inspect(klamm_shapes::metrics)),
+            |hosted, _| Ok(hosted.server().inspect(klamm_json::metrics)),
         ),
         query(
             ("GET", "/v1/metrics/{metric}"),

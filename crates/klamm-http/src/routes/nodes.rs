@@ -2,7 +2,7 @@
 
 use klamm_common::NodeId;
 use klamm_server::{NodeError, Server, block_on};
-use klamm_shapes::{Node, nodes};
+use klamm_json::{Node, nodes};
 use klamm_world::Fault;
 use klamm_world::fault::NodeFault;
 

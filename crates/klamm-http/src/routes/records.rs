@@ -1,7 +1,7 @@
 //! The endpoint that reads a replica's log.
 
 use klamm_common::NodeId;
-use klamm_shapes::Record;
+use klamm_json::Record;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -6,7 +6,7 @@ use klamm_common::Timestamp;
 use klamm_scenario::Timeline;
 use klamm_scenario::report::{self, json};
 use klamm_server::NetworkCapture;
-use klamm_shapes::messages;
+use klamm_json::messages;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;

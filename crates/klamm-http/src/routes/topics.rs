@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_scenario::syntax::nearest;
 use klamm_server::{StartError, TopicSpec, block_on};
-use klamm_shapes::{Partition, Topic, topics};
+use klamm_json::{Partition, Topic, topics};
 use klamm_wire::ErrorCode;
 use klamm_world::World;
 use schemars::JsonSchema;

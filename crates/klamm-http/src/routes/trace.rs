@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_common::TraceEvent;
-use klamm_shapes::Event;
+use klamm_json::Event;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -29,7 +29,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     );
     ensure!(size <= MAX_SIZE, "the compressed web UI is {size} bytes, over the limit of {MAX_SIZE}");
     if arguments.keep {
-        fs::write(workspace::root().join("crates/klamm-page/page.html.gz"), packed)?;
+        fs::write(workspace::root().join("crates/klamm-studio-assets/page.html.gz"), packed)?;
     }
     Ok(())
 }

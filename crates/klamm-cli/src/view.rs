@@ -7,7 +7,7 @@ use std::io::{Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use klamm_page::StartData;
+use klamm_studio_assets::StartData;
 use klamm_scenario::ScenarioErrors;
 use klamm_world::recording::RecordingReader;
 
@@ -53,10 +53,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     };
     let page = match &content {
         Content::Html(page) => Ok(page.clone()),
-        Content::Scenario(text) => klamm_page::page(&StartData::Text { name: &name, text }),
-        Content::Trace(reports) => klamm_page::page(&StartData::Reports { reports }),
+        Content::Scenario(text) => klamm_studio_assets::page(&StartData::Text { name: &name, text }),
+        Content::Trace(reports) => klamm_studio_assets::page(&StartData::Reports { reports }),
         Content::Recording(recording) => {
-            klamm_page::page(&StartData::Recorded { name: &name, recording, failure_message: None })
+            klamm_studio_assets::page(&StartData::Recorded { name: &name, recording, failure_message: None })
         }
     };
     let page = page.map_err(|missing| UsageError(missing.to_string()))?;

@@ -6,7 +6,7 @@ use hyper::Response;
 use hyper::header::{
     CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, X_CONTENT_TYPE_OPTIONS,
 };
-use klamm_page::StartData;
+use klamm_studio_assets::StartData;
 
 use crate::body::HttpResponse;
 
@@ -21,7 +21,7 @@ const POLICY: &str = "default-src 'none'; connect-src 'self'; script-src 'unsafe
 /// Returns the studio, which shows this cluster live, or a short notice if this build does not
 /// include the web UI.
 pub(crate) fn page() -> HttpResponse {
-    let page = match klamm_page::page(&StartData::Served) {
+    let page = match klamm_studio_assets::page(&StartData::Served) {
         Ok(page) => page.replacen(NO_CONNECT_DIRECTIVE, "connect-src 'self'", 1),
         Err(missing) => fallback_html(&missing.to_string()),
     };

@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use klamm_failure::last_panic;
 use klamm_common::{EventKind, TraceEvent};
-use klamm_page::{PageError, StartData};
+use klamm_studio_assets::{PageError, StartData};
 use klamm_server::{NoRecording, Server};
 
 /// The maximum number of events in a text-only report.
@@ -42,7 +42,7 @@ impl Report {
                 return Ok(format!("the cluster's final state was written to {}", file.display()));
             }
         };
-        match klamm_page::page(&StartData::Recorded { name: self.0.test_name(), recording: &recording, failure_message }) {
+        match klamm_studio_assets::page(&StartData::Recorded { name: self.0.test_name(), recording: &recording, failure_message }) {
             Ok(page) => {
                 let file = self.0.write_file("html", page.as_bytes())?;
                 Ok(format!("the cluster report was written to {}; open it in a browser", file.display()))
@@ -82,7 +82,7 @@ impl Report {
             ("Why this report has no replay", &reason),
         ];
         let sections: Vec<_> = sections.into_iter().filter(|(_, text)| !text.is_empty()).collect();
-        klamm_page::plain(self.0.test_name(), &sections)
+        klamm_studio_assets::plain(self.0.test_name(), &sections)
     }
 }
 

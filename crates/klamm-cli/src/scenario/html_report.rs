@@ -1,6 +1,6 @@
 //! The HTML report of `klamm scenario run --html`.
 
-use klamm_page::{PageError, StartData};
+use klamm_studio_assets::{PageError, StartData};
 use klamm_scenario::report::{html, json};
 use klamm_scenario::{Report, syntax};
 
@@ -18,7 +18,7 @@ pub(super) fn render(run: &Run, files: &[NamedText], reports: &[Report]) -> Resu
             StartData::Reports { reports: &json }
         }
     };
-    match klamm_page::page(&start) {
+    match klamm_studio_assets::page(&start) {
         Ok(page) => Ok(page),
         // A build with only a Rust toolchain does not include the studio, so fall back to the basic
         // report.

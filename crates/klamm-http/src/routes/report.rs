@@ -1,6 +1,6 @@
 //! Endpoints for the failure report, an HTML file that replays the cluster's history.
 
-use klamm_page::StartData;
+use klamm_studio_assets::StartData;
 use klamm_server::NoRecording;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -46,7 +46,7 @@ pub(super) fn routes() -> Vec<Route> {
             |hosted, _, NewReport { name, said: failure_message }| {
                 let recording = recording(hosted)?;
                 let start = StartData::Recorded { name: &name, recording: &recording, failure_message: failure_message.as_deref() };
-                let page = klamm_page::page(&start)
+                let page = klamm_studio_assets::page(&start)
                     .map_err(|missing| ApiError::conflict("PAGE_MISSING", missing.to_string()))?;
                 Ok(Reply::Text("text/html; charset=utf-8", page))
             },

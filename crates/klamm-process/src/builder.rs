@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klamm_failure::Report;
+use klamm_test_report::Report;
 use tinyjson::JsonValue;
 
 use crate::api::Api;
@@ -271,7 +271,7 @@ impl Builder {
 
     /// Creates the report for the current thread's test, if reports are enabled.
     fn report_for_current_test(&self) -> Option<Report> {
-        (!self.is_proxy && klamm_failure::is_enabled(self.report)).then(Report::for_current_test)
+        (!self.is_proxy && klamm_test_report::is_enabled(self.report)).then(Report::for_current_test)
     }
 
     /// Starts the klamm process and creates the remaining topics.

@@ -3,7 +3,7 @@
 use std::panic::Location;
 use std::sync::{Arc, Mutex};
 
-use klamm_failure::Report;
+use klamm_test_report::Report;
 use tinyjson::JsonValue;
 
 use crate::api::Api;

@@ -2,7 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use klamm_failure::Report;
+use klamm_test_report::Report;
 use tinyjson::JsonValue;
 
 use crate::api::Api;
@@ -17,7 +17,7 @@ const MAX_MESSAGE_CHARS: usize = 20_000;
 /// yet.
 pub(crate) fn write(api: &Api, report: Option<&Report>, failure_message: Option<String>) {
     let Some(report) = report else { return };
-    let failure_message = failure_message.or_else(klamm_failure::last_panic);
+    let failure_message = failure_message.or_else(klamm_test_report::last_panic);
     // A second panic that unwinds out of a destructor aborts the process.
     let _ = catch_unwind(AssertUnwindSafe(|| match save(api, report, failure_message) {
         Ok(line) => eprintln!("klamm: {line}"),

@@ -313,7 +313,7 @@ impl Builder {
     /// `ServerHandle`.
     fn prepare(self) -> Result<(ServerSettings, impl FnOnce(Server) -> ServerHandle), StartError> {
         let faults_must_fire = self.faults_must_fire;
-        let report_enabled = klamm_failure::is_enabled(self.report);
+        let report_enabled = klamm_test_report::is_enabled(self.report);
         let (mut settings, clients) = self.settings()?;
         settings.keep_recording = report_enabled;
         let report = report_enabled.then(Report::for_current_test);

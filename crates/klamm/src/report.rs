@@ -4,7 +4,7 @@
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use klamm_failure::last_panic;
+use klamm_test_report::last_panic;
 use klamm_common::{EventKind, TraceEvent};
 use klamm_studio_assets::{PageError, StartData};
 use klamm_server::{NoRecording, Server};
@@ -14,12 +14,12 @@ const MAX_EVENTS: usize = 200;
 
 /// The report to write for a cluster if its test fails.
 #[derive(Debug)]
-pub(crate) struct Report(klamm_failure::Report);
+pub(crate) struct Report(klamm_test_report::Report);
 
 impl Report {
     /// Creates the report for a cluster started by the current thread's test.
     pub(crate) fn for_current_test() -> Self {
-        Self(klamm_failure::Report::for_current_test())
+        Self(klamm_test_report::Report::for_current_test())
     }
 
     /// Writes the report and prints its path. Errors are only printed, so that they do not hide the

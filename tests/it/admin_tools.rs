@@ -169,7 +169,10 @@ fn check_reassignment_cancellation(admin: &mut AdminTools) -> Result<()> {
     let text = admin.reassign(&plan, &["--execute", "--throttle", "1"])?;
     assert_contains_all(&text, &["Successfully started partition reassignment for slow-0"]);
     let text = admin.tools.ok(Tool::ReassignPartitions, &["--list"])?;
-    assert_contains_all(&text, &["Current partition reassignments:", "slow-0: replicas: 3,2,1. adding: 3. removing: 1."]);
+    assert_contains_all(
+        &text,
+        &["Current partition reassignments:", "slow-0: replicas: 3,2,1. adding: 3. removing: 1."],
+    );
     let text = admin.reassign(&plan, &["--verify", "--preserve-throttles"])?;
     assert_contains_all(&text, &["Reassignment of partition slow-0 is still in progress."]);
     // A replica that is being added does not make the partition under-replicated.
@@ -229,16 +232,23 @@ fn clients_get_quotas(admin: &mut AdminTools) -> Result<()> {
     admin.configs("clients", "slow", &["--alter", "--add-config", rates])?;
     let describe = [&slow[..], &["--describe"]].concat();
     let text = admin.tools.until(Tool::Configs, &describe, |text| text.contains("producer_byte_rate"))?;
-    assert_contains_all(&text, &["client-id 'slow'", "producer_byte_rate=100000.0", "controller_mutation_rate=5.0"]);
+    assert_contains_all(
+        &text,
+        &["client-id 'slow'", "producer_byte_rate=100000.0", "controller_mutation_rate=5.0"],
+    );
 
     let alice =
         ["--entity-type", "users", "--entity-name", "alice", "--entity-type", "clients", "--entity-default"];
-    admin.tools
+    admin
+        .tools
         .ok(Tool::Configs, &[&alice[..], &["--alter", "--add-config", "consumer_byte_rate=2048"]].concat())?;
     let describe_alice = [&alice[..], &["--describe"]].concat();
     let text =
         admin.tools.until(Tool::Configs, &describe_alice, |text| text.contains("consumer_byte_rate"))?;
-    assert_contains_all(&text, &["user-principal 'alice'", "the default client-id", "consumer_byte_rate=2048.0"]);
+    assert_contains_all(
+        &text,
+        &["user-principal 'alice'", "the default client-id", "consumer_byte_rate=2048.0"],
+    );
     let invalid = ["--alter", "--add-config", "producer_byte_rate=0"];
     let output = admin.tools.run(Tool::Configs, &[&slow[..], &invalid].concat())?;
     assert!(output.code == 1 && output.text.contains("must be greater than 0"), "{output:?}");
@@ -400,7 +410,8 @@ fn replicas_move_between_log_directories_on_disk() {
         let cluster = start();
         assert!(moved("/one"), "dirs-0 must be only in /one");
         // Initially, the ISR contains only the broker that stopped last.
-        let fully_replicated = |world: &klamm::World| world.partition("dirs", 0).is_some_and(|it| it.isr.len() == 2);
+        let fully_replicated =
+            |world: &klamm::World| world.partition("dirs", 0).is_some_and(|it| it.isr.len() == 2);
         cluster.wait_until_for(TIMEOUT, fully_replicated).unwrap();
         cluster.broker(3 - leader).unwrap().stop().unwrap();
         let mut tools = Tools::start(cluster.broker(leader).unwrap().address()).unwrap();
@@ -500,7 +511,8 @@ fn one_by_one(cluster: &Cluster) -> Result<()> {
     assert_eq!(found(admin)?, [true, false, true, true]);
 
     let t = ["--topic", "t", "--partition", "0"];
-    let no_match = admin.tools.run(Tool::LeaderElection, &[&["--election-type", "unclean"], &t[..]].concat())?;
+    let no_match =
+        admin.tools.run(Tool::LeaderElection, &[&["--election-type", "unclean"], &t[..]].concat())?;
     assert!(no_match.code == 1 && no_match.text.contains("ligible"), "{no_match:?}");
     // Broker 3 left the ISR first, so only an unclean election can make it the leader.
     cluster.broker(3)?.restart()?;

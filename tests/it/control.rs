@@ -1,14 +1,14 @@
 //! Tests the control API of `klamm serve --http` over HTTP, alongside real clients.
 
 mod certificates;
-mod openapi;
 mod documented_session;
+mod errors;
+mod keywords;
+mod openapi;
 mod recording;
 mod report;
 mod requests;
 mod steps;
-mod keywords;
-mod errors;
 
 use std::ffi::OsStr;
 use std::io::{Read as _, Write as _};
@@ -118,7 +118,11 @@ impl Api {
 
     /// Posts steps in scenario syntax, with the content type that curl uses.
     fn steps(&self, text: &str) -> HttpResponse {
-        self.request_raw("POST /v1/steps", "Content-Type: application/x-www-form-urlencoded\r\n", text.as_bytes())
+        self.request_raw(
+            "POST /v1/steps",
+            "Content-Type: application/x-www-form-urlencoded\r\n",
+            text.as_bytes(),
+        )
     }
 
     /// Runs steps and asserts that they pass.

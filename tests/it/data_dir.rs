@@ -132,7 +132,10 @@ fn incompatible_start_fails_fast_and_changes_nothing() {
     let serve = start(dir.path(), &["--brokers", "1", "--topic", "orders:1"]);
     klamm(&serve, &["produce", "orders"], "one\n");
     let output = start_error(dir.path(), &["--brokers", "1"]);
-    assert!(output.contains(&format!("already in use by another cluster (process {})", serve.pid())), "{output}");
+    assert!(
+        output.contains(&format!("already in use by another cluster (process {})", serve.pid())),
+        "{output}"
+    );
     assert!(serve.stop().unwrap().success());
 
     for release in ["3.9", "4.3"] {

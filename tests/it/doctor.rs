@@ -11,7 +11,7 @@ mod transactions;
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm_doctor::{Finding, Level, Observed, Thresholds, CollectOptions, findings, collect, score};
+use klamm_doctor::{CollectOptions, Finding, Level, Observed, Thresholds, collect, findings, score};
 use klamm_tests::{TIMEOUT, wait_until};
 
 /// Returns a builder for a cluster with no findings.
@@ -26,8 +26,12 @@ fn limits() -> Thresholds {
 
 /// Inspects the cluster, sampling its groups for the duration `sample_duration`.
 fn observe(bootstrap: &str, sample_duration: Duration) -> Observed {
-    let options =
-        CollectOptions { sample_duration, timeout: TIMEOUT, max_transaction_age: Duration::from_secs(60), ..CollectOptions::default() };
+    let options = CollectOptions {
+        sample_duration,
+        timeout: TIMEOUT,
+        max_transaction_age: Duration::from_secs(60),
+        ..CollectOptions::default()
+    };
     collect(bootstrap, &options).unwrap()
 }
 

@@ -139,7 +139,11 @@ fn clients_survive_slow_follower() {
         (waited >= 0.25).then_some(waited)
     });
     assert!(waited.is_some(), "no acknowledgement waited for the slow follower");
-    assert_eq!(harness.cluster.partition(TOPIC, 0).unwrap().isr.len(), 3, "the slow follower stays in the ISR");
+    assert_eq!(
+        harness.cluster.partition(TOPIC, 0).unwrap().isr.len(),
+        3,
+        "the slow follower stays in the ISR"
+    );
     assert!(harness.fired(slow) > 0);
     harness.heal(slow);
     harness.wait_for_progress("after the follower recovered");

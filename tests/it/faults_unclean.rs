@@ -37,7 +37,9 @@ fn consumer_detects_truncation_and_only_divergent_records_are_lost() {
     harness
         .cluster
         .wait_until_for(TIMEOUT, |world| {
-            world.partition(TOPIC, 0).is_some_and(|it| it.leader == Some(new_leader) && it.logs.contains_key(&new_leader))
+            world
+                .partition(TOPIC, 0)
+                .is_some_and(|it| it.leader == Some(new_leader) && it.logs.contains_key(&new_leader))
         })
         .unwrap();
     let diverging_offset = harness.cluster.partition(TOPIC, 0).unwrap().logs[&new_leader].log_end;

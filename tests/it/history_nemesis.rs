@@ -11,7 +11,7 @@ use klamm_world::fault::{
     ClusterFault, Fate, Fault, Link, Messages, NetworkFault, NodeFault, Peer, RequestAction, RequestMatch,
 };
 
-use crate::history_harness::{GROUPS, PARTITIONS, Harness, TOPIC};
+use crate::history_harness::{GROUPS, Harness, PARTITIONS, TOPIC};
 
 /// The minimum duration of fault injection.
 const LENGTH: Duration = Duration::from_secs(60);
@@ -193,7 +193,10 @@ impl Nemesis {
             // Requests are handled, but the responses are lost.
             MajorFault::LeaderResponsesLost => {
                 let link = Link::one_way(leader, Peer::Clients);
-                self.cut(harness, vec![NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost }]);
+                self.cut(
+                    harness,
+                    vec![NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost }],
+                );
                 harness.inject(reset(leader));
             }
             MajorFault::BrokerExpired => {
@@ -230,7 +233,9 @@ impl Nemesis {
         let fault: Fault = match minor {
             MinorFault::LostAcks => on(ApiKey::Produce).first(3).then(RequestAction::CloseAfter).into(),
             MinorFault::SilentAck => on(ApiKey::Produce).nth(2).then(RequestAction::DropAnswer).into(),
-            MinorFault::LostCommit => on(ApiKey::OffsetCommit).first(2).then(RequestAction::CloseAfter).into(),
+            MinorFault::LostCommit => {
+                on(ApiKey::OffsetCommit).first(2).then(RequestAction::CloseAfter).into()
+            }
             MinorFault::LostEnd => on(ApiKey::EndTxn).first(2).then(RequestAction::CloseAfter).into(),
             // By the time the request arrives, the producer has retried on another connection.
             MinorFault::LateEnd => {

@@ -2,10 +2,10 @@
 //! writes.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+use klamm_common::{CallId, Ctx, Effect, Incoming, NodeId, Origin, ReplyTo, Rng, Timestamp, Trace, WallTime};
 use klamm_controller::{Controller, ControllerSettings};
 use klamm_log::FileDisk;
 use klamm_metadata::SUPPORTED_FEATURES;
-use klamm_common::{CallId, Ctx, Effect, Incoming, NodeId, Origin, ReplyTo, Rng, Timestamp, Trace, WallTime};
 use klamm_tests::{java, toolchain};
 use klamm_wire::messages::broker_registration_request::{Feature, Listener};
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};

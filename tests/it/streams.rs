@@ -70,7 +70,9 @@ fn counts_words(guarantee: &str, protocol: &str) {
             (0..PARTITIONS).all(|p| world.partition(topic, p).is_some_and(|status| status.isr.len() == 3))
         };
         cluster
-            .wait_until_for(TIMEOUT, |world| [LINES, COUNTS, REPARTITION].iter().all(|it| fully_replicated(it, world)))
+            .wait_until_for(TIMEOUT, |world| {
+                [LINES, COUNTS, REPARTITION].iter().all(|it| fully_replicated(it, world))
+            })
             .unwrap();
     }
     wait_for_progress(&cluster, &mut application, "with all brokers back");
@@ -178,7 +180,8 @@ fn word_count_runs_over_tls_with_minimal_acls() {
     let arguments = [api.serve.bootstrap(), LINES, COUNTS, &stop, &state, "exactly_once_v2", "streams"];
     let started = Instant::now();
     let environment = [("KLAMM_CLIENT_SETTINGS", files)];
-    let mut application = clients::start_extra_with("java", "StreamsWordCount", &arguments, &environment).unwrap();
+    let mut application =
+        clients::start_extra_with("java", "StreamsWordCount", &arguments, &environment).unwrap();
     // By this count, one stream thread has failed.
     let enough = wait_until(TIMEOUT, || (counted(&mut application) >= 500).then_some(()));
     assert!(enough.is_some(), "too few words were counted\n{}", application.stderr());

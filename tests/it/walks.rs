@@ -22,7 +22,13 @@ fn recorded_walks_match_kafka() {
         walking.into_iter().filter_map(|walk| walk.join().unwrap()).collect()
     });
     assert!(klamm.stop().unwrap().success());
-    assert!(differences.is_empty(), "{} of {} walks differ\n{}", differences.len(), paths.len(), differences.join("\n"));
+    assert!(
+        differences.is_empty(),
+        "{} of {} walks differ\n{}",
+        differences.len(),
+        paths.len(),
+        differences.join("\n")
+    );
 }
 
 /// Replays a walk and returns the first difference from Kafka, if any.

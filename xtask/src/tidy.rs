@@ -174,8 +174,9 @@ fn is_member(root: &Path, path: &Path) -> bool {
 
 /// Visits all repository files in order, skipping build output, dependencies and hidden files.
 fn walk(directory: &Path, visit: &mut impl FnMut(&Path)) -> anyhow::Result<()> {
-    let mut entries: Vec<_> =
-        fs::read_dir(directory).with_context(|| directory.display().to_string())?.collect::<Result<_, _>>()?;
+    let mut entries: Vec<_> = fs::read_dir(directory)
+        .with_context(|| directory.display().to_string())?
+        .collect::<Result<_, _>>()?;
     entries.sort_by_key(fs::DirEntry::path);
     for entry in entries {
         let name = entry.file_name();
@@ -230,7 +231,10 @@ mod tests {
             "use crate::config::BrokerConfig;\n// crate::share\nuse crate::replication::Replication;\n";
         check_layer("storage/mod.rs", "storage/mod.rs", text, &mut violations);
         assert_eq!(violations.len(), 1, "{violations:?}");
-        assert!(violations[0].starts_with("storage/mod.rs:3: `storage` depends on `replication`"), "{violations:?}");
+        assert!(
+            violations[0].starts_with("storage/mod.rs:3: `storage` depends on `replication`"),
+            "{violations:?}"
+        );
         violations.clear();
         check_layer("broker.rs", "broker.rs", text, &mut violations);
         assert_eq!(violations, [""; 0]);

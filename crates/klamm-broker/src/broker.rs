@@ -6,6 +6,11 @@ mod fast_path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_common::config::{broker, log_dir_paths};
+use klamm_common::{
+    CallId, ConnectionId, Ctx, Effect, EventId, Incoming, Principal, ReplyTo, SendError, Timestamp,
+    TopicPartition, WallTime,
+};
 use klamm_coordinator::group::GroupCoordinator;
 use klamm_coordinator::share_coordinator::ShareCoordinator;
 use klamm_coordinator::transaction::TransactionCoordinator;
@@ -13,33 +18,28 @@ use klamm_coordinator::{CoordinatorEvent, CoordinatorTimer};
 use klamm_log::disk::FlushOutcome;
 use klamm_log::{Disk, LogConfig, LogError};
 use klamm_metadata::{Admission, METADATA_TOPIC, METADATA_TOPIC_ID};
-use klamm_common::config::{broker, log_dir_paths};
-use klamm_common::{
-    CallId, ConnectionId, Ctx, Effect, EventId, Incoming, Principal, ReplyTo, SendError, Timestamp,
-    TopicPartition, WallTime,
-};
 use klamm_wire::{Response, StrBytes};
 
-use crate::services::BrokerServices;
+use crate::components::BrokerComponents;
 use crate::config::{BrokerConfig, BrokerSettings};
 use crate::controller_link::ControllerLink;
+use crate::controller_link::event::ControllerEvent;
 use crate::controller_link::lifecycle::LifecycleState;
 use crate::controller_link::metadata::Metadata;
-use crate::controller_link::event::ControllerEvent;
 use crate::coordinators::{Coordinators, PendingCoordinatorWork};
-use crate::timer_priority::{DLQ, PARTITION_METADATA, SHARE_STATE, first_due};
 use crate::handlers;
 use crate::handlers::add_partitions_to_txn_manager::Waiter;
 use crate::handlers::pending_requests::{self, PendingRequests};
-use crate::sasl::{SaslState, Authentication};
-use crate::components::BrokerComponents;
+use crate::log_maintenance::LogMaintenance;
 use crate::quota::Quotas;
 use crate::replication::ReplicaManager;
+use crate::sasl::{Authentication, SaslState};
+use crate::services::BrokerServices;
 use crate::share::manager::SharePartitionManager;
 use crate::storage::Storage;
 use crate::storage::log_dirs::{Dir, LoadedLogs, LogDirs};
 use crate::telemetry::ClientMetricsManager;
-use crate::log_maintenance::LogMaintenance;
+use crate::timer_priority::{DLQ, PARTITION_METADATA, SHARE_STATE, first_due};
 
 /// The error of a broker that failed to start.
 #[derive(Debug, Clone)]
@@ -100,7 +100,8 @@ impl Broker {
             Ok(opened) => opened,
             Err(error) => return Err(BootFailure { error, disk }),
         };
-        let controller_link = ControllerLink::new(&config, metadata, ctx.rng.uuid(), dirs.previous_broker_epoch());
+        let controller_link =
+            ControllerLink::new(&config, metadata, ctx.rng.uuid(), dirs.previous_broker_epoch());
         let mut replica_manager = ReplicaManager::new(&config);
         replica_manager.replicas.set_verify_crcs(disk.is_real());
         let coordinators = Coordinators {
@@ -110,11 +111,22 @@ impl Broker {
         };
         let share = SharePartitionManager::new(&config);
         let quotas = Quotas::new(&config);
-        let services = BrokerServices { config, storage: Storage::new(disk, dirs, found, futures), controller_link, quotas };
-        let (telemetry, coordinator_work) = (ClientMetricsManager::default(), PendingCoordinatorWork::default());
-        let components = BrokerComponents { services, replica_manager, share, telemetry, coordinators, coordinator_work };
-        let mut broker =
-            Self { components, log_maintenance: LogMaintenance::default(), requests: PendingRequests::default(), authentication };
+        let services = BrokerServices {
+            config,
+            storage: Storage::new(disk, dirs, found, futures),
+            controller_link,
+            quotas,
+        };
+        let (telemetry, coordinator_work) =
+            (ClientMetricsManager::default(), PendingCoordinatorWork::default());
+        let components =
+            BrokerComponents { services, replica_manager, share, telemetry, coordinators, coordinator_work };
+        let mut broker = Self {
+            components,
+            log_maintenance: LogMaintenance::default(),
+            requests: PendingRequests::default(),
+            authentication,
+        };
         broker.start(ctx);
         broker.drain_actions(ctx);
         Ok(broker)
@@ -137,7 +149,9 @@ impl Broker {
             ctx.close(incoming.reply_to);
             return;
         }
-        let Some(incoming) = self.authentication.intercept(&self.components.services, ctx, incoming) else { return };
+        let Some(incoming) = self.authentication.intercept(&self.components.services, ctx, incoming) else {
+            return;
+        };
         handlers::dispatch(&mut self.components, &mut self.requests, ctx, incoming);
         self.drain_actions(ctx);
     }
@@ -149,7 +163,13 @@ impl Broker {
         if let Some(call) = replica_manager.calls.remove(&call) {
             replica_manager.on_response(services, ctx, call, result);
         } else if let Some(call) = services.controller_link.channel.calls.remove(&call) {
-            let event = services.controller_link.on_response(&services.config, &mut services.storage, ctx, call, result);
+            let event = services.controller_link.on_response(
+                &services.config,
+                &mut services.storage,
+                ctx,
+                call,
+                result,
+            );
             self.on_controller_event(ctx, event);
         } else if let Some(id) = requests.forward_calls.remove(&call) {
             requests.on_forwarded(&services.controller_link.channel, ctx, id, result);
@@ -183,13 +203,17 @@ impl Broker {
     /// Returns the owner of the next timer that is due, if any.
     fn next_due(&self, now: Timestamp) -> Option<TimerOwner> {
         let BrokerComponents { services, replica_manager, share, coordinator_work, .. } = &self.components;
-        let with_priority = |next: Option<Timestamp>, priority| next.filter(|at| *at <= now).map(|at| (at, priority));
+        let with_priority =
+            |next: Option<Timestamp>, priority| next.filter(|at| *at <= now).map(|at| (at, priority));
         let due = [
             (first_due(&services.controller_link.channel.timers, now), TimerOwner::ControllerLink),
             (first_due(&replica_manager.timers, now), TimerOwner::Replication),
             (first_due(&self.log_maintenance.timers, now), TimerOwner::LogMaintenance),
             (first_due(&self.requests.timers, now), TimerOwner::Requests),
-            (with_priority(share.end_offsets.timers.next(), PARTITION_METADATA), TimerOwner::PartitionMetadata),
+            (
+                with_priority(share.end_offsets.timers.next(), PARTITION_METADATA),
+                TimerOwner::PartitionMetadata,
+            ),
             (first_due(&coordinator_work.timers, now), TimerOwner::Coordinators),
             (first_due(&share.locks, now), TimerOwner::ShareLocks),
             (with_priority(share.persister.timers.next(), SHARE_STATE), TimerOwner::ShareState),
@@ -201,12 +225,16 @@ impl Broker {
     /// Fires the earliest due timer of `owner`.
     fn fire_timer(&mut self, ctx: &mut Ctx<'_>, owner: TimerOwner) {
         let now = ctx.now;
-        let BrokerComponents { services, replica_manager, share, coordinator_work, .. } = &mut self.components;
+        let BrokerComponents { services, replica_manager, share, coordinator_work, .. } =
+            &mut self.components;
         match owner {
             TimerOwner::ControllerLink => {
-                let Some((timer, cause)) = services.controller_link.channel.timers.pop_due(now) else { return };
+                let Some((timer, cause)) = services.controller_link.channel.timers.pop_due(now) else {
+                    return;
+                };
                 ctx.set_cause(cause);
-                let event = services.controller_link.on_timer(&services.config, &services.storage.dirs, ctx, timer);
+                let event =
+                    services.controller_link.on_timer(&services.config, &services.storage.dirs, ctx, timer);
                 self.on_controller_event(ctx, event);
             }
             TimerOwner::Replication => {
@@ -255,11 +283,15 @@ impl Broker {
     fn on_request_timer(&mut self, ctx: &mut Ctx<'_>, timer: pending_requests::Timer) {
         let Self { components, requests, .. } = self;
         match timer {
-            pending_requests::Timer::Forward(id) => requests.send_forwarded(&components.services.controller_link.channel, ctx, id),
+            pending_requests::Timer::Forward(id) => {
+                requests.send_forwarded(&components.services.controller_link.channel, ctx, id)
+            }
             pending_requests::Timer::AddPartitionsRetry(id) => {
                 handlers::produce::verify::retry_verification(components, requests, ctx, id);
             }
-            pending_requests::Timer::FindCoordinator => requests.expire_find_coordinators(&components.services, ctx),
+            pending_requests::Timer::FindCoordinator => {
+                requests.expire_find_coordinators(&components.services, ctx)
+            }
         }
     }
 
@@ -274,7 +306,8 @@ impl Broker {
 
     /// Records `cause` as the trace cause of all timers set during the current step.
     pub fn stamp_timers(&mut self, cause: Option<EventId>) {
-        let BrokerComponents { services, replica_manager, share, coordinator_work, .. } = &mut self.components;
+        let BrokerComponents { services, replica_manager, share, coordinator_work, .. } =
+            &mut self.components;
         services.controller_link.channel.timers.assign_cause(cause);
         replica_manager.timers.assign_cause(cause);
         self.log_maintenance.timers.assign_cause(cause);
@@ -346,7 +379,12 @@ impl Broker {
     /// when it is accepted.
     pub fn admit(&mut self, now: Timestamp, address: &StrBytes) -> Admission {
         let BrokerServices { config, controller_link, quotas, .. } = &mut self.components.services;
-        quotas.connections.admit(&controller_link.metadata.image().client_quotas, config.layers(), address, now)
+        quotas.connections.admit(
+            &controller_link.metadata.image().client_quotas,
+            config.layers(),
+            address,
+            now,
+        )
     }
 
     /// Records the time spent on a client's request against its quota, and returns the throttle
@@ -367,7 +405,8 @@ impl Broker {
     /// Releases the state of a client connection that has closed.
     pub fn on_disconnect(&mut self, ctx: &mut Ctx<'_>, connection: ConnectionId) {
         self.authentication.drop_connection(connection);
-        let BrokerComponents { services, replica_manager, share, telemetry, coordinators, .. } = &mut self.components;
+        let BrokerComponents { services, replica_manager, share, telemetry, coordinators, .. } =
+            &mut self.components;
         replica_manager.drop_connection(connection);
         telemetry.drop_connection(connection);
         self.requests.drop_connection(connection);
@@ -424,7 +463,9 @@ impl Broker {
             ControllerEvent::Snapshot(from, id, contents) => {
                 self.components.publish_metadata(ctx);
                 let BrokerComponents { services, replica_manager, .. } = &mut self.components;
-                if let Err(apply_error) = services.controller_link.install_snapshot(&mut services.storage, ctx, id, &contents) {
+                if let Err(apply_error) =
+                    services.controller_link.install_snapshot(&mut services.storage, ctx, id, &contents)
+                {
                     if let Some(error) = &apply_error.failure {
                         replica_manager.on_log_failure(services, ctx, Dir::METADATA, error);
                     }
@@ -435,7 +476,12 @@ impl Broker {
             }
             ControllerEvent::CaughtUp { is_fenced } => {
                 replica_manager.rename_stray_logs(services, ctx);
-                services.controller_link.on_recovery_complete(&services.config, &services.storage.dirs, ctx, is_fenced);
+                services.controller_link.on_recovery_complete(
+                    &services.config,
+                    &services.storage.dirs,
+                    ctx,
+                    is_fenced,
+                );
             }
             ControllerEvent::ProducerIds { arrived } => {
                 replica_manager.coordinator_events.push_back(CoordinatorEvent::ProducerIds { arrived });
@@ -490,7 +536,9 @@ impl Broker {
         } else if let Some((pending, responses)) = components.share.persister.completed_batches.pop_front() {
             let (groups, host) = &mut components.groups();
             groups.on_persister_results(host, ctx, pending, responses);
-        } else if let Some((pending, responses, end_offsets)) = components.share.end_offsets.completed.pop_front() {
+        } else if let Some((pending, responses, end_offsets)) =
+            components.share.end_offsets.completed.pop_front()
+        {
             let (groups, host) = &mut components.groups();
             groups.on_share_end_offsets(host, ctx, pending, &responses, &end_offsets);
         } else {

@@ -5,9 +5,9 @@ use klamm_coordinator::share_coordinator::ShareCoordinator;
 use klamm_coordinator::transaction::TransactionCoordinator;
 use klamm_metadata::Authorizer;
 
-use crate::services::BrokerServices;
 use crate::coordinators::{BrokerHost, Coordinators, PendingCoordinatorWork};
 use crate::replication::ReplicaManager;
+use crate::services::BrokerServices;
 use crate::share::manager::SharePartitionManager;
 use crate::telemetry::ClientMetricsManager;
 
@@ -48,6 +48,15 @@ impl BrokerComponents {
     /// Returns all coordinators and their host interface.
     pub(crate) fn with_host(&mut self) -> (&mut Coordinators, BrokerHost<'_>) {
         let Self { services, replica_manager, share, coordinators, coordinator_work, .. } = self;
-        (coordinators, BrokerHost { services, replica_manager, share, coordinator_work, authorizer: Authorizer::default() })
+        (
+            coordinators,
+            BrokerHost {
+                services,
+                replica_manager,
+                share,
+                coordinator_work,
+                authorizer: Authorizer::default(),
+            },
+        )
     }
 }

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_log::{LogConfig, LogLimits};
-use klamm_metadata::{AuthorizerSettings, ConfigResource, ConfigsImage};
 use klamm_common::config::{
     BrokerConfig as Layers, ConfigType, DEFAULT_LOG_DIR, Key, RACK_AWARE_REPLICA_SELECTOR, TOPIC_KEYS,
     broker, cordoned_log_dirs,
 };
 use klamm_common::{Eras, NodeId, host_port};
+use klamm_log::{LogConfig, LogLimits};
+use klamm_metadata::{AuthorizerSettings, ConfigResource, ConfigsImage};
 use klamm_sorted::SortedMap;
 use klamm_wire::{KafkaVersion, StrBytes};
 

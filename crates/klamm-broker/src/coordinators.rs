@@ -5,7 +5,12 @@
 
 use std::time::Duration;
 
-use klamm_coordinator::group::{PersisterResults, PersisterRequests, GroupCoordinator, PendingDescribeOffsets, PersisterCallback};
+use klamm_common::breakpoint::PausePoint;
+use klamm_common::config::BrokerConfig;
+use klamm_common::{CallId, Ctx, NodeId, TimerTable, Timestamp, TopicPartition};
+use klamm_coordinator::group::{
+    GroupCoordinator, PendingDescribeOffsets, PersisterCallback, PersisterRequests, PersisterResults,
+};
 use klamm_coordinator::host::{CoordinatorTimer, InternalAppend, Leader, LogChunk, Topic};
 use klamm_coordinator::marker::{MarkerOutcome, MarkersId};
 use klamm_coordinator::share_coordinator::ShareCoordinator;
@@ -14,18 +19,15 @@ use klamm_coordinator::{CoordinatorEvent, Host};
 use klamm_log::AppendOptions;
 use klamm_metadata::features::TRANSACTION_VERSION;
 use klamm_metadata::{AclOperation, Authorizer, ConfigResource};
-use klamm_common::config::BrokerConfig;
-use klamm_common::breakpoint::PausePoint;
-use klamm_common::{CallId, Ctx, NodeId, TimerTable, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::WriteTxnMarkersRequest;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::{Api, ApiKey, ErrorCode, RecordBatch, StrBytes, Uuid};
 use rustc_hash::FxHashMap;
 
-use crate::services::BrokerServices;
-use crate::replication::ReplicaManager;
 use crate::auth_helper::{allows_topic, can_describe_topic};
+use crate::replication::ReplicaManager;
+use crate::services::BrokerServices;
 use crate::share::manager::SharePartitionManager;
 
 #[derive(Debug, Clone)]
@@ -195,7 +197,8 @@ impl Host for BrokerHost<'_> {
     fn send_markers(&mut self, ctx: &mut Ctx<'_>, leader: NodeId, request: WriteTxnMarkersRequest) {
         // All brokers of a cluster run the same release. Before 4.2, markers did not carry the
         // transaction version (KIP-1228).
-        let versions = Api::of(ApiKey::WriteTxnMarkers).versions_in(self.services.config.settings.kafka_version);
+        let versions =
+            Api::of(ApiKey::WriteTxnMarkers).versions_in(self.services.config.settings.kafka_version);
         let version = versions.map_or(1, |(_, max)| max);
         let call = ctx.send(leader, version, request.into(), self.services.config.hot.request_timeout_ms);
         self.coordinator_work.markers.insert(call, leader);
@@ -205,7 +208,12 @@ impl Host for BrokerHost<'_> {
         self.replica_manager.markers.on_written(ctx, id, [outcome]);
     }
 
-    fn call_share_coordinator(&mut self, ctx: &mut Ctx<'_>, requests: PersisterRequests, pending: PersisterCallback) {
+    fn call_share_coordinator(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        requests: PersisterRequests,
+        pending: PersisterCallback,
+    ) {
         self.share.persister.enqueue_batch(self.services, ctx, requests, pending);
     }
 

@@ -25,43 +25,43 @@
 //! | `timer_priority`, `broker` | the entry points that the world calls, and event routing between modules |
 //! | `introspection` | inspection and fault hooks for tests and invariant checkers |
 
-mod services;
+mod auth_helper;
 pub mod broker;
+mod components;
 mod config;
 mod controller_link;
 mod coordinators;
-mod timer_priority;
 mod handlers;
-mod sasl;
 mod introspection;
-mod components;
+mod log_maintenance;
 mod publisher;
 mod quota;
 mod replication;
-mod auth_helper;
+mod sasl;
+mod services;
 mod share;
 mod storage;
 mod telemetry;
-mod log_maintenance;
+mod timer_priority;
 
 pub use broker::{BootFailure, Broker};
 pub use config::BrokerSettings;
+pub use introspection::explain::{FollowerReasons, GroupReasons, LeaderReasons};
+pub use introspection::faults::partition_for_group;
+pub use introspection::inspect::{FollowerView, LeaderView, ReplicaInspection, ReplicaView};
+pub use introspection::metrics::{MetadataPosition, PurgatoryMetrics, ReplicaState};
+pub use introspection::status::PartitionView;
+pub use introspection::stored_log::{StoredLog, StoredRecord};
 pub use klamm_coordinator::group::{
     AssignedPartitions, GroupInspection, GroupMemberInspection, GroupView, assigned_partitions,
 };
 pub use klamm_coordinator::transaction::{TransactionMetrics, TransactionView, TransactionViews};
+pub use quota::ClientQuotaUsage;
+pub use replication::fast_fetch_response::FastFetchResponse;
+pub use replication::follower_fetch_request::{FETCH_VERSION, FollowerFetchRequest};
+pub use replication::metrics::TopicMetrics;
 pub use sasl::SaslState;
 #[cfg(feature = "oauth")]
 pub use sasl::signing_keys;
-pub use introspection::faults::partition_for_group;
-pub use introspection::inspect::{FollowerView, LeaderView, ReplicaInspection, ReplicaView};
-pub use introspection::metrics::{PurgatoryMetrics, MetadataPosition, ReplicaState};
-pub use introspection::status::PartitionView;
-pub use introspection::stored_log::{StoredLog, StoredRecord};
-pub use introspection::explain::{FollowerReasons, GroupReasons, LeaderReasons};
-pub use quota::ClientQuotaUsage;
-pub use replication::metrics::TopicMetrics;
-pub use replication::fast_fetch_response::FastFetchResponse;
-pub use replication::follower_fetch_request::{FETCH_VERSION, FollowerFetchRequest};
 pub use share::metrics::DlqMetrics;
 pub use telemetry::{ClientMetrics, SeriesName};

@@ -1,9 +1,9 @@
 //! Applies metadata changes to the broker (`BrokerMetadataPublisher`): configuration first, then
 //! replicas.
 
+use klamm_common::{Ctx, TopicPartition};
 use klamm_coordinator::CoordinatorEvent;
 use klamm_metadata::{ConfigResourceKind, MetadataDelta};
-use klamm_common::{Ctx, TopicPartition};
 use klamm_wire::StrBytes;
 
 use crate::components::BrokerComponents;
@@ -16,7 +16,11 @@ impl BrokerComponents {
             self.replica_manager.apply_delta(&mut self.services, ctx, &delta);
             self.services.controller_link.forget_created_topics(&delta);
         }
-        self.services.controller_link.on_metadata_progress(&self.services.config, &self.services.storage.dirs, ctx);
+        self.services.controller_link.on_metadata_progress(
+            &self.services.config,
+            &self.services.storage.dirs,
+            ctx,
+        );
     }
 
     /// Applies dynamic configuration changes (`DynamicConfigPublisher`).

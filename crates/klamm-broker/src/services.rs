@@ -6,8 +6,8 @@
 //! immediately. The four services never see this struct; each takes the others that it needs as
 //! explicit arguments.
 
-use klamm_metadata::{Authorizer, MetadataImage};
 use klamm_common::RequestContext;
+use klamm_metadata::{Authorizer, MetadataImage};
 
 use crate::config::BrokerConfig;
 use crate::controller_link::ControllerLink;

@@ -3,14 +3,14 @@
 //! Each broker component has its own timer table. Runs are deterministic only if ties between the
 //! tables always resolve the same way, so the order is defined here.
 
+use klamm_common::{TimerTable, Timestamp};
 use klamm_coordinator::CoordinatorTimer;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
-use klamm_common::{TimerTable, Timestamp};
 
 use crate::controller_link::controller_channel as control;
 use crate::handlers::pending_requests as requests;
-use crate::replication;
 use crate::log_maintenance;
+use crate::replication;
 
 /// A timer's priority among timers that are due at the same time.
 pub(crate) trait TimerPriority: Ord + Clone {

@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-pub(crate) use klamm_doctor::client::{ClientSecurityConfig, Cluster, Connection, OffsetSpec, Topic, check_error};
+pub(crate) use klamm_doctor::client::{
+    ClientSecurityConfig, Cluster, Connection, OffsetSpec, Topic, check_error,
+};
 
 use crate::errors::UsageError;
 

@@ -109,7 +109,8 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
     let mut rows = Vec::new();
     for topic in committed.topics {
         let topic_name = topic.name.to_string();
-        let mut partitions = cluster.topic(&topic_name, false).map(|topic| topic.partitions).unwrap_or_default();
+        let mut partitions =
+            cluster.topic(&topic_name, false).map(|topic| topic.partitions).unwrap_or_default();
         partitions.retain(|partition| partition.leader >= 0);
         let ends = cluster.offsets(&topic_name, &partitions, OffsetSpec::Latest).unwrap_or_default();
         for partition in topic.partitions {

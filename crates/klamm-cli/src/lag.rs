@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{bail, ensure};
 use clap::Args;
-use klamm_doctor::observed::{Group, Observed, PartitionId, GroupPosition};
+use klamm_doctor::observed::{Group, GroupPosition, Observed, PartitionId};
 use klamm_doctor::{CollectOptions, collect_groups};
 use serde_json::{Value, json};
 
@@ -60,7 +60,8 @@ impl TopicFilter {
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     ensure!(!arguments.timeout.is_zero(), "--timeout must be greater than 0s");
-    let filter = arguments.topic.iter().map(|text| TopicFilter::parse(text)).collect::<Result<Vec<_>, _>>()?;
+    let filter =
+        arguments.topic.iter().map(|text| TopicFilter::parse(text)).collect::<Result<Vec<_>, _>>()?;
     let (servers, security) = arguments.bootstrap.resolve()?;
     let options = CollectOptions {
         security,
@@ -102,9 +103,16 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
 }
 
 /// Checks that the groups, topics and partitions named on the command line exist.
-fn ensure_exist(observed: &Observed, groups: &BTreeSet<String>, topics: &[TopicFilter]) -> anyhow::Result<()> {
+fn ensure_exist(
+    observed: &Observed,
+    groups: &BTreeSet<String>,
+    topics: &[TopicFilter],
+) -> anyhow::Result<()> {
     for name in groups {
-        ensure!(observed.latest_groups().iter().any(|group| group.name == *name), "group {name} does not exist");
+        ensure!(
+            observed.latest_groups().iter().any(|group| group.name == *name),
+            "group {name} does not exist"
+        );
     }
     for filter in topics {
         let topic = observed.topics.iter().find(|topic| topic.name == filter.topic);
@@ -158,9 +166,9 @@ fn partitions(observed: &Observed, groups: &[&Group]) -> Table {
             output::sanitize(position.member.as_deref().unwrap_or_default()).into(),
         ]
     };
-    let rows = groups
-        .iter()
-        .flat_map(|group| group.positions.iter().map(move |(partition, position)| row(group, partition, position)));
+    let rows = groups.iter().flat_map(|group| {
+        group.positions.iter().map(move |(partition, position)| row(group, partition, position))
+    });
     let columns = &["group", "topic", "partition", "committed", "end", "lag", "growth", "member"];
     Table { columns, rows: rows.collect() }
 }

@@ -71,7 +71,12 @@ pub(crate) fn line(text: &str) -> anyhow::Result<()> {
 
 /// Reports the result of deleting the `kind` (topic or group) called `name`. Returns the error, if
 /// any, with the name as context.
-pub(crate) fn report_deletion(kind: &str, name: &str, result: anyhow::Result<()>, json: bool) -> anyhow::Result<()> {
+pub(crate) fn report_deletion(
+    kind: &str,
+    name: &str,
+    result: anyhow::Result<()>,
+    json: bool,
+) -> anyhow::Result<()> {
     if json {
         let error = result.as_ref().err().map(|error| format!("{error:#}"));
         line(&serde_json::json!({ kind: name, "deleted": error.is_none(), "error": error }).to_string())?;

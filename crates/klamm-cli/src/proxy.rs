@@ -12,7 +12,7 @@ use klamm_proxy::{Proxy, ProxyError, ProxySettings};
 
 use crate::client::security;
 use crate::errors::UsageError;
-use crate::serve::{ShutdownSignal, listen, log_to_stderr, start_error, ready_line};
+use crate::serve::{ShutdownSignal, listen, log_to_stderr, ready_line, start_error};
 
 /// Run a fault-injection proxy in front of an existing Kafka cluster
 #[derive(Args)]

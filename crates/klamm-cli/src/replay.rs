@@ -44,8 +44,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if !file.is_file() {
         return Err(UsageError(format!("recording not found: {}", file.display())).into());
     }
-    let replayed =
-        klamm_server::replay_run(file, extent(arguments.cut_short)).map_err(|error| usage_error(file, &error))?;
+    let replayed = klamm_server::replay_run(file, extent(arguments.cut_short))
+        .map_err(|error| usage_error(file, &error))?;
     output::line(replayed.world.status().to_string().trim_end())?;
     check_fidelity(file, &replayed.fidelity)
 }

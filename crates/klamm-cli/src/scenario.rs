@@ -10,10 +10,10 @@ use std::process::ExitCode;
 use clap::Subcommand;
 use klamm_scenario::report::{json, text};
 use klamm_scenario::syntax;
-use klamm_scenario::{ScenarioErrors, Options};
+use klamm_scenario::{Options, ScenarioErrors};
 use klamm_server::RemoteControlClient;
 
-use klamm_scenario_live::{RemoteBackend, LockstepBackend};
+use klamm_scenario_live::{LockstepBackend, RemoteBackend};
 
 use crate::client::{ClientSecurityConfig, security};
 use crate::errors::UsageError;
@@ -124,7 +124,8 @@ fn read(paths: &[PathBuf]) -> Result<Vec<NamedText>, Vec<NamedText>> {
     for path in paths {
         match scenario_files(path) {
             Ok(found) if found.is_empty() => {
-                unreadable.push((path.display().to_string(), "the directory contains no .kdl files".to_owned()));
+                unreadable
+                    .push((path.display().to_string(), "the directory contains no .kdl files".to_owned()));
             }
             Ok(found) => files.extend(found),
             Err(error) => unreadable.push((path.display().to_string(), error.to_string())),
@@ -265,13 +266,15 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
             };
             let options = Options { seed, vary: seed.is_some() };
             let reports = match (&run.bootstrap, &run.control) {
-                (Some(_), Some(scenario_server)) => {
-                    klamm_scenario::run_in(name, text, options, |setting| LockstepBackend::connect(scenario_server, setting))
-                }
+                (Some(_), Some(scenario_server)) => klamm_scenario::run_in(name, text, options, |setting| {
+                    LockstepBackend::connect(scenario_server, setting)
+                }),
                 (Some(bootstrap), None) => {
                     klamm_scenario::run_in(name, text, options, |_| RemoteBackend::open(bootstrap, &security))
                 }
-                (None, _) if run.live => klamm_scenario::run_in(name, text, options, LockstepBackend::in_process),
+                (None, _) if run.live => {
+                    klamm_scenario::run_in(name, text, options, LockstepBackend::in_process)
+                }
                 (None, _) => klamm_scenario::run(name, text, options),
             };
             let reports = match reports {
@@ -336,7 +339,9 @@ fn check_reachable(run: &Run, security: &ClientSecurityConfig) -> Result<(), Str
     if bootstrap.split(',').any(|address| known.contains(&address.trim())) {
         return Ok(());
     }
-    Err(format!("the scenario server at {scenario_server} controls the cluster at {served_bootstrap}, not {bootstrap}"))
+    Err(format!(
+        "the scenario server at {scenario_server} controls the cluster at {served_bootstrap}, not {bootstrap}"
+    ))
 }
 
 fn count(number: usize, noun: &str) -> String {

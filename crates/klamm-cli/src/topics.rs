@@ -77,7 +77,8 @@ fn list(cluster: &mut Cluster, internal: bool) -> anyhow::Result<Table> {
     topics.sort_by(|a, b| a.name.cmp(&b.name));
     let row = |topic: &MetadataResponseTopic| {
         let replicas = topic.partitions.iter().map(|p| p.replica_nodes.len()).max().unwrap_or(0);
-        let under_replicated = topic.partitions.iter().filter(|p| p.isr_nodes.len() < p.replica_nodes.len()).count();
+        let under_replicated =
+            topic.partitions.iter().filter(|p| p.isr_nodes.len() < p.replica_nodes.len()).count();
         vec![name(topic).into(), topic.partitions.len().into(), replicas.into(), under_replicated.into()]
     };
     let columns = &["topic", "partitions", "replicas", "under_replicated"];
@@ -89,7 +90,8 @@ fn name(topic: &MetadataResponseTopic) -> String {
 }
 
 /// The columns of `topics describe`.
-const DESCRIBE_COLUMNS: &[&str] = &["topic", "partition", "leader", "epoch", "replicas", "isr", "start", "end"];
+const DESCRIBE_COLUMNS: &[&str] =
+    &["topic", "partition", "leader", "epoch", "replicas", "isr", "start", "end"];
 
 fn describe(cluster: &mut Cluster, names: Vec<String>, rows: &mut Vec<Vec<Value>>) -> anyhow::Result<()> {
     let filter = if names.is_empty() { None } else { Some(names) };

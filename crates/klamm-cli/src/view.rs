@@ -7,8 +7,8 @@ use std::io::{Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use klamm_studio_assets::StartData;
 use klamm_scenario::ScenarioErrors;
+use klamm_studio_assets::StartData;
 use klamm_world::recording::RecordingReader;
 
 use crate::errors::UsageError;
@@ -99,7 +99,8 @@ fn content(path: &Path) -> Result<Result<Content, ScenarioErrors>, UsageError> {
     let is_too_large = bytes.len() as u64 > MAX_FILE_BYTES;
     if is_recording(&bytes) {
         if is_too_large {
-            let (max_mib, hint) = (MAX_FILE_BYTES >> 20, "use klamm replay or klamm trace, which have no size limit");
+            let (max_mib, hint) =
+                (MAX_FILE_BYTES >> 20, "use klamm replay or klamm trace, which have no size limit");
             return Err(UsageError(format!(
                 "{name} is larger than {max_mib} MiB, too large for a browser; {hint}"
             )));
@@ -124,12 +125,16 @@ fn content(path: &Path) -> Result<Result<Content, ScenarioErrors>, UsageError> {
         return Ok(Ok(Content::Html(text)));
     }
     if klamm_sim::PlanFile::is_plan_file(&text) {
-        return Err(UsageError(format!("{name} is a simulator file; run it with: klamm scenario run {name}")));
+        return Err(UsageError(format!(
+            "{name} is a simulator file; run it with: klamm scenario run {name}"
+        )));
     }
     match klamm_scenario::check(&name.to_string(), &text) {
         Ok(()) => Ok(Ok(Content::Scenario(text))),
         // A `.kdl` file is meant to be a scenario, so report its errors.
-        Err(diagnostics) if path.extension().is_some_and(|extension| extension == "kdl") => Ok(Err(diagnostics)),
+        Err(diagnostics) if path.extension().is_some_and(|extension| extension == "kdl") => {
+            Ok(Err(diagnostics))
+        }
         Err(_) => Err(unrecognized()),
     }
 }

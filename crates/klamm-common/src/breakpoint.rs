@@ -125,7 +125,13 @@ impl Breakpoints {
 
     /// Arms a breakpoint that pauses from the `nth` hit on.
     pub fn arm(&mut self, fault: u32, at: PausePoint, partition: Option<TopicPartition>, nth: u32) {
-        self.armed.push(ArmedBreakpoint { fault, at, partition, skip: nth.saturating_sub(1), paused: SortedSet::new() });
+        self.armed.push(ArmedBreakpoint {
+            fault,
+            at,
+            partition,
+            skip: nth.saturating_sub(1),
+            paused: SortedSet::new(),
+        });
     }
 
     /// Disarms a breakpoint. Returns its location and the partitions that were paused there.
@@ -163,7 +169,12 @@ impl Breakpoints {
 
     /// Like [`Breakpoints::check`], but also reports a new hit to the world. Returns whether to
     /// pause.
-    pub fn check_and_report(&mut self, ctx: &mut Ctx<'_>, at: PausePoint, partition: &TopicPartition) -> bool {
+    pub fn check_and_report(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        at: PausePoint,
+        partition: &TopicPartition,
+    ) -> bool {
         match self.check(at, partition) {
             BreakpointAction::Continue => false,
             BreakpointAction::StayPaused => true,

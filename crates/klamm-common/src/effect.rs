@@ -5,9 +5,9 @@ use std::time::Duration;
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{Request, Response, StrBytes};
 
+use crate::breakpoint::PausePoint;
 use crate::client_identity::ClientIdentity;
 use crate::ids::{ConnectionId, NodeId, TopicPartition};
-use crate::breakpoint::PausePoint;
 use crate::principal::Principal;
 use crate::time::Timestamp;
 

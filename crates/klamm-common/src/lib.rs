@@ -6,6 +6,8 @@
 //! that context. It has no clock, sockets, threads or files of its own.
 
 mod address;
+pub mod breakpoint;
+mod client_address;
 mod client_identity;
 pub mod config;
 pub mod ctx;
@@ -13,39 +15,37 @@ pub mod effect;
 pub mod era;
 pub mod idle;
 pub mod ids;
-pub mod breakpoint;
-mod principal;
-mod rate;
 #[cfg(test)]
 mod kafka_versions_doc;
+mod principal;
+mod rate;
 mod request;
 pub mod rng;
 mod samples;
 pub mod sasl;
 pub mod scram;
 mod sensor;
-mod client_address;
 pub mod time;
 pub mod timer;
 pub mod trace;
 
 pub use address::{Address, host_port};
+pub use breakpoint::PausePoint;
+pub use client_address::ClientAddress;
 pub use client_identity::{ClientIdentity, IN_PROCESS_HOST};
 pub use ctx::Ctx;
 pub use effect::{CallId, Effect, Incoming, Origin, ReplyTo, SendError};
 pub use era::{Era, Eras};
 pub use ids::{ConnectionId, NodeId, TopicIdPartition, TopicPartition, uuid_text};
-pub use breakpoint::PausePoint;
 pub use principal::Principal;
 pub use rate::Rate;
 pub use request::RequestContext;
 pub use rng::Rng;
 pub use samples::Samples;
 pub use sensor::Sensor;
-pub use client_address::ClientAddress;
 pub use time::{Timestamp, WallTime};
 pub use timer::TimerTable;
 pub use trace::{
-    ClientDid, EventId, EventKind, GroupEvent, NarrativeEvent, ShareEvent, Trace, TraceEvent, TraceKind, TracePattern,
-    TransactionEvent, UnknownKind, narrate,
+    ClientDid, EventId, EventKind, GroupEvent, NarrativeEvent, ShareEvent, Trace, TraceEvent, TraceKind,
+    TracePattern, TransactionEvent, UnknownKind, narrate,
 };

@@ -33,9 +33,11 @@ impl RequestContext {
     /// request.
     pub fn client_identity(&self) -> Option<Box<ClientIdentity>> {
         let client = match &self.origin {
-            Origin::Client { principal, host, .. } => {
-                ClientIdentity { principal: principal.clone(), host: host.clone(), client_id: self.client_id.clone() }
-            }
+            Origin::Client { principal, host, .. } => ClientIdentity {
+                principal: principal.clone(),
+                host: host.clone(),
+                client_id: self.client_id.clone(),
+            },
             Origin::Forwarded { client, .. } => return Some(client.clone()),
             Origin::Node(_) => return None,
         };

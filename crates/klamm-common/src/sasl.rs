@@ -121,12 +121,13 @@ impl Scram {
         }
         // Too few iterations would make it cheap to brute-force the password.
         let valid_range = ITERATIONS..=MAX_ITERATIONS;
-        let iterations = iterations.parse().ok().filter(|count| valid_range.contains(count)).ok_or_else(|| {
-            format!(
-                "the broker requested {iterations} SCRAM iterations; expected {ITERATIONS} to \
+        let iterations =
+            iterations.parse().ok().filter(|count| valid_range.contains(count)).ok_or_else(|| {
+                format!(
+                    "the broker requested {iterations} SCRAM iterations; expected {ITERATIONS} to \
                  {MAX_ITERATIONS}"
-            )
-        })?;
+                )
+            })?;
         let salted = self.mechanism.salt(password, &salt, iterations);
         // "biws" is the base64 of the GS2 header "n,,", which means no channel binding.
         let last = format!("c=biws,r={nonce}");
@@ -168,14 +169,18 @@ mod tests {
             let (mut exchange, _) = start_exchange();
             exchange.evaluate_challenge("pencil", CHALLENGE.as_bytes()).unwrap();
             assert!(
-                exchange.evaluate_challenge("pencil", invalid.as_bytes()).unwrap_err().contains("signature is invalid")
+                exchange
+                    .evaluate_challenge("pencil", invalid.as_bytes())
+                    .unwrap_err()
+                    .contains("signature is invalid")
             );
         }
     }
 
     #[test]
     fn invalid_server_first_message_is_rejected() {
-        let error = |challenge: &[u8]| start_exchange().0.evaluate_challenge("pencil", challenge).unwrap_err();
+        let error =
+            |challenge: &[u8]| start_exchange().0.evaluate_challenge("pencil", challenge).unwrap_err();
         for count in ["0", "4095", "1000001", "99999999999", "-1", "many"] {
             let error = error(CHALLENGE.replace("4096", count).as_bytes());
             assert!(error.contains(&format!("requested {count} SCRAM iterations")), "{error}");

@@ -181,6 +181,10 @@ mod tests {
     #[test]
     fn constant_time_eq_compares_whole_secrets() {
         assert!(constant_time_eq(b"secret", b"secret") && constant_time_eq(b"", b""));
-        assert!(!constant_time_eq(b"secret", b"secret2") && !constant_time_eq(b"secret", b"Secret") && !constant_time_eq(b"", b"s"));
+        assert!(
+            !constant_time_eq(b"secret", b"secret2")
+                && !constant_time_eq(b"secret", b"Secret")
+                && !constant_time_eq(b"", b"s")
+        );
     }
 }

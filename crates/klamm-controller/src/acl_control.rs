@@ -1,11 +1,11 @@
 //! ACL creation and deletion (`AclControlManager`, plus the validation in `AclApis`).
 
+use klamm_common::Rng;
 use klamm_metadata::acl::{AclFilter, CLUSTER_NAME, Subnet};
 use klamm_metadata::record::RemoveAccessControlEntryRecord;
 use klamm_metadata::{
     Acl, AclOperation, AclPermission, AclsImage, MetadataRecord, PatternType, ResourceType,
 };
-use klamm_common::Rng;
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use klamm_wire::messages::delete_acls_request::DeleteAclsFilter;
@@ -55,7 +55,8 @@ fn parse_acl(requested: &AclCreation, release: KafkaVersion) -> Result<Acl, ApiE
     let unknown = |field| invalid(format!("Invalid {field} UNKNOWN"));
     let acl = Acl {
         resource: resource.ok_or_else(|| unknown("resourceType"))?,
-        pattern: PatternType::from_code(requested.resource_pattern_type).ok_or_else(|| unknown("patternType"))?,
+        pattern: PatternType::from_code(requested.resource_pattern_type)
+            .ok_or_else(|| unknown("patternType"))?,
         name: name.clone(),
         operation: AclOperation::from_code(requested.operation).ok_or_else(|| unknown("operation"))?,
         permission: AclPermission::from_code(requested.permission_type)
@@ -82,7 +83,9 @@ fn check_host(host: &StrBytes) -> Result<(), ApiError> {
         return Err(invalid("Host pattern cannot be null or empty"));
     }
     match Subnet::parse(host) {
-        Err(reason) if host.contains('/') => Err(invalid(format!("Invalid CIDR notation '{host}': {reason}"))),
+        Err(reason) if host.contains('/') => {
+            Err(invalid(format!("Invalid CIDR notation '{host}': {reason}")))
+        }
         _ => Ok(()),
     }
 }

@@ -1,11 +1,11 @@
 //! Becoming the active controller and giving up that role (`QuorumController.claim`, `renounce`),
 //! and applying committed records as a standby.
 
+use klamm_common::config::BrokerConfig;
+use klamm_common::{Ctx, NodeId, TraceKind};
 use klamm_log::LogError;
 use klamm_metadata::record::AbortTransactionRecord;
 use klamm_metadata::{MetadataPublisher, MetadataRecord};
-use klamm_common::config::BrokerConfig;
-use klamm_common::{Ctx, NodeId, TraceKind};
 use klamm_wire::error_response::error_response;
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
@@ -45,7 +45,10 @@ impl Controller {
                 &self.state.config,
             ));
         } else {
-            records.extend(feature_control::downgrade_to_release(&self.state.image.features, self.settings.kafka_version));
+            records.extend(feature_control::downgrade_to_release(
+                &self.state.image.features,
+                self.settings.kafka_version,
+            ));
         }
         self.write(ctx, &records, "bootstrap").map_err(crate::raft::storage_error)?;
         self.fence_stopped_brokers(ctx)?;
@@ -77,8 +80,8 @@ impl Controller {
         let Some(epoch) = self.active_epoch.take() else { return Ok(()) };
         let deferred = std::mem::take(&mut self.deferred).into_values().flatten();
         for DeferredResponse { to, request, .. } in deferred {
-            let response =
-                request.and_then(|(version, request)| error_response(&request, version, not_controller_error(None)));
+            let response = request
+                .and_then(|(version, request)| error_response(&request, version, not_controller_error(None)));
             match response {
                 Some(response) => ctx.reply(to, response),
                 None => ctx.close(to),

@@ -181,7 +181,8 @@ impl HeartbeatManager {
         let Some(broker) = self.brokers.get(&id) else { return (Fenced, Fenced) };
         if broker.is_shutting_down() {
             // The broker may shut down once it leads nothing and every active broker has seen that.
-            let done = !info.has_leaderships && broker.controlled_shutdown_offset <= self.lowest_active_offset();
+            let done =
+                !info.has_leaderships && broker.controlled_shutdown_offset <= self.lowest_active_offset();
             return (ControlledShutdown, if done { ShutdownNow } else { ControlledShutdown });
         }
         if broker.fenced {

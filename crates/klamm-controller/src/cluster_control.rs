@@ -1,9 +1,9 @@
 //! Broker registration and heartbeat handling (`ClusterControlManager`, and the heartbeat part of
 //! `ReplicationControlManager`).
 
+use klamm_common::{NodeId, Timestamp};
 use klamm_metadata::record::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
 use klamm_metadata::{MetadataRecord, features, is_reserved_directory};
-use klamm_common::{NodeId, Timestamp};
 use klamm_wire::messages::{BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest};
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
 

@@ -1,13 +1,13 @@
 //! Dynamic configuration of topics, brokers, groups and client metrics
 //! (`ConfigurationControlManager`, `ControllerConfigurationValidator`).
 
-use klamm_metadata::client_metrics::ClientMetricsSubscription;
-use klamm_metadata::record::{ClearElrRecord, ConfigRecord};
-use klamm_metadata::{ConfigResource, ConfigResourceKind, MetadataRecord};
 use klamm_common::config::{
     ConfigError, ConfigKey, ConfigKind, broker, broker_key, cordoned_log_dirs, topic, topic_key,
     validate_dynamic_broker_configs, validate_group_configs, validate_group_defaults, validate_topic_configs,
 };
+use klamm_metadata::client_metrics::ClientMetricsSubscription;
+use klamm_metadata::record::{ClearElrRecord, ConfigRecord};
+use klamm_metadata::{ConfigResource, ConfigResourceKind, MetadataRecord};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
 

@@ -7,16 +7,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_common::config::{BrokerConfig, broker};
+use klamm_common::{
+    Address, CallId, Ctx, Effect, Era, EventId, NodeId, Origin, ReplyTo, SendError, TimerTable, Timestamp,
+    TraceKind,
+};
 use klamm_log::disk::FlushOutcome;
 use klamm_log::{AppendError, Disk, LogError};
 use klamm_metadata::tokens::TokenKey;
 use klamm_metadata::{
     Admission, Authorizer, AuthorizerSettings, ConnectionQuotas, MetadataImage, MetadataRecord,
-};
-use klamm_common::config::{BrokerConfig, broker};
-use klamm_common::{
-    Address, CallId, Ctx, Effect, Era, EventId, NodeId, Origin, ReplyTo, SendError, TimerTable, Timestamp,
-    TraceKind,
 };
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
@@ -30,7 +30,7 @@ use crate::registration::RegistrationManager;
 use crate::settings::ControllerSettings;
 use crate::snapshot_generator::SnapshotGenerator;
 use crate::state::ClusterState;
-use crate::{trace, replication_control, token_control};
+use crate::{replication_control, token_control, trace};
 
 /// The delay before a periodic task runs again if it has more work
 /// (`PeriodicTask.DEFAULT_IMMEDIATE_PERIOD_NS`).

@@ -4,11 +4,11 @@
 //! until one is unregistered. Only then is the difference observable, so only then are the
 //! registrations written to the log.
 
+use klamm_common::NodeId;
 use klamm_metadata::record::{
     ControllerEndpoint, ControllerFeature, RegisterControllerRecord, UnregisterControllerRecord,
 };
 use klamm_metadata::{MetadataRecord, supported_features};
-use klamm_common::NodeId;
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::ControllerRegistrationRequest;
 use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};

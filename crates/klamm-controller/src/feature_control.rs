@@ -1,12 +1,12 @@
 //! Feature levels: the bootstrap levels of a new cluster (`ActivationRecordsGenerator`) and later
 //! updates (`FeatureControlManager`).
 
+use klamm_common::NodeId;
+use klamm_common::config::{BrokerConfig, topic};
 use klamm_metadata::record::{
     BeginTransactionRecord, ConfigRecord, EndTransactionRecord, FeatureLevelRecord, NoOpRecord,
 };
 use klamm_metadata::{ConfigResourceKind, FeaturesImage, MetadataRecord, features, supported_features};
-use klamm_common::NodeId;
-use klamm_common::config::{BrokerConfig, topic};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::update_features_request::FeatureUpdateKey;
 use klamm_wire::{ApiError, ErrorCode, KafkaVersion, StrBytes};
@@ -63,7 +63,10 @@ pub(crate) fn bootstrap_records(
 
 /// Returns the records that lower each feature to the highest level that `release` supports, for a
 /// cluster that is restarted as an older release. Kafka would fail to start instead.
-pub(crate) fn downgrade_to_release(features: &FeaturesImage, release: KafkaVersion) -> impl Iterator<Item = MetadataRecord> {
+pub(crate) fn downgrade_to_release(
+    features: &FeaturesImage,
+    release: KafkaVersion,
+) -> impl Iterator<Item = MetadataRecord> {
     let unsupported = features::unsupported_levels(features, release).into_iter();
     unsupported
         .map(|(name, feature_level)| MetadataRecord::FeatureLevel(FeatureLevelRecord { name, feature_level }))
@@ -99,7 +102,8 @@ pub(crate) fn update(
         return reject(reason);
     }
     let is_kraft_version = &**name == features::KRAFT_VERSION;
-    let current = if is_kraft_version { state.image.quorum.kraft_version } else { state.image.features.level(name) };
+    let current =
+        if is_kraft_version { state.image.quorum.kraft_version } else { state.image.features.level(name) };
     if level < current && update.upgrade_type == UPGRADE {
         return reject(
             "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe \

@@ -1,9 +1,9 @@
 //! Metadata changes forced by an injected fault rather than a request, such as moving a leader or
 //! expiring a session. They are written as records, so brokers see them like any other change.
 
+use klamm_common::{Ctx, NodeId, TopicPartition};
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::record::PartitionChangeRecord;
-use klamm_common::{Ctx, NodeId, TopicPartition};
 
 use crate::controller::Controller;
 use crate::replication_control;

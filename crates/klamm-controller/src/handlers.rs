@@ -34,15 +34,15 @@ mod unregister_controller;
 mod update_features;
 mod update_raft_voter;
 
+use klamm_common::{Ctx, EventId, Incoming, Origin, ReplyTo, Timestamp};
 use klamm_log::LogError;
 use klamm_metadata::Authorizer;
 use klamm_metadata::handlers::illegal_sasl_state;
-use klamm_common::{Ctx, EventId, Incoming, Origin, ReplyTo, Timestamp};
 use klamm_wire::error_response::error_response;
 use klamm_wire::{ApiError, ErrorCode, Request, Response};
 
-use crate::controller::Controller;
 use crate::activation::not_controller_error;
+use crate::controller::Controller;
 
 impl Controller {
     /// Handles the arrival of a request that is queued until this node can take a step. Kafka's
@@ -115,7 +115,9 @@ fn dispatch(controller: &mut Controller, ctx: &mut Ctx<'_>, mut incoming: Incomi
         Request::DescribeDelegationToken(_) | Request::DescribeUserScramCredentials(_) => {
             reject(ctx, &incoming, ErrorCode::UnknownServerError.into());
         }
-        Request::SaslHandshake(_) | Request::SaslAuthenticate(_) => reject(ctx, &incoming, illegal_sasl_state()),
+        Request::SaslHandshake(_) | Request::SaslAuthenticate(_) => {
+            reject(ctx, &incoming, illegal_sasl_state())
+        }
         request if !requires_active_controller(request) => ctx.close(to),
         _ if !controller.is_active() => {
             reject(ctx, &incoming, not_controller_error(controller.raft.leader()));

@@ -53,7 +53,9 @@ impl Controller {
                     Timestamp::MAX
                 }
                 Timer::ExpireDelegationTokens if self.state.image.tokens.iter().len() == 0 => Timestamp::MAX,
-                Timer::BalanceLeaders | Timer::ElectUncleanLeaders | Timer::ExpireDelegationTokens => Timestamp::ZERO,
+                Timer::BalanceLeaders | Timer::ElectUncleanLeaders | Timer::ExpireDelegationTokens => {
+                    Timestamp::ZERO
+                }
             };
             effective.max(at)
         });

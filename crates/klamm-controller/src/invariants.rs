@@ -3,8 +3,8 @@
 //! A debug build panics at the first violation, with a message that names the invariant. Only the
 //! changed entries are checked.
 
-use klamm_metadata::{MetadataDelta, MetadataImage, PartitionRegistration};
 use klamm_common::NodeId;
+use klamm_metadata::{MetadataDelta, MetadataImage, PartitionRegistration};
 
 /// Panics in debug builds if a change in `delta` violates an invariant. `image` already includes
 /// the changes.

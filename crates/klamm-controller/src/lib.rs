@@ -8,22 +8,23 @@
 //! The controller does not depend on broker code. The two share only metadata records and messages.
 
 mod acl_control;
+mod activation;
 mod broker_heartbeat;
 mod cluster_control;
 mod config_control;
 mod controller;
 mod controller_control;
-mod metrics;
-mod trace;
 mod feature_control;
+mod forced_changes;
 mod handlers;
 mod idle;
-mod partition_index;
 mod inspect;
 mod invariants;
-mod forced_changes;
+mod metrics;
 mod mutation_quota;
+mod offline_metadata;
 mod partition_change;
+mod partition_index;
 mod placement;
 mod producer_id_control;
 mod quota_control;
@@ -33,13 +34,12 @@ mod replication_control;
 mod settings;
 mod snapshot_generator;
 mod state;
-mod offline_metadata;
-mod activation;
 mod token_control;
+mod trace;
 
 pub use controller::Controller;
-pub use metrics::ControllerMetrics;
-pub use inspect::{Candidate, QuorumView};
 pub use forced_changes::ForcedChangeError;
-pub use settings::ControllerSettings;
+pub use inspect::{Candidate, QuorumView};
+pub use metrics::ControllerMetrics;
 pub use offline_metadata::{Handover, StoredMetadata};
+pub use settings::ControllerSettings;

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use klamm_metadata::{LeaderRecoveryState, MetadataImage, MetadataRecord};
 use klamm_common::{NodeId, Sensor};
+use klamm_metadata::{LeaderRecoveryState, MetadataImage, MetadataRecord};
 
 use crate::controller::Controller;
 

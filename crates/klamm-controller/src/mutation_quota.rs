@@ -5,10 +5,10 @@
 //! (`StrictControllerMutationQuota`). Older clients do not support that error, so their requests
 //! are accepted and throttled instead (`PermissiveControllerMutationQuota`).
 
-use klamm_metadata::ClientQuotasImage;
-use klamm_metadata::quotas::{CONTROLLER_MUTATION_RATE, QuotaTags};
 use klamm_common::Incoming;
 use klamm_common::config::{BrokerConfig, broker};
+use klamm_metadata::ClientQuotasImage;
+use klamm_metadata::quotas::{CONTROLLER_MUTATION_RATE, QuotaTags};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ApiError, ErrorCode};
 

@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use klamm_common::NodeId;
 use klamm_log::{AppendOrigin, Disk, LogConfig, LogError, LogManager, LogManagerSettings, copy_log};
 use klamm_metadata::{METADATA_TOPIC, MetadataImage, MetadataPublisher, QuorumImage, SnapshotId};
-use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::record::batch::{BatchIter, RecordBatch};
 use klamm_wire::record::builder::BatchBuilder;

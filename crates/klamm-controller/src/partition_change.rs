@@ -1,9 +1,9 @@
 //! Builds the record that changes a partition's leader, ISR, ELR or replicas
 //! (`PartitionChangeBuilder`).
 
+use klamm_common::{Era, Eras, NodeId};
 use klamm_metadata::record::PartitionChangeRecord;
 use klamm_metadata::{LeaderRecoveryState, NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration};
-use klamm_common::{Era, Eras, NodeId};
 use klamm_sorted::SortedSet;
 use klamm_wire::Uuid;
 

@@ -1,8 +1,8 @@
 //! An index of partitions by broker and log directory, so that fencing a broker visits only its own
 //! partitions (`BrokersToIsrs`, `BrokersToElrs`).
 
-use klamm_metadata::{MetadataDelta, MetadataImage, PartitionRegistration};
 use klamm_common::{NodeId, TopicIdPartition};
+use klamm_metadata::{MetadataDelta, MetadataImage, PartitionRegistration};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Uuid;
 

@@ -1,8 +1,8 @@
 //! Allocation of producer id blocks (`ProducerIdControlManager`).
 
+use klamm_common::NodeId;
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::record::ProducerIdsRecord;
-use klamm_common::NodeId;
 use klamm_wire::{ApiError, ErrorCode};
 
 use crate::state::ClusterState;

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
+use klamm_common::{CallId, Ctx, NodeId, Rng, SendError, Timestamp};
 use klamm_log::LogError;
 use klamm_metadata::record::RegisterControllerRecord;
-use klamm_common::{CallId, Ctx, NodeId, Rng, SendError, Timestamp};
 use klamm_wire::messages::controller_registration_request::{Feature, Listener};
 use klamm_wire::messages::{ControllerRegistrationRequest, ResponseKind};
 use klamm_wire::{Response, Uuid};
@@ -67,12 +67,14 @@ impl Controller {
     pub(crate) fn maybe_register(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let (me, controllers) = (self.settings.node, &self.state.image.controllers);
         let own = self.registration.incarnation_id;
-        if !controllers.has_registrations() || controllers.get(me).is_some_and(|it| it.incarnation_id == own) {
+        if !controllers.has_registrations() || controllers.get(me).is_some_and(|it| it.incarnation_id == own)
+        {
             self.registration.failures = 0;
             self.registration.retry_at = None;
             return Ok(());
         }
-        if self.registration.in_flight.is_some() || self.registration.retry_at.is_some_and(|at| at > ctx.now) {
+        if self.registration.in_flight.is_some() || self.registration.retry_at.is_some_and(|at| at > ctx.now)
+        {
             return Ok(());
         }
         self.registration.retry_at = None;

@@ -1,8 +1,8 @@
 //! Controller startup settings.
 
+use klamm_common::{Address, Era, Eras, NodeId};
 use klamm_metadata::features::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use klamm_metadata::supported_features;
-use klamm_common::{Address, Era, Eras, NodeId};
 use klamm_sorted::SortedMap;
 use klamm_wire::{KafkaVersion, StrBytes};
 

@@ -4,21 +4,21 @@
 
 use std::time::Duration;
 
+use klamm_common::config::{BrokerConfig, broker, topic};
+use klamm_common::{Eras, EventId, NodeId, Timestamp};
 use klamm_metadata::{
     ConfigResource, MetadataDelta, MetadataError, MetadataImage, MetadataPublisher, MetadataRecord,
     Provenance,
 };
-use klamm_common::config::{BrokerConfig, broker, topic};
-use klamm_common::{Eras, EventId, NodeId, Timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::record::batch::RecordBatch;
 use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};
 
 use crate::broker_heartbeat::HeartbeatManager;
-use crate::metrics::ElectionMetrics;
-use crate::partition_index::PartitionIndex;
 use crate::invariants;
+use crate::metrics::ElectionMetrics;
 use crate::partition_change::PartitionChangeRules;
+use crate::partition_index::PartitionIndex;
 use klamm_metadata::topic_name;
 
 /// The maximum decompressed size of a batch. A controller writes batches of at most 8 MiB.

@@ -1,10 +1,10 @@
 //! Creation, renewal and expiry of delegation tokens (`DelegationTokenControlManager`).
 
+use klamm_common::config::broker;
+use klamm_common::{Principal, Rng, uuid_text};
 use klamm_metadata::record::RemoveDelegationTokenRecord;
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
 use klamm_metadata::{MetadataRecord, TokensImage};
-use klamm_common::config::broker;
-use klamm_common::{Principal, Rng, uuid_text};
 use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::state::ClusterState;
@@ -55,7 +55,9 @@ pub(crate) fn create(
         return Err(ErrorCode::InvalidPrincipalType);
     }
     let principals = renewers.iter().chain([&owner, &requester]);
-    if principals.map(|principal| principal.kind.len() + principal.name.len() + 2).sum::<usize>() > MAX_PRINCIPAL_BYTES {
+    if principals.map(|principal| principal.kind.len() + principal.name.len() + 2).sum::<usize>()
+        > MAX_PRINCIPAL_BYTES
+    {
         return Err(ErrorCode::RecordListTooLarge);
     }
     let max = state.config.get(broker::DELEGATION_TOKEN_MAX_LIFETIME_MS);

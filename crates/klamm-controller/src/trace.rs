@@ -1,15 +1,20 @@
 //! Emits trace events for metadata changes.
 
-use klamm_metadata::{ConfigResource, ConfigResourceKind, MetadataDelta, PartitionRegistration, TopicDelta};
 use klamm_common::config::{ConfigKey, broker_key, listener_key};
 use klamm_common::{Ctx, NodeId, TopicPartition, TraceKind};
+use klamm_metadata::{ConfigResource, ConfigResourceKind, MetadataDelta, PartitionRegistration, TopicDelta};
 use klamm_wire::{StrBytes, Uuid};
 
 use crate::state::ClusterState;
 
 /// Emits a trace event for each change in `delta`. `state` already includes the changes, and
 /// `cause` is the reason for them.
-pub(crate) fn trace_delta(ctx: &mut Ctx<'_>, state: &ClusterState, delta: &MetadataDelta, cause: &'static str) {
+pub(crate) fn trace_delta(
+    ctx: &mut Ctx<'_>,
+    state: &ClusterState,
+    delta: &MetadataDelta,
+    cause: &'static str,
+) {
     if !ctx.tracing() {
         return;
     }

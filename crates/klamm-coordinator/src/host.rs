@@ -3,15 +3,17 @@
 //! The broker implements [`Host`]. Tests implement it with an in-memory log, to run a coordinator
 //! without a broker.
 
-use klamm_log::AppendOptions;
 use klamm_common::config::BrokerConfig;
 use klamm_common::{Ctx, NodeId, Timestamp, TopicPartition};
+use klamm_log::AppendOptions;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::WriteTxnMarkersRequest;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes, Uuid};
 
-use crate::group::modern::share::pending::{PersisterResults, PersisterRequests, PendingDescribeOffsets, PersisterCallback};
+use crate::group::modern::share::pending::{
+    PendingDescribeOffsets, PersisterCallback, PersisterRequests, PersisterResults,
+};
 use crate::group::timer::GroupTimer;
 use crate::marker::{MarkerOutcome, MarkersId};
 use crate::share_coordinator::timer::ShareCoordinatorTimer;
@@ -153,7 +155,12 @@ pub trait Host {
 
     /// Sends requests to the share coordinator on behalf of a group. The results go to
     /// `GroupCoordinator::on_persister_results`.
-    fn call_share_coordinator(&mut self, ctx: &mut Ctx<'_>, requests: PersisterRequests, callback: PersisterCallback);
+    fn call_share_coordinator(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        requests: PersisterRequests,
+        callback: PersisterCallback,
+    );
 
     /// Requests that the controller create the internal topics of a Kafka Streams application,
     /// skipping topics with a request in flight. Returns the topics whose creation failed, with

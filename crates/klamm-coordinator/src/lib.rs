@@ -7,10 +7,10 @@
 //! This crate defines the meaning of the records and builds the responses. It does not depend on
 //! the broker crate: logs, metadata, timers and messaging are accessed through [`host::Host`].
 
-mod owned;
 pub mod group;
 pub mod host;
 pub mod marker;
+mod owned;
 mod partitioner;
 mod pattern;
 mod record;

@@ -1,7 +1,7 @@
 //! Transaction markers, which end a producer's transaction in one partition.
 
-use klamm_log::{AppendOptions, AppendOrigin};
 use klamm_common::{Ctx, TopicPartition, TransactionEvent};
+use klamm_log::{AppendOptions, AppendOrigin};
 use klamm_wire::record::control::EndTxnMarker;
 use klamm_wire::{ErrorCode, RecordBatch};
 
@@ -29,7 +29,8 @@ impl TxnEnd {
 
     /// Returns the control batch and the options for appending it.
     pub fn batch(&self, wall_ms: i64) -> (RecordBatch, AppendOptions) {
-        let append_as = AppendOptions { transaction_version: self.version, ..AppendOrigin::Coordinator.into() };
+        let append_as =
+            AppendOptions { transaction_version: self.version, ..AppendOrigin::Coordinator.into() };
         (self.marker.batch(self.producer_id, self.producer_epoch, wall_ms), append_as)
     }
 

@@ -5,16 +5,16 @@
 //! I/O.
 
 pub mod client;
-pub mod findings;
 pub mod collect;
+pub mod findings;
 pub mod observed;
 mod report;
 pub mod score;
 mod shell;
 pub mod thresholds;
 
-pub use findings::{Finding, Severity, findings};
 pub use collect::{CollectOptions, collect, collect_groups};
+pub use findings::{Finding, Severity, findings};
 pub use observed::Observed;
 pub use report::report;
 pub use score::{Level, Score, score};

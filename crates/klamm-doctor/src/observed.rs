@@ -35,10 +35,9 @@ impl Observed {
     /// `None` if the group was sampled only once.
     pub fn growth(&self, group: &Group, partition: Option<&PartitionId>) -> Option<f64> {
         let last = self.groups.last()?;
-        let (first, earlier) = self
-            .groups
-            .iter()
-            .find_map(|sample| Some((sample, sample.groups.iter().find(|earlier| earlier.name == group.name)?)))?;
+        let (first, earlier) = self.groups.iter().find_map(|sample| {
+            Some((sample, sample.groups.iter().find(|earlier| earlier.name == group.name)?))
+        })?;
         let lag = |group: &Group| match partition {
             Some(partition) => group.positions.get(partition)?.lag,
             None => group.lag(),

@@ -84,14 +84,19 @@ impl Thresholds {
             let name = node.name().value();
             let error_for = |what: String| Err(format!("line {}: {what}", line(node.name().span().offset())));
             let Some(field) = thresholds.field(name) else {
-                return error_for(format!("unknown threshold {name:?}; expected one of {}", NAMES.join(", ")));
+                return error_for(format!(
+                    "unknown threshold {name:?}; expected one of {}",
+                    NAMES.join(", ")
+                ));
             };
             let value = match node.entries() {
                 [entry] if entry.name().is_none() => entry.value().as_integer(),
                 _ => None,
             };
             let Some(value) = value.and_then(|value| u64::try_from(value).ok()) else {
-                return error_for(format!("{name} requires one non-negative integer, such as {name} {field}"));
+                return error_for(format!(
+                    "{name} requires one non-negative integer, such as {name} {field}"
+                ));
             };
             *field = value;
         }

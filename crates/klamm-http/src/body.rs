@@ -40,7 +40,10 @@ pub(crate) fn reply(reply: Reply) -> HttpResponse {
         Reply::File(file, len) => {
             let (sender, chunks) = mpsc::channel(BACKLOG);
             tokio::task::spawn_blocking(move || stream_file(&file, len, &sender));
-            with_content_type("application/octet-stream", ChunkedBody { chunks, remaining: Some(len) }.boxed())
+            with_content_type(
+                "application/octet-stream",
+                ChunkedBody { chunks, remaining: Some(len) }.boxed(),
+            )
         }
         Reply::Lines { initial, live } => {
             let (sender, chunks) = mpsc::channel(BACKLOG);

@@ -9,12 +9,12 @@ use hyper::body::Incoming;
 use hyper::header::{ALLOW, CONTENT_TYPE, HOST};
 use hyper::{Request, StatusCode};
 
-use crate::request::ApiRequest;
 use crate::body::{self, HttpResponse};
 use crate::error::ApiError;
-use crate::route::{Reply, Route};
 use crate::hosted::ApiBackend;
-use crate::{origin_check, openapi, web_ui, path};
+use crate::request::ApiRequest;
+use crate::route::{Reply, Route};
+use crate::{openapi, origin_check, path, web_ui};
 
 /// The maximum size of a request body: the largest scenario as a JSON string, plus some overhead.
 const MAX_BODY: usize = 4 << 20;
@@ -40,7 +40,11 @@ impl Drop for CancelOnDrop {
 
 /// Handles an HTTP request. Dropping the future, as happens when the client disconnects, cancels
 /// the request.
-pub(crate) async fn handle_request(api: Arc<Api>, socket: Weak<TcpStream>, request: Request<Incoming>) -> HttpResponse {
+pub(crate) async fn handle_request(
+    api: Arc<Api>,
+    socket: Weak<TcpStream>,
+    request: Request<Incoming>,
+) -> HttpResponse {
     let wants_web_ui = request.method() == "GET" && request.uri().path() == "/" && api.backend.is_hosted();
     if wants_web_ui && origin_check::check(request.headers()).is_ok() {
         return web_ui::page();
@@ -74,7 +78,11 @@ async fn dispatch(
         return Ok(Reply::Json(openapi()));
     }
     let (route_index, path_params) = path::find(&api.routes, method, path)?;
-    let content_type = parts.headers.get(CONTENT_TYPE).and_then(|content_type| content_type.to_str().ok()).unwrap_or_default();
+    let content_type = parts
+        .headers
+        .get(CONTENT_TYPE)
+        .and_then(|content_type| content_type.to_str().ok())
+        .unwrap_or_default();
     let cancel_guard = CancelOnDrop(Arc::default());
     let dispatch = ApiRequest {
         path_params,
@@ -88,7 +96,8 @@ async fn dispatch(
     // Yield so that the connection can detect a client that has disconnected, which drops this
     // future.
     tokio::task::yield_now().await;
-    let result = tokio::task::spawn_blocking(move || api.backend.run(&api.routes[route_index], &dispatch)).await;
+    let result =
+        tokio::task::spawn_blocking(move || api.backend.run(&api.routes[route_index], &dispatch)).await;
     let panicked = |_| {
         let message = "internal error: klamm panicked while handling this request; this is a bug";
         ApiError::new(StatusCode::INTERNAL_SERVER_ERROR, "UNKNOWN_SERVER_ERROR", message)

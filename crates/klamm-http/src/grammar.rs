@@ -1,7 +1,7 @@
 //! Generates JSON schemas from the scenario language's grammar table, so that new keywords are
 //! documented automatically.
 
-use klamm_scenario::syntax::grammar::{Count, Kind, Scope, Keyword, keywords};
+use klamm_scenario::syntax::grammar::{Count, Keyword, Kind, Scope, keywords};
 use klamm_wire::ErrorCode;
 use serde_json::{Map, Value, json};
 
@@ -32,14 +32,16 @@ pub(crate) fn schemas() -> Map<String, Value> {
     let mut schemas = Map::new();
     for (scope, suffix, description) in SCOPES {
         let is_in_scope = |keyword: &&Keyword| {
-            keyword.is_live() && (keyword.scope == scope || (scope, keyword.scope) == (Scope::Step, Scope::Head))
+            keyword.is_live()
+                && (keyword.scope == scope || (scope, keyword.scope) == (Scope::Step, Scope::Head))
         };
         let mut any = Vec::new();
         for keyword in keywords().filter(is_in_scope) {
             let name = format!("{}{suffix}", pascal(keyword.name));
             any.push(schema_ref(&name));
             schemas.insert(name, line_schema(keyword));
-            let kinds = keyword.args.iter().map(|arg| arg.kind).chain(keyword.props.iter().map(|prop| prop.kind));
+            let kinds =
+                keyword.args.iter().map(|arg| arg.kind).chain(keyword.props.iter().map(|prop| prop.kind));
             for kind in kinds.chain([Kind::Any]) {
                 schemas.entry(kind_name(kind)).or_insert_with(|| value(kind));
             }
@@ -66,10 +68,10 @@ fn line_schema(keyword: &Keyword) -> Value {
     let fixed: Vec<_> =
         fixed.map(|arg| json!({ "title": arg.name, "allOf": [schema_ref(&kind_name(arg.kind))] })).collect();
     // The remaining arguments are variadic.
-    let rest: Vec<_> = keyword.args[fixed.len()..].iter().map(|arg| schema_ref(&kind_name(arg.kind))).collect();
+    let rest: Vec<_> =
+        keyword.args[fixed.len()..].iter().map(|arg| schema_ref(&kind_name(arg.kind))).collect();
     let min_items = keyword.args.iter().filter(|arg| matches!(arg.count, Count::One | Count::Some)).count();
-    let mut args =
-        json!({ "type": "array", "minItems": min_items, "description": "The positional arguments, in order." });
+    let mut args = json!({ "type": "array", "minItems": min_items, "description": "The positional arguments, in order." });
     if !fixed.is_empty() {
         args["prefixItems"] = fixed.into();
     }
@@ -91,7 +93,8 @@ fn line_schema(keyword: &Keyword) -> Value {
     let mut fields = json!({ "word": { "const": keyword.name }, "args": args, "props": props });
     let block = keyword.block.and_then(|scope| SCOPES.iter().find(|(known, ..)| *known == scope));
     if let Some((_, any, _)) = block {
-        fields["block"] = json!({ "type": "array", "items": schema_ref(any), "description": "The nested lines." });
+        fields["block"] =
+            json!({ "type": "array", "items": schema_ref(any), "description": "The nested lines." });
     }
     json!({
         "type": "object",

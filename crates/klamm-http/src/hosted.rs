@@ -7,16 +7,16 @@ use std::time::Duration;
 
 use hyper::StatusCode;
 use klamm_scenario::Session;
-use klamm_server::{Server, ServerSettings, block_on};
 use klamm_scenario_live::AttachedBackend;
+use klamm_server::{Server, ServerSettings, block_on};
 use klamm_world::Command;
 use parking_lot::{Mutex, RwLock};
 
-use crate::request::ApiRequest;
 use crate::error::ApiError;
+use crate::instance::Instance;
+use crate::request::ApiRequest;
 use crate::route::{Reply, Route};
 use crate::routes::Proxied;
-use crate::instance::Instance;
 
 /// How long shutdown waits for a reset that is in progress.
 const RESET_WAIT: Duration = Duration::from_secs(1);
@@ -111,7 +111,9 @@ impl HostedCluster {
         match (result, instance.server.stop_reason()) {
             (Some(result), None) => Ok(result),
             (_, Some(reason)) => Err(cluster_dead_error(&reason)),
-            (None, None) => Err(ApiError::invalid("the steps were cancelled because the client disconnected")),
+            (None, None) => {
+                Err(ApiError::invalid("the steps were cancelled because the client disconnected"))
+            }
         }
     }
 

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use klamm_server::Server;
 use klamm_scenario_live::AttachedBackend;
+use klamm_server::Server;
 
 use crate::step_queue::{CancellableBackend, StepQueue};
 
@@ -16,7 +16,8 @@ pub(crate) struct Instance {
 impl Instance {
     pub(crate) fn new(server: Arc<Server>) -> Arc<Self> {
         let watched = server.clone();
-        let step_queue = StepQueue::new(AttachedBackend::new(server.clone()), move || watched.stop_reason().is_some());
+        let step_queue =
+            StepQueue::new(AttachedBackend::new(server.clone()), move || watched.stop_reason().is_some());
         Arc::new(Self { server, step_queue })
     }
 }

@@ -5,23 +5,23 @@
 //! handler. Both request dispatch and the OpenAPI description use that table. The schemas of steps
 //! are generated from the scenario language's grammar table.
 
-mod dispatch;
-mod request;
 mod body;
 mod client_metrics;
-mod server;
-mod prometheus_format;
-mod grammar;
-mod origin_check;
-mod openapi;
-mod web_ui;
-mod path;
+mod dispatch;
 mod error;
-mod route;
-mod routes;
+mod grammar;
 mod hosted;
 mod instance;
+mod openapi;
+mod origin_check;
+mod path;
+mod prometheus_format;
+mod request;
+mod route;
+mod routes;
+mod server;
 mod step_queue;
+mod web_ui;
 
-pub use server::ControlServer;
 pub use openapi::openapi;
+pub use server::ControlServer;

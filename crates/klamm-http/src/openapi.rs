@@ -4,8 +4,8 @@ use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
 
-use crate::grammar;
 use crate::error::ApiError;
+use crate::grammar;
 use crate::route::{ResponseFormat, Route};
 use crate::routes::routes;
 
@@ -73,7 +73,9 @@ fn operation(route: &Route, error_schema: &Value, generator: &mut SchemaGenerato
         ResponseFormat::Lines(schema_fn) => schema("application/x-ndjson", schema_fn(generator).to_value()),
         ResponseFormat::Text => schema("text/plain", json!({ "type": "string" })),
         ResponseFormat::Html => schema("text/html", json!({ "type": "string" })),
-        ResponseFormat::File => schema("application/octet-stream", json!({ "type": "string", "format": "binary" })),
+        ResponseFormat::File => {
+            schema("application/octet-stream", json!({ "type": "string", "format": "binary" }))
+        }
     };
     let mut operation = json!({
         "operationId": route.name,

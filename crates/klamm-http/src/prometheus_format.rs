@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use klamm_common::NodeId;
-use klamm_world::{ClientSeries, MetricValue, Series, MetricFormat};
+use klamm_world::{ClientSeries, MetricFormat, MetricValue, Series};
 use prometheus::proto::{Counter, Gauge, LabelPair, Metric, MetricFamily, MetricType};
 use prometheus::{Encoder as _, TextEncoder};
 
@@ -40,7 +40,13 @@ impl Exposition {
                 }
                 MetricValue::Times { count, quantiles, .. } => {
                     let count_help = "The number of samples.";
-                    self.push(format!("{name}_count"), MetricType::COUNTER, count_help, &labels, *count as f64);
+                    self.push(
+                        format!("{name}_count"),
+                        MetricType::COUNTER,
+                        count_help,
+                        &labels,
+                        *count as f64,
+                    );
                     for (quantile, time) in quantiles {
                         let labels: Vec<_> =
                             labels.iter().copied().chain([("quantile", *quantile)]).collect();

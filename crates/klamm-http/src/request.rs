@@ -59,7 +59,8 @@ impl ApiRequest {
     }
 
     pub(crate) fn query<Q: DeserializeOwned>(&self) -> Result<Q, ApiError> {
-        serde_urlencoded::from_str(&self.query).map_err(|error| deserialize_error("invalid query", &error.to_string()))
+        serde_urlencoded::from_str(&self.query)
+            .map_err(|error| deserialize_error("invalid query", &error.to_string()))
     }
 
     /// Parses the body as JSON. A plain-text body is treated as the value of the field
@@ -85,7 +86,8 @@ impl ApiRequest {
                 "the request body must be a JSON object, such as {\"name\": \"orders\"}",
             ));
         }
-        serde_json::from_value(value).map_err(|error| deserialize_error("invalid request body", &error.to_string()))
+        serde_json::from_value(value)
+            .map_err(|error| deserialize_error("invalid request body", &error.to_string()))
     }
 }
 

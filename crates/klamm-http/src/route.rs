@@ -11,9 +11,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::request::ApiRequest;
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
+use crate::request::ApiRequest;
 
 /// The result of a handler.
 pub(crate) enum Reply {
@@ -110,7 +110,9 @@ pub(crate) fn post<B: DeserializeOwned + JsonSchema, A: Serialize + JsonSchema>(
     run: impl Fn(&HostedCluster, &ApiRequest, B) -> Result<A, ApiError> + Send + Sync + 'static,
 ) -> Route {
     let format = ResponseFormat::Json(|generator| generator.subschema_for::<A>());
-    body(endpoint, name, doc, text_field, format, move |hosted, request, body| json(run(hosted, request, body)?))
+    body(endpoint, name, doc, text_field, format, move |hosted, request, body| {
+        json(run(hosted, request, body)?)
+    })
 }
 
 /// Creates a route that takes a body and whose handler builds the reply.

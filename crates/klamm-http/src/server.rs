@@ -15,8 +15,8 @@ use klamm_server::{Server, ServerSettings};
 use tokio::sync::watch;
 
 use crate::dispatch::{Api, handle_request};
-use crate::routes::{Proxied, routes};
 use crate::hosted::{ApiBackend, HostedCluster};
+use crate::routes::{Proxied, routes};
 
 /// The HTTP server for a cluster's control API. Dropping it closes the listener, and the cluster
 /// keeps running.

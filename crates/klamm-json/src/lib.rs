@@ -4,21 +4,21 @@
 mod clock;
 mod cluster;
 mod event;
+mod explain;
 mod group;
 mod message;
 mod metric;
 mod node;
 mod record;
 mod topic;
-mod explain;
 
 pub use clock::Clock;
 pub use cluster::{Cluster, Snapshot};
 pub use event::Event;
+pub use explain::{About, Sentence, Why, partition};
 pub use group::{Group, groups};
 pub use message::{Message, messages};
 pub use metric::{Measured, Metric, metrics};
 pub use node::{Node, nodes};
 pub use record::Record;
 pub use topic::{Partition, Topic, topics};
-pub use explain::{About, Sentence, Why, partition};

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use klamm_log::{
-    AppendOrigin, Disk, FetchIsolation, FileDisk, Log, LogConfig, LogLimits, MemoryDisk, LogOpenOptions,
+    AppendOrigin, Disk, FetchIsolation, FileDisk, Log, LogConfig, LogLimits, LogOpenOptions, MemoryDisk,
 };
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::record::inspect::{InspectedBatch, inspect_batches};
@@ -100,7 +100,9 @@ fn main() {
         opened += 1;
         let dir = format!("logs/topic-{opened}");
         let config = Arc::new(LogConfig::default());
-        black_box(Log::open(&mut disk, &dir, config, LogLimits::default(), LogOpenOptions::default(), NOW).unwrap());
+        black_box(
+            Log::open(&mut disk, &dir, config, LogLimits::default(), LogOpenOptions::default(), NOW).unwrap(),
+        );
     });
     std::fs::remove_dir_all(dir).unwrap();
 }

@@ -11,7 +11,7 @@ use crate::disk::Disk;
 use crate::error::{AppendError, LogError};
 use crate::log::{Log, LogAppendInfo};
 use crate::origin::{AppendOptions, AppendOrigin};
-use crate::producer_state::{CompletedTxn, ProducerUpdate, ProducerBatch, VerificationGuard};
+use crate::producer_state::{CompletedTxn, ProducerBatch, ProducerUpdate, VerificationGuard};
 use crate::segment::AppendedBatch;
 use crate::validate::validate;
 

@@ -79,7 +79,11 @@ impl Log {
     }
 
     /// Finds the complete batches in `records` and checks that their offsets increase.
-    fn analyze_and_validate_records(&self, records: &[Bytes], leader_epoch: i32) -> Result<Vec<ReceivedBatch>, AppendError> {
+    fn analyze_and_validate_records(
+        &self,
+        records: &[Bytes],
+        leader_epoch: i32,
+    ) -> Result<Vec<ReceivedBatch>, AppendError> {
         let total: usize = records.iter().map(Bytes::len).sum();
         let mut slices = SliceCursor::new(records);
         let mut batches = Vec::new();

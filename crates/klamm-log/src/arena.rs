@@ -43,7 +43,8 @@ impl BatchArena {
             buffer[12..16].copy_from_slice(&leader_epoch.to_be_bytes());
             buffer.split().freeze()
         };
-        let page = usize::try_from(stored / 8).unwrap_or(usize::MAX).clamp(PAGE_SIZE_RANGE.0, PAGE_SIZE_RANGE.1);
+        let page =
+            usize::try_from(stored / 8).unwrap_or(usize::MAX).clamp(PAGE_SIZE_RANGE.0, PAGE_SIZE_RANGE.1);
         let stamped = if size <= self.buffer.capacity() {
             write(&mut self.buffer)
         } else if size * MIN_BATCHES_PER_PAGE <= page {

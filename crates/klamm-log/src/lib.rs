@@ -13,13 +13,14 @@
 //! `retention`, `recovery` and `cleaner` each implement one log operation.
 
 mod append;
+mod append_as_follower;
+mod arena;
 pub mod checkpoint;
 mod cleaner;
 mod closed;
 pub mod config;
 pub mod disk;
 mod error;
-mod append_as_follower;
 mod headers;
 mod idle;
 mod index;
@@ -29,7 +30,6 @@ mod log;
 mod manager;
 mod names;
 mod origin;
-mod arena;
 pub mod producer_state;
 mod read;
 mod recovery;
@@ -42,7 +42,7 @@ mod validate;
 mod verify;
 
 pub use cleaner::{CleanReport, Cleanable, CleanerSettings};
-pub use closed::{ClosedLog, copy_log, closed_logs};
+pub use closed::{ClosedLog, closed_logs, copy_log};
 pub use config::LogConfig;
 #[cfg(feature = "file")]
 pub use disk::FileDisk;

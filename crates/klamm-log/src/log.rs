@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
+use crate::arena::BatchArena;
 use crate::cleaner::job::CleaningJob;
 use crate::config::LogConfig;
 use crate::disk::{Disk, FlushId};
 use crate::error::LogError;
 use crate::index::AbortedTxn;
 use crate::leader_epoch_cache::{EpochEndOffset, LeaderEpochCache};
-use crate::arena::BatchArena;
 use crate::producer_state::{ActiveProducer, ProducerState};
 use crate::segment::{Segment, SegmentInfo};
 

@@ -76,9 +76,10 @@ impl Log {
                     // (`LocalLog.addAbortedTransactions`). A consumer ignores aborted transactions
                     // for batches that it did not receive.
                     let end = read.position + read.size as u64;
-                    let bound = segment.offset_index.fetch_upper_bound_offset(disk, end)?.unwrap_or_else(|| {
-                        self.segments.get(at + 1).map_or(self.log_end_offset, |next| next.base_offset)
-                    });
+                    let bound =
+                        segment.offset_index.fetch_upper_bound_offset(disk, end)?.unwrap_or_else(|| {
+                            self.segments.get(at + 1).map_or(self.log_end_offset, |next| next.base_offset)
+                        });
                     data.aborted_transactions = self.aborted_transactions(disk, offset, bound)?;
                 }
                 return Ok(data);

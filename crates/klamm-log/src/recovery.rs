@@ -6,6 +6,7 @@ use std::sync::Arc;
 use klamm_wire::record::batch::RecordBatch;
 
 use crate::append::{producer_batch, read_marker};
+use crate::arena::BatchArena;
 use crate::checkpoint;
 use crate::config::LogConfig;
 use crate::disk::Disk;
@@ -14,7 +15,6 @@ use crate::leader_epoch_cache::LeaderEpochCache;
 use crate::log::{Log, LogLimits, roll_jitter_ms};
 use crate::names;
 use crate::origin::AppendOrigin;
-use crate::arena::BatchArena;
 use crate::producer_state::{CompletedTxn, ProducerState, read_snapshot};
 use crate::read::read_batch;
 use crate::segment::Segment;
@@ -388,7 +388,13 @@ impl Log {
     }
 
     /// Applies one segment's batches at offsets `from..to` to the producer state.
-    fn load_producers_from_segment(&mut self, disk: &dyn Disk, at: usize, from: i64, to: i64) -> Result<(), LogError> {
+    fn load_producers_from_segment(
+        &mut self,
+        disk: &dyn Disk,
+        at: usize,
+        from: i64,
+        to: i64,
+    ) -> Result<(), LogError> {
         let segment = &self.segments[at];
         let Some(first) = segment.find(disk, from)? else { return Ok(()) };
         let mut batches = Vec::new();

@@ -246,7 +246,12 @@ impl Segment {
     }
 
     /// Adds the next batch to the indexes.
-    fn index_batch(&mut self, disk: &mut dyn Disk, batch: AppendedBatch, interval: u32) -> Result<(), DiskError> {
+    fn index_batch(
+        &mut self,
+        disk: &mut dyn Disk,
+        batch: AppendedBatch,
+        interval: u32,
+    ) -> Result<(), DiskError> {
         debug_assert!(
             self.can_hold(batch.last_offset),
             "segment {}: offset {} cannot be stored relative to the base offset",

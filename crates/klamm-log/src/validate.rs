@@ -138,7 +138,8 @@ fn check_records(
 ) -> Result<(), AppendError> {
     let times = TimestampRules::new(config, &batch.header, now_ms);
     let largest = if facts.max_timestamp == -1 { facts.min_timestamp } else { facts.max_timestamp };
-    let timestamps_valid = times.allows(largest) && (facts.min_timestamp == -1 || times.allows(facts.min_timestamp));
+    let timestamps_valid =
+        times.allows(largest) && (facts.min_timestamp == -1 || times.allows(facts.min_timestamp));
     if timestamps_valid && !(config.compact && facts.null_keys > 0) {
         return Ok(());
     }

@@ -40,7 +40,8 @@ impl Log {
             while let Some(batch) = read_batch(disk, segment, position)? {
                 let header = batch.header;
                 if !batch.crc_holds() {
-                    problems.push(format!("segment {base}: CRC mismatch in the batch at position {position}"));
+                    problems
+                        .push(format!("segment {base}: CRC mismatch in the batch at position {position}"));
                 }
                 if header.base_offset < next_offset.max(base) {
                     problems.push(format!(

@@ -93,7 +93,9 @@ impl ClientMetricsSubscription {
     /// Whether a client matches the subscription. `value_of` returns the client's attributes. A
     /// pattern for an unknown attribute does not match.
     pub fn matches<'a>(&self, value_of: impl Fn(ClientAttribute) -> Option<&'a str>) -> bool {
-        self.patterns.iter().all(|(attribute, pattern)| value_of(*attribute).is_some_and(|actual| pattern.is_match(actual)))
+        self.patterns
+            .iter()
+            .all(|(attribute, pattern)| value_of(*attribute).is_some_and(|actual| pattern.is_match(actual)))
     }
 }
 
@@ -113,7 +115,8 @@ fn pattern(text: &str) -> Option<(ClientAttribute, Regex)> {
         return None;
     }
     let anchored = format!("^(?:{})$", expression.trim());
-    let expression = RegexBuilder::new(&anchored).size_limit(MAX_COMPILED).dfa_size_limit(MAX_COMPILED).build();
+    let expression =
+        RegexBuilder::new(&anchored).size_limit(MAX_COMPILED).dfa_size_limit(MAX_COMPILED).build();
     Some((ClientAttribute::from_name(name.trim())?, expression.ok()?))
 }
 

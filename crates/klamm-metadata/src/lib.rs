@@ -7,12 +7,12 @@
 //! This crate defines what the records mean. It does not decide which records to write.
 
 pub mod acl;
-pub mod handlers;
 pub mod authorizer;
 pub mod client_metrics;
 mod connection_quotas;
 pub mod delta;
 pub mod features;
+pub mod handlers;
 pub mod image;
 pub mod publisher;
 pub mod record;

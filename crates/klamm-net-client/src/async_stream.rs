@@ -23,7 +23,11 @@ impl AsyncStream {
     /// # Errors
     ///
     /// Returns a human-readable message that names the problem and the setting to change.
-    pub async fn connect(address: &str, socket: TcpStream, security: &ClientSecurityConfig) -> Result<Self, String> {
+    pub async fn connect(
+        address: &str,
+        socket: TcpStream,
+        security: &ClientSecurityConfig,
+    ) -> Result<Self, String> {
         match &security.tls {
             Some(tls) => tls.connect_async(address, socket).await.map(Self::Tls),
             None => Ok(Self::Plain(socket)),

@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 
+use crate::sasl_client::{MechanismProbe, SaslClientAuthenticator, SaslStep};
 use crate::security_config::ClientSecurityConfig;
-use crate::sasl_client::{SaslClientAuthenticator, MechanismProbe, SaslStep};
-use crate::socket::{Timeouts, Stream, connect};
+use crate::socket::{Stream, Timeouts, connect};
 use crate::tls::explain_io;
 
 /// Maximum response size. Larger than any response that a broker sends to these clients.
@@ -93,7 +93,11 @@ impl Channel {
     /// # Errors
     ///
     /// Returns an error if the connection fails or times out, or if authentication fails.
-    pub fn open(address: &str, security: &ClientSecurityConfig, timeouts: Timeouts) -> Result<Self, ConnectionError> {
+    pub fn open(
+        address: &str,
+        security: &ClientSecurityConfig,
+        timeouts: Timeouts,
+    ) -> Result<Self, ConnectionError> {
         let mut channel = Self::connect(address, security, timeouts)?;
         if let Some(credentials) = &security.credentials {
             let (authenticator, first) = SaslClientAuthenticator::start(credentials.clone());
@@ -105,14 +109,21 @@ impl Channel {
     }
 
     /// Connects without authenticating.
-    fn connect(address: &str, security: &ClientSecurityConfig, timeouts: Timeouts) -> Result<Self, ConnectionError> {
+    fn connect(
+        address: &str,
+        security: &ClientSecurityConfig,
+        timeouts: Timeouts,
+    ) -> Result<Self, ConnectionError> {
         let unreachable = |reason| ConnectionError::Unreachable { address: address.to_owned(), reason };
         let socket = connect(address, timeouts.connect).map_err(unreachable)?;
         let stream = match &security.tls {
             Some(tls) => {
                 let deadline = Instant::now() + timeouts.connect;
                 let handshake = tls.connect(address, socket, deadline);
-                Stream::Tls(handshake.map_err(|reason| ConnectionError::Tls { address: address.to_owned(), reason })?)
+                Stream::Tls(
+                    handshake
+                        .map_err(|reason| ConnectionError::Tls { address: address.to_owned(), reason })?,
+                )
             }
             None => Stream::Plain(socket),
         };
@@ -121,12 +132,17 @@ impl Channel {
 
     /// Diagnoses why a broker closed a connection instead of responding, by probing it for its SASL
     /// mechanisms. `security` is the configuration that the connection used.
-    pub fn diagnose_close(address: &str, security: &ClientSecurityConfig, timeouts: Timeouts) -> ConnectionError {
+    pub fn diagnose_close(
+        address: &str,
+        security: &ClientSecurityConfig,
+        timeouts: Timeouts,
+    ) -> ConnectionError {
         if security.credentials.is_some() {
             return ConnectionError::Closed;
         }
-        let response = Self::connect(address, security, timeouts)
-            .and_then(|mut channel| channel.round_trip(&MechanismProbe::request()).map(MechanismProbe::parse_response));
+        let response = Self::connect(address, security, timeouts).and_then(|mut channel| {
+            channel.round_trip(&MechanismProbe::request()).map(MechanismProbe::parse_response)
+        });
         match response {
             Ok(Some(mechanisms)) => ConnectionError::SaslRequired { address: address.to_owned(), mechanisms },
             Err(ConnectionError::TlsRequired) => ConnectionError::TlsRequired,
@@ -136,13 +152,18 @@ impl Channel {
 
     /// Diagnoses why the first broker of a comma-separated list is reachable but does not respond
     /// to this client.
-    pub fn diagnose_no_response(bootstrap: &str, security: &ClientSecurityConfig, timeouts: Timeouts) -> Option<ConnectionError> {
+    pub fn diagnose_no_response(
+        bootstrap: &str,
+        security: &ClientSecurityConfig,
+        timeouts: Timeouts,
+    ) -> Option<ConnectionError> {
         let address = bootstrap.split(',').next()?.trim();
         let reason = match Self::open(address, security, timeouts) {
             Ok(_) => Self::diagnose_close(address, security, timeouts),
             Err(failure) => failure,
         };
-        Some(reason).filter(|reason| !matches!(reason, ConnectionError::Closed | ConnectionError::Unreachable { .. }))
+        Some(reason)
+            .filter(|reason| !matches!(reason, ConnectionError::Closed | ConnectionError::Unreachable { .. }))
     }
 
     /// Sends a size-prefixed frame and returns the next frame without its prefix. Re-authenticates
@@ -174,7 +195,9 @@ impl Channel {
         {
             let first = authenticator.reauthenticate();
             let error = self.authenticate(authenticator, first).err();
-            return error.map_or(Ok(()), |reason| Err(ConnectionError::Authentication { address: self.address.clone(), reason }));
+            return error.map_or(Ok(()), |reason| {
+                Err(ConnectionError::Authentication { address: self.address.clone(), reason })
+            });
         }
         Ok(())
     }
@@ -188,13 +211,18 @@ impl Channel {
         self.stream.socket()
     }
 
-    fn authenticate(&mut self, mut authenticator: SaslClientAuthenticator, mut next: Bytes) -> Result<(), String> {
+    fn authenticate(
+        &mut self,
+        mut authenticator: SaslClientAuthenticator,
+        mut next: Bytes,
+    ) -> Result<(), String> {
         loop {
             let response = self.round_trip(&next).map_err(|failure| failure.to_string())?;
             match authenticator.handle_response(response)? {
                 SaslStep::Send(frame) => next = frame,
                 SaslStep::Authenticated(lifetime) => {
-                    let reauthenticate_at = lifetime.and_then(|time| Instant::now().checked_add(time * REAUTHENTICATE_AT_PERCENT / 100));
+                    let reauthenticate_at = lifetime
+                        .and_then(|time| Instant::now().checked_add(time * REAUTHENTICATE_AT_PERCENT / 100));
                     self.session = Some(Session { authenticator, reauthenticate_at });
                     return Ok(());
                 }
@@ -209,7 +237,10 @@ impl Channel {
         let written = self.stream.write_all(frame).and_then(|()| self.stream.flush());
         let mut size = [0; 4];
         let read = self.read(&mut size, deadline);
-        if matches!((&read, &self.stream, self.has_response), (Err(ConnectionError::Closed), Stream::Tls(_), false)) {
+        if matches!(
+            (&read, &self.stream, self.has_response),
+            (Err(ConnectionError::Closed), Stream::Tls(_), false)
+        ) {
             // With TLS 1.3, a missing client certificate is reported only now, if at all.
             let reason = "the broker closed the connection right after the handshake. It may require a client \
                  certificate: set ssl.keystore.location";
@@ -248,7 +279,9 @@ impl Channel {
                 Err(error) if matches!(error.kind(), ErrorKind::TimedOut | ErrorKind::WouldBlock) => {
                     return Err(ConnectionError::Timeout(self.timeouts.request));
                 }
-                Err(error) if error.kind() == ErrorKind::ConnectionReset => return Err(ConnectionError::Closed),
+                Err(error) if error.kind() == ErrorKind::ConnectionReset => {
+                    return Err(ConnectionError::Closed);
+                }
                 Err(error) if matches!(self.stream, Stream::Tls(_)) => {
                     let (address, reason) = (self.address.clone(), explain_io(&error, &self.address));
                     return Err(ConnectionError::Tls { address, reason });

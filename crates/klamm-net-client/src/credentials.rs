@@ -55,10 +55,14 @@ impl Credentials {
             return Err(SecurityConfigError::key(key, reason));
         };
         if let Some(config) = get(JAAS) {
-            return Self::from_jaas_config(mechanism, config).map_err(|reason| SecurityConfigError::key(JAAS, reason));
+            return Self::from_jaas_config(mechanism, config)
+                .map_err(|reason| SecurityConfigError::key(JAAS, reason));
         }
         let missing = |key| {
-            SecurityConfigError::key(key, format!("not set: set it, or put the username and password in {JAAS}"))
+            SecurityConfigError::key(
+                key,
+                format!("not set: set it, or put the username and password in {JAAS}"),
+            )
         };
         let user = get("sasl.username").ok_or_else(|| missing("sasl.username"))?.to_owned();
         let password = get("sasl.password").ok_or_else(|| missing("sasl.password"))?.to_owned();
@@ -123,10 +127,14 @@ mod tests {
         assert!(error(&[(MECHANISM, "PLAIN")]).starts_with("sasl.username: not set"));
         let plain = format!("{PLAIN} required username=alice password=secret");
         let no_semicolon = error(&[(MECHANISM, "PLAIN"), (JAAS, &plain)]);
-        assert!(no_semicolon.starts_with("sasl.jaas.config: ") && no_semicolon.contains("semicolon"), "{no_semicolon}");
+        assert!(
+            no_semicolon.starts_with("sasl.jaas.config: ") && no_semicolon.contains("semicolon"),
+            "{no_semicolon}"
+        );
         let other = error(&[(MECHANISM, "SCRAM-SHA-256"), (JAAS, &format!("{plain};"))]);
         assert!(other.contains("PlainLoginModule does not support SCRAM-SHA-256"), "{other}");
-        let no_username = error(&[(MECHANISM, "PLAIN"), (JAAS, &format!("{PLAIN} required password=secret;"))]);
+        let no_username =
+            error(&[(MECHANISM, "PLAIN"), (JAAS, &format!("{PLAIN} required password=secret;"))]);
         assert!(no_username.contains("option username is missing"), "{no_username}");
     }
 }

@@ -64,7 +64,11 @@ pub(crate) fn explain_io(error: &io::Error, _: &str) -> String {
 pub enum AsyncTlsStream {}
 
 impl Tls {
-    pub(crate) async fn connect_async(&self, _: &str, _: tokio::net::TcpStream) -> Result<AsyncTlsStream, String> {
+    pub(crate) async fn connect_async(
+        &self,
+        _: &str,
+        _: tokio::net::TcpStream,
+    ) -> Result<AsyncTlsStream, String> {
         match *self {}
     }
 }

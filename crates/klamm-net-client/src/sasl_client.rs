@@ -58,10 +58,12 @@ impl SaslClientAuthenticator {
     /// Starts authentication on a new connection. Also returns the first frame to send.
     pub fn start(credentials: Arc<Credentials>) -> (Self, Bytes) {
         let (state, last_request) = (SaslState::Versions, (ApiKey::ApiVersions, 0));
-        let mut authenticator = Self { credentials, state, last_request, correlation_id: FIRST_CORRELATION_ID, version: 0 };
+        let mut authenticator =
+            Self { credentials, state, last_request, correlation_id: FIRST_CORRELATION_ID, version: 0 };
         // A broker would treat any other first frame as a GSSAPI token. Use version 0, because the
         // broker's versions are not known yet.
-        let first = authenticator.encode(ApiKey::ApiVersions, 0, Request::ApiVersions(ApiVersionsRequest::default()));
+        let first =
+            authenticator.encode(ApiKey::ApiVersions, 0, Request::ApiVersions(ApiVersionsRequest::default()));
         (authenticator, first)
     }
 
@@ -84,7 +86,9 @@ impl SaslClientAuthenticator {
         }
         match response {
             ResponseKind::ApiVersions(response) => self.choose_version(&response).map(SaslStep::Send),
-            ResponseKind::SaslHandshake(response) => self.handle_handshake_response(&response).map(SaslStep::Send),
+            ResponseKind::SaslHandshake(response) => {
+                self.handle_handshake_response(&response).map(SaslStep::Send)
+            }
             ResponseKind::SaslAuthenticate(response) => self.handle_authenticate_response(&response),
             _ => Err("the response has an unexpected type".to_owned()),
         }
@@ -124,22 +128,29 @@ impl SaslClientAuthenticator {
                 ));
             }
             Some(ErrorCode::IllegalSaslState) => return Err(SASL_NOT_ENABLED.to_owned()),
-            other => return Err(other.map_or_else(|| response.error_code.to_string(), |code| code.to_string())),
+            other => {
+                return Err(other.map_or_else(|| response.error_code.to_string(), |code| code.to_string()));
+            }
         }
         let Credentials { user, password, is_token, .. } = &*self.credentials;
-        let (exchange, token) = SaslClientExchange::start(mechanism, user, password, *is_token, random_nonce());
+        let (exchange, token) =
+            SaslClientExchange::start(mechanism, user, password, *is_token, random_nonce());
         self.state = SaslState::Tokens(exchange);
         Ok(self.authenticate_request(token))
     }
 
-    fn handle_authenticate_response(&mut self, response: &SaslAuthenticateResponse) -> Result<SaslStep, String> {
+    fn handle_authenticate_response(
+        &mut self,
+        response: &SaslAuthenticateResponse,
+    ) -> Result<SaslStep, String> {
         if response.error_code != 0 {
             let code = ErrorCode::from_code(response.error_code);
             let code = code.map_or_else(|| response.error_code.to_string(), |code| code.to_string());
             return Err(response.error_message.as_ref().map_or(code, ToString::to_string));
         }
         if let SaslState::Tokens(exchange) = &mut self.state
-            && let Some(token) = exchange.evaluate_challenge(&self.credentials.password, &response.auth_bytes)?
+            && let Some(token) =
+                exchange.evaluate_challenge(&self.credentials.password, &response.auth_bytes)?
         {
             return Ok(SaslStep::Send(self.authenticate_request(token)));
         }
@@ -175,7 +186,12 @@ pub(crate) struct MechanismProbe;
 impl MechanismProbe {
     pub(crate) fn request() -> Bytes {
         let request = SaslHandshakeRequest::default().with_mechanism(StrBytes::from_static_str("PLAIN"));
-        encode(ApiKey::SaslHandshake, HANDSHAKE_VERSION, FIRST_CORRELATION_ID, &Request::SaslHandshake(request))
+        encode(
+            ApiKey::SaslHandshake,
+            HANDSHAKE_VERSION,
+            FIRST_CORRELATION_ID,
+            &Request::SaslHandshake(request),
+        )
     }
 
     /// Returns the mechanisms listed in the response, or `None` if the listener does not use SASL.

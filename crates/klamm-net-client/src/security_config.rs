@@ -134,7 +134,10 @@ mod tests {
                     sasl.mechanism = PLAIN \r\nsasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule \\\r\n  \
                     required username=\"alice\" password=\"secret\";\r\n";
         let security = read(java).unwrap();
-        assert_eq!((&*security.credentials().unwrap().user, security.bootstrap()), ("alice", Some("kafka:9092")));
+        assert_eq!(
+            (&*security.credentials().unwrap().user, security.bootstrap()),
+            ("alice", Some("kafka:9092"))
+        );
         let librdkafka =
             "security.protocol=sasl_plaintext\nsasl.mechanisms=PLAIN\nsasl.username=bob\nsasl.password=x\n";
         assert_eq!(read(librdkafka).unwrap().credentials().unwrap().user, "bob");

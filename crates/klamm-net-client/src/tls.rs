@@ -183,7 +183,8 @@ pub(crate) fn explain_io(error: &io::Error, address: &str) -> String {
     }
 }
 
-const PLAINTEXT_HINT: &str = "if the listener does not use TLS, set security.protocol to PLAINTEXT or SASL_PLAINTEXT";
+const PLAINTEXT_HINT: &str =
+    "if the listener does not use TLS, set security.protocol to PLAINTEXT or SASL_PLAINTEXT";
 
 fn explain(error: &Error, host: &str) -> String {
     match error {
@@ -225,7 +226,8 @@ type Properties = SortedMap<String, String>;
 fn translate(properties: &Properties) -> Result<(Properties, Properties), SecurityConfigError> {
     let (mut all, mut names) = (properties.clone(), SortedMap::new());
     let mut set = |librdkafka_key: &str, kafka_key: &str, value: String| {
-        let store = if kafka_key.contains("truststore") { "ssl.truststore.type" } else { "ssl.keystore.type" };
+        let store =
+            if kafka_key.contains("truststore") { "ssl.truststore.type" } else { "ssl.keystore.type" };
         all.insert(store.to_owned(), "PEM".to_owned());
         all.insert(kafka_key.to_owned(), value);
         names.insert(kafka_key.to_owned(), librdkafka_key.to_owned());
@@ -237,8 +239,9 @@ fn translate(properties: &Properties) -> Result<(Properties, Properties), Securi
     }
     for (librdkafka_key, kafka_key) in FILE_ALIASES {
         if let Some(file) = properties.get(librdkafka_key).filter(|_| !properties.contains_key(kafka_key)) {
-            let text = std::fs::read_to_string(file)
-                .map_err(|error| SecurityConfigError::key(librdkafka_key, format!("cannot read {file}: {error}")))?;
+            let text = std::fs::read_to_string(file).map_err(|error| {
+                SecurityConfigError::key(librdkafka_key, format!("cannot read {file}: {error}"))
+            })?;
             set(librdkafka_key, kafka_key, text);
         }
     }

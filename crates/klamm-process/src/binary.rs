@@ -57,7 +57,8 @@ pub(crate) fn warn_on_version_mismatch(program: &str) {
 /// the cause.
 pub(crate) fn add_version_hint(program: &Path, error: Error) -> Error {
     let output = Command::new(program).arg("--version").output();
-    let output = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
+    let output =
+        output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
     match output.trim().strip_prefix("klamm ").and_then(warning) {
         Some(warning) => Error::Start(format!("{error}\n{warning}")),
         None => error,

@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::ids::{BrokerId, NodeId};
 use crate::node;
 use crate::status::World;
-use crate::steps::{alter_user_step, delete_user_step, expect_step, expect_eventually_step};
+use crate::steps::{alter_user_step, delete_user_step, expect_eventually_step, expect_step};
 use crate::topic::TopicSpec;
 use crate::wait::{DEFAULT_TIMEOUT, new_leader, wait_for};
 

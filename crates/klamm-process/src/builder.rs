@@ -9,14 +9,14 @@ use klamm_test_report::Report;
 use tinyjson::JsonValue;
 
 use crate::api::Api;
-use crate::spawn_blocking::spawn_blocking;
 use crate::binary;
 use crate::blocking;
 use crate::cluster::Cluster;
+use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
 use crate::json::Json as _;
-use crate::cluster_handle::ClusterHandle;
 use crate::process::Process;
+use crate::spawn_blocking::spawn_blocking;
 use crate::topic::TopicSpec;
 
 /// A builder that configures and starts a cluster. Options that are not set have the defaults of

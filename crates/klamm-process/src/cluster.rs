@@ -6,10 +6,10 @@ use tinyjson::JsonValue;
 
 use crate::builder::Builder;
 use crate::clock::Clock;
+use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
 use crate::ids::{BrokerId, NodeId};
 use crate::json::{Json as _, collect_map};
-use crate::cluster_handle::ClusterHandle;
 use crate::node::{Broker, Controller};
 use crate::status::{NodeRole, World};
 
@@ -65,7 +65,8 @@ impl Cluster {
         let no_user = || Error::NoUser { user: user.to_owned() };
         let stem = self.handle.startup_info.at("client_files").at(user).as_text().ok_or_else(no_user)?;
         let file = format!("{stem}-librdkafka.json");
-        let unreadable = |reason: &dyn std::fmt::Display| Error::Dead(format!("cannot read {file}: {reason}"));
+        let unreadable =
+            |reason: &dyn std::fmt::Display| Error::Dead(format!("cannot read {file}: {reason}"));
         let text = std::fs::read_to_string(&file).map_err(|error| unreadable(&error))?;
         let config: JsonValue = text.trim().parse().map_err(|error| unreadable(&error))?;
         let JsonValue::Object(config) = config else { return Err(unreadable(&"expected a JSON object")) };

@@ -37,7 +37,12 @@ pub(crate) struct ClusterHandle {
 }
 
 impl ClusterHandle {
-    pub(crate) fn new(api: Api, startup_info: JsonValue, report: Option<Report>, faults_must_fire: bool) -> Self {
+    pub(crate) fn new(
+        api: Api,
+        startup_info: JsonValue,
+        report: Option<Report>,
+        faults_must_fire: bool,
+    ) -> Self {
         Self { api: Arc::new(api), startup_info, report, faults_must_fire, injected: Mutex::default() }
     }
 
@@ -48,7 +53,11 @@ impl ClusterHandle {
         let is_network_fault = NETWORK_KEYWORDS.contains(&line.split_whitespace().next().unwrap_or_default());
         let faults = self.api.post_steps("/v1/faults", line)?;
         let ids: Vec<_> = faults.elements().iter().map(|fault| FaultStatus::read(fault).id.0).collect();
-        lock(&self.injected).extend(ids.iter().map(|id| InjectedFault { id: *id, location, is_network_fault }));
+        lock(&self.injected).extend(ids.iter().map(|id| InjectedFault {
+            id: *id,
+            location,
+            is_network_fault,
+        }));
         ids.first().copied().ok_or_else(|| Error::Failed(format!("the step `{line}` did not inject a fault")))
     }
 
@@ -92,8 +101,10 @@ impl ClusterHandle {
         }
         let what = |failure: &JsonValue| failure.at("what").string_or_empty();
         let find_fault = |what: &str| faults.iter().find(|it| it.fired == 0 && what.contains(&it.fault));
-        let describe = |what: String| find_fault(&what).map_or_else(|| what.clone(), |fault| self.describe(fault));
-        let unfired: String = failures.iter().map(|failure| format!("\n  {}", describe(what(failure)))).collect();
+        let describe =
+            |what: String| find_fault(&what).map_or_else(|| what.clone(), |fault| self.describe(fault));
+        let unfired: String =
+            failures.iter().map(|failure| format!("\n  {}", describe(what(failure)))).collect();
         let count =
             if failures.len() == 1 { "1 fault".to_owned() } else { format!("{} faults", failures.len()) };
         let hint = match self.api.last_error() {

@@ -41,22 +41,22 @@
 //! [control API]: Cluster::control_address
 
 mod api;
-mod spawn_blocking;
 mod binary;
 pub mod blocking;
 mod builder;
 mod clock;
 mod cluster;
+mod cluster_handle;
 mod error;
 mod fault;
 mod ids;
+mod inspect;
 mod json;
 mod line;
-mod cluster_handle;
-mod inspect;
 mod node;
 mod process;
 mod report;
+mod spawn_blocking;
 mod status;
 mod steps;
 mod topic;

@@ -1,10 +1,10 @@
 //! Brokers and controllers, and the methods that control their processes.
 
-use crate::spawn_blocking::spawn_blocking;
+use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
 use crate::json::Json as _;
-use crate::cluster_handle::ClusterHandle;
 use crate::or_panic;
+use crate::spawn_blocking::spawn_blocking;
 
 /// A broker of a running cluster.
 #[derive(Debug, Clone)]

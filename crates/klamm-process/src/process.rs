@@ -56,7 +56,9 @@ impl Process {
         let (stdout, stderr) = (child.stdout.take().map(BufReader::new), child.stderr.take());
         let output = Arc::default();
         let reader_output = Arc::clone(&output);
-        let reader = std::thread::spawn(move || stderr.into_iter().for_each(|stderr| read_tail(stderr, &reader_output)));
+        let reader = std::thread::spawn(move || {
+            stderr.into_iter().for_each(|stderr| read_tail(stderr, &reader_output))
+        });
         let mut process = Self { child: Mutex::new(child), stderr_tail: output, reader, _stdout: None };
         let line = std::thread::spawn(move || {
             let (mut line, mut stdout) = (String::new(), stdout);
@@ -78,7 +80,11 @@ impl Process {
             Err(_) => {
                 process.stop();
                 let output = [line.trim(), &process.final_output()].join(" ");
-                Err(Error::Start(format!("{} failed to start a cluster: {}", program.display(), output.trim())))
+                Err(Error::Start(format!(
+                    "{} failed to start a cluster: {}",
+                    program.display(),
+                    output.trim()
+                )))
             }
         }
     }

@@ -26,10 +26,12 @@ pub(crate) fn write(api: &Api, report: Option<&Report>, failure_message: Option<
 }
 
 fn save(api: &Api, report: &Report, failure_message: Option<String>) -> Result<String, String> {
-    let failure_message = failure_message.map(|failure_message| failure_message.chars().take(MAX_MESSAGE_CHARS).collect::<String>());
+    let failure_message = failure_message
+        .map(|failure_message| failure_message.chars().take(MAX_MESSAGE_CHARS).collect::<String>());
     let failure_message = failure_message.map_or(JsonValue::Null, JsonValue::from);
     let body = object([("name", report.test_name().to_owned().into()), ("said", failure_message)]);
-    let file = |extension, bytes: &[u8]| report.write_file(extension, bytes).map_err(|error| error.to_string());
+    let file =
+        |extension, bytes: &[u8]| report.write_file(extension, bytes).map_err(|error| error.to_string());
     match api.post_json("/v1/report", body) {
         Ok(page) => {
             let file = file("html", &page)?;

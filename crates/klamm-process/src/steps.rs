@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use crate::spawn_blocking::spawn_blocking;
 use crate::cluster::Cluster;
 use crate::error::Error;
 use crate::line::{quoted, time};
+use crate::spawn_blocking::spawn_blocking;
 use crate::topic::TopicSpec;
 
 impl Cluster {

@@ -3,10 +3,10 @@
 use std::time::{Duration, Instant};
 
 use crate::api::Api;
-use crate::spawn_blocking::spawn_blocking;
 use crate::cluster::Cluster;
 use crate::error::Error;
 use crate::ids::{BrokerId, NodeId};
+use crate::spawn_blocking::spawn_blocking;
 use crate::status::World;
 
 /// The timeout of [`Cluster::wait_until`].
@@ -143,7 +143,8 @@ impl Deadline {
 
     /// Returns the result of the wait, or `None` if it should continue.
     fn outcome<T>(&self, api: &Api, world: &World, found: Option<T>) -> Option<Result<T, Error>> {
-        let timeout_error = || api.record_error(Error::Timeout { after: self.after, state: world.to_string() });
+        let timeout_error =
+            || api.record_error(Error::Timeout { after: self.after, state: world.to_string() });
         found.map(Ok).or_else(|| (Instant::now() >= self.end).then(|| Err(timeout_error())))
     }
 }

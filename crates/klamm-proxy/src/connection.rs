@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_net_client::AsyncStream;
 use klamm_common::{ConnectionId, NodeId};
+use klamm_net_client::AsyncStream;
 use klamm_wire::api::{decode_request, decode_response, encode_response};
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::{FetchRequest, ResponseKind};
@@ -20,9 +20,9 @@ use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedWriteHalf;
 use tokio::time::sleep;
 
-use crate::listeners::Role;
 use crate::faults::Delivery;
-use crate::frames::{ReadError, Header, FrameReader, send};
+use crate::frames::{FrameReader, Header, ReadError, send};
+use crate::listeners::Role;
 use crate::proxy::Shared;
 use crate::{upstream, versions};
 
@@ -114,8 +114,9 @@ impl Connection {
                 self.forward_token(request).await?;
                 continue;
             }
-            let header = Header::read(&request)
-                .ok_or_else(|| Disconnect::ProtocolError("the client sent data that is not a Kafka request".to_owned()))?;
+            let header = Header::read(&request).ok_or_else(|| {
+                Disconnect::ProtocolError("the client sent data that is not a Kafka request".to_owned())
+            })?;
             let has_addresses = addresses::has_addresses(header.raw_api_key, header.version);
             if has_addresses.is_none() && header.api != Some(ApiKey::ApiVersions) {
                 return Err(Disconnect::ProtocolError(format!(
@@ -147,7 +148,12 @@ impl Connection {
     }
 
     /// Forwards a request to the broker, and its response to the client.
-    async fn forward_request(&mut self, header: &Header, request: Bytes, has_addresses: bool) -> Result<(), Disconnect> {
+    async fn forward_request(
+        &mut self,
+        header: &Header,
+        request: Bytes,
+        has_addresses: bool,
+    ) -> Result<(), Disconnect> {
         let request_info = Asked {
             api: header.api,
             client_id: header.client_id.as_ref(),
@@ -161,7 +167,9 @@ impl Connection {
         let decoded = decoded.map(|decoded| decoded.request);
         let matched = self.match_fault(&request_info, decoded.as_ref(), needs_topics).await;
         match matched {
-            Some((_, RequestAction::Error(error))) => return self.respond_with_error(header, request, error).await,
+            Some((_, RequestAction::Error(error))) => {
+                return self.respond_with_error(header, request, error).await;
+            }
             Some((_, RequestAction::CloseBefore)) => return Err(Disconnect::Closed),
             Some((_, RequestAction::Drop)) => return self.blackhole().await,
             Some((_, RequestAction::Delay(by))) => self.wait(sleep(by)).await?,
@@ -225,16 +233,23 @@ impl Connection {
     }
 
     /// Responds with an error on behalf of the broker.
-    async fn respond_with_error(&mut self, header: &Header, request: Bytes, error: ErrorCode) -> Result<(), Disconnect> {
+    async fn respond_with_error(
+        &mut self,
+        header: &Header,
+        request: Bytes,
+        error: ErrorCode,
+    ) -> Result<(), Disconnect> {
         // Without a response to carry the error, close the connection, as Kafka does.
         if header.expects_no_response {
             return Err(Disconnect::Closed);
         }
-        let decoded = decode_request(request).map_err(|error| Disconnect::ProtocolError(error.to_string()))?;
+        let decoded =
+            decode_request(request).map_err(|error| Disconnect::ProtocolError(error.to_string()))?;
         let response = error_response(&decoded.request, header.version, error).ok_or(Disconnect::Closed)?;
         let (api, id) = (decoded.header.api_key, decoded.header.correlation_id);
         let frame = encode_response(api, header.version, id, &response);
-        let frame = Bytes::from(frame.map_err(|error| Disconnect::ProtocolError(error.to_string()))?.concat());
+        let frame =
+            Bytes::from(frame.map_err(|error| Disconnect::ProtocolError(error.to_string()))?.concat());
         self.respond(frame.slice(4..)).await
     }
 
@@ -253,7 +268,9 @@ impl Connection {
     ) -> Result<(), Disconnect> {
         let damage = match action {
             RequestAction::Throttle(by) => {
-                let Some(response) = throttled(header, &response, by) else { return self.respond(response).await };
+                let Some(response) = throttled(header, &response, by) else {
+                    return self.respond(response).await;
+                };
                 self.shared.faults.record_fired(id);
                 self.respond(response).await?;
                 // Like a broker, mute the channel for the throttle time (KIP-219).
@@ -287,21 +304,22 @@ impl Connection {
     fn rewrite(&self, header: &Header, response: Bytes) -> Result<Bytes, Disconnect> {
         let role = self.role.of_listed_nodes(header.raw_api_key);
         let mut failure = None;
-        let rewritten = addresses::rewrite(header.raw_api_key, header.version, &response, &mut |address| match self
-            .shared
-            .listeners
-            .advertised_address(&self.shared, role, address)
-        {
-            Ok(advertised) => Some(advertised),
-            Err(error) => {
-                failure = Some(error);
-                None
-            }
-        });
+        let rewritten =
+            addresses::rewrite(header.raw_api_key, header.version, &response, &mut |address| match self
+                .shared
+                .listeners
+                .advertised_address(&self.shared, role, address)
+            {
+                Ok(advertised) => Some(advertised),
+                Err(error) => {
+                    failure = Some(error);
+                    None
+                }
+            });
         match (rewritten, failure) {
-            (_, Some(error)) => {
-                Err(Disconnect::ProtocolError(format!("cannot open a listener for a broker in the response: {error}")))
-            }
+            (_, Some(error)) => Err(Disconnect::ProtocolError(format!(
+                "cannot open a listener for a broker in the response: {error}"
+            ))),
             (Err(error), None) => Err(Disconnect::ProtocolError(format!(
                 "the node sent a malformed response to API {}: {error}",
                 header.raw_api_key

@@ -106,7 +106,11 @@ impl Faults {
         let mut state = self.state.lock();
         for (id, Entry { status, aim, .. }) in &mut state.faults {
             let Fault::Request(fault) = &status.fault else { continue };
-            if !status.armed || aim.is_used_up(&fault.on) || !fault.on.fits(request_info) || !matches_topics(&fault.on) {
+            if !status.armed
+                || aim.is_used_up(&fault.on)
+                || !fault.on.fits(request_info)
+                || !matches_topics(&fault.on)
+            {
                 continue;
             }
             if !aim.hits(&fault.on) {
@@ -220,7 +224,9 @@ pub(crate) fn validate_fault(fault: &Fault, brokers: &[NodeId]) -> Result<(), Fa
                 return invalid("the fault's request count must be at least 1".to_owned());
             }
             if matches!(fault.on.from, Some(RequestOrigin::Nodes | RequestOrigin::Node(_))) {
-                return invalid(format!("cannot inject faults into requests sent by brokers; {PROXY_LIMITS}"));
+                return invalid(format!(
+                    "cannot inject faults into requests sent by brokers; {PROXY_LIMITS}"
+                ));
             }
             if let (RequestAction::Error(_), Some(api)) = (fault.action, fault.on.api)
                 && !Api::of(api).served

@@ -11,9 +11,9 @@
 //! - `faults.rs` decides which fault, if any, applies to each message.
 
 mod connection;
-mod listeners;
 mod faults;
 mod frames;
+mod listeners;
 mod proxy;
 mod sessions;
 mod settings;

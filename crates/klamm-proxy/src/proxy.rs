@@ -4,21 +4,22 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use klamm_net_client::{ClientSecurityConfig, Channel, Timeouts};
 use klamm_common::NodeId;
+use klamm_net_client::{Channel, ClientSecurityConfig, Timeouts};
 use klamm_server::BrokerEndpoint;
 use klamm_world::fault::{Fault, FaultError, FaultId, FaultStatus, NetworkFault};
 use tokio::sync::watch;
 
-use crate::listeners::{Listeners, Role};
 use crate::faults::{Faults, validate_fault};
+use crate::listeners::{Listeners, Role};
 use crate::sessions::FetchSessions;
 use crate::settings::{ProxyError, ProxySettings};
 use crate::topic_names::TopicNames;
 use crate::upstream;
 
 /// Timeouts for diagnosing why a broker rejected the proxy's connection.
-const DIAGNOSIS_TIMEOUTS: Timeouts = Timeouts { connect: Duration::from_secs(2), request: Duration::from_secs(2) };
+const DIAGNOSIS_TIMEOUTS: Timeouts =
+    Timeouts { connect: Duration::from_secs(2), request: Duration::from_secs(2) };
 
 /// A proxy in front of a cluster. Dropping it closes its listeners and all connections.
 #[derive(Debug)]
@@ -71,7 +72,8 @@ impl Proxy {
         let brokers = brokers.map_err(|reason| {
             // A broker closes unauthenticated connections without an error, so probe it for the
             // reason.
-            let diagnosis = Channel::diagnose_no_response(addresses[0], &settings.security, DIAGNOSIS_TIMEOUTS);
+            let diagnosis =
+                Channel::diagnose_no_response(addresses[0], &settings.security, DIAGNOSIS_TIMEOUTS);
             let reason = diagnosis.map_or(reason, |failure| failure.to_string());
             ProxyError::Upstream { at: settings.upstream.clone(), reason }
         })?;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_net_client::{ClientSecurityConfig, SaslClientAuthenticator, SaslStep, AsyncStream};
+use klamm_net_client::{AsyncStream, ClientSecurityConfig, SaslClientAuthenticator, SaslStep};
 use klamm_wire::addresses::{self, Address};
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
@@ -48,7 +48,9 @@ impl UpstreamConnection {
         let mut connection = Self(FrameReader::new(connect(address, security).await?));
         if let Some(credentials) = security.credentials() {
             let (mut authenticator, mut next) = SaslClientAuthenticator::start(credentials.clone());
-            while let SaslStep::Send(frame) = authenticator.handle_response(connection.round_trip(&next).await?)? {
+            while let SaslStep::Send(frame) =
+                authenticator.handle_response(connection.round_trip(&next).await?)?
+            {
                 next = frame;
             }
         }
@@ -112,7 +114,8 @@ pub(crate) async fn topic_names(
 ) -> Result<Vec<(Uuid, StrBytes)>, String> {
     let topic = |id: &Uuid| MetadataRequestTopic::default().with_topic_id(*id).with_name(None);
     let request = MetadataRequest::default().with_topics(Some(ids.iter().map(topic).collect()));
-    let response = metadata(address, security, TOPIC_ID_VERSION, request.with_allow_auto_topic_creation(false)).await?;
+    let response =
+        metadata(address, security, TOPIC_ID_VERSION, request.with_allow_auto_topic_creation(false)).await?;
     match decode_response(ApiKey::Metadata, TOPIC_ID_VERSION, response) {
         Ok((_, ResponseKind::Metadata(response))) => {
             let topics = response.topics.into_iter();

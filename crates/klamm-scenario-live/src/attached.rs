@@ -10,9 +10,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use klamm_net_client::ClientSecurityConfig;
 use klamm_common::{NodeId, Timestamp};
-use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};
+use klamm_net_client::ClientSecurityConfig;
+use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
 use klamm_server::{BrokerEndpoint, ClientCertificates, Server, block_on};
 use klamm_wire::{ApiKey, Request};
 use klamm_world::login::{Credentials, Mechanism};
@@ -66,7 +66,8 @@ fn sockets(server: &Server) -> Sockets {
     // This fails only in a build without TLS support: the cluster generated these certificates
     // itself.
     let access = ClientSecurityConfig::from_properties(&tls.into_iter().collect()).unwrap_or_default();
-    let plaintext_listeners = server.listeners().iter().filter(|listener| !listener.protocol.ends_with("SSL"));
+    let plaintext_listeners =
+        server.listeners().iter().filter(|listener| !listener.protocol.ends_with("SSL"));
     let open = plaintext_listeners.flat_map(|listener| &listener.brokers).map(address_of);
     Sockets::with_security(access).with_plaintext(open.collect())
 }
@@ -118,7 +119,8 @@ impl Transport for AttachedBackend {
 
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let server = &self.server;
-        let endpoints = endpoints(server, self.sasl_clients.contains(&client)).unwrap_or_else(|| server.brokers());
+        let endpoints =
+            endpoints(server, self.sasl_clients.contains(&client)).unwrap_or_else(|| server.brokers());
         self.sockets.send_to_endpoint(endpoints, client, broker, (key, version), &request)
     }
 
@@ -233,7 +235,8 @@ impl Backend for AttachedBackend {
 
     fn take_problems(&mut self) -> Vec<String> {
         let mut problems = std::mem::take(&mut self.problems);
-        problems.extend(self.server.stop_reason().map(|reason| format!("the cluster has terminated: {reason}")));
+        problems
+            .extend(self.server.stop_reason().map(|reason| format!("the cluster has terminated: {reason}")));
         problems
     }
 

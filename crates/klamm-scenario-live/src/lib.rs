@@ -3,12 +3,12 @@
 //! ([`AttachedBackend`]).
 
 mod attached;
-mod remote;
-mod observed;
 mod lockstep;
+mod observed;
+mod remote;
 mod sockets;
 
 pub use attached::AttachedBackend;
-pub use remote::RemoteBackend;
 pub use lockstep::LockstepBackend;
+pub use remote::RemoteBackend;
 pub use sockets::Sockets;

@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 
 use klamm_common::{ConnectionId, NodeId, Timestamp, WallTime};
 use klamm_scenario::RunSetup;
-use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};
-use klamm_server::{MirrorMessage, Mirror, Server, ServerSettings, RemoteControlClient};
+use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
+use klamm_server::{Mirror, MirrorMessage, RemoteControlClient, Server, ServerSettings};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{BrokerSpec, Command, Input, LinkSettings, World, WorldSettings};
 
@@ -136,7 +136,16 @@ impl LockstepBackend {
         let mirror = Mirror::new(first).map_err(|error| error.to_string())?;
         let (observed, sockets) = (Observed::default(), Sockets::default());
         let (sasl_addresses, sasl_clients, open) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
-        let mut backend = Self { control, mirror, observed, sockets, sasl_addresses, sasl_clients, open, problems: Vec::new() };
+        let mut backend = Self {
+            control,
+            mirror,
+            observed,
+            sockets,
+            sasl_addresses,
+            sasl_clients,
+            open,
+            problems: Vec::new(),
+        };
         let started_at = Instant::now();
         while !backend.mirror.world().is_ready() {
             if !backend.apply_next(Duration::from_millis(10)) && started_at.elapsed() > TIMEOUT {
@@ -168,7 +177,8 @@ impl LockstepBackend {
         match message {
             MirrorMessage::Inputs(bytes) => {
                 let observed = &mut self.observed;
-                if let Err(error) = self.mirror.feed(bytes, |input, outputs| observed.observe(input, outputs)) {
+                if let Err(error) = self.mirror.feed(bytes, |input, outputs| observed.observe(input, outputs))
+                {
                     self.fail(error.to_string());
                 }
                 false
@@ -248,7 +258,9 @@ impl LockstepBackend {
         observed.received.retain(|id, _| waits(id));
         observed.responded.retain(waits);
         // If no request is pending on a closed connection, the next request notices the close.
-        observed.closed.retain(|connection| observed.received.values().any(|received| received == connection));
+        observed
+            .closed
+            .retain(|connection| observed.received.values().any(|received| received == connection));
         let arrived = observed.responded.is_empty() && observed.closed.is_empty();
         for correlation_id in std::mem::take(&mut observed.without_response) {
             if let Some(ticket) = ticket(correlation_id)
@@ -284,7 +296,8 @@ impl LockstepBackend {
         self.observed.expected = Some(correlation_id(ticket));
         let started_at = Instant::now();
         while self.problems.is_empty() {
-            let sent = self.sockets.send_with_ticket(ticket, client, broker, &address, (key, version), request);
+            let sent =
+                self.sockets.send_with_ticket(ticket, client, broker, &address, (key, version), request);
             while sent && self.sockets.is_waiting(ticket) && self.observed.expected.is_some() {
                 self.apply_next(POLL_INTERVAL);
                 self.sockets.poll();

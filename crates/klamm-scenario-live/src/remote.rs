@@ -4,10 +4,10 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant, SystemTime};
 
-use klamm_net_client::{ClientSecurityConfig, Channel, Timeouts};
-use klamm_metadata::LeaderRecoveryState;
 use klamm_common::{NodeId, Timestamp};
-use klamm_scenario::backend::{RequestOutcome, Backend, Ticket, Transport};
+use klamm_metadata::LeaderRecoveryState;
+use klamm_net_client::{Channel, ClientSecurityConfig, Timeouts};
+use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::metadata_response::MetadataResponseBroker;
 use klamm_wire::messages::{MetadataRequest, MetadataResponse, ResponseKind, TopicName};

@@ -7,8 +7,8 @@ use std::io::{ErrorKind, Read as _, Write as _};
 use std::time::Duration;
 
 use bytes::{Buf as _, BytesMut};
-use klamm_net_client::{ClientSecurityConfig, Channel, ConnectionError, Timeouts};
 use klamm_common::NodeId;
+use klamm_net_client::{Channel, ClientSecurityConfig, ConnectionError, Timeouts};
 use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_server::BrokerEndpoint;
 use klamm_wire::api::{decode_response, encode_request};
@@ -219,7 +219,8 @@ impl Sockets {
         // Send an RST. A broker that still owes a response would treat a FIN as a half-close and
         // keep the connection.
         let _ = SockRef::from(connection.channel.socket()).set_linger(Some(Duration::ZERO));
-        let tickets = connection.open.into_values().map(|(ticket, ..)| ticket).chain(connection.without_response);
+        let tickets =
+            connection.open.into_values().map(|(ticket, ..)| ticket).chain(connection.without_response);
         self.outcomes.extend(tickets.map(|ticket| (ticket, RequestOutcome::Disconnected)));
     }
 }

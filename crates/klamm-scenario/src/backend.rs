@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_metadata::MetadataImage;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
+use klamm_metadata::MetadataImage;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::login::Credentials;
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};

@@ -5,7 +5,7 @@
 //! with [`Scenario::to_kdl`]. [`run()`] validates the whole scenario first, so an invalid file has
 //! no effect, and then runs it in virtual time.
 
-mod timeline;
+pub mod backend;
 mod error;
 mod expect;
 mod line;
@@ -14,15 +14,17 @@ pub mod report;
 mod run;
 mod step;
 pub mod syntax;
-pub mod backend;
+mod timeline;
 
-pub use timeline::{Timeline, records_per_log, importance_of};
 pub use error::{ScenarioError, ScenarioErrors};
 pub use line::{Line, Scenario, Span, Spanned, Value};
 pub use plan::ClusterSpec;
 pub use report::Report;
-pub use run::{Requirement, OpenOptions, Options, IncrementalRunner, Session, RunSetup, SimulatedBackend, OpenError};
+pub use run::{
+    IncrementalRunner, OpenError, OpenOptions, Options, Requirement, RunSetup, Session, SimulatedBackend,
+};
 pub use syntax::parse;
+pub use timeline::{Timeline, importance_of, records_per_log};
 
 /// Validates a scenario without running it.
 ///

@@ -10,7 +10,7 @@ use socket2::Socket;
 use tokio::sync::mpsc;
 
 use crate::connection::Limits;
-use crate::listener::{Listening, ListenerConfig, Port};
+use crate::listener::{ListenerConfig, Listening, Port};
 
 /// The settings that a server keeps for opening the listeners of added controllers.
 #[derive(Debug)]

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_metadata::Acl;
 use klamm_common::scram::ScramMechanism;
+use klamm_metadata::Acl;
 use klamm_wire::messages::alter_user_scram_credentials_request::ScramCredentialDeletion;
 use klamm_wire::messages::{
     AlterUserScramCredentialsRequest, CreateAclsRequest, DeleteAclsRequest, ResponseKind,
@@ -13,8 +13,8 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use klamm_world::World;
 use tokio::time::timeout;
 
-use crate::local_request::send_request;
 use crate::driver::Driver;
+use crate::local_request::send_request;
 use crate::sasl_config::User;
 use crate::settings::StartError;
 use crate::topics::live_broker;

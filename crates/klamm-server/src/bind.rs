@@ -40,7 +40,9 @@ fn brokers(settings: &ServerSettings) -> Nodes {
 }
 
 /// Binds a port for each broker on each additional listener.
-pub(crate) fn bind_extra_listeners(settings: &ServerSettings) -> Result<Vec<(Listener, Vec<Port>)>, StartError> {
+pub(crate) fn bind_extra_listeners(
+    settings: &ServerSettings,
+) -> Result<Vec<(Listener, Vec<Port>)>, StartError> {
     let mut bound: Vec<(Listener, Vec<Port>)> = Vec::new();
     let nodes = brokers(settings);
     for ListenerSpec { name, host, port, ports, advertise, advertised_port } in &settings.listeners {
@@ -59,7 +61,8 @@ pub(crate) fn bind_extra_listeners(settings: &ServerSettings) -> Result<Vec<(Lis
                 broker.port = nth_port(&nodes, *first, i)?;
             }
         }
-        let listener = Listener { name: name.clone(), brokers, requires_sasl: false, protocol: String::new() };
+        let listener =
+            Listener { name: name.clone(), brokers, requires_sasl: false, protocol: String::new() };
         bound.push((listener, ports));
     }
     Ok(bound)
@@ -105,7 +108,10 @@ fn bind_each(
 /// # Errors
 ///
 /// Returns an error if `host` does not resolve, or `advertise` is not a valid host.
-pub fn resolve_bind_and_advertised(host: &str, advertise: Option<&str>) -> Result<(IpAddr, String), StartError> {
+pub fn resolve_bind_and_advertised(
+    host: &str,
+    advertise: Option<&str>,
+) -> Result<(IpAddr, String), StartError> {
     let ip = resolve(host)?;
     let advertised = match advertise {
         Some(host) if is_host(host) => host,
@@ -125,7 +131,10 @@ fn resolve(host: &str) -> Result<IpAddr, StartError> {
     let host_error = |source| StartError::Host { host: host.to_owned(), source };
     let mut addresses = (host, 0).to_socket_addrs().map_err(host_error)?;
     addresses.next().map(|address| address.ip()).ok_or_else(|| {
-        host_error(std::io::Error::new(std::io::ErrorKind::NotFound, "the host name resolves to no addresses"))
+        host_error(std::io::Error::new(
+            std::io::ErrorKind::NotFound,
+            "the host name resolves to no addresses",
+        ))
     })
 }
 

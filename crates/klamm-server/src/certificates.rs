@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use klamm_tls::ca::{CertificateAuthority, CaError, DEFAULT_VALIDITY_DAYS, IssuedCertificate, Validity};
+use klamm_tls::ca::{CaError, CertificateAuthority, DEFAULT_VALIDITY_DAYS, IssuedCertificate, Validity};
 
 use crate::sasl_config::User;
 use crate::secure_mode::{ClientCertificates, SecurityProtocol};
@@ -59,7 +59,8 @@ pub(crate) fn issue_certificates(
     let first = ca.issue_server(&hosts, validity).map_err(settings_error)?;
     let trusted = ca.certificate().to_owned();
     let issue = |name: &str| {
-        let IssuedCertificate { certificate, key } = ca.issue_client(name, validity).map_err(settings_error)?;
+        let IssuedCertificate { certificate, key } =
+            ca.issue_client(name, validity).map_err(settings_error)?;
         Ok(ClientCertificates { ca_certificate: trusted.clone(), certificate, key })
     };
     let certificates = users.iter().map(|user| issue(&user.name)).collect::<Result<Vec<_>, StartError>>()?;
@@ -79,7 +80,12 @@ pub(crate) fn issue_certificates(
 
 /// Replaces the configured keystore and truststore. If users authenticate only by certificate, also
 /// requires client certificates, unless `ssl.client.auth` is set.
-fn configure_stores(settings: &mut ServerSettings, protocol: SecurityProtocol, issued: &IssuedCertificate, trusted: &str) {
+fn configure_stores(
+    settings: &mut ServerSettings,
+    protocol: SecurityProtocol,
+    issued: &IssuedCertificate,
+    trusted: &str,
+) {
     let listener_key = format!("listener.name.{}.", protocol.name().to_lowercase());
     let is_replaced = |key: &str| {
         let key = key.strip_prefix(&listener_key).unwrap_or(key);
@@ -104,8 +110,10 @@ fn configure_stores(settings: &mut ServerSettings, protocol: SecurityProtocol, i
 
 /// Returns the host names and addresses by which clients reach the brokers.
 fn hosts(settings: &ServerSettings) -> Vec<String> {
-    let listeners = settings.listeners.iter().flat_map(|listener| [Some(&listener.host), listener.advertise.as_ref()]);
-    let configured = [Some(&settings.host), settings.advertise.as_ref()].into_iter().chain(listeners).flatten();
+    let listeners =
+        settings.listeners.iter().flat_map(|listener| [Some(&listener.host), listener.advertise.as_ref()]);
+    let configured =
+        [Some(&settings.host), settings.advertise.as_ref()].into_iter().chain(listeners).flatten();
     let mut hosts = ["localhost", "127.0.0.1", "::1"].map(str::to_owned).to_vec();
     for host in configured {
         let is_wildcard = host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_unspecified());

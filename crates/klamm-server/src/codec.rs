@@ -117,7 +117,9 @@ pub(crate) fn next_request(
         return Err(FrameError::NotServed(header.api_key));
     }
     let inspected = match &decoded.request {
-        Request::Produce(produce) => inspect_small_produce(produce, header.api_version, MAX_INLINE_DECOMPRESSED),
+        Request::Produce(produce) => {
+            inspect_small_produce(produce, header.api_version, MAX_INLINE_DECOMPRESSED)
+        }
         _ => None,
     };
     let is_large = inspected.is_none() && header.api_key == ApiKey::Produce;

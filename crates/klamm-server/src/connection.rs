@@ -10,7 +10,7 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use bytes::{Buf, Bytes, BytesMut};
-use klamm_common::{ConnectionId, NodeId, ClientAddress};
+use klamm_common::{ClientAddress, ConnectionId, NodeId};
 use klamm_wire::api::encode_response;
 use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{ApiKey, KafkaVersion, StrBytes, frame};
@@ -23,7 +23,7 @@ use crate::advertised_addresses::AdvertisedAddresses;
 use crate::codec::{self, Received};
 use crate::driver::Driver;
 use crate::listener::{ListenerConfig, awaiting_unfence};
-use crate::outbox::{Reply, CloseReason, Outbox};
+use crate::outbox::{CloseReason, Outbox, Reply};
 use crate::runtime;
 use crate::stream::Stream;
 use crate::tls::{Keyring, ReloadError};
@@ -219,7 +219,9 @@ pub(crate) async fn serve(
             tracing::debug!(client = &*host, broker = broker.0, reason, "connection closed");
         }
         // Not worth a warning: Kafka's port would still be closed at this point.
-        Ok(Some(CloseReason::Dropped(_))) if driver.inspect("broker", |state| awaiting_unfence(state, broker).is_some()) => {
+        Ok(Some(CloseReason::Dropped(_)))
+            if driver.inspect("broker", |state| awaiting_unfence(state, broker).is_some()) =>
+        {
             let reason = "the controller has not unfenced the broker yet";
             tracing::debug!(client = &*host, broker = broker.0, reason, "connection closed");
         }
@@ -392,7 +394,8 @@ impl Connection {
                 }
                 self.fetches += 1;
             }
-            if request.api_key == ApiKey::Produce && !self.driver.write_barrier.accepts_records(&self.outbox) {
+            if request.api_key == ApiKey::Produce && !self.driver.write_barrier.accepts_records(&self.outbox)
+            {
                 self.deferred = Some(request);
                 break;
             }

@@ -4,9 +4,9 @@ use std::fs::{self, File, TryLockError};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
+use klamm_common::NodeId;
 use klamm_log::disk::FileDisk;
 use klamm_log::{ClosedLog, Disk, LogError, MetaProperties, closed_logs};
-use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_world::cluster_id;
@@ -60,10 +60,12 @@ impl DataDir {
             foreign: SortedMap::new(),
             lock,
         };
-        let entries =
-            fs::read_dir(path).and_then(|entries| entries.collect::<io::Result<Vec<_>>>()).map_err(io_error)?;
-        let nodes =
-            entries.iter().filter_map(|entry| entry.file_name().to_str()?.strip_prefix(NODE_DIR_PREFIX)?.parse().ok());
+        let entries = fs::read_dir(path)
+            .and_then(|entries| entries.collect::<io::Result<Vec<_>>>())
+            .map_err(io_error)?;
+        let nodes = entries
+            .iter()
+            .filter_map(|entry| entry.file_name().to_str()?.strip_prefix(NODE_DIR_PREFIX)?.parse().ok());
         dir.add_nodes(nodes.map(NodeId))?;
         let owners = dir.scan_log_dirs();
         let file = path.join(CLUSTER_ID_FILE);
@@ -135,7 +137,9 @@ impl DataDir {
                         self.log_dirs.push(LogDir { node: *node, path, logs });
                     }
                     // `log.dirs` may name a nested directory.
-                    Ok(None) => pending.extend(dirs_in(&path).into_iter().map(|name| format!("{path}/{name}"))),
+                    Ok(None) => {
+                        pending.extend(dirs_in(&path).into_iter().map(|name| format!("{path}/{name}")))
+                    }
                     Err(_) => {}
                 }
             }

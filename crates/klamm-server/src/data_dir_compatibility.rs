@@ -5,12 +5,12 @@
 
 use std::fmt::Display;
 
+use klamm_common::config::{DEFAULT_LOG_DIR, log_dir_paths};
+use klamm_common::{Eras, NodeId};
 use klamm_controller::{ControllerSettings, Handover, StoredMetadata};
 use klamm_log::{ClosedLog, LogError};
 use klamm_metadata::features::{self, METADATA_VERSION};
 use klamm_metadata::{ConfigResource, METADATA_TOPIC, MetadataImage, supported_features};
-use klamm_common::config::{DEFAULT_LOG_DIR, log_dir_paths};
-use klamm_common::{Eras, NodeId};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 
@@ -47,7 +47,10 @@ pub(crate) fn open_existing(
         Some(handover) => {
             let metadata = handover.metadata();
             check_release(dir, &metadata.image, release)?;
-            warnings.extend(SettingsComparison { settings, image: &metadata.image, brokers: &brokers, release, eras }.warnings());
+            warnings.extend(
+                SettingsComparison { settings, image: &metadata.image, brokers: &brokers, release, eras }
+                    .warnings(),
+            );
             warnings.extend(strays(dir, &metadata.image, &brokers));
         }
     }
@@ -251,7 +254,8 @@ impl SettingsComparison<'_> {
             });
         }
         let stored = self.image.configs.value(&ConfigResource::broker_default(), key)?;
-        (**stored != *value).then(|| format!("{key}={value} is overridden by the dynamic config {key}={stored}"))
+        (**stored != *value)
+            .then(|| format!("{key}={value} is overridden by the dynamic config {key}={stored}"))
     }
 }
 
@@ -341,7 +345,8 @@ fn remove_invalid_metadata_copies(
     for node in brokers {
         let Some(disk) = dir.disks.get_mut(node) else { continue };
         let has_copy = |path: &&String| {
-            let mut candidates = dir.log_dirs.iter().filter(|candidate| candidate.node == *node && candidate.path == **path);
+            let mut candidates =
+                dir.log_dirs.iter().filter(|candidate| candidate.node == *node && candidate.path == **path);
             candidates.any(|candidate| candidate.logs.iter().any(|log| log.topic == METADATA_TOPIC))
         };
         let mut has_one = false;

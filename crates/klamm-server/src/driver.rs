@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use klamm_common::{ConnectionId, NodeId, ClientAddress, Timestamp, TraceEvent};
+use klamm_common::{ClientAddress, ConnectionId, NodeId, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_wire::record::recompress::Codecs;
@@ -17,12 +17,12 @@ use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 use tokio::sync::{Notify, broadcast, watch};
 
+use crate::clock::Clock;
 #[cfg(feature = "oauth")]
 use crate::jwks::JwksSources;
-use crate::clock::Clock;
 use crate::mirror::InputPublisher;
 use crate::network_capture::CaptureBuffer;
-use crate::outbox::{Reply, CloseReason, Outbox};
+use crate::outbox::{CloseReason, Outbox, Reply};
 use crate::recorder::{FileRecorder, MemoryRecorder, NoRecording};
 use crate::trace::TraceStream;
 use crate::write_barrier::WriteBarrier;
@@ -176,7 +176,8 @@ impl Driver {
                 // Nothing becomes due while paused. Resuming or advancing the clock wakes this
                 // task.
                 let sleep = next.and_then(|at| state.clock.until(at));
-                state.timer_deadline = if sleep.is_some() { next.unwrap_or(Timestamp::MAX) } else { Timestamp::ZERO };
+                state.timer_deadline =
+                    if sleep.is_some() { next.unwrap_or(Timestamp::MAX) } else { Timestamp::ZERO };
                 if next.is_none() {
                     state.timer_deadline = Timestamp::MAX;
                 }
@@ -448,7 +449,12 @@ impl State {
     }
 
     /// Reports the distinguished name of the certificate that a connection's client presented.
-    pub(crate) fn set_client_certificate(&mut self, connection: ConnectionId, listener: StrBytes, name: StrBytes) {
+    pub(crate) fn set_client_certificate(
+        &mut self,
+        connection: ConnectionId,
+        listener: StrBytes,
+        name: StrBytes,
+    ) {
         self.input(Input::Certificate { connection, listener, name });
     }
 
@@ -511,7 +517,10 @@ impl State {
     fn route(&mut self, output: Output) {
         match output {
             Output::Response { connection, correlation_id, api_key, api_version, response } => {
-                self.send_reply(connection, Reply::Response { correlation_id, api_key, api_version, response });
+                self.send_reply(
+                    connection,
+                    Reply::Response { correlation_id, api_key, api_version, response },
+                );
             }
             Output::Damaged { connection, correlation_id, api_key, api_version, response, damage } => {
                 let reply = Reply::Damaged { correlation_id, api_key, api_version, response, damage };
@@ -555,7 +564,9 @@ impl State {
 
     fn close_reason(&self, connection: ConnectionId) -> CloseReason {
         if self.lock_holder == Some(connection) {
-            return CloseReason::Dropped("a request failed with acks=0, has no response, or was hit by a fault");
+            return CloseReason::Dropped(
+                "a request failed with acks=0, has no response, or was hit by a fault",
+            );
         }
         CloseReason::Closed("closed by the broker")
     }

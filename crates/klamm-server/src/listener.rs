@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_common::{NodeId, ClientAddress};
+use klamm_common::{ClientAddress, NodeId};
 use klamm_wire::StrBytes;
 use klamm_world::NodeState;
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
@@ -154,7 +154,11 @@ pub(crate) fn awaiting_unfence(state: &State, broker: NodeId) -> Option<u32> {
 /// Kafka opens its port only then, but here it is open from the start. Early clients wait, because
 /// no other broker could serve them sooner.
 async fn wait_until_first_unfenced(driver: &Driver, broker: NodeId) {
-    driver.wait_for("listener", |state| (awaiting_unfence(state, broker) != Some(FIRST_INCARNATION)).then_some(())).await;
+    driver
+        .wait_for("listener", |state| {
+            (awaiting_unfence(state, broker) != Some(FIRST_INCARNATION)).then_some(())
+        })
+        .await;
 }
 
 /// Sets up an accepted socket, including the TLS handshake if the listener uses TLS. Runs in the

@@ -80,7 +80,9 @@ pub(crate) fn validate_configs(
             "clients cannot connect to 0.0.0.0; advertise a host name, such as localhost".to_owned(),
         );
     }
-    let is_defined = |advertised: &&ListenerEntry<'_>| all.is_empty() || all.iter().any(|entry| entry.has_name(advertised.name));
+    let is_defined = |advertised: &&ListenerEntry<'_>| {
+        all.is_empty() || all.iter().any(|entry| entry.has_name(advertised.name))
+    };
     if let Some(stray) = advertised.iter().find(|advertised| !is_defined(advertised)) {
         let names: Vec<_> = all.iter().map(|listener| listener.name).collect();
         return invalid(
@@ -88,10 +90,17 @@ pub(crate) fn validate_configs(
             format!("{} is not defined in {LISTENERS}; expected one of: {}", stray.name, names.join(", ")),
         );
     }
-    let Some(inter_broker) = properties.get(INTER_BROKER_LISTENER).filter(|_| !is_controller_only(properties)) else { return Ok(()) };
+    let Some(inter_broker) =
+        properties.get(INTER_BROKER_LISTENER).filter(|_| !is_controller_only(properties))
+    else {
+        return Ok(());
+    };
     let inter_broker = inter_broker.trim();
     if properties.contains_key("security.inter.broker.protocol") {
-        return invalid(INTER_BROKER_LISTENER, "security.inter.broker.protocol is also set; set only one of them".to_owned());
+        return invalid(
+            INTER_BROKER_LISTENER,
+            "security.inter.broker.protocol is also set; set only one of them".to_owned(),
+        );
     }
     let listed = broker_listeners(if advertised.is_empty() { &all } else { &advertised }, properties);
     // If no property names the listener, it is named after its security protocol.
@@ -104,5 +113,8 @@ pub(crate) fn validate_configs(
     if is_unnamed || names.iter().any(|name| name.eq_ignore_ascii_case(inter_broker)) {
         return Ok(());
     }
-    invalid(INTER_BROKER_LISTENER, format!("no broker listener has this name; expected one of: {}", names.join(", ")))
+    invalid(
+        INTER_BROKER_LISTENER,
+        format!("no broker listener has this name; expected one of: {}", names.join(", ")),
+    )
 }

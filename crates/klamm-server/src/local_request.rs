@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use klamm_common::{ConnectionId, NodeId, IN_PROCESS_HOST};
+use klamm_common::{ConnectionId, IN_PROCESS_HOST, NodeId};
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::ClientRequest;
 
 use crate::driver::Driver;
-use crate::outbox::{Reply, Outbox};
+use crate::outbox::{Outbox, Reply};
 
 /// The `client.id` of klamm's own requests.
 const CLIENT_ID: &str = "klamm";
@@ -34,7 +34,13 @@ pub(crate) async fn send_request(
 ) -> Option<Response> {
     let (connection, outbox) = (driver.next_connection(), Outbox::new());
     driver.with("call", |state| {
-        state.connect(connection, broker, StrBytes::from_static_str(IN_PROCESS_HOST).into(), None, outbox.clone());
+        state.connect(
+            connection,
+            broker,
+            StrBytes::from_static_str(IN_PROCESS_HOST).into(),
+            None,
+            outbox.clone(),
+        );
         let request = ClientRequest {
             connection,
             correlation_id: 0,

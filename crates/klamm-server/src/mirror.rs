@@ -166,7 +166,9 @@ mod tests {
         server.play(at + std::time::Duration::from_secs(60), Input::Tick);
         drop(server);
         let mut messages = messages.into_iter();
-        let Some(MirrorMessage::Inputs(first)) = messages.next() else { panic!("expected the recording header") };
+        let Some(MirrorMessage::Inputs(first)) = messages.next() else {
+            panic!("expected the recording header")
+        };
         let mut mirror = Mirror::new(first).unwrap();
         let mut same = true;
         let inputs = messages.enumerate().filter(|(at, _)| !skip.contains(at));

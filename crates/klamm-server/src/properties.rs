@@ -5,7 +5,7 @@ use std::io::{self, Read as _};
 use std::path::Path;
 
 use klamm_common::config::{
-    ConfigError, ConfigKey, Scope, broker_key, is_tls_property, is_foreign, is_unsupported_class, is_unused,
+    ConfigError, ConfigKey, Scope, broker_key, is_foreign, is_tls_property, is_unsupported_class, is_unused,
     listener_key, read_properties, validate_static_broker_config,
 };
 use klamm_sorted::{SortedMap, SortedSet};
@@ -36,9 +36,9 @@ impl Properties {
     pub fn read(path: &Path) -> Result<Self, StartError> {
         let file_error = |reason: String| StartError::Settings(format!("{}: {reason}", path.display()));
         let mut bytes = Vec::new();
-        File::open(path)
-            .and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes))
-            .map_err(|error| file_error(format!("cannot read the properties file: {}", without_errno(&error))))?;
+        File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)).map_err(
+            |error| file_error(format!("cannot read the properties file: {}", without_errno(&error))),
+        )?;
         if bytes.len() as u64 > MAX_FILE_BYTES {
             return Err(file_error("not a properties file: larger than 1 MiB".to_owned()));
         }

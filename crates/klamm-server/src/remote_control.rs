@@ -241,7 +241,9 @@ fn forward_messages(mut client: &TcpStream, received: &Receiver<MirrorMessage>) 
     while let Ok(message) = received.recv() {
         let received = match message {
             MirrorMessage::Inputs(bytes) => write_frame(&mut client, INPUTS, &bytes),
-            MirrorMessage::SaslAddresses(addresses) => write_frame(&mut client, SASL_ADDRESSES, addresses.join(",").as_bytes()),
+            MirrorMessage::SaslAddresses(addresses) => {
+                write_frame(&mut client, SASL_ADDRESSES, addresses.join(",").as_bytes())
+            }
             MirrorMessage::Checkpoint { events, hash } => {
                 write_frame(&mut client, REACHED, &[events.to_le_bytes(), hash.to_le_bytes()].concat())
             }
@@ -334,7 +336,9 @@ impl RemoteControlClient {
                     Some((INPUTS, bytes)) => Some(Ok(MirrorMessage::Inputs(bytes))),
                     Some((SASL_ADDRESSES, bytes)) => {
                         let addresses = String::from_utf8_lossy(&bytes);
-                        Some(Ok(MirrorMessage::SaslAddresses(addresses.split(',').map(str::to_owned).collect())))
+                        Some(Ok(MirrorMessage::SaslAddresses(
+                            addresses.split(',').map(str::to_owned).collect(),
+                        )))
                     }
                     Some((REACHED, bytes)) => {
                         let number = |at: usize| {
@@ -355,7 +359,10 @@ impl RemoteControlClient {
                 }
             }
         };
-        std::thread::Builder::new().name("klamm remote client".to_owned()).spawn(listen).map_err(connection_error)?;
+        std::thread::Builder::new()
+            .name("klamm remote client".to_owned())
+            .spawn(listen)
+            .map_err(connection_error)?;
         Ok(Self { writer: RecordingWriter::start(stream, settings).map_err(connection_error)?, received })
     }
 

@@ -30,7 +30,8 @@ pub(crate) fn properties(settings: &ServerSettings) -> Result<SortedMap<String, 
 /// Hides the listeners' private keys and passwords. The world does not handle TLS, and a recording
 /// contains its settings.
 pub(crate) fn hide_tls_secrets(properties: &mut SortedMap<String, String>) {
-    for (_, value) in properties.iter_mut().filter(|(name, _)| config::is_tls_property(name) && is_secret(name))
+    for (_, value) in
+        properties.iter_mut().filter(|(name, _)| config::is_tls_property(name) && is_secret(name))
     {
         "[hidden]".clone_into(value);
     }

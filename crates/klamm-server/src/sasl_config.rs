@@ -13,10 +13,10 @@ use klamm_wire::messages::{AlterUserScramCredentialsRequest, ResponseKind};
 use klamm_wire::{ApiKey, Request, Response};
 use klamm_world::World;
 
+use crate::driver::Driver;
 #[cfg(feature = "oauth")]
 use crate::jwks::JwksSources;
 use crate::local_request::send_request;
-use crate::driver::Driver;
 use crate::settings::{ServerSettings, StartError};
 
 /// The security protocol for SASL without TLS, which is also a listener name.
@@ -254,7 +254,9 @@ pub(crate) async fn create_scram_credentials(driver: &Arc<Driver>, users: &[User
     if let Some(rejected) = results.iter().find(|result| result.error_code != 0) {
         let (user, reason) =
             (&rejected.user, rejected.error_message.as_deref().unwrap_or("the request was rejected"));
-        return Err(StartError::Settings(format!("cannot create SCRAM credentials for user {user}: {reason}")));
+        return Err(StartError::Settings(format!(
+            "cannot create SCRAM credentials for user {user}: {reason}"
+        )));
     }
     let is_known = |world: &World| users.iter().all(|user| world.is_user_known(&user.name));
     driver.wait_for("users", |state| is_known(&state.world).then_some(())).await;
@@ -263,7 +265,8 @@ pub(crate) async fn create_scram_credentials(driver: &Arc<Driver>, users: &[User
 
 fn enabled(properties: &SortedMap<String, String>, listener: &str) -> String {
     let listener_key = format!("listener.name.{}.{ENABLED_MECHANISMS}", listener.to_lowercase());
-    let set = properties.get(&listener_key).or_else(|| properties.get(ENABLED_MECHANISMS)).map(String::as_str);
+    let set =
+        properties.get(&listener_key).or_else(|| properties.get(ENABLED_MECHANISMS)).map(String::as_str);
     set.or_else(|| config::broker_key(ENABLED_MECHANISMS)?.default).unwrap_or_default().to_owned()
 }
 

@@ -8,7 +8,7 @@ use std::str::FromStr;
 
 #[cfg(feature = "authority")]
 use crate::certificates::issue_certificates;
-use crate::sasl_config::{User, listener_requires_sasl, has_tls, password_mechanism, protocol};
+use crate::sasl_config::{User, has_tls, listener_requires_sasl, password_mechanism, protocol};
 use crate::settings::{ServerSettings, StartError};
 
 /// A security protocol other than `PLAINTEXT` for connections between clients and brokers.
@@ -120,7 +120,8 @@ impl ServerSettings {
     /// one does not use TLS.
     pub fn is_unauthenticated(&self) -> bool {
         let extra = self.listeners.iter().map(|listener| &listener.name);
-        let requires_sasl = extra.chain([&self.listener_name]).any(|name| listener_requires_sasl(&self.config, name));
+        let requires_sasl =
+            extra.chain([&self.listener_name]).any(|name| listener_requires_sasl(&self.config, name));
         !requires_sasl && !has_tls(&self.config, &self.listener_name)
     }
 

@@ -8,8 +8,8 @@ use std::io;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use klamm_metadata::Acl;
 use klamm_common::{Address, NodeId, Timestamp, TraceEvent, WallTime};
+use klamm_metadata::Acl;
 use klamm_world::fault::ClusterFault;
 use klamm_world::{Command, Fault, FaultError, FaultId, Input, PartitionStatus, World, WorldSettings};
 use parking_lot::Mutex;
@@ -18,25 +18,25 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
+use crate::added_controller::ControllerListenerFactory;
+use crate::admin;
 use crate::advertised_addresses::AdvertisedAddresses;
-#[cfg(feature = "oauth")]
-use crate::jwks;
 use crate::bind::{bind, bind_controllers, bind_extra_listeners, resolve_bind_and_advertised};
 use crate::clock::Clock;
 use crate::connection::Limits;
 use crate::data_dir::DataDir;
-use crate::driver::{Driver, State};
 use crate::data_dir_compatibility;
+use crate::driver::{Driver, State};
 use crate::endpoint::{self, BrokerEndpoint, Listener, to_bootstrap_servers};
+#[cfg(feature = "oauth")]
+use crate::jwks;
+use crate::listener::{self, ListenerConfig, Listening, Port};
 use crate::mirror::InputPublisher;
-use crate::listener::{self, Listening, ListenerConfig, Port};
-use crate::sasl_config::{self, User};
 use crate::network_capture::NetworkCapture;
-use crate::added_controller::ControllerListenerFactory;
 use crate::recorder::{FileRecorder, MemoryRecorder, NoRecording};
 use crate::resolve_settings::{broker_specs, controllers, hide_tls_secrets, limits, profile, properties};
-use crate::admin;
 use crate::runtime::{self, block_on, enter};
+use crate::sasl_config::{self, User};
 use crate::secure_mode::ClientCertificates;
 use crate::settings::{ServerSettings, StartError, TopicSpec};
 use crate::tls::Keyring;
@@ -152,7 +152,13 @@ impl Server {
             return Err(StartError::Record { path: path.clone(), source });
         }
         let metadata_end = match &mut data_dir {
-            Some(dir) => data_dir_compatibility::open_existing(dir, &settings, (kafka_version, eras), &controllers, &mut config)?,
+            Some(dir) => data_dir_compatibility::open_existing(
+                dir,
+                &settings,
+                (kafka_version, eras),
+                &controllers,
+                &mut config,
+            )?,
             None => 0,
         };
         let mechanism = sasl_config::mechanism(&config, &settings.listener_name);
@@ -175,7 +181,8 @@ impl Server {
         let keyring = Arc::new(keyring);
         let listener_config = |listener: &str| ListenerConfig {
             advertised: None,
-            sasl_listener: sasl_config::listener_requires_sasl(&config, listener).then(|| listener.to_owned().into()),
+            sasl_listener: sasl_config::listener_requires_sasl(&config, listener)
+                .then(|| listener.to_owned().into()),
             listener: listener.to_owned().into(),
             has_tls: with_tls.contains(&listener),
             keyring: keyring.clone(),
@@ -184,11 +191,13 @@ impl Server {
         let protocols: Vec<_> =
             extra.iter().map(|(at, _)| sasl_config::client_protocol(&config, &at.name)).collect();
         let first = listener_config(&settings.listener_name);
-        let extra_configs: Vec<_> = extra.iter().map(|(listener, _)| listener_config(&listener.name)).collect();
+        let extra_configs: Vec<_> =
+            extra.iter().map(|(listener, _)| listener_config(&listener.name)).collect();
         hide_tls_secrets(&mut config);
         sasl_config::complete_protocol_map(&mut config, names());
         let listeners_config = extra.iter().map(|(listener, _)| listener).collect::<Vec<_>>();
-        let listeners_config = endpoint::listeners_config(&settings.listener_name, &endpoints, &listeners_config);
+        let listeners_config =
+            endpoint::listeners_config(&settings.listener_name, &endpoints, &listeners_config);
         let world_settings = WorldSettings {
             seed,
             cluster_id: data_dir.as_ref().map(|dir| dir.cluster_id.clone()),
@@ -216,7 +225,8 @@ impl Server {
             Some(dir) if !dir.is_new() => Err(NoRecording::OldData),
             _ => MemoryRecorder::new(&world_settings),
         };
-        let publisher = settings.mirror.map(|desired| InputPublisher::new(desired, &world_settings)).transpose();
+        let publisher =
+            settings.mirror.map(|desired| InputPublisher::new(desired, &world_settings)).transpose();
         let publisher =
             publisher.map_err(|error| StartError::Settings(format!("the mirror disconnected: {error}")))?;
         let (disks, lock) = data_dir.map(|dir| (dir.disks, dir.lock)).unzip();
@@ -239,17 +249,22 @@ impl Server {
             driver.with("authorities", |state| state.jwks_sources = Arc::new(jwks_sources));
             jwks::read_files(&driver).map_err(StartError::Settings)?;
         }
-        let startup_trace = settings.trace_from_start.then(|| TraceStream::new(driver.with("listen", State::subscribe_trace)));
+        let startup_trace = settings
+            .trace_from_start
+            .then(|| TraceStream::new(driver.with("listen", State::subscribe_trace)));
 
         let others = extra.iter().flat_map(|(_, ports)| ports).chain(quorum.iter().map(|(_, port)| port));
         let ports = bound.iter().chain(others).filter_map(Port::reservation).collect();
         let mut sockets = Vec::new();
-        let mut open = |node: &BrokerEndpoint, port: Port, listener_config: &ListenerConfig, limits: Limits| {
-            let address = port.address;
-            let socket = port.open(listener_config.clone()).map_err(|source| StartError::Bind { address, source })?;
-            sockets.push((NodeId(node.id), socket, limits));
-            Ok(())
-        };
+        let mut open =
+            |node: &BrokerEndpoint, port: Port, listener_config: &ListenerConfig, limits: Limits| {
+                let address = port.address;
+                let socket = port
+                    .open(listener_config.clone())
+                    .map_err(|source| StartError::Bind { address, source })?;
+                sockets.push((NodeId(node.id), socket, limits));
+                Ok(())
+            };
         for (endpoint, bound) in endpoints.iter().zip(bound) {
             open(endpoint, bound, &first, limits)?;
         }
@@ -257,7 +272,9 @@ impl Server {
             open(&endpoint, bound, &ListenerConfig::default(), Limits { is_controller: true, ..limits })?;
         }
         let mut listeners = Vec::new();
-        for (((mut listener, ports), listener_config), protocol) in extra.into_iter().zip(extra_configs).zip(protocols) {
+        for (((mut listener, ports), listener_config), protocol) in
+            extra.into_iter().zip(extra_configs).zip(protocols)
+        {
             let advertised = Some(Arc::new(AdvertisedAddresses::new(&listener.brokers)));
             let listener_config = ListenerConfig { advertised, ..listener_config };
             listener.requires_sasl = listener_config.sasl_listener.is_some();
@@ -268,7 +285,9 @@ impl Server {
             listeners.push(listener);
         }
         if let Some(listener) = listeners.iter().find(|listener: &&Listener| listener.requires_sasl) {
-            driver.with("logins", |state| state.publisher.iter().for_each(|publisher| publisher.send_sasl_addresses(listener)));
+            driver.with("logins", |state| {
+                state.publisher.iter().for_each(|publisher| publisher.send_sasl_addresses(listener))
+            });
         }
         let (alive, tasks_done) = mpsc::channel(1);
         let limits = Limits { is_controller: true, ..limits };
@@ -281,14 +300,20 @@ impl Server {
             mechanism,
             certificates,
             is_listening: Mutex::default(),
-            controller_listeners: ControllerListenerFactory { ip, host: host.into(), limits, alive: alive.downgrade() },
+            controller_listeners: ControllerListenerFactory {
+                ip,
+                host: host.into(),
+                limits,
+                alive: alive.downgrade(),
+            },
             stop: watch::Sender::new(false),
             on_disk: settings.data_dir.is_some(),
             _data_dir: lock,
             ports: Mutex::new(ports),
         };
         // From here on, an error drops `server`, which releases everything started so far.
-        let mut server = Self { core, tasks_done: Mutex::new(tasks_done), startup_trace: Mutex::new(startup_trace) };
+        let mut server =
+            Self { core, tasks_done: Mutex::new(tasks_done), startup_trace: Mutex::new(startup_trace) };
         let brokers: Vec<_> = server.core.endpoints.iter().map(|endpoint| NodeId(endpoint.id)).collect();
         boot(&driver, controllers.iter().chain(&brokers))?;
         if settings.paused {

@@ -192,7 +192,8 @@ impl FromStr for ListenerSpec {
             Some((strip_brackets(host), port.parse().ok().filter(|_| is_valid_host)?))
         };
         let (name, rest) = text.split_once('=').filter(|(name, _)| !name.is_empty()).ok_or_else(invalid)?;
-        let (at, advertised) = rest.split_once('@').map_or((rest, None), |(at, advertised)| (at, Some(advertised)));
+        let (at, advertised) =
+            rest.split_once('@').map_or((rest, None), |(at, advertised)| (at, Some(advertised)));
         let (host, port) = address(at).ok_or_else(invalid)?;
         let (advertise, advertised_port) = match advertised {
             None => (None, None),

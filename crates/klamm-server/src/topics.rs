@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_metadata::PartitionRegistration;
 use klamm_common::NodeId;
 use klamm_common::config::{suggest_key, topic_key};
+use klamm_metadata::PartitionRegistration;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::create_topics_response::CreatableTopicResult;
 use klamm_wire::messages::delete_topics_request::DeleteTopicState;
@@ -14,8 +14,8 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use klamm_world::{NodeRole, NodeState, World};
 use tokio::time::timeout;
 
-use crate::local_request::send_request;
 use crate::driver::Driver;
+use crate::local_request::send_request;
 use crate::settings::{StartError, TopicSpec};
 
 /// The CreateTopics version to use: the first whose response describes the created topics.
@@ -131,7 +131,9 @@ async fn send_create_topics(
     let request = CreateTopicsRequest::default()
         .with_topics(topics.iter().map(creatable).collect())
         .with_timeout_ms(30_000);
-    let response = send_request(driver, broker, ApiKey::CreateTopics, CREATE_VERSION, Request::CreateTopics(request)).await;
+    let response =
+        send_request(driver, broker, ApiKey::CreateTopics, CREATE_VERSION, Request::CreateTopics(request))
+            .await;
     let failed = |message: &str| {
         let (topic, message) = (topics[0].name.clone(), message.to_owned());
         Err(StartError::Topic { topic, message })

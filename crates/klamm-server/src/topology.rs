@@ -3,8 +3,8 @@
 use klamm_sorted::SortedMap;
 
 use crate::bind::{HostKind, classify_host};
-use crate::listener_properties::{self, ListenerEntry, is_controller_only, listeners, broker_listeners};
-use crate::sasl_config::{listener_requires_sasl, is_sasl_configured, has_tls, protocol};
+use crate::listener_properties::{self, ListenerEntry, broker_listeners, is_controller_only, listeners};
+use crate::sasl_config::{has_tls, is_sasl_configured, listener_requires_sasl, protocol};
 use crate::settings::{ListenerSpec, ServerSettings, StartError};
 use crate::tls::Keyring;
 
@@ -68,10 +68,15 @@ pub(crate) fn apply(
         settings.listener_name = name;
     }
     let is_given = |name: &str| settings.listeners.iter().any(|given| given.name.eq_ignore_ascii_case(name));
-    let extra_listeners: Vec<_> = addresses.extra_listeners.into_iter().filter(|extra_listeners| !is_given(&extra_listeners.name)).collect();
+    let extra_listeners: Vec<_> = addresses
+        .extra_listeners
+        .into_iter()
+        .filter(|extra_listeners| !is_given(&extra_listeners.name))
+        .collect();
     settings.listeners.extend(extra_listeners);
     if brokers > 1 && !first_broker_keys.is_empty() {
-        let (check_keys, are) = (first_broker_keys.join(" and "), if first_broker_keys.len() == 1 { "is" } else { "are" });
+        let (check_keys, are) =
+            (first_broker_keys.join(" and "), if first_broker_keys.len() == 1 { "is" } else { "are" });
         notes.push(format!(
             "{check_keys} {are} applied to the first broker, and further brokers get consecutive values"
         ));
@@ -135,9 +140,12 @@ impl BrokerListeners {
             all.clone_from(&advertised);
         }
         let Some(chosen) = choose(&all, key, properties, given)? else { return Ok(Self::default()) };
-        let has_users = |listener: &str| !settings.users.is_empty() || is_sasl_configured(properties, listener);
+        let has_users =
+            |listener: &str| !settings.users.is_empty() || is_sasl_configured(properties, listener);
         let mut extra_listeners = extra_listeners(&all, chosen, &advertised, properties, settings.brokers);
-        extra_listeners.retain(|listener| !listener_requires_sasl(properties, &listener.name) || has_users(&listener.name));
+        extra_listeners.retain(|listener| {
+            !listener_requires_sasl(properties, &listener.name) || has_users(&listener.name)
+        });
         extra_listeners.retain(|listener| match check_keys(properties, &listener.name) {
             Ok(()) => true,
             Err(reason) => {
@@ -145,7 +153,8 @@ impl BrokerListeners {
                 false
             }
         });
-        let opened: Vec<_> = [chosen.name].into_iter().chain(extra_listeners.iter().map(|entry| &*entry.name)).collect();
+        let opened: Vec<_> =
+            [chosen.name].into_iter().chain(extra_listeners.iter().map(|entry| &*entry.name)).collect();
         if broker_listeners(&all, properties).len() > opened.len() {
             let are = if opened.len() == 1 { "is" } else { "are" };
             notes.push(format!("{key}: only {} {are} opened", opened.join(" and ")));
@@ -160,13 +169,16 @@ impl BrokerListeners {
         }
         let name = is_secure.then(|| chosen.name.to_owned());
         let advertised = advertised.into_iter().find(|listener| listener.has_name(chosen.name));
-        if let Some(advertised) = advertised.filter(|advertised| advertised.port != chosen.port && given.port.is_none()) {
+        if let Some(advertised) =
+            advertised.filter(|advertised| advertised.port != chosen.port && given.port.is_none())
+        {
             let (other, port) = (advertised.port, chosen.port);
             notes.push(format!("advertised.listeners: advertising port {port} instead of {other}"));
         }
         // A listener that is bound to one address cannot be reached at another.
         let one_address = given.host.as_deref().is_some_and(|host| classify_host(host) != HostKind::Wildcard);
-        let mut advertise = advertised.map(|advertised| advertised.host).filter(|host| !host.is_empty() && !one_address);
+        let mut advertise =
+            advertised.map(|advertised| advertised.host).filter(|host| !host.is_empty() && !one_address);
         let mut advertised_kind = HostKind::Loopback;
         if let Some(host) = advertise.filter(|_| given.advertise.is_none()) {
             advertised_kind = classify_host(host);
@@ -211,21 +223,27 @@ fn choose<'a>(
     let property = |key: &str| properties.get(key).map_or("", String::as_str);
     let of_brokers = broker_listeners(all, properties);
     let inter_broker = property("inter.broker.listener.name");
-    let without_tls: Vec<_> = of_brokers.iter().filter(|listener| !has_tls(properties, listener.name)).collect();
+    let without_tls: Vec<_> =
+        of_brokers.iter().filter(|listener| !has_tls(properties, listener.name)).collect();
     let is_plain = |listener: &&&ListenerEntry<'a>| !listener_requires_sasl(properties, listener.name);
     let chosen = (without_tls.iter().find(|entry| is_plain(entry) && !entry.has_name(inter_broker)))
         .or_else(|| without_tls.iter().find(is_plain))
         .or_else(|| without_tls.iter().find(|entry| !entry.has_name(inter_broker)))
         .or_else(|| without_tls.first())
         .copied()
-        .or_else(|| of_brokers.iter().find(|entry| !entry.has_name(inter_broker) && check_keys(properties, entry.name).is_ok()))
+        .or_else(|| {
+            of_brokers
+                .iter()
+                .find(|entry| !entry.has_name(inter_broker) && check_keys(properties, entry.name).is_ok())
+        })
         .or_else(|| of_brokers.iter().find(|entry| check_keys(properties, entry.name).is_ok()))
         .or_else(|| of_brokers.first().filter(|_| given.port.is_some()));
     match (chosen, of_brokers.first()) {
         (Some(chosen), _) => Ok(Some(*chosen)),
         (None, None) => Ok(None),
         (None, Some(first)) => {
-            let reason = check_keys(properties, first.name).map_or_else(|reason| reason.to_string(), |()| String::new());
+            let reason = check_keys(properties, first.name)
+                .map_or_else(|reason| reason.to_string(), |()| String::new());
             Err(StartError::Settings(format!(
                 "{key}={}: {reason}; to listen without TLS, set the port option or {key}=PLAINTEXT://:{}",
                 property(key),
@@ -247,8 +265,10 @@ fn extra_listeners(
     let mut ports = vec![chosen.port];
     let mut extra_listeners = Vec::new();
     for listener in broker_listeners(all, properties) {
-        let has_free_ports = ports.iter().all(|port| listener.port == 0 || port.abs_diff(listener.port) >= brokers);
-        let is_secure = listener_requires_sasl(properties, listener.name) || has_tls(properties, listener.name);
+        let has_free_ports =
+            ports.iter().all(|port| listener.port == 0 || port.abs_diff(listener.port) >= brokers);
+        let is_secure =
+            listener_requires_sasl(properties, listener.name) || has_tls(properties, listener.name);
         if !has_free_ports || listener.has_name(chosen.name) || !is_secure {
             continue;
         }
@@ -274,7 +294,10 @@ mod tests {
 
     /// Applies the properties to a three-broker cluster on port 9000. Returns
     /// `first id, host, advertised host, port`, the racks, and the notes.
-    fn applied(properties: &[(&str, &str)], given: &TopologyOverrides) -> Result<(String, Vec<String>, String), String> {
+    fn applied(
+        properties: &[(&str, &str)],
+        given: &TopologyOverrides,
+    ) -> Result<(String, Vec<String>, String), String> {
         let mut all = Properties::default();
         for (name, value) in properties {
             all.set(*name, *value).map_err(|error| error.to_string())?;
@@ -306,7 +329,11 @@ mod tests {
                 "1, 127.0.0.1, , 9000",
                 "process.roles: brokers are started too".to_owned(),
             ),
-            (&[("listeners", "PLAINTEXT://:9092")], "1, 127.0.0.1, , 9092", format!("listeners is {CONSECUTIVE_NOTE}")),
+            (
+                &[("listeners", "PLAINTEXT://:9092")],
+                "1, 127.0.0.1, , 9092",
+                format!("listeners is {CONSECUTIVE_NOTE}"),
+            ),
             (
                 &[
                     ("listeners", "plaintext://0.0.0.0:9092"),
@@ -315,7 +342,11 @@ mod tests {
                 "1, 0.0.0.0, localhost, 9092",
                 format!("listeners is {CONSECUTIVE_NOTE}"),
             ),
-            (&[("listeners", "PLAINTEXT://[::1]:9092")], "1, ::1, , 9092", format!("listeners is {CONSECUTIVE_NOTE}")),
+            (
+                &[("listeners", "PLAINTEXT://[::1]:9092")],
+                "1, ::1, , 9092",
+                format!("listeners is {CONSECUTIVE_NOTE}"),
+            ),
             (
                 &[("advertised.listeners", "PLAINTEXT://localhost:9094")],
                 "1, 127.0.0.1, localhost, 9094",

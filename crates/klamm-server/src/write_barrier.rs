@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use klamm_wire::ApiKey;
 use parking_lot::Mutex;
 
-use crate::outbox::{Reply, CloseReason, Outbox};
+use crate::outbox::{CloseReason, Outbox, Reply};
 
 /// Maximum bytes of records waiting to be written. Beyond that, Produce requests are not accepted.
 const MAX_UNWRITTEN_BYTES: u64 = 64 << 20;
@@ -97,7 +97,9 @@ impl WriteBarrier {
     /// completed.
     pub(crate) fn send(&self, outbox: &Arc<Outbox>, reply: Reply) {
         let waits = match &reply {
-            Reply::Response { api_key, .. } | Reply::Damaged { api_key, .. } => must_wait_for_writes(*api_key),
+            Reply::Response { api_key, .. } | Reply::Damaged { api_key, .. } => {
+                must_wait_for_writes(*api_key)
+            }
             Reply::NoResponse => false,
         };
         let mut state = self.state.lock();
@@ -115,7 +117,10 @@ impl WriteBarrier {
     pub(crate) fn fail(&self) -> Vec<Arc<Outbox>> {
         let replies = std::mem::take(&mut self.state.lock().held);
         let outboxes = replies.into_iter().map(|(_, outbox)| outbox);
-        outboxes.inspect(|outbox| outbox.abort(CloseReason::Dropped("a write that its response depended on failed")))
+        outboxes
+            .inspect(|outbox| {
+                outbox.abort(CloseReason::Dropped("a write that its response depended on failed"))
+            })
             .collect()
     }
 

@@ -9,10 +9,10 @@ use klamm_common::{ConnectionId, EventId, NodeId, Rng, Timestamp, TopicPartition
 use klamm_wire::{Response, StrBytes};
 
 use crate::address::{ClientId, Connections, node_of};
-use crate::ctx::{Actions, ClientResponse, InFlightRequests, ClientCtx};
+use crate::ctx::{Actions, ClientCtx, ClientResponse, InFlightRequests};
 use crate::load::{
-    Consumer, ConsumerReport, ConsumerSpec, Producer, ProducerReport, ProducerSpec, Transactional,
-    TransactionalReport, TransactionalSpec, OffsetPoller, WatcherSpec,
+    Consumer, ConsumerReport, ConsumerSpec, OffsetPoller, Producer, ProducerReport, ProducerSpec,
+    Transactional, TransactionalReport, TransactionalSpec, WatcherSpec,
 };
 use crate::scripted::{
     AdminSpec, ClientError, ClientOp, ClientSettings, KnownLeader, MemberStatus, OpId, OpRecord, Ops,
@@ -128,7 +128,8 @@ impl Role {
     }
 
     fn on_response(&mut self, ctx: &mut ClientCtx<'_>, correlation_id: i32, outcome: ClientResponse) {
-        let response = |outcome| if let ClientResponse::Response(response) = outcome { Some(response) } else { None };
+        let response =
+            |outcome| if let ClientResponse::Response(response) = outcome { Some(response) } else { None };
         match self {
             Self::Producer(client) => client.on_response(ctx, correlation_id, response(outcome)),
             Self::Transactional(client) => client.on_response(ctx, correlation_id, outcome),
@@ -257,7 +258,9 @@ impl Client {
                 if let Some(broker) = self.connections.address(connection) {
                     self.connections.close(broker);
                     lost.push(broker);
-                    failed.extend(self.calls.fail(broker).into_iter().map(|id| (id, ClientResponse::Disconnected)));
+                    failed.extend(
+                        self.calls.fail(broker).into_iter().map(|id| (id, ClientResponse::Disconnected)),
+                    );
                 }
             }
             ClientEvent::Op(id, op) => submitted = Some((id, op)),

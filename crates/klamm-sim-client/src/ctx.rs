@@ -75,7 +75,13 @@ pub(crate) struct ClientCtx<'a> {
 
 impl ClientCtx<'_> {
     /// Sends a request and returns its correlation id.
-    pub(crate) fn send_request(&mut self, to: NodeId, api_key: ApiKey, api_version: i16, request: Request) -> i32 {
+    pub(crate) fn send_request(
+        &mut self,
+        to: NodeId,
+        api_key: ApiKey,
+        api_version: i16,
+        request: Request,
+    ) -> i32 {
         self.send_with_timeout(to, api_key, api_version, request, REQUEST_TIMEOUT)
     }
 
@@ -89,7 +95,9 @@ impl ClientCtx<'_> {
         timeout: Duration,
     ) -> i32 {
         let correlation_id = self.enqueue(to, api_key, api_version, request);
-        self.calls.open.insert(correlation_id, InFlightRequest { to, deadline: self.now + timeout, setup: None });
+        self.calls
+            .open
+            .insert(correlation_id, InFlightRequest { to, deadline: self.now + timeout, setup: None });
         correlation_id
     }
 
@@ -111,7 +119,13 @@ impl ClientCtx<'_> {
     }
 
     /// Sends a request that has no response.
-    pub(crate) fn send_without_response(&mut self, to: NodeId, api_key: ApiKey, api_version: i16, request: Request) {
+    pub(crate) fn send_without_response(
+        &mut self,
+        to: NodeId,
+        api_key: ApiKey,
+        api_version: i16,
+        request: Request,
+    ) {
         self.enqueue(to, api_key, api_version, request);
     }
 
@@ -119,7 +133,8 @@ impl ClientCtx<'_> {
         let correlation_id = self.calls.next;
         self.calls.next += 1;
         let Route { connection, opens, broker } = self.connections.route(to);
-        let sent = OutgoingRequest { connection, opens, broker, correlation_id, api_key, api_version, request };
+        let sent =
+            OutgoingRequest { connection, opens, broker, correlation_id, api_key, api_version, request };
         self.actions.sent.push(sent);
         correlation_id
     }

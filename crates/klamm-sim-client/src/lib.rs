@@ -16,8 +16,8 @@ mod client;
 mod ctx;
 mod load;
 pub mod login;
-mod standalone;
 pub mod scripted;
+mod standalone;
 
 pub use aborted::AbortedTxnFilter;
 pub use address::{ClientId, is_client, node_of, owner};
@@ -27,4 +27,4 @@ pub use load::{
     Acknowledged, ConsumerReport, ConsumerSpec, ProducerReport, ProducerSpec, SeenRecord, TransactionOutcome,
     TransactionalReport, TransactionalSpec, WatcherSpec, read_key,
 };
-pub use standalone::{ClientOutput, ClientInput, StandaloneClient};
+pub use standalone::{ClientInput, ClientOutput, StandaloneClient};

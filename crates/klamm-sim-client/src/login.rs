@@ -87,9 +87,7 @@ impl Login {
         let Response::Other(kind) = response else { return failed() };
         match (&**kind, &mut self.exchange) {
             (ResponseKind::SaslHandshake(body), _) if body.error_code != 0 => rejected(body.error_code),
-            (ResponseKind::SaslAuthenticate(body), _) if body.error_code != 0 => {
-                rejected(body.error_code)
-            }
+            (ResponseKind::SaslAuthenticate(body), _) if body.error_code != 0 => rejected(body.error_code),
             (ResponseKind::SaslHandshake(_), None) => self.send_initial_response(),
             (ResponseKind::SaslAuthenticate(body), Some(exchange)) => {
                 match exchange.evaluate_challenge(&self.credentials.password, &body.auth_bytes) {

@@ -7,28 +7,30 @@
 //! [`shrink()`] minimize a failing plan.
 
 mod admin;
-mod sensitivity;
-mod plan_file;
-mod fault_kind;
 mod cleanup_policy;
+mod display;
+mod fault_kind;
 mod members;
 mod options;
 mod plan;
+mod plan_file;
 mod request;
 mod run;
+mod sensitivity;
 mod shrink;
-mod display;
 mod transactions;
 
 pub use admin::create_topic;
-pub use sensitivity::{Sensitivity, first_violation, first_violation_without, sensitivity, sensitivity_in};
-pub use plan_file::{PlanFile, PlanFileError};
-pub use fault_kind::{FaultKind, UnknownFaultKind};
 pub use cleanup_policy::CleanupPolicy;
+pub use fault_kind::{FaultKind, UnknownFaultKind};
 pub use members::Member;
-pub use options::{Options, Profile, SeedRange, SeedRangeError, Topic, UnknownProfile, PlanParams};
-pub use plan::{PlannedFault, Plan, Action};
+pub use options::{Options, PlanParams, Profile, SeedRange, SeedRangeError, Topic, UnknownProfile};
+pub use plan::{Action, Plan, PlannedFault};
+pub use plan_file::{PlanFile, PlanFileError};
 pub use request::{RequestEffect, RequestFaultSpec};
 pub use run::{Outcome, run, run_until_recovered, run_with_invariants};
+pub use sensitivity::{Sensitivity, first_violation, first_violation_without, sensitivity, sensitivity_in};
 pub use shrink::{ShrinkResult, shrink};
-pub use transactions::{invariants_violated_by_version, first_violation_at_version, version_sensitivity, version_sensitivity_in};
+pub use transactions::{
+    first_violation_at_version, invariants_violated_by_version, version_sensitivity, version_sensitivity_in,
+};

@@ -9,8 +9,8 @@ use klamm_common::era::Eras;
 use klamm_sorted::SortedMap;
 use klamm_world::{LinkSettings, ProducerSpec, TransactionalSpec, WatcherSpec};
 
-use crate::fault_kind::FaultKind;
 use crate::cleanup_policy::CleanupPolicy;
+use crate::fault_kind::FaultKind;
 use crate::members::Member;
 use crate::transactions;
 
@@ -293,7 +293,10 @@ impl Options {
         };
         let explicit_faults = params.faults.is_some();
         let weigh = |kind| {
-            (kind, if explicit_faults { 1 + swarm.below(4) } else { [0, 1, 1, 2, 8][swarm.below(5) as usize] })
+            (
+                kind,
+                if explicit_faults { 1 + swarm.below(4) } else { [0, 1, 1, 2, 8][swarm.below(5) as usize] },
+            )
         };
         let mut weights: SortedMap<_, _> =
             kinds.into_iter().map(weigh).filter(|(_, weight)| *weight > 0).collect();
@@ -330,7 +333,12 @@ impl Options {
         self.producers.len() + self.transactional.len() + readers + self.members.len()
     }
 
-    fn random_topics(rng: &mut Rng, profile: Profile, brokers: i32, segment_bytes: Option<i32>) -> Vec<Topic> {
+    fn random_topics(
+        rng: &mut Rng,
+        profile: Profile,
+        brokers: i32,
+        segment_bytes: Option<i32>,
+    ) -> Vec<Topic> {
         let small = profile.is_small();
         let count = if small { 1 } else { 1 + rng.below(2) };
         let topic = |i| {

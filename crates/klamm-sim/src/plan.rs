@@ -201,7 +201,9 @@ fn random_action(kind: FaultKind, options: &Options, id: u32, rng: &mut Rng) -> 
             Action::Cut { from, to, both: rng.chance(0.5), lost: rng.chance(0.5) }
         }
         FaultKind::Skew => Action::Skew(node(rng), rng.below(20_000) as i64 - 10_000),
-        FaultKind::Disk => Action::Disk(NodeId(1 + rng.below(options.brokers as u64) as i32), rng.chance(0.5)),
+        FaultKind::Disk => {
+            Action::Disk(NodeId(1 + rng.below(options.brokers as u64) as i32), rng.chance(0.5))
+        }
         FaultKind::Controller if rng.chance(0.4) => Action::Isolate(controller(rng)),
         FaultKind::Controller => Action::Crash(controller(rng)),
         FaultKind::Admin => {

@@ -4,15 +4,15 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use kdl::{KdlDocument, KdlNode, KdlValue};
-use klamm_common::era::Eras;
 use klamm_common::breakpoint::{PausePoint, UnknownPausePoint};
+use klamm_common::era::Eras;
 use klamm_common::{NodeId, Timestamp};
 use klamm_world::{LinkSettings, ProducerSpec, TransactionalSpec, WatcherSpec};
 
 use crate::cleanup_policy::CleanupPolicy;
 use crate::members::Member;
 use crate::options::{Options, Profile, Topic};
-use crate::plan::{PlannedFault, SPARE_CONTROLLERS, Plan, Action};
+use crate::plan::{Action, Plan, PlannedFault, SPARE_CONTROLLERS};
 use crate::request::{APIS, RequestEffect, RequestFaultSpec};
 use crate::transactions;
 
@@ -136,7 +136,10 @@ impl PlanFile {
         let document: KdlDocument = text.parse().map_err(|error: kdl::KdlError| {
             let at = error.diagnostics.first().map_or(0, |diagnostic| diagnostic.span.offset());
             let description = error.diagnostics.first().and_then(|diagnostic| diagnostic.message.clone());
-            PlanFileError { line: line_at(text, at), description: description.unwrap_or_else(|| error.to_string()) }
+            PlanFileError {
+                line: line_at(text, at),
+                description: description.unwrap_or_else(|| error.to_string()),
+            }
         })?;
         let [root] = document.nodes() else {
             return Err(PlanFileError {
@@ -179,9 +182,14 @@ impl PlanFile {
                     options.link.jitter = Duration::from_micros(node.number("jitter-us")?);
                     options.duration = Duration::from_millis(node.number("duration-ms")?);
                 }
-                "era" => options.eras.set(node.string_argument(0)?).map_err(|error| node.invalid(&error.to_string()))?,
+                "era" => options
+                    .eras
+                    .set(node.string_argument(0)?)
+                    .map_err(|error| node.invalid(&error.to_string()))?,
                 "config" => {
-                    options.config.insert(node.string_argument(0)?.to_owned(), node.string_argument(1)?.to_owned());
+                    options
+                        .config
+                        .insert(node.string_argument(0)?.to_owned(), node.string_argument(1)?.to_owned());
                 }
                 "topic" => options.topics.push(Topic {
                     name: node.string_argument(0)?.to_owned(),
@@ -395,7 +403,8 @@ impl<'a> Node<'a> {
             "skew" => Action::Skew(node()?, self.number("by-ms")?),
             "disk" => Action::Disk(node()?, self.flag("full")?),
             "voter" => {
-                let spare_controllers = 100 + options.controllers..100 + options.controllers + SPARE_CONTROLLERS;
+                let spare_controllers =
+                    100 + options.controllers..100 + options.controllers + SPARE_CONTROLLERS;
                 let id: i32 = self.argument(0)?;
                 Action::Voter(if spare_controllers.contains(&id) { NodeId(id) } else { node()? })
             }
@@ -476,7 +485,11 @@ mod tests {
             // plan.
             plan.options.weights.clear();
             plan.options.mean_fault_interval = Duration::ZERO;
-            assert_eq!(PlanFile::parse(&text), Ok(PlanFile { plan, breaks: Some("S2".to_owned()) }), "{text}");
+            assert_eq!(
+                PlanFile::parse(&text),
+                Ok(PlanFile { plan, breaks: Some("S2".to_owned()) }),
+                "{text}"
+            );
         }
     }
 

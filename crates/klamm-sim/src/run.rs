@@ -21,7 +21,7 @@ use klamm_world::{
 use self::recovery::Recovery;
 use crate::admin::{self, Admin};
 use crate::options::Topic;
-use crate::plan::{PlannedFault, Plan, WARM_UP, Action, coordinator_topic};
+use crate::plan::{Action, Plan, PlannedFault, WARM_UP, coordinator_topic};
 
 /// The interval between the checker's checkpoints.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
@@ -197,7 +197,11 @@ impl<'a> Runner<'a> {
         self.after_step();
     }
 
-    fn send_admin_request(&mut self, broker: NodeId, (api, request): ((klamm_wire::ApiKey, i16), klamm_wire::Request)) {
+    fn send_admin_request(
+        &mut self,
+        broker: NodeId,
+        (api, request): ((klamm_wire::ApiKey, i16), klamm_wire::Request),
+    ) {
         self.admin.send(&mut self.world, broker, api, request, &mut self.out);
         self.after_step();
     }
@@ -277,7 +281,10 @@ impl<'a> Runner<'a> {
 
     fn join(&mut self, i: usize) {
         self.active_members.insert(i);
-        self.queue_member_op(i, ConsumerOp::Subscribe(vec![self.plan.options.members[i].topic.clone().into()]));
+        self.queue_member_op(
+            i,
+            ConsumerOp::Subscribe(vec![self.plan.options.members[i].topic.clone().into()]),
+        );
         self.keep_reading();
     }
 
@@ -392,7 +399,9 @@ impl<'a> Runner<'a> {
                     Topic { name, partitions: 2, replicas, min_isr: 1, unclean: false, segment_bytes: None };
                 self.send_admin_request(broker, admin::create(&topic));
             }
-            Action::MinIsr { topic, value } => self.send_admin_request(broker, admin::min_isr(name(*topic), *value)),
+            Action::MinIsr { topic, value } => {
+                self.send_admin_request(broker, admin::min_isr(name(*topic), *value))
+            }
             Action::Elect => self.send_admin_request(broker, admin::elect()),
             Action::Reassign { topic, partition, replicas } => {
                 self.send_admin_request(broker, admin::reassign(name(*topic), *partition, replicas));
@@ -414,7 +423,10 @@ impl<'a> Runner<'a> {
             Action::Voter(node) => self.change_voter(planned, *node),
             Action::DeleteRecords { topic, partition } => {
                 let leader = self.world.partition(name(*topic), *partition).and_then(|status| status.leader);
-                self.send_admin_request(leader.unwrap_or(broker), admin::delete_records(name(*topic), *partition));
+                self.send_admin_request(
+                    leader.unwrap_or(broker),
+                    admin::delete_records(name(*topic), *partition),
+                );
             }
         }
     }
@@ -423,9 +435,11 @@ impl<'a> Runner<'a> {
         self.report_disruption(&planned.action, false);
         match &planned.action {
             Action::Crash(node) | Action::PowerLoss(node) | Action::Stop(node) => self.bring_up(*node),
-            Action::Pause(_) | Action::Cut { .. } | Action::Isolate(_) | Action::Disk(..) | Action::Request(_) => {
-                self.command(Command::Heal(FaultId(planned.id)))
-            }
+            Action::Pause(_)
+            | Action::Cut { .. }
+            | Action::Isolate(_)
+            | Action::Disk(..)
+            | Action::Request(_) => self.command(Command::Heal(FaultId(planned.id))),
             Action::Coordinator { pause: true, .. } => self.command(Command::Heal(FaultId(planned.id))),
             Action::Coordinator { .. } => {
                 if let Some(node) = self.coordinators.remove(&planned.id) {
@@ -442,7 +456,10 @@ impl<'a> Runner<'a> {
             Action::Skew(node, _) => self.command(Command::SetWallSkew { node: *node, millis: 0 }),
             Action::Voter(node) => self.change_voter(planned, *node),
             Action::Topic(id) => self.send_admin_request(self.any_broker(), admin::delete(&format!("x{id}"))),
-            Action::MinIsr { .. } | Action::Elect | Action::Reassign { .. } | Action::DeleteRecords { .. } => {}
+            Action::MinIsr { .. }
+            | Action::Elect
+            | Action::Reassign { .. }
+            | Action::DeleteRecords { .. } => {}
         }
         // A failed disk stays offline until its broker restarts.
         if let Action::Disk(node, _) = planned.action {

@@ -6,8 +6,8 @@ use klamm_common::era::{Era, EraInfo, Eras};
 use klamm_common::{NodeId, Rng, Timestamp};
 
 use crate::fault_kind::FaultKind;
-use crate::options::{Profile, SeedRange, PlanParams};
-use crate::plan::{PlannedFault, Plan, Action};
+use crate::options::{PlanParams, Profile, SeedRange};
+use crate::plan::{Action, Plan, PlannedFault};
 use crate::run::{run, run_with_invariants};
 use crate::shrink::{ShrinkResult, shrink_with_invariants};
 
@@ -39,7 +39,13 @@ pub(crate) fn plan_params(era: Era) -> PlanParams {
         Era::Elr | Era::Kip101Only | Era::NoBrokerEpoch | Era::StrictMinIsr => Profile::Pair,
         _ => Profile::Small,
     };
-    PlanParams { profile, faults, minutes: 2, eras: Eras::NEWEST.with(era, !info.newest), ..PlanParams::default() }
+    PlanParams {
+        profile,
+        faults,
+        minutes: 2,
+        eras: Eras::NEWEST.with(era, !info.newest),
+        ..PlanParams::default()
+    }
 }
 
 /// Returns the plan for testing a legacy behavior with a seed. Two behaviors lose data only when

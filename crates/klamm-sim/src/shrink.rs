@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_common::NodeId;
 
-use crate::plan::{Plan, Action};
+use crate::plan::{Action, Plan};
 use crate::run::{Outcome, run_with_invariants};
 
 /// The smallest plan found within the run limit that fails like the original.
@@ -61,7 +61,8 @@ impl Shrinker {
         }
         self.best.runs += 1;
         let outcome = run_with_invariants(&plan, self.invariants);
-        let same = outcome.violated_invariant().is_some() && outcome.violated_invariant() == self.best.outcome.violated_invariant();
+        let same = outcome.violated_invariant().is_some()
+            && outcome.violated_invariant() == self.best.outcome.violated_invariant();
         if same {
             (self.best.plan, self.best.outcome) = (plan, outcome);
         }
@@ -215,10 +216,13 @@ impl Shrinker {
 /// Whether an action involves the given broker.
 fn involves_broker(action: &Action, broker: i32) -> bool {
     match action {
-        Action::Crash(node) | Action::PowerLoss(node) | Action::Stop(node) | Action::Pause(node) => node.0 == broker,
-        Action::Skew(node, _) | Action::Disk(node, _) | Action::Isolate(node) | Action::Breakpoint(node, _) => {
+        Action::Crash(node) | Action::PowerLoss(node) | Action::Stop(node) | Action::Pause(node) => {
             node.0 == broker
         }
+        Action::Skew(node, _)
+        | Action::Disk(node, _)
+        | Action::Isolate(node)
+        | Action::Breakpoint(node, _) => node.0 == broker,
         Action::Request(request_fault) => request_fault.to == Some(NodeId(broker)),
         Action::Cut { from, to, .. } | Action::Slow { from, to, .. } => from.0 == broker || to.0 == broker,
         Action::Reassign { replicas, .. } => replicas.contains(&broker),

@@ -9,8 +9,8 @@ use klamm_sorted::SortedMap;
 use klamm_wire::ApiKey;
 use klamm_world::TransactionalSpec;
 
-use crate::options::{SeedRange, Topic, PlanParams};
-use crate::plan::{Plan, Action};
+use crate::options::{PlanParams, SeedRange, Topic};
+use crate::plan::{Action, Plan};
 use crate::request::{RequestEffect, RequestFaultSpec};
 use crate::run::run_with_invariants;
 use crate::shrink::{ShrinkResult, shrink_with_invariants};
@@ -23,7 +23,11 @@ const PRODUCE_DELAY: Duration = Duration::from_millis(300);
 /// Generates the transactional producers of a run, with one or two transactional ids. An id often
 /// has two producers that fence each other, and the second id often consumes what the first
 /// produces.
-pub(crate) fn random_producers(rng: &mut Rng, params: &PlanParams, topics: &[Topic]) -> Vec<TransactionalSpec> {
+pub(crate) fn random_producers(
+    rng: &mut Rng,
+    params: &PlanParams,
+    topics: &[Topic],
+) -> Vec<TransactionalSpec> {
     let ids = 1 + rng.below(2);
     let mut producers = Vec::new();
     for i in 0..ids {
@@ -142,7 +146,12 @@ fn plan_for_version(version: u8, seed: u64) -> Plan {
     for planned in &mut plan.faults {
         if let Action::Request(request_fault) = &mut planned.action {
             let to = request_fault.to.unwrap_or(NodeId(1));
-            *request_fault = RequestFaultSpec { api: ApiKey::Produce, to: Some(to), action: RequestEffect::Delay(PRODUCE_DELAY), ..*request_fault };
+            *request_fault = RequestFaultSpec {
+                api: ApiKey::Produce,
+                to: Some(to),
+                action: RequestEffect::Delay(PRODUCE_DELAY),
+                ..*request_fault
+            };
         }
     }
     plan
@@ -151,7 +160,8 @@ fn plan_for_version(version: u8, seed: u64) -> Plan {
 /// Runs one seed at a `transaction.version`. Returns the id of the first violated invariant among
 /// those that the version is known to violate.
 pub fn first_violation_at_version(version: u8, seed: u64) -> Option<&'static str> {
-    run_with_invariants(&plan_for_version(version, seed), invariants_violated_by_version(version)).violated_invariant()
+    run_with_invariants(&plan_for_version(version, seed), invariants_violated_by_version(version))
+        .violated_invariant()
 }
 
 /// Like [`version_sensitivity_in`], for the seeds from 1 to `seeds`.

@@ -63,7 +63,8 @@ impl Report {
         let dir = env::var_os(REPORT_DIR_VAR).filter(|dir| !dir.is_empty());
         let dir = dir.map_or_else(|| PathBuf::from("klamm-report"), PathBuf::from);
         let file = dir.join(format!("{}.{extension}", self.name.as_str()));
-        let with_path = |error: io::Error| io::Error::other(format!("cannot write {}: {error}", file.display()));
+        let with_path =
+            |error: io::Error| io::Error::other(format!("cannot write {}: {error}", file.display()));
         write_atomically(&dir, &file, bytes).map_err(with_path)?;
         std::path::absolute(&file)
     }

@@ -20,7 +20,9 @@ pub(crate) fn versions(
     properties: &SortedMap<String, String>,
 ) -> Result<Vec<&'static SupportedProtocolVersion>, Error> {
     let protocol = properties.get("ssl.protocol").map_or("TLSv1.3", String::as_str);
-    if !["TLS", "SSL", "TLSv1.2", "TLSv1.3"].contains(&protocol) && !DISABLED_PROTOCOLS[1..].contains(&protocol) {
+    if !["TLS", "SSL", "TLSv1.2", "TLSv1.3"].contains(&protocol)
+        && !DISABLED_PROTOCOLS[1..].contains(&protocol)
+    {
         let reason = format!("unknown protocol {protocol}: expected TLSv1.2 or TLSv1.3");
         return Err(Error::new("ssl.protocol", reason));
     }

@@ -63,8 +63,8 @@ pub fn server_config(properties: &SortedMap<String, String>, stores: &Stores) ->
             return Err(Error::new(key, reason));
         }
         let trust = Trust::new(trusted, provider).map_err(|reason| Error::new(key, reason))?;
-        let trust =
-            ClientVerifier::new(trust, auth == ClientAuth::Required).map_err(|reason| Error::new(key, reason))?;
+        let trust = ClientVerifier::new(trust, auth == ClientAuth::Required)
+            .map_err(|reason| Error::new(key, reason))?;
         builder.with_client_cert_verifier(Arc::new(trust))
     };
     let Some(identity) = &stores.identity else {

@@ -5,7 +5,10 @@ use klamm_sorted::SortedMap;
 /// Returns a listener's effective settings. Those with the prefix `listener.name.NAME.` override
 /// the unprefixed ones (`AbstractConfig.valuesWithPrefixOverride`).
 #[must_use]
-pub fn listener_settings(properties: &SortedMap<String, String>, listener: &str) -> SortedMap<String, String> {
+pub fn listener_settings(
+    properties: &SortedMap<String, String>,
+    listener: &str,
+) -> SortedMap<String, String> {
     let prefix = format!("listener.name.{}.", listener.to_lowercase());
     let global = properties.iter().filter(|(key, _)| !key.starts_with("listener.name."));
     let own = properties.iter().filter_map(|(key, value)| Some((key.strip_prefix(&prefix)?, value)));

@@ -5,18 +5,18 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use klamm_common::Timestamp;
-use klamm_scenario::report::json;
-use klamm_scenario::backend::Backend as _;
-use klamm_scenario::{ScenarioErrors, OpenOptions, OpenError};
 use klamm_json::{About, Why, partition};
+use klamm_scenario::backend::Backend as _;
+use klamm_scenario::report::json;
+use klamm_scenario::{OpenError, OpenOptions, ScenarioErrors};
 use klamm_world::Question;
 use serde_json::{Value, json};
 
-use crate::session::InteractiveSession;
 use crate::recorded::{RecordedRun, ReplayResult};
 use crate::request::{Open, Request, options};
 use crate::scripts::Scripts;
-use crate::{snapshot, grammar};
+use crate::session::InteractiveSession;
+use crate::{grammar, snapshot};
 
 /// The engine behind the web UI. It handles JSON requests and owns the open sessions.
 #[derive(Default)]
@@ -68,8 +68,8 @@ fn error_list(diagnostics: Option<&ScenarioErrors>) -> Value {
 impl Engine {
     /// Handles a request. The crate's `README.md` documents the requests and responses.
     pub fn handle(&mut self, request: &str) -> String {
-        let parsed =
-            serde_json::from_str(request).map_err(|error| ErrorResponse::new(format!("invalid request: {error}")));
+        let parsed = serde_json::from_str(request)
+            .map_err(|error| ErrorResponse::new(format!("invalid request: {error}")));
         match parsed.and_then(|request| self.dispatch(request)) {
             Ok(response) | Err(ErrorResponse(response)) => response.to_string(),
         }
@@ -115,8 +115,9 @@ impl Engine {
             }
             Request::Replay { name, recording, ends } => {
                 let file = STANDARD.decode(recording.trim());
-                let file = file
-                    .map_err(|error| ErrorResponse::new(format!("the recording is not valid base64: {error}")))?;
+                let file = file.map_err(|error| {
+                    ErrorResponse::new(format!("the recording is not valid base64: {error}"))
+                })?;
                 let (recorded, ReplayResult { report, notes, clients }) =
                     RecordedRun::replay(&name, &file, &ends).map_err(ErrorResponse::new)?;
                 let mut response = json::render(&[report]);
@@ -128,8 +129,8 @@ impl Engine {
             }
             Request::Fork { step, messages } => {
                 let recorded = self.recorded.as_ref();
-                let recorded =
-                    recorded.ok_or_else(|| ErrorResponse::new("no recording is loaded; load one with `replay`"))?;
+                let recorded = recorded
+                    .ok_or_else(|| ErrorResponse::new("no recording is loaded; load one with `replay`"))?;
                 let mut world = recorded.world_at(step, messages).map_err(ErrorResponse::new)?;
                 let flights = world.take_flights();
                 let mut interactive = InteractiveSession::fork(world)?;

@@ -1,6 +1,6 @@
 //! Exports the grammar as JSON, for the editor's menus and help.
 
-use klamm_scenario::syntax::grammar::{Arg, Prop, Keyword, keywords};
+use klamm_scenario::syntax::grammar::{Arg, Keyword, Prop, keywords};
 use serde_json::{Value, json};
 
 /// Returns all keywords, in the order of the reference.

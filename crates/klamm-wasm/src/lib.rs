@@ -4,16 +4,16 @@
 //! [`Engine`] does not depend on the browser. On `wasm32-unknown-unknown`, JavaScript calls it
 //! through the exported `klamm_*` functions.
 
+mod engine;
 #[cfg(target_arch = "wasm32")]
 mod ffi;
-mod engine;
+mod grammar;
 mod messages;
-mod snapshot;
-mod step_details;
-mod session;
 mod recorded;
 mod request;
 mod scripts;
-mod grammar;
+mod session;
+mod snapshot;
+mod step_details;
 
 pub use engine::Engine;

@@ -1,7 +1,7 @@
 //! The requests of the engine.
 
-use klamm_scenario::{OpenOptions, Options};
 use klamm_json::About;
+use klamm_scenario::{OpenOptions, Options};
 use serde::Deserialize;
 
 #[derive(Debug, Deserialize)]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_scenario::report::json;
-use klamm_scenario::{OpenOptions, Options, IncrementalRunner, Session, OpenError};
+use klamm_scenario::{IncrementalRunner, OpenError, OpenOptions, Options, Session};
 use serde_json::Value;
 
 use crate::step_details;
@@ -32,7 +32,12 @@ impl Scripts {
     }
 
     /// Returns the details of a step that its timeline entry does not include.
-    pub(crate) fn step_details(&mut self, name: &str, text: &str, opening: OpenOptions) -> Result<Value, OpenError> {
+    pub(crate) fn step_details(
+        &mut self,
+        name: &str,
+        text: &str,
+        opening: OpenOptions,
+    ) -> Result<Value, OpenError> {
         let OpenOptions { options, run, steps, .. } = opening;
         let at = (run, steps.saturating_sub(1));
         let is_last = self.runner.is_current(text, options);

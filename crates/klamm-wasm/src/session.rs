@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use klamm_common::Timestamp;
 use klamm_scenario::report::{TimelineEntry, json};
-use klamm_scenario::{ScenarioErrors, Session, SimulatedBackend, OpenError, records_per_log};
+use klamm_scenario::{OpenError, ScenarioErrors, Session, SimulatedBackend, records_per_log};
 use klamm_world::World;
 use serde_json::{Value, json};
 
@@ -43,7 +43,9 @@ impl InteractiveSession {
         let (session, entries) = match &origin {
             Origin::Script(open) => Session::open(&open.name, &open.text, open.open_options())?,
             Origin::World(world) => {
-                let mut backend = SimulatedBackend::from_world(world.fork().map_err(|error| OpenError::SetupFailed(error.to_string()))?);
+                let mut backend = SimulatedBackend::from_world(
+                    world.fork().map_err(|error| OpenError::SetupFailed(error.to_string()))?,
+                );
                 backend.capture_messages();
                 // Keep the time base of the original run.
                 (Session::attach(backend, Timestamp::ZERO, records_per_log(world)), Vec::new())

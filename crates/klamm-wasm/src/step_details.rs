@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use klamm_json::{groups, metrics};
 use klamm_scenario::SimulatedBackend;
 use klamm_scenario::backend::Backend as _;
-use klamm_json::{groups, metrics};
 use serde_json::{Value, json};
 
 use crate::messages;

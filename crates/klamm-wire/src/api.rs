@@ -2,7 +2,7 @@
 
 pub(crate) mod table;
 
-pub use self::table::{APIS, ListenerType, Api, api_of};
+pub use self::table::{APIS, Api, ListenerType, api_of};
 pub use crate::frame::FrameError;
 pub use crate::messages::ApiKey;
 /// A decoded request body, tagged by its API key.
@@ -11,7 +11,7 @@ use crate::messages::{ApiVersionsResponse, ResponseKind};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 use crate::fetch_response::FetchResponse;
-use crate::frame::{put_response_header, finish_frame};
+use crate::frame::{finish_frame, put_response_header};
 use crate::record::varint;
 use crate::release::KafkaVersion;
 use crate::{ErrorCode, StrBytes, limits};

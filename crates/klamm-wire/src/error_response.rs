@@ -125,7 +125,11 @@ mod tests {
         assert_eq!(response.topics[0].error_code, error.code());
     }
 
-    fn error_response_kind(request: impl Into<Request>, version: i16, error: impl Into<ApiError>) -> ResponseKind {
+    fn error_response_kind(
+        request: impl Into<Request>,
+        version: i16,
+        error: impl Into<ApiError>,
+    ) -> ResponseKind {
         match error_response(&request.into(), version, error) {
             Some(Response::Other(kind)) => *kind,
             other => panic!("{other:?}"),
@@ -141,7 +145,11 @@ mod tests {
             ResponseKind::CreateTopics(response) => response.topics[0].error_message.clone(),
             other => panic!("{other:?}"),
         };
-        assert_eq!(message_of(ErrorCode::RequestTimedOut.into()), None, "Java clients use their default message");
+        assert_eq!(
+            message_of(ErrorCode::RequestTimedOut.into()),
+            None,
+            "Java clients use their default message"
+        );
         let with_message = ApiError::new(ErrorCode::NotController, "No controller appears to be active.");
         assert_eq!(message_of(with_message.clone()), with_message.message);
     }
@@ -149,7 +157,9 @@ mod tests {
     #[test]
     fn some_apis_use_the_default_message_of_the_code() {
         let error = ApiError::new(ErrorCode::RequestTimedOut, "said");
-        let ResponseKind::DescribeQuorum(response) = error_response_kind(DescribeQuorumRequest::default(), 2, error) else {
+        let ResponseKind::DescribeQuorum(response) =
+            error_response_kind(DescribeQuorumRequest::default(), 2, error)
+        else {
             panic!("unexpected response type");
         };
         assert_eq!(response.error_message.as_deref(), Some("The request timed out."));
@@ -161,7 +171,8 @@ mod tests {
             .with_name(TopicName("t".to_owned().into()))
             .with_partition_indexes(vec![4]);
         let request = ListPartitionReassignmentsRequest::default().with_topics(Some(vec![requested]));
-        let ResponseKind::ListPartitionReassignments(response) = error_response_kind(request, 0, ErrorCode::NotController)
+        let ResponseKind::ListPartitionReassignments(response) =
+            error_response_kind(request, 0, ErrorCode::NotController)
         else {
             panic!("unexpected response type");
         };

@@ -12,7 +12,7 @@ use crate::messages::fetch_response::{
 use bytes::{BufMut, Bytes, BytesMut};
 use uuid::Uuid;
 
-use crate::frame::{put_response_header, finish_frame};
+use crate::frame::{finish_frame, put_response_header};
 use crate::record::varint::write_unsigned;
 use crate::{ApiKey, ErrorCode, StrBytes};
 

@@ -16,8 +16,8 @@ pub mod messages;
 mod partitioner;
 pub mod record;
 pub mod release;
-pub mod size;
 pub mod request_topics;
+pub mod size;
 pub mod throttle;
 
 pub use api::{Api, ApiKey, DecodedRequest, FrameError, Request, RequestHeader, Response};

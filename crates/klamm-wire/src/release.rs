@@ -113,7 +113,8 @@ impl FromStr for KafkaVersion {
             return Ok(*exact);
         }
         // Suggest the newest release that is not newer than the requested one, or else the oldest.
-        let nearest = Self::ALL.iter().rev().find(|version| number(version) <= requested).or(Self::ALL.first());
+        let nearest =
+            Self::ALL.iter().rev().find(|version| number(version) <= requested).or(Self::ALL.first());
         Err(unknown(nearest.copied()))
     }
 }
@@ -313,7 +314,8 @@ mod tests {
     fn profile_3_6_matches_api_versions_of_kafka_3_6() {
         // Normalize whitespace, because a line may break between an API's name and its versions.
         let normalize = |api: &str| api.split_whitespace().collect::<Vec<_>>().join(" ");
-        let kafka: Vec<String> = KAFKA_3_6_2.split(';').map(normalize).filter(|api| !api.is_empty()).collect();
+        let kafka: Vec<String> =
+            KAFKA_3_6_2.split(';').map(normalize).filter(|api| !api.is_empty()).collect();
         for api in APIS.iter().filter(|api| api.is_advertised_by_broker()) {
             let served = api.entry_in(KafkaVersion::V3_6).map(|it| {
                 let min = if lacks_oldest_versions(api.key) { 0 } else { it.min_version };

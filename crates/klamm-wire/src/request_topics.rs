@@ -25,45 +25,50 @@ const TOPIC_RESOURCE: i8 = 2;
 /// Returns `true` if `is_match` accepts any topic or partition in the request. A partition of
 /// `None` means the whole topic. A request that names no topic never matches, even if it applies to
 /// all topics.
-pub fn any_topic_matches(request: &Request, is_match: &mut dyn FnMut(TopicRef<'_>, Option<i32>) -> bool) -> bool {
+pub fn any_topic_matches(
+    request: &Request,
+    is_match: &mut dyn FnMut(TopicRef<'_>, Option<i32>) -> bool,
+) -> bool {
     use TopicRef::{Id, Name};
     match request {
-        Request::Produce(r) => r
-            .topic_data
-            .iter()
-            .any(|t| t.partition_data.iter().any(|p| is_match(TopicRef::new(&t.name, t.topic_id), Some(p.index)))),
-        Request::Fetch(r) => r
+        Request::Produce(r) => r.topic_data.iter().any(|t| {
+            t.partition_data.iter().any(|p| is_match(TopicRef::new(&t.name, t.topic_id), Some(p.index)))
+        }),
+        Request::Fetch(r) => r.topics.iter().any(|t| {
+            t.partitions.iter().any(|p| is_match(TopicRef::new(&t.topic, t.topic_id), Some(p.partition)))
+        }),
+        Request::ListOffsets(r) => r
             .topics
             .iter()
-            .any(|t| t.partitions.iter().any(|p| is_match(TopicRef::new(&t.topic, t.topic_id), Some(p.partition)))),
-        Request::ListOffsets(r) => {
-            r.topics.iter().any(|t| t.partitions.iter().any(|p| is_match(Name(&t.name.0), Some(p.partition_index))))
-        }
-        Request::OffsetForLeaderEpoch(r) => {
-            r.topics.iter().any(|t| t.partitions.iter().any(|p| is_match(Name(&t.topic.0), Some(p.partition))))
-        }
-        Request::DeleteRecords(r) => {
-            r.topics.iter().any(|t| t.partitions.iter().any(|p| is_match(Name(&t.name.0), Some(p.partition_index))))
-        }
-        Request::AlterPartition(r) => {
-            r.topics.iter().any(|t| t.partitions.iter().any(|p| is_match(Id(t.topic_id), Some(p.partition_index))))
-        }
+            .any(|t| t.partitions.iter().any(|p| is_match(Name(&t.name.0), Some(p.partition_index)))),
+        Request::OffsetForLeaderEpoch(r) => r
+            .topics
+            .iter()
+            .any(|t| t.partitions.iter().any(|p| is_match(Name(&t.topic.0), Some(p.partition)))),
+        Request::DeleteRecords(r) => r
+            .topics
+            .iter()
+            .any(|t| t.partitions.iter().any(|p| is_match(Name(&t.name.0), Some(p.partition_index)))),
+        Request::AlterPartition(r) => r
+            .topics
+            .iter()
+            .any(|t| t.partitions.iter().any(|p| is_match(Id(t.topic_id), Some(p.partition_index)))),
         Request::OffsetCommit(r) => r.topics.iter().any(|t| {
             t.partitions.iter().any(|p| is_match(TopicRef::new(&t.name, t.topic_id), Some(p.partition_index)))
         }),
         Request::OffsetFetch(r) => {
-            let old =
-                r.topics.iter().flatten().any(|t| {
-                    t.partition_indexes.iter().any(|partition| is_match(Name(&t.name.0), Some(*partition)))
-                });
+            let old = r.topics.iter().flatten().any(|t| {
+                t.partition_indexes.iter().any(|partition| is_match(Name(&t.name.0), Some(*partition)))
+            });
             old || r.groups.iter().flat_map(|group| group.topics.iter().flatten()).any(|t| {
                 let topic = TopicRef::new(&t.name, t.topic_id);
                 t.partition_indexes.iter().any(|partition| is_match(topic, Some(*partition)))
             })
         }
-        Request::OffsetDelete(r) => {
-            r.topics.iter().any(|t| t.partitions.iter().any(|p| is_match(Name(&t.name.0), Some(p.partition_index))))
-        }
+        Request::OffsetDelete(r) => r
+            .topics
+            .iter()
+            .any(|t| t.partitions.iter().any(|p| is_match(Name(&t.name.0), Some(p.partition_index)))),
         Request::TxnOffsetCommit(r) => r.topics.iter().any(|t| {
             t.partitions.iter().any(|p| is_match(TopicRef::new(&t.name, t.topic_id), Some(p.partition_index)))
         }),
@@ -72,11 +77,11 @@ pub fn any_topic_matches(request: &Request, is_match: &mut dyn FnMut(TopicRef<'_
             .iter()
             .chain(r.transactions.iter().flat_map(|transaction| &transaction.topics))
             .any(|t| t.partitions.iter().any(|partition| is_match(Name(&t.name.0), Some(*partition)))),
-        Request::WriteTxnMarkers(r) => r
-            .markers
-            .iter()
-            .flat_map(|marker| &marker.topics)
-            .any(|t| t.partition_indexes.iter().any(|partition| is_match(Name(&t.name.0), Some(*partition)))),
+        Request::WriteTxnMarkers(r) => {
+            r.markers.iter().flat_map(|marker| &marker.topics).any(|t| {
+                t.partition_indexes.iter().any(|partition| is_match(Name(&t.name.0), Some(*partition)))
+            })
+        }
         Request::DescribeProducers(r) => r
             .topics
             .iter()
@@ -86,15 +91,18 @@ pub fn any_topic_matches(request: &Request, is_match: &mut dyn FnMut(TopicRef<'_
             .iter()
             .flatten()
             .any(|t| t.partitions.iter().any(|partition| is_match(Name(&t.topic.0), Some(*partition)))),
-        Request::AlterPartitionReassignments(r) => {
-            r.topics.iter().any(|t| t.partitions.iter().any(|p| is_match(Name(&t.name.0), Some(p.partition_index))))
-        }
-        Request::ShareFetch(r) => {
-            r.topics.iter().any(|t| t.partitions.iter().any(|p| is_match(Id(t.topic_id), Some(p.partition_index))))
-        }
-        Request::ShareAcknowledge(r) => {
-            r.topics.iter().any(|t| t.partitions.iter().any(|p| is_match(Id(t.topic_id), Some(p.partition_index))))
-        }
+        Request::AlterPartitionReassignments(r) => r
+            .topics
+            .iter()
+            .any(|t| t.partitions.iter().any(|p| is_match(Name(&t.name.0), Some(p.partition_index)))),
+        Request::ShareFetch(r) => r
+            .topics
+            .iter()
+            .any(|t| t.partitions.iter().any(|p| is_match(Id(t.topic_id), Some(p.partition_index)))),
+        Request::ShareAcknowledge(r) => r
+            .topics
+            .iter()
+            .any(|t| t.partitions.iter().any(|p| is_match(Id(t.topic_id), Some(p.partition_index)))),
         Request::InitializeShareGroupState(r) => {
             r.topics.iter().any(|t| t.partitions.iter().any(|p| is_match(Id(t.topic_id), Some(p.partition))))
         }
@@ -129,15 +137,18 @@ pub fn any_topic_matches(request: &Request, is_match: &mut dyn FnMut(TopicRef<'_
                     None => is_match(Id(t.topic_id), None),
                 })
         }
-        Request::DescribeConfigs(r) => {
-            r.resources.iter().any(|r| r.resource_type == TOPIC_RESOURCE && is_match(Name(&r.resource_name), None))
-        }
-        Request::IncrementalAlterConfigs(r) => {
-            r.resources.iter().any(|r| r.resource_type == TOPIC_RESOURCE && is_match(Name(&r.resource_name), None))
-        }
-        Request::AlterConfigs(r) => {
-            r.resources.iter().any(|r| r.resource_type == TOPIC_RESOURCE && is_match(Name(&r.resource_name), None))
-        }
+        Request::DescribeConfigs(r) => r
+            .resources
+            .iter()
+            .any(|r| r.resource_type == TOPIC_RESOURCE && is_match(Name(&r.resource_name), None)),
+        Request::IncrementalAlterConfigs(r) => r
+            .resources
+            .iter()
+            .any(|r| r.resource_type == TOPIC_RESOURCE && is_match(Name(&r.resource_name), None)),
+        Request::AlterConfigs(r) => r
+            .resources
+            .iter()
+            .any(|r| r.resource_type == TOPIC_RESOURCE && is_match(Name(&r.resource_name), None)),
         _ => false,
     }
 }

@@ -71,7 +71,8 @@ mod tests {
     #[test]
     fn computed_sizes_match_encoded_sizes() {
         let topics = || vec![vote_request::TopicData::default().with_topic_name(TopicName("t".into()))];
-        let response_topics = vec![vote_response::TopicData::default().with_topic_name(TopicName("t".into()))];
+        let response_topics =
+            vec![vote_response::TopicData::default().with_topic_name(TopicName("t".into()))];
         let snapshot = fetch_snapshot_response::PartitionSnapshot::default()
             .with_unaligned_records(Bytes::from_static(&[7; 300]));
         let snapshot = fetch_snapshot_response::TopicSnapshot::default().with_partitions(vec![snapshot]);

@@ -3,8 +3,8 @@
 
 use std::collections::VecDeque;
 
-use klamm_sim_client::ClientEvent;
 use klamm_common::{CallId, ConnectionId, NodeId, Timestamp};
+use klamm_sim_client::ClientEvent;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_wire::api::api_of;
@@ -147,13 +147,29 @@ impl MessageCapture {
         request: &ClientRequest,
     ) {
         let (api, client) = self.track_request(request);
-        self.push(CapturedMessage { sent: now, arrives: Ok(now), from, to, says: MessageSummary::Request, api, client });
+        self.push(CapturedMessage {
+            sent: now,
+            arrives: Ok(now),
+            from,
+            to,
+            says: MessageSummary::Request,
+            api,
+            client,
+        });
     }
 
     /// Captures a response to an external client that arrives immediately.
     pub(crate) fn capture_response(&mut self, now: Timestamp, (from, to): (NodeId, NodeId), output: &Output) {
         if let Some((api, client)) = self.match_response(output, Ok(now)) {
-            self.push(CapturedMessage { sent: now, arrives: Ok(now), from, to, says: MessageSummary::Response, api, client });
+            self.push(CapturedMessage {
+                sent: now,
+                arrives: Ok(now),
+                from,
+                to,
+                says: MessageSummary::Response,
+                api,
+                client,
+            });
         }
     }
 }

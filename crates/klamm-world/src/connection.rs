@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use klamm_common::{ConnectionId, NodeId, ClientAddress, Timestamp};
+use klamm_common::{ClientAddress, ConnectionId, NodeId, Timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ApiKey;
 

@@ -1,9 +1,9 @@
 //! The events that a world's schedule holds.
 
 use bytes::Bytes;
-use klamm_sim_client::{ClientEvent, ClientId};
-use klamm_log::disk::FlushOutcome;
 use klamm_common::{ConnectionId, Effect, Incoming, NodeId, ReplyTo};
+use klamm_log::disk::FlushOutcome;
+use klamm_sim_client::{ClientEvent, ClientId};
 use klamm_wire::{Request, Response};
 
 use crate::input::{ClientRequest, Output};
@@ -81,7 +81,9 @@ impl Event {
                 produced_bytes(&request.request)
             }
             Self::ToClient(_, ClientEvent::Response { response, .. })
-            | Self::ToExternalClient { output: Output::Response { response, .. }, .. } => fetched_bytes(response),
+            | Self::ToExternalClient { output: Output::Response { response, .. }, .. } => {
+                fetched_bytes(response)
+            }
             _ => 0,
         };
         records + MESSAGE_OVERHEAD_BYTES

@@ -1,15 +1,15 @@
 //! The inputs and outputs of a world.
 
+use klamm_common::{Address, ClientAddress, ConnectionId, NodeId, Timestamp};
+use klamm_log::disk::FlushOutcome;
 use klamm_sim_client::scripted::ClientOp;
 use klamm_sim_client::{ClientId, ClientSpec};
-use klamm_log::disk::FlushOutcome;
-use klamm_common::{Address, ConnectionId, NodeId, ClientAddress, Timestamp};
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
 use crate::fault::{Fault, FaultError, FaultId};
-use crate::settings::LinkSettings;
 use crate::livelock::Stall;
+use crate::settings::LinkSettings;
 
 /// An external event that is passed to a world.
 #[derive(Debug, Clone, PartialEq)]

@@ -16,42 +16,43 @@
 //!
 //! Simulated clients are in the crate `klamm-sim-client`, which does not depend on this one.
 
+mod capture;
 mod clocks;
 mod connection;
-mod inbox;
 mod event;
+mod explain;
 pub mod fault;
-mod capture;
+mod inbox;
 mod input;
 #[cfg(feature = "invariants")]
 pub mod invariant;
+mod livelock;
 mod metrics;
 mod network;
 mod node;
 mod quorum;
 pub mod recording;
-mod rpc_errors;
 mod requests;
+mod rpc_errors;
 mod schedule;
 mod settings;
 mod snapshot;
-mod livelock;
 mod status;
 mod tap;
-mod explain;
 mod world;
 
 #[cfg(test)]
 mod probe;
 
-pub use fault::{Fault, FaultError, FaultId, FaultStatus};
 pub use capture::{CapturedMessage, MessageSummary};
+pub use explain::{Explanation, Question, Reason};
+pub use fault::{Fault, FaultError, FaultId, FaultStatus};
 pub use input::{ClientRequest, Command, Damage, Input, Output};
 pub use klamm_broker::partition_for_group as coordinator_partition;
 #[cfg(feature = "oauth")]
 pub use klamm_broker::signing_keys;
 pub use klamm_broker::{
-    FollowerView, GroupView, LeaderView, SaslState, ReplicaView, StoredLog, StoredRecord,
+    FollowerView, GroupView, LeaderView, ReplicaView, SaslState, StoredLog, StoredRecord,
 };
 #[doc(inline)]
 pub use klamm_sim_client::login;
@@ -62,18 +63,19 @@ pub use klamm_sim_client::login;
 #[doc(inline)]
 pub use klamm_sim_client::scripted;
 pub use klamm_sim_client::{
-    Acknowledged, ClientId, ClientSpec, ConsumerReport, ConsumerSpec, ClientOutput, ClientInput, StandaloneClient,
-    ProducerReport, ProducerSpec, SeenRecord, TransactionOutcome, TransactionalReport, TransactionalSpec,
-    WatcherSpec,
+    Acknowledged, ClientId, ClientInput, ClientOutput, ClientSpec, ConsumerReport, ConsumerSpec,
+    ProducerReport, ProducerSpec, SeenRecord, StandaloneClient, TransactionOutcome, TransactionalReport,
+    TransactionalSpec, WatcherSpec,
 };
-pub use metrics::{ClientSeries, METRICS, MetricResult, Metric, MetricError, MetricValue, Series, MetricFormat};
+pub use livelock::Stall;
+pub use metrics::{
+    ClientSeries, METRICS, Metric, MetricError, MetricFormat, MetricResult, MetricValue, Series,
+};
 pub use quorum::QuorumView;
 pub use settings::{BrokerSpec, LinkSettings, WorldSettings};
 pub use snapshot::{BrokerSnapshot, PartitionSnapshot, Snapshot, SnapshotChange, SnapshotDiff};
-pub use livelock::Stall;
 pub use status::{
     ClusterStatus, GroupStatus, NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus,
 };
 pub use tap::{Tapped, Traffic};
-pub use explain::{Explanation, Question, Reason};
 pub use world::{CannotFork, World, cluster_id};

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::time::Duration;
 
-use klamm_common::{ClientIdentity, CallId, ConnectionId, EventId, NodeId, Rng, SendError, Timestamp};
+use klamm_common::{CallId, ClientIdentity, ConnectionId, EventId, NodeId, Rng, SendError, Timestamp};
 use klamm_sorted::SortedSet;
 use klamm_wire::{Request, Response};
 use rustc_hash::FxHashMap;
@@ -219,7 +219,8 @@ impl Calls {
     /// Returns the earliest timeout of the calls not in `excluded`, or [`Timestamp::MAX`] if there
     /// is none.
     pub(crate) fn earliest_timeout_except(&self, excluded: &SortedSet<CallId>) -> Timestamp {
-        let others = self.open.iter().filter(|(id, _)| !excluded.contains(id)).map(|(_, call)| call.times_out);
+        let others =
+            self.open.iter().filter(|(id, _)| !excluded.contains(id)).map(|(_, call)| call.times_out);
         others.min().unwrap_or(Timestamp::MAX)
     }
 

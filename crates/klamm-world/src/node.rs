@@ -2,19 +2,19 @@
 //! its open calls.
 
 use klamm_broker::Broker;
-use klamm_controller::Controller;
-use klamm_log::Disk;
-use klamm_log::disk::FlushOutcome;
-use klamm_metadata::Admission;
 use klamm_common::idle::{IdleClock, IdlePeers, IdleTraffic};
 use klamm_common::{
     CallId, ConnectionId, Ctx, Effect, EventId, Incoming, NodeId, Rng, SendError, Timestamp, Trace,
 };
+use klamm_controller::Controller;
+use klamm_log::Disk;
+use klamm_log::disk::FlushOutcome;
+use klamm_metadata::Admission;
 use klamm_wire::{Response, StrBytes};
 
 use crate::clocks::Clocks;
-use crate::inbox::Inbox;
 use crate::event::Event;
+use crate::inbox::Inbox;
 use crate::network::Calls;
 use crate::requests::RequestMetrics;
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use klamm_common::NodeId;
 use klamm_controller::Controller;
 pub use klamm_controller::QuorumView;
-use klamm_common::NodeId;
 use klamm_wire::Uuid;
 
 use crate::node::Node;

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use klamm_broker::{Broker, ReplicaView};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_controller::QuorumView;
 use klamm_metadata::PartitionRegistration;
-use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_wire::StrBytes;
 
 use crate::node::Node;

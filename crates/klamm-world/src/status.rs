@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use klamm_broker::{Broker, GroupView, StoredLog};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_controller::Controller;
 use klamm_metadata::{LeaderRecoveryState, MetadataImage};
-use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 

@@ -2,26 +2,26 @@
 
 use std::sync::Arc;
 
-use klamm_sim_client::scripted::History;
-use klamm_sim_client::{Actions, Client, ClientEvent};
+use klamm_common::{Effect, NodeId, ReplyTo, Rng, SendError, Timestamp, Trace, TraceEvent};
 use klamm_log::checkpoint::encode_uuid;
 use klamm_log::disk::FlushJob;
 use klamm_log::{Disk, MemoryDisk};
-use klamm_common::{Effect, NodeId, ReplyTo, Rng, SendError, Timestamp, Trace, TraceEvent};
+use klamm_sim_client::scripted::History;
+use klamm_sim_client::{Actions, Client, ClientEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
+use crate::capture::MessageCapture;
 use crate::clocks::Clocks;
 use crate::connection::Connections;
 use crate::event::Event;
 use crate::fault::armed::{Faults, FaultyDisk};
-use crate::capture::MessageCapture;
 use crate::input::{Command, Input, Output};
+use crate::livelock::{Stall, StepBudget};
 use crate::network::Network;
 use crate::node::{ExitKind, Slot};
 use crate::schedule::Schedule;
 use crate::settings::WorldSettings;
-use crate::livelock::{Stall, StepBudget};
 use crate::tap::Tapped;
 
 use self::replication_fast_path::FastPath;
@@ -435,7 +435,9 @@ impl World {
                     self.send_to_client(broker, Output::Close { connection }, out);
                 }
             }
-            Event::CloseUnauthenticated { broker, to, response } => self.close_unauthenticated(broker, to, response, out),
+            Event::CloseUnauthenticated { broker, to, response } => {
+                self.close_unauthenticated(broker, to, response, out)
+            }
             Event::ConnectionClosed { broker, connection } => {
                 self.notify_connection_closed(broker, connection, out)
             }
@@ -464,17 +466,17 @@ pub fn cluster_id(seed: u64) -> StrBytes {
     StrBytes::from(encode_uuid(Rng::stream(seed, "cluster id").uuid()))
 }
 
-mod replication_fast_path;
+mod capture;
 #[cfg(feature = "invariants")]
 mod checker_view;
 mod connections;
 mod fault;
-mod capture;
 mod fork;
 mod idle;
 mod inspect;
 mod lifecycle;
 mod messages;
+mod replication_fast_path;
 mod simulated;
 mod step;
 mod tap;

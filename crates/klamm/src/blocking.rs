@@ -3,8 +3,8 @@
 use std::ops::Deref;
 use std::time::Duration;
 
-use klamm_metadata::Acl;
 use klamm_common::NodeId;
+use klamm_metadata::Acl;
 use klamm_server::{TopicSpec, block_on};
 use klamm_world::World;
 

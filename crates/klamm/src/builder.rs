@@ -4,15 +4,16 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use klamm_server::{
-    ClientSettings, Properties, SecurityProtocol, Server, ServerSettings, TopologyOverrides, StartError, TopicSpec, User,
+    ClientSettings, Properties, SecurityProtocol, Server, ServerSettings, StartError, TopicSpec,
+    TopologyOverrides, User,
 };
 use klamm_world::LinkSettings;
 
 use crate::blocking;
 use crate::cluster::Cluster;
 use crate::error::Error;
-use crate::server_handle::ServerHandle;
 use crate::report::Report;
+use crate::server_handle::ServerHandle;
 
 /// A builder that configures and starts a cluster.
 ///

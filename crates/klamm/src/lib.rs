@@ -58,9 +58,9 @@ mod clock;
 mod cluster;
 mod error;
 mod fault;
-mod server_handle;
 mod report;
 mod security;
+mod server_handle;
 mod topics;
 mod trace_assertions;
 
@@ -69,12 +69,12 @@ pub use clock::Clock;
 pub use cluster::{Broker, BrokerId, Cluster, Controller};
 pub use error::Error;
 pub use fault::{ArmedBreakpoint, BreakpointBuilder, FaultHandle, Faults, Network, Node, RequestRule};
-pub use klamm_metadata::{Acl, AclOperation, AclPermission, LeaderRecoveryState, PatternType, ResourceType};
 pub use klamm_common::config::STANDARD_AUTHORIZER;
 pub use klamm_common::{
     ClientDid, ConnectionId, EventId, EventKind, GroupEvent, NodeId, PausePoint, ShareEvent, Timestamp,
     TopicPartition, Trace, TraceEvent, TraceKind, TracePattern, TransactionEvent,
 };
+pub use klamm_metadata::{Acl, AclOperation, AclPermission, LeaderRecoveryState, PatternType, ResourceType};
 pub use klamm_server::{NodeError, SecurityProtocol, StartError, TopicSpec, TraceStream};
 pub use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 pub use klamm_world::fault::{

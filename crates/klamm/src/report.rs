@@ -4,10 +4,10 @@
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use klamm_test_report::last_panic;
 use klamm_common::{EventKind, TraceEvent};
-use klamm_studio_assets::{PageError, StartData};
 use klamm_server::{NoRecording, Server};
+use klamm_studio_assets::{PageError, StartData};
+use klamm_test_report::last_panic;
 
 /// The maximum number of events in a text-only report.
 const MAX_EVENTS: usize = 200;
@@ -38,11 +38,18 @@ impl Report {
         let recording = match server.recording() {
             Ok(recording) => recording,
             Err(reason) => {
-                let file = self.0.write_file("html", self.render_text_report(server, failure_message, reason).as_bytes())?;
+                let file = self.0.write_file(
+                    "html",
+                    self.render_text_report(server, failure_message, reason).as_bytes(),
+                )?;
                 return Ok(format!("the cluster's final state was written to {}", file.display()));
             }
         };
-        match klamm_studio_assets::page(&StartData::Recorded { name: self.0.test_name(), recording: &recording, failure_message }) {
+        match klamm_studio_assets::page(&StartData::Recorded {
+            name: self.0.test_name(),
+            recording: &recording,
+            failure_message,
+        }) {
             Ok(page) => {
                 let file = self.0.write_file("html", page.as_bytes())?;
                 Ok(format!("the cluster report was written to {}; open it in a browser", file.display()))
@@ -59,7 +66,12 @@ impl Report {
     }
 
     /// Renders a text-only report, for when no recording is available.
-    fn render_text_report(&self, server: &Server, failure_message: Option<&str>, reason: NoRecording) -> String {
+    fn render_text_report(
+        &self,
+        server: &Server,
+        failure_message: Option<&str>,
+        reason: NoRecording,
+    ) -> String {
         let reason = match reason {
             NoRecording::TooLarge => {
                 format!(

@@ -51,8 +51,11 @@ impl ServerHandle {
     fn unfired_faults_message(&self) -> Option<String> {
         let unfired = self.server.inspect(World::inert_faults);
         let injected_at = self.injected_at.lock();
-        let location = |id| injected_at.get(&id).map_or_else(String::new, |location| format!(", injected at {location}"));
-        let list: String = unfired.iter().map(|status| format!("\n  {status}{}", location(status.id))).collect();
+        let location = |id| {
+            injected_at.get(&id).map_or_else(String::new, |location| format!(", injected at {location}"))
+        };
+        let list: String =
+            unfired.iter().map(|status| format!("\n  {status}{}", location(status.id))).collect();
         (!unfired.is_empty()).then(|| format!("{} faults never fired:{list}", unfired.len()))
     }
 

@@ -8,8 +8,8 @@
 
 mod connection;
 mod known;
-mod sasl;
 mod mask;
+mod sasl;
 mod session;
 pub mod suites;
 mod transcript;
@@ -44,8 +44,7 @@ fn arguments(own: &[(&str, &str)]) -> Vec<String> {
 
 /// Returns the path of a suite's golden file.
 pub fn golden(suite: &str) -> PathBuf {
-    PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../golden/conformance"))
-        .join(format!("{suite}.txt"))
+    PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../golden/conformance")).join(format!("{suite}.txt"))
 }
 
 /// Runs one suite against a cluster. `sasl_address` is the cluster's SASL listener, if it has one.
@@ -53,11 +52,7 @@ pub fn golden(suite: &str) -> PathBuf {
 /// # Errors
 ///
 /// Returns an error if the cluster is unreachable or does not reach the state that a step requires.
-pub fn run(
-    suite: &suites::Suite,
-    bootstrap: &str,
-    sasl_address: Option<&str>,
-) -> anyhow::Result<Transcript> {
+pub fn run(suite: &suites::Suite, bootstrap: &str, sasl_address: Option<&str>) -> anyhow::Result<Transcript> {
     let login = suite.user().map(|(user, _)| sasl::Credentials::User(user.to_owned()));
     let mut session = Session::open(bootstrap, login)?;
     session.sasl_address = sasl_address.and_then(|all| all.split(',').next()).map(str::to_owned);

@@ -27,7 +27,10 @@ impl Credentials {
     }
 
     /// Attempts to authenticate the connection and returns the last response.
-    pub(crate) fn try_authenticate(&self, connection: &mut Connection) -> anyhow::Result<SaslAuthenticateResponse> {
+    pub(crate) fn try_authenticate(
+        &self,
+        connection: &mut Connection,
+    ) -> anyhow::Result<SaslAuthenticateResponse> {
         let (mechanism, id, hmac) = match self {
             Self::User(name) => {
                 handshake(connection, "PLAIN")?;

@@ -21,8 +21,8 @@ use klamm_wire::messages::{
 use klamm_wire::{Api, ApiKey, KafkaVersion, Uuid};
 
 use crate::connection::{Connection, Outcome};
-use crate::sasl::Credentials;
 use crate::mask::{Placeholders, mask};
+use crate::sasl::Credentials;
 use crate::transcript::Transcript;
 use crate::value::Value;
 
@@ -471,8 +471,9 @@ impl Session {
                                 .with_partition_index(partition.partition_index)
                                 .with_timestamp(-1),
                         ]);
-                    let request =
-                        ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![requested]);
+                    let request = ListOffsetsRequest::default()
+                        .with_replica_id(BrokerId(-1))
+                        .with_topics(vec![requested]);
                     let response = self.call_unrecorded(5, &request).ok()?;
                     if response.topics.first()?.partitions.first()?.error_code != 0 {
                         return None;
@@ -511,8 +512,9 @@ impl Session {
     /// Fetches the metadata of one topic, without auto-creating it.
     pub(crate) fn metadata(&mut self, name: &str) -> anyhow::Result<MetadataResponse> {
         let requested = MetadataRequestTopic::default().with_name(Some(topic(name)));
-        let request =
-            MetadataRequest::default().with_topics(Some(vec![requested])).with_allow_auto_topic_creation(false);
+        let request = MetadataRequest::default()
+            .with_topics(Some(vec![requested]))
+            .with_allow_auto_topic_creation(false);
         self.call_unrecorded(12, &request)
     }
 

@@ -24,7 +24,8 @@ fn secured() -> (Api, String) {
 /// Makes the broker present an invalid certificate while `during` runs, and asserts that the fault
 /// fired.
 fn with_invalid_certificate(api: &Api, what: &str, during: impl FnOnce()) {
-    let fault = &api.request_ok("POST /v1/faults", &json!({ "step": format!("wrong-certificate 1 {what}") }))[0];
+    let fault =
+        &api.request_ok("POST /v1/faults", &json!({ "step": format!("wrong-certificate 1 {what}") }))[0];
     assert_eq!(fault["armed"], true, "{fault}");
     during();
     let healed = api.request_ok(&format!("DELETE /v1/faults/{}", fault["id"]), &Value::Null);

@@ -82,7 +82,10 @@ fn recording_replays_to_final_state() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     api.run_steps("producer p\nproduce p before");
     assert_eq!(api.request("GET /v1/recording", &Value::Null).expect_error(404).0, "RECORDING_NOT_FOUND");
-    assert_eq!(api.request("POST /v1/recording/end", &Value::Null).expect_error(404).0, "RECORDING_NOT_FOUND");
+    assert_eq!(
+        api.request("POST /v1/recording/end", &Value::Null).expect_error(404).0,
+        "RECORDING_NOT_FOUND"
+    );
     assert_eq!(api.post("/v1/recording"), json!({ "recording": true, "bytes": null }));
     api.run_steps("producer p\nproduce p a b c\ncrash 1\nadvance 12s");
     assert_eq!(api.request("GET /v1/recording", &Value::Null).expect_error(409).0, "RECORDING_GOES_ON");

@@ -43,7 +43,8 @@ fn report_contains_cluster_history_so_far() {
     let api = reporting(&page);
     api.run_steps("producer p\nproduce p a b\ncrash 1\nadvance 12s");
     let failure_message = "expected </script> 3";
-    let response = api.request("POST /v1/report", &json!({ "name": "orders survive", "said": failure_message }));
+    let response =
+        api.request("POST /v1/report", &json!({ "name": "orders survive", "said": failure_message }));
     let html = String::from_utf8(response.body).unwrap();
     assert!(response.head.to_lowercase().contains("content-type: text/html"), "{}", response.head);
     let start = html.strip_prefix("<title>a page</title>").unwrap();
@@ -66,7 +67,8 @@ fn report_contains_cluster_history_so_far() {
 
 #[test]
 fn unavailable_report_returns_error_with_reason() {
-    let request_report = |api: &Api| api.request("POST /v1/report", &json!({ "name": "t" })).expect_error(409);
+    let request_report =
+        |api: &Api| api.request("POST /v1/report", &json!({ "name": "t" })).expect_error(409);
     let api = Api::start(&["--brokers", "1"]);
     let (error, message) = request_report(&api);
     assert!(error == "REPORT_OFF" && message.contains("--report"), "{message}");

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm_doctor::{Severity, Thresholds, CollectOptions, findings, collect};
+use klamm_doctor::{CollectOptions, Severity, Thresholds, collect, findings};
 use klamm_tests::serve::Serve;
 
-use super::{find, find_with, healthy, kinds, limits, names, diagnose};
+use super::{diagnose, find, find_with, healthy, kinds, limits, names};
 
 /// Longer than both the broker session timeout and the maximum replica lag time.
 const LONG: Duration = Duration::from_secs(40);
@@ -85,7 +85,11 @@ fn lagging_and_unavailable_controllers_are_reported() {
     assert_eq!(names(&late), [format!("controller {cut_off}")]);
 
     (100..103).for_each(|id| cluster.controller(id).unwrap().crash().unwrap());
-    let options = CollectOptions { sample_duration: Duration::ZERO, timeout: Duration::from_secs(1), ..CollectOptions::default() };
+    let options = CollectOptions {
+        sample_duration: Duration::ZERO,
+        timeout: Duration::from_secs(1),
+        ..CollectOptions::default()
+    };
     let seen = collect(&cluster.bootstrap_servers(), &options).unwrap();
     assert_eq!(findings(&seen, &limits())[0].kind, "no-controller", "{seen:?}");
 }

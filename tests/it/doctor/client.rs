@@ -186,8 +186,11 @@ pub(super) fn begin_transaction(bootstrap: &str, id: &str, topic: &str, add_part
             .with_v3_and_below_producer_epoch(producer.producer_epoch)
             .with_v3_and_below_topics(vec![topic]);
         let response = cluster.broker(coordinator).unwrap().send(3, &request).unwrap();
-        check_error(response.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code, None)
-            .unwrap();
+        check_error(
+            response.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code,
+            None,
+        )
+        .unwrap();
     }
     let mut batch =
         BatchBuilder::new().producer(producer.producer_id.0, producer.producer_epoch, 0).transactional();

@@ -11,7 +11,7 @@ use klamm_tests::{TIMEOUT, java, process, toolchain, wait_until};
 use klamm_world::fault::{DiskFault, DiskScope};
 
 use super::client::{AddPartitions, Member, begin_transaction, commit_without_member, produce};
-use super::{find, find_with, healthy, kinds, limits, observe, up, diagnose};
+use super::{diagnose, find, find_with, healthy, kinds, limits, observe, up};
 
 /// The name and main class of each Kafka script.
 const SCRIPTS: [(&str, &str); 9] = [
@@ -146,7 +146,8 @@ fn commands_advance_or_delete_groups() {
     let mut member = Member::join(&at, "it's billing", "orders", 6);
     produce(&at, "orders", 1, 20);
     member.commit("orders", 1, 5);
-    let found = findings(&observe(&at, Duration::from_millis(300)), &Thresholds { lag_records: 14, ..limits() });
+    let found =
+        findings(&observe(&at, Duration::from_millis(300)), &Thresholds { lag_records: 14, ..limits() });
     let [behind, still] = &found[..] else { panic!("{found:?}") };
     assert_eq!((behind.kind, still.kind), ("group-behind", "group-stands-still"));
     assert!(shell.run(&behind.commands[0]).contains("orders"));

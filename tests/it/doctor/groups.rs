@@ -6,7 +6,7 @@ use klamm_doctor::{Thresholds, findings};
 use klamm_tests::{TIMEOUT, wait_until};
 
 use super::client::{Member, commit_without_member, produce};
-use super::{find, healthy, kinds, limits, names, observe, diagnose};
+use super::{diagnose, find, healthy, kinds, limits, names, observe};
 
 const WATCH: Duration = Duration::from_millis(300);
 
@@ -35,7 +35,9 @@ fn constantly_rebalancing_group_is_reported() {
     let member = Member::join(&at, "billing", "orders", 6);
     let other = member.start_rebalance(&at);
     let found = wait_until(TIMEOUT, || {
-        findings(&observe(&at, WATCH), &limits()).into_iter().find(|finding| finding.kind == "group-rebalances")
+        findings(&observe(&at, WATCH), &limits())
+            .into_iter()
+            .find(|finding| finding.kind == "group-rebalances")
     });
     assert_eq!(found.unwrap().subjects[0].detail, "PreparingRebalance, rebalanced in 3 of 3 samples");
     drop(cluster);

@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use klamm_doctor::client::Cluster;
-use klamm_doctor::{findings, collect_groups};
+use klamm_doctor::{collect_groups, findings};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use klamm_tests::{TIMEOUT, toolchain, wait_until};
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::{CreateTopicsRequest, TopicName};
 
 use super::client::{AddPartitions, Member, begin_transaction, commit_without_member, produce};
-use super::{kinds, limits, names, observe, diagnose};
+use super::{diagnose, kinds, limits, names, observe};
 
 fn create(bootstrap: &str, name: &str, replicas: i16) {
     let topic = CreatableTopic::default()
@@ -53,7 +53,10 @@ fn apache_kafka_has_findings_only_when_unhealthy() {
     });
     assert!(found.is_some(), "{last:?}");
     assert_eq!(names(&last[1]), ["alone"]);
-    let groups = collect_groups(at, &klamm_doctor::CollectOptions { sample_duration: Duration::ZERO, ..Default::default() });
+    let groups = collect_groups(
+        at,
+        &klamm_doctor::CollectOptions { sample_duration: Duration::ZERO, ..Default::default() },
+    );
     let lags: Vec<_> = groups.unwrap().latest_groups().iter().map(|group| group.lag()).collect();
     assert_eq!(lags, [Some(1), Some(6)]);
 }

@@ -4,7 +4,7 @@ use klamm_doctor::Thresholds;
 use klamm_world::fault::{DiskFault, DiskScope};
 
 use super::client::{produce, try_produce};
-use super::{find, find_with, healthy, kinds, limits, names, diagnose};
+use super::{diagnose, find, find_with, healthy, kinds, limits, names};
 
 #[test]
 fn failed_log_directory_is_reported() {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::client::{AddPartitions, begin_transaction};
-use super::{find, healthy, kinds, limits, names, diagnose};
+use super::{diagnose, find, healthy, kinds, limits, names};
 
 #[test]
 fn long_running_transaction_is_reported() {

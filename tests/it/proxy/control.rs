@@ -22,7 +22,8 @@ impl Harness {
     fn start() -> Self {
         let (cluster, proxy) = start();
         let proxy = Arc::new(proxy);
-        let control = ControlServer::open_for_proxy(TcpListener::bind("127.0.0.1:0").unwrap(), proxy.clone()).unwrap();
+        let control =
+            ControlServer::open_for_proxy(TcpListener::bind("127.0.0.1:0").unwrap(), proxy.clone()).unwrap();
         Self { _cluster: cluster, proxy, control }
     }
 
@@ -61,8 +62,8 @@ fn topic_endpoints_work_through_proxy() {
     let cluster = harness.request_ok("GET /v1/cluster", "");
     assert_eq!(cluster["bootstrap_servers"], harness.proxy.bootstrap_servers());
     assert_eq!(cluster["nodes"].as_array().unwrap().len(), 3);
-    let made =
-        harness.request_ok("POST /v1/topics", r#"{"name": "payments", "partitions": 2, "replication_factor": 3}"#);
+    let made = harness
+        .request_ok("POST /v1/topics", r#"{"name": "payments", "partitions": 2, "replication_factor": 3}"#);
     assert_eq!(made["partitions"].as_array().unwrap().len(), 2);
     let partition = harness.request_ok("GET /v1/topics/payments/partitions/1", "");
     assert_eq!((&partition["partition"], &partition["high_watermark"]), (&json!(1), &json!(0)));
@@ -77,19 +78,20 @@ fn topic_endpoints_work_through_proxy() {
 #[test]
 fn steps_run_through_proxy_and_trigger_its_faults() {
     let harness = Harness::start();
-    let made =
-        harness.request_ok("POST /v1/faults", "fault Produce topic=orders nth=2 answer=NOT_ENOUGH_REPLICAS as=few");
+    let made = harness
+        .request_ok("POST /v1/faults", "fault Produce topic=orders nth=2 answer=NOT_ENOUGH_REPLICAS as=few");
     assert_eq!((&made[0]["armed"], &made[0]["fired"]), (&json!(true), &json!(0)));
     let steps = "producer p acks=1\nproduce p a to=orders-0\nproduce p b to=orders-0 error=NOT_ENOUGH_REPLICAS\n\
                  await-fired few\nexpect { fired few }\nexpect { partition orders-0 leader=1 }";
     let leader = harness.request_ok("GET /v1/topics/orders/partitions/0", "")["leader"].to_string();
-    let played = harness.request_ok("POST /v1/steps", &steps.replace("leader=1", &format!("leader={leader}")));
+    let played =
+        harness.request_ok("POST /v1/steps", &steps.replace("leader=1", &format!("leader={leader}")));
     assert_eq!(played["held"], true, "{played}");
     assert_eq!(harness.request_ok(&format!("GET /v1/faults/{}", made[0]["id"]), "")["fired"], 1);
     assert_eq!(harness.request_ok("GET /v1/topics/orders/partitions/0", "")["high_watermark"], 1);
 
-    let cut =
-        harness.request_ok("POST /v1/steps", "cut clients 2 as=apart\ndelay-link clients 3 latency=5ms\nheal apart");
+    let cut = harness
+        .request_ok("POST /v1/steps", "cut clients 2 as=apart\ndelay-link clients 3 latency=5ms\nheal apart");
     assert_eq!(cut["held"], true, "{cut}");
     let ended = harness.request_ok("POST /v1/steps/end", "");
     assert_eq!(ended["held"], false, "two faults never fired: {ended}");

@@ -11,7 +11,7 @@ use klamm_wire::messages::{ApiVersionsRequest, FetchRequest, MetadataRequest, Re
 use klamm_wire::{ApiKey, ErrorCode, Uuid};
 use klamm_world::fault::{Chance, Fault, Link, NetworkFault, NodeFault, Peer, RequestAction, RequestMatch};
 
-use super::client::{Client, Received, TOPIC, address, start, fires, produce};
+use super::client::{Client, Received, TOPIC, address, fires, produce, start};
 
 const LATER: Duration = Duration::from_millis(150);
 

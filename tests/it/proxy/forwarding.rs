@@ -16,7 +16,7 @@ use klamm_wire::messages::{
 };
 use klamm_world::Command;
 
-use super::client::{Client, Received, TOPIC, address, start, produce};
+use super::client::{Client, Received, TOPIC, address, produce, start};
 
 #[test]
 fn responses_advertise_only_proxy_addresses() {
@@ -39,7 +39,8 @@ fn responses_advertise_only_proxy_addresses() {
     );
     assert_eq!(metadata.topics[0].name.as_ref().unwrap().0, *TOPIC);
 
-    let ResponseKind::DescribeCluster(described) = client.request(1, DescribeClusterRequest::default()).into_response()
+    let ResponseKind::DescribeCluster(described) =
+        client.request(1, DescribeClusterRequest::default()).into_response()
     else {
         panic!("unexpected response type");
     };
@@ -54,7 +55,9 @@ fn responses_advertise_only_proxy_addresses() {
         let request =
             if version < 4 { request.with_key(group) } else { request.with_coordinator_keys(vec![group]) };
         let found = wait_until(TIMEOUT, || {
-            let ResponseKind::FindCoordinator(found) = client.request(version, request.clone()).into_response() else {
+            let ResponseKind::FindCoordinator(found) =
+                client.request(version, request.clone()).into_response()
+            else {
                 panic!("unexpected response type");
             };
             let found = found
@@ -145,7 +148,9 @@ fn added_or_moved_broker_is_reachable() {
     let proxy = Proxy::start(&ProxySettings::new(format!("127.0.0.1:{}", ports[0]))).unwrap();
     let first = address(&proxy, 1);
     let seen = |at: &str| {
-        let ResponseKind::Metadata(seen) = Client::to(at).request(9, MetadataRequest::default()).into_response() else {
+        let ResponseKind::Metadata(seen) =
+            Client::to(at).request(9, MetadataRequest::default()).into_response()
+        else {
             panic!("unexpected response type");
         };
         let brokers = seen.brokers.iter().map(|broker| format!("{}:{}", &*broker.host, broker.port));

@@ -70,7 +70,9 @@ fn librdkafka_producer_survives_every_fault() {
         .with_num_partitions(3)
         .with_replication_factor(3);
     let create = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
-    let ResponseKind::CreateTopics(created) = Client::to(&address(&proxy, 1)).request(7, create).into_response() else {
+    let ResponseKind::CreateTopics(created) =
+        Client::to(&address(&proxy, 1)).request(7, create).into_response()
+    else {
         panic!("unexpected response type");
     };
     assert_eq!(created.topics[0].error_code, 0, "{created:?}");

@@ -7,9 +7,9 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
+use klamm_common::{NodeId, TopicPartition};
 use klamm_log::EpochEntry;
 use klamm_metadata::{MetadataDelta, MetadataImage, MetadataRecord};
-use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::record::batch::{BatchIter, RecordBatch};
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_world::{QuorumView, ReplicaStatus, StoredLog, StoredRecord};
@@ -146,7 +146,12 @@ impl DataDir {
     /// # Errors
     ///
     /// Returns an error if the files cannot be modified.
-    pub(crate) fn truncate_unflushed(&self, partition: &TopicPartition, offset: i64, torn: u64) -> io::Result<()> {
+    pub(crate) fn truncate_unflushed(
+        &self,
+        partition: &TopicPartition,
+        offset: i64,
+        torn: u64,
+    ) -> io::Result<()> {
         for (base, path) in segments(&self.of(partition)) {
             let bytes = Bytes::from(fs::read(&path)?);
             let mut keep = 0;
@@ -174,7 +179,13 @@ impl DataDir {
     /// # Errors
     ///
     /// Returns an error if the byte does not exist or the file cannot be modified.
-    pub(crate) fn corrupt(&self, partition: &TopicPartition, offset: i64, byte: u32, mask: u8) -> io::Result<()> {
+    pub(crate) fn corrupt(
+        &self,
+        partition: &TopicPartition,
+        offset: i64,
+        byte: u32,
+        mask: u8,
+    ) -> io::Result<()> {
         for (_, path) in segments(&self.of(partition)) {
             let mut bytes = fs::read(&path)?;
             let mut at = 0;

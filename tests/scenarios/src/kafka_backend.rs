@@ -8,10 +8,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
 use bytes::Bytes;
-use klamm_metadata::MetadataImage;
 use klamm_common::{NodeId, Timestamp, TopicPartition, WallTime};
+use klamm_metadata::MetadataImage;
 use klamm_scenario::RunSetup;
-use klamm_scenario::backend::{RequestOutcome, Capability, Backend, Ticket, Transport};
+use klamm_scenario::backend::{Backend, Capability, RequestOutcome, Ticket, Transport};
 use klamm_scenario_live::Sockets;
 use klamm_wire::messages::{InitProducerIdRequest, ProducerId, ResponseKind};
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
@@ -23,10 +23,10 @@ use klamm_world::{
 };
 
 use crate::data_dir::DataDir;
-use crate::sim_clients::{Clients, ClientContext};
-use crate::nodes::Nodes;
-use crate::network_faults::NetworkFaults;
 use crate::fault_matching;
+use crate::network_faults::NetworkFaults;
+use crate::nodes::Nodes;
+use crate::sim_clients::{ClientContext, Clients};
 
 /// The client number for admin requests.
 const ADMIN_CLIENT: u32 = u32::MAX;

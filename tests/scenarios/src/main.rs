@@ -5,16 +5,16 @@
 //! which injects the scenario's faults. Expectations are checked against the nodes' data
 //! directories.
 
-mod proxy;
+mod admin;
 mod data_dir;
+mod fault_matching;
 mod frames;
 mod groups;
-mod sim_clients;
-mod nodes;
-mod admin;
-mod network_faults;
-mod fault_matching;
 mod kafka_backend;
+mod network_faults;
+mod nodes;
+mod proxy;
+mod sim_clients;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -27,10 +27,10 @@ use anyhow::{Context as _, Result};
 use clap::Parser;
 use klamm_common::era::{Era, Eras};
 use klamm_scenario::report::text;
-use klamm_scenario::{Requirement, Options, Report, RunSetup};
+use klamm_scenario::{Options, Report, Requirement, RunSetup};
 
-use crate::nodes::{NEWEST, has_jars, release};
 use crate::kafka_backend::Kafka;
+use crate::nodes::{NEWEST, has_jars, release};
 
 #[derive(Parser)]
 #[command(name = "cargo xtask scenarios", about = "Run scenario files against Apache Kafka, in real time")]
@@ -183,7 +183,9 @@ fn unsupported(setting: &RunSetup<'_>, longest: Duration) -> Option<String> {
     }
     setting.requirements.iter().find_map(|(line, requirement)| {
         let reason = match requirement {
-            Requirement::Fault(fault) => fault_matching::check(fault).err().map(|error| format!("{error}: {fault}"))?,
+            Requirement::Fault(fault) => {
+                fault_matching::check(fault).err().map(|error| format!("{error}: {fault}"))?
+            }
             Requirement::Link => return None,
             Requirement::Time(time) if *time > longest => format!("waiting {time:?} exceeds --longest"),
             Requirement::Time(_) => return None,

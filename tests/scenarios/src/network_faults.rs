@@ -9,8 +9,8 @@ use klamm_common::NodeId;
 use klamm_world::fault::{Fate, Link, NetworkFault, RequestAction};
 use klamm_world::{Fault, FaultId};
 
+use crate::fault_matching::{Route, affects, is_on, matches_request, request_fault};
 use crate::frames::Header;
-use crate::fault_matching::{Route, affects, matches_request, is_on, request_fault};
 
 /// The injected faults.
 #[derive(Default)]
@@ -79,7 +79,8 @@ impl NetworkFaults {
     /// Evaluates the network faults for a message.
     pub(crate) fn network(&self, route: Route) -> Verdict {
         let ends = route.from.zip(route.to);
-        let mut later = ends.and_then(|ends| lock_ignoring_poison(&self.slow).get(&ends).copied()).unwrap_or_default();
+        let mut later =
+            ends.and_then(|ends| lock_ignoring_poison(&self.slow).get(&ends).copied()).unwrap_or_default();
         for (id, rule) in self.lock().iter_mut().filter(|(_, rule)| rule.armed) {
             let Fault::Network(fault) = &rule.fault else { continue };
             if !affects(fault, route) {

@@ -18,9 +18,9 @@ use klamm_tests::process::{self, Running};
 use klamm_tests::{TIMEOUT, java};
 use klamm_wire::KafkaVersion;
 
-use crate::proxy;
 use crate::data_dir::DataDir;
 use crate::network_faults::NetworkFaults;
+use crate::proxy;
 
 const CLUSTER_ID: &str = "klammTestCluster00000A";
 /// The timeout for a graceful shutdown.
@@ -82,8 +82,10 @@ impl Nodes {
             };
             ports.insert(*node, Ports { listens, proxy_port, sasl, internal_port, internal_proxy_port });
         }
-        let voters: Vec<_> =
-            controllers.iter().map(|id| format!("{id}@127.0.0.1:{}", ports[id].internal_proxy_port)).collect();
+        let voters: Vec<_> = controllers
+            .iter()
+            .map(|id| format!("{id}@127.0.0.1:{}", ports[id].internal_proxy_port))
+            .collect();
         for node in controllers.iter().chain(&brokers) {
             let is_controller = controllers.contains(node);
             let mut all = properties(cluster, &voters.join(","), *node, is_controller, &ports[node]);
@@ -98,7 +100,8 @@ impl Nodes {
         let brokers_at = brokers.iter().map(|id| (*id, address(ports[id].proxy_port)));
         let controllers_at = controllers.iter().map(|id| (*id, address(ports[id].internal_proxy_port)));
         let addresses = brokers_at.chain(controllers_at).collect();
-        let sasl_addresses = brokers.iter().filter_map(|id| Some((*id, address(ports[id].sasl?.1)))).collect();
+        let sasl_addresses =
+            brokers.iter().filter_map(|id| Some((*id, address(ports[id].sasl?.1)))).collect();
         let elr = cluster.eras.on(Era::Elr);
         let elr = (elr != Eras::of(cluster.release).on(Era::Elr)).then_some(elr);
         format_storage(dir.path(), &class_path, elr, &controllers, &brokers)?;
@@ -274,7 +277,10 @@ fn properties(
     } else {
         set("process.roles", "broker".to_owned());
         set("listeners", format!("{},{}", at("CLIENT", listens), at("INSIDE", internal_port)));
-        set("advertised.listeners", format!("{},{}", at("CLIENT", proxy_port), at("INSIDE", internal_proxy_port)));
+        set(
+            "advertised.listeners",
+            format!("{},{}", at("CLIENT", proxy_port), at("INSIDE", internal_proxy_port)),
+        );
         if let Some(rack) = cluster.racks.get(&node) {
             set("broker.rack", rack.clone());
         }

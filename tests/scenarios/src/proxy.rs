@@ -12,9 +12,9 @@ use klamm_common::NodeId;
 use klamm_world::FaultId;
 use klamm_world::fault::RequestAction;
 
-use crate::frames::{Frame, node_of};
-use crate::network_faults::{ProxiedConnection, NetworkFaults, Verdict};
 use crate::fault_matching::Route;
+use crate::frames::{Frame, node_of};
+use crate::network_faults::{NetworkFaults, ProxiedConnection, Verdict};
 
 /// How long to keep a connection open after the client closed it, so that the node can read the
 /// last held request.

@@ -7,7 +7,7 @@ use klamm_common::{ConnectionId, NodeId, Timestamp, TopicPartition, WallTime};
 use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_scenario_live::Sockets;
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};
-use klamm_world::{ClientId, ClientSpec, ClientOutput, ClientInput, StandaloneClient};
+use klamm_world::{ClientId, ClientInput, ClientOutput, ClientSpec, StandaloneClient};
 
 /// The first socket client number. Lower numbers belong to the runner's own clients.
 const FIRST: u32 = 1 << 20;
@@ -46,7 +46,12 @@ impl Clients {
         self.clients.insert(id, StandaloneClient::new(id, 0, spec, brokers));
     }
 
-    pub(crate) fn submit(&mut self, now: &mut ClientContext<'_>, client: ClientId, op: ClientOp) -> Option<OpId> {
+    pub(crate) fn submit(
+        &mut self,
+        now: &mut ClientContext<'_>,
+        client: ClientId,
+        op: ClientOp,
+    ) -> Option<OpId> {
         let (id, action) = self.clients.get_mut(&client)?.submit(now.now, now.wall, op);
         self.execute(now, client, action);
         Some(id)
@@ -104,7 +109,8 @@ impl Clients {
                     now.sockets.set_client_id(number, &sender.name());
                     let addresses = if sender.uses_sasl() { now.sasl_addresses } else { now.addresses };
                     let address = addresses.get(&broker).cloned().unwrap_or_default();
-                    let ticket = now.sockets.send_request(number, broker, &address, (api_key, api_version), &request);
+                    let ticket =
+                        now.sockets.send_request(number, broker, &address, (api_key, api_version), &request);
                     self.open.insert(ticket, InFlight { client, connection, correlation_id });
                 }
                 ClientOutput::Close(connection) => {

@@ -5,7 +5,7 @@
 
 use super::anomaly::{Anomaly, Kind};
 use super::event::Outcome;
-use super::index::{Visibility, HistoryIndex};
+use super::index::{HistoryIndex, Visibility};
 
 pub(super) fn find(known: &HistoryIndex<'_>, found: &mut Vec<Anomaly>) {
     for read in &known.reads {

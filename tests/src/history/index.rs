@@ -120,7 +120,8 @@ impl<'a> HistoryIndex<'a> {
             Event::Consumer { .. } | Event::PositionReset { .. } => {}
             Event::Send { client, value, to, transaction } => {
                 let transaction = transaction.as_deref();
-                let send = Send { client, to, transaction, at, outcome: Outcome::Unknown, outcome_at: usize::MAX };
+                let send =
+                    Send { client, to, transaction, at, outcome: Outcome::Unknown, outcome_at: usize::MAX };
                 self.sends.insert(*value, send);
                 if let Some(name) = transaction {
                     self.transaction(name).values.push(*value);
@@ -206,7 +207,9 @@ impl<'a> HistoryIndex<'a> {
             return Some("without idempotence retries may be duplicated or reordered");
         }
         let bumped = |send: &&Send<'_>| {
-            self.bumps.iter().any(|(client, at)| *client == send.client && (send.at..send.outcome_at).contains(at))
+            self.bumps
+                .iter()
+                .any(|(client, at)| *client == send.client && (send.at..send.outcome_at).contains(at))
         };
         sends.iter().any(bumped).then_some("retries are not deduplicated across an epoch bump")
     }

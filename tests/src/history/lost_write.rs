@@ -4,7 +4,7 @@
 //! reads is only unseen, which is an anomaly once the partition was read to its end.
 
 use super::anomaly::{Anomaly, Kind};
-use super::index::{Visibility, HistoryIndex};
+use super::index::{HistoryIndex, Visibility};
 
 pub(super) fn find(known: &HistoryIndex<'_>, found: &mut Vec<Anomaly>) {
     let missing = known.sends.iter().filter(|(value, _)| !known.seen_committed.contains(value));
@@ -16,15 +16,19 @@ pub(super) fn find(known: &HistoryIndex<'_>, found: &mut Vec<Anomaly>) {
         let up_to = known.read_up_to.get(to).copied().unwrap_or(0);
         let (kind, what) = match known.offset(*value) {
             Some(offset) if offset < up_to => {
-                let what =
-                    format!("{value} of {} is at {to}@{offset}, below {up_to}, but was never read", send.client);
+                let what = format!(
+                    "{value} of {} is at {to}@{offset}, below {up_to}, but was never read",
+                    send.client
+                );
                 (Kind::LostWrite, what)
             }
             // Even without a known offset, a complete read must include the value.
             location if known.ends.contains_key(to) => {
                 let location = location.map_or_else(String::new, |offset| format!("@{offset}"));
-                let what =
-                    format!("{value} of {} is at {to}{location}, but is missing from a complete read", send.client);
+                let what = format!(
+                    "{value} of {} is at {to}{location}, but is missing from a complete read",
+                    send.client
+                );
                 (Kind::Unseen, what)
             }
             _ => continue,

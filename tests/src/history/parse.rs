@@ -41,7 +41,9 @@ fn event(line: &str) -> Result<Event> {
             let idempotent = line["idempotent"].as_bool().context("`idempotent` must be true or false")?;
             Event::Producer { client, acks_all: text(&line, "acks")? == "all", idempotent }
         }
-        "consume" => Event::Consumer { client, read_committed: text(&line, "isolation")? == "read_committed" },
+        "consume" => {
+            Event::Consumer { client, read_committed: text(&line, "isolation")? == "read_committed" }
+        }
         "send" => {
             let transaction = line["transaction"].as_str().map(str::to_owned);
             Event::Send { client, value: number(&line["value"])?, to: text(&line, "to")?, transaction }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::anomaly::{Anomaly, Kind};
 use super::event::{Event, Record};
-use super::index::{Visibility, HistoryIndex};
+use super::index::{HistoryIndex, Visibility};
 
 /// The offsets of the values that every consumer must see, by partition.
 type Visible<'a> = BTreeMap<&'a str, BTreeSet<i64>>;
@@ -56,7 +56,8 @@ fn compare(
     }
     let between = visible.get(partition).and_then(|offsets| offsets.range(last + 1..next).next());
     if let Some(skipped) = between {
-        let what = format!("{client} read {partition}@{next} after {partition}@{last}, and skipped {skipped}");
+        let what =
+            format!("{client} read {partition}@{next} after {partition}@{last}, and skipped {skipped}");
         found.push(Anomaly::forbidden(Kind::PollSkip, what));
     }
 }
@@ -64,10 +65,9 @@ fn compare(
 fn visible<'a>(known: &HistoryIndex<'a>) -> Visible<'a> {
     let mut visible = Visible::new();
     for (value, locations) in &known.locations {
-        let committed = known
-            .sends
-            .get(value)
-            .is_some_and(|send| known.visibility(send) == Visibility::Committed && known.may_lose(send.client).is_none());
+        let committed = known.sends.get(value).is_some_and(|send| {
+            known.visibility(send) == Visibility::Committed && known.may_lose(send.client).is_none()
+        });
         if committed || known.seen_committed.contains(value) {
             for (partition, offset) in locations {
                 visible.entry(partition).or_default().insert(*offset);

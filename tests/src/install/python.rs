@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Result, ensure};
 
-use super::{git_url, step, step_with, find_artifact};
+use super::{find_artifact, git_url, step, step_with};
 use crate::workspace;
 
 /// Runs `pip install` on a release's wheel.

@@ -7,16 +7,16 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 
-use crate::latency_probe;
 use crate::cluster;
 use crate::compaction;
 use crate::coordinators::{classic, commits as offsets, consumer_protocol, transactions};
+use crate::cpu_noise::CpuNoise;
+use crate::cpu_time::CpuTime;
 use crate::in_process;
+use crate::latency_probe;
 use crate::load::{self, Shape};
 use crate::perf_test;
 use crate::report::{self, Samples};
-use crate::cpu_time::CpuTime;
-use crate::cpu_noise::CpuNoise;
 use crate::target::{Peers, Running, Target, Topic};
 
 /// The workload size of each case.
@@ -269,8 +269,9 @@ fn busy(target: Target, running: &Running, scale: Scale, samples: &mut Samples) 
     let leaders = warm(target, running, BUSY)?;
     let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     let write = || load::produce(&leaders, BUSY.name, LARGE_BATCHES, scale.busy_batches).map(drop);
-    let slowest =
-        latency_probe::samples(address, || Ok(CpuTime::default()), write)?.pop().context("no request was sent")?;
+    let slowest = latency_probe::samples(address, || Ok(CpuTime::default()), write)?
+        .pop()
+        .context("no request was sent")?;
     samples.add(target, "slowest answer to ApiVersions while 1 GB is produced", "ms", millis(slowest.took));
     done(target, running, BUSY)
 }

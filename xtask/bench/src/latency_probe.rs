@@ -36,7 +36,11 @@ pub(crate) fn samples(
     })
 }
 
-fn probe_until(address: &str, cpu_time: impl Fn() -> Result<CpuTime>, is_done: &AtomicBool) -> Result<Vec<Sample>> {
+fn probe_until(
+    address: &str,
+    cpu_time: impl Fn() -> Result<CpuTime>,
+    is_done: &AtomicBool,
+) -> Result<Vec<Sample>> {
     let mut connection = Connection::open(address)?;
     let request = RequestKind::ApiVersions(ApiVersionsRequest::default());
     let mut samples = Vec::new();

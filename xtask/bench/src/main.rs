@@ -2,22 +2,22 @@
 //!
 //! Started by `cargo xtask bench`, which builds this and `klamm` with optimizations.
 
-mod latency_probe;
 mod callgrind;
 mod cases;
 mod cluster;
 mod compaction;
 mod coordinators;
+mod cpu_noise;
+mod cpu_time;
 mod in_process;
 mod instructions;
+mod latency_probe;
 mod layout;
 mod load;
 mod memory;
 mod perf_test;
 mod report;
 mod sim;
-mod cpu_time;
-mod cpu_noise;
 mod target;
 mod wire;
 

@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use klamm_common::{NodeId, Timestamp, WallTime};
-use klamm_sim::{Outcome, Plan, Profile, Topic, PlanParams, run, run_until_recovered};
+use klamm_sim::{Outcome, Plan, PlanParams, Profile, Topic, run, run_until_recovered};
 use klamm_sorted::SortedMap;
 use klamm_world::{
     BrokerSpec, ClientSpec, Command, ConsumerSpec, Input, LinkSettings, ProducerSpec, World, WorldSettings,

@@ -9,8 +9,8 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 
-use crate::memory;
 use crate::cpu_time::CpuTime;
+use crate::memory;
 
 /// A Kafka protocol implementation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, clap::ValueEnum)]

@@ -35,7 +35,11 @@ impl Broker {
 
     /// Fast-path version of [`Broker::on_response`], for a response that `can_apply_fast` accepted.
     /// Returns the follower's next fetch, unless it was emitted as an effect.
-    pub fn on_fast_fetch_response(&mut self, ctx: &mut Ctx<'_>, response: FastFetchResponse) -> Option<FollowerFetchRequest> {
+    pub fn on_fast_fetch_response(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        response: FastFetchResponse,
+    ) -> Option<FollowerFetchRequest> {
         let BrokerComponents { services, replica_manager, .. } = &mut self.components;
         let next = replica_manager.apply_fast_fetch_response(services, ctx, response);
         if next.is_none() {
@@ -45,7 +49,12 @@ impl Broker {
     }
 
     /// Fast-path version of [`Broker::on_request`], for a follower's next fetch.
-    pub fn on_fast_fetch_request(&mut self, ctx: &mut Ctx<'_>, reply_to: ReplyTo, next: FollowerFetchRequest) {
+    pub fn on_fast_fetch_request(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        reply_to: ReplyTo,
+        next: FollowerFetchRequest,
+    ) {
         let BrokerComponents { services, replica_manager, .. } = &mut self.components;
         if replica_manager.try_park_fast(services, ctx, reply_to, &next) {
             if replica_manager.has_pending_actions() {

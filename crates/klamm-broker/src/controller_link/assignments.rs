@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use klamm_metadata::MetadataImage;
 use klamm_common::{Ctx, SendError, TopicIdPartition};
+use klamm_metadata::MetadataImage;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::assign_replicas_to_dirs_request::{DirectoryData, PartitionData, TopicData};
 use klamm_wire::messages::{AssignReplicasToDirsRequest, BrokerId, ResponseKind};

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use klamm_metadata::{MetadataDelta, MetadataImage};
 use klamm_common::config::{Key, broker, group, share, transaction};
 use klamm_common::{ClientIdentity, Ctx, SendError, Timestamp, TraceKind};
+use klamm_metadata::{MetadataDelta, MetadataImage};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::{CreateTopicsRequest, ResponseKind, TopicName};

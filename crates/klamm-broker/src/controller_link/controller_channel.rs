@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{ClientIdentity, CallId, Ctx, NodeId, Rng, TimerTable, Timestamp};
+use klamm_common::{CallId, ClientIdentity, Ctx, NodeId, Rng, TimerTable, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::{Request, StrBytes};
 use rustc_hash::FxHashMap;

@@ -3,9 +3,9 @@
 use std::fmt::Display;
 
 use bytes::Bytes;
+use klamm_common::NodeId;
 use klamm_log::{AppendError, LogError};
 use klamm_metadata::SnapshotId;
-use klamm_common::NodeId;
 
 /// An action that the broker must take after a controller response or a timer.
 #[derive(Debug, Clone)]

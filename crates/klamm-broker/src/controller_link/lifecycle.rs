@@ -3,17 +3,17 @@
 
 use std::time::Duration;
 
-use klamm_metadata::supported_features;
 use klamm_common::config::broker;
 use klamm_common::{Ctx, Effect, SendError, TraceKind};
+use klamm_metadata::supported_features;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::broker_registration_request::{Feature, Listener};
 use klamm_wire::messages::{BrokerHeartbeatRequest, BrokerId, BrokerRegistrationRequest, ResponseKind};
 use klamm_wire::{ErrorCode, Response, StrBytes, Uuid};
 
 use super::controller_channel::{Call, ControllerChannel, Timer};
-use super::metadata::Metadata;
 use super::event::ControllerEvent;
+use super::metadata::Metadata;
 use crate::config::BrokerConfig;
 use crate::storage::log_dirs::{Dir, LogDirs};
 
@@ -153,7 +153,13 @@ impl BrokerLifecycleManager {
             .with_rack(settings.rack.clone())
             .with_log_dirs(deps.dirs.online_ids())
             .with_previous_broker_epoch(self.previous_epoch);
-        deps.channel.send_tracked(ctx, 4, request.into(), deps.config.hot.session_timeout_ms, Call::Registration);
+        deps.channel.send_tracked(
+            ctx,
+            4,
+            request.into(),
+            deps.config.hot.session_timeout_ms,
+            Call::Registration,
+        );
     }
 
     /// Reports a change in the set of cordoned log directories with an immediate heartbeat.
@@ -167,7 +173,12 @@ impl BrokerLifecycleManager {
 
     /// Reports a failed log directory. The controller must acknowledge it within
     /// `log.dir.failure.timeout.ms`.
-    pub(super) fn propagate_directory_failure(&mut self, deps: &mut LifecycleDeps<'_>, ctx: &mut Ctx<'_>, dir: Dir) {
+    pub(super) fn propagate_directory_failure(
+        &mut self,
+        deps: &mut LifecycleDeps<'_>,
+        ctx: &mut Ctx<'_>,
+        dir: Dir,
+    ) {
         let Some(id) = deps.dirs.id(dir) else { return };
         self.offline_dirs.insert(id, false);
         let limit = u64::try_from(deps.config.get(broker::LOG_DIR_FAILURE_TIMEOUT_MS)).unwrap_or(0);
@@ -177,7 +188,12 @@ impl BrokerLifecycleManager {
 
     /// Called when `log.dir.failure.timeout.ms` expires. If the controller has not acknowledged the
     /// failed directory, it cannot move the leaderships, so the broker shuts down.
-    pub(super) fn on_directory_failure_timeout(&self, dirs: &LogDirs, dir: Dir, ctx: &mut Ctx<'_>) -> ControllerEvent {
+    pub(super) fn on_directory_failure_timeout(
+        &self,
+        dirs: &LogDirs,
+        dir: Dir,
+        ctx: &mut Ctx<'_>,
+    ) -> ControllerEvent {
         let acknowledged = dirs.id(dir).and_then(|id| self.offline_dirs.get(&id));
         if acknowledged != Some(&false) {
             return ControllerEvent::None;
@@ -213,7 +229,13 @@ impl BrokerLifecycleManager {
             .with_want_shut_down(self.state == LifecycleState::PendingControlledShutdown)
             .with_offline_log_dirs(offline)
             .with_cordoned_log_dirs(cordoned);
-        deps.channel.send_tracked(ctx, version, request.into(), deps.config.hot.session_timeout_ms, Call::Heartbeat);
+        deps.channel.send_tracked(
+            ctx,
+            version,
+            request.into(),
+            deps.config.hot.session_timeout_ms,
+            Call::Heartbeat,
+        );
     }
 
     /// Handles the BrokerRegistration response.
@@ -237,7 +259,8 @@ impl BrokerLifecycleManager {
                 self.send_request(deps, ctx);
             }
             response => {
-                let rejected = response.filter(|response| response.error_code != ErrorCode::NotController.code());
+                let rejected =
+                    response.filter(|response| response.error_code != ErrorCode::NotController.code());
                 if let Some(response) = rejected {
                     let error =
                         ErrorCode::from_code(response.error_code).map_or("an unknown error", ErrorCode::name);
@@ -314,7 +337,12 @@ impl BrokerLifecycleManager {
 
     /// Called when the broker has caught up with the metadata log and reconciled the logs on its
     /// disk.
-    pub(super) fn on_recovery_complete(&mut self, deps: &mut LifecycleDeps<'_>, ctx: &mut Ctx<'_>, is_fenced: bool) {
+    pub(super) fn on_recovery_complete(
+        &mut self,
+        deps: &mut LifecycleDeps<'_>,
+        ctx: &mut Ctx<'_>,
+        is_fenced: bool,
+    ) {
         if is_fenced {
             // Kafka sends the next heartbeat after 10 ms, but there is nothing to wait for here.
             self.resend_immediately = true;
@@ -354,7 +382,11 @@ impl BrokerLifecycleManager {
 
     /// Requests that the controller move leadership away. A broker that was never unfenced may stop
     /// immediately.
-    pub(super) fn start_controlled_shutdown(&mut self, deps: &mut LifecycleDeps<'_>, ctx: &mut Ctx<'_>) -> ControllerEvent {
+    pub(super) fn start_controlled_shutdown(
+        &mut self,
+        deps: &mut LifecycleDeps<'_>,
+        ctx: &mut Ctx<'_>,
+    ) -> ControllerEvent {
         match self.state {
             LifecycleState::Running => {
                 self.state = LifecycleState::PendingControlledShutdown;

@@ -8,19 +8,19 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use klamm_common::{Ctx, NodeId, SendError, Sensor, TopicPartition, TraceKind};
 use klamm_log::{Disk, FetchIsolation, Log, LogError, ReadError};
 use klamm_metadata::{
     METADATA_TOPIC, METADATA_TOPIC_ID, MetadataDelta, MetadataImage, MetadataPublisher,
     PartitionRegistration, SnapshotId,
 };
-use klamm_common::{Ctx, NodeId, SendError, Sensor, TopicPartition, TraceKind};
 use klamm_wire::messages::fetch_request::{FetchPartition as Requested, FetchTopic, ReplicaState};
 use klamm_wire::messages::{BrokerId, FetchRequest, ResponseKind, TopicName};
 use klamm_wire::{ErrorCode, FetchPartition, Response, StrBytes, Uuid};
 
 use super::controller_channel::{Call, ControllerChannel, Timer};
-use super::metadata_snapshot::{self, SnapshotDownload};
 use super::event::{ControllerEvent, MetadataApplyError};
+use super::metadata_snapshot::{self, SnapshotDownload};
 use crate::config::BrokerConfig;
 use crate::storage::log_dirs::{Dir, LogDirs};
 
@@ -279,7 +279,9 @@ impl Metadata {
         ctx: &mut Ctx<'_>,
         result: Result<Response, SendError>,
     ) -> ControllerEvent {
-        let Some(from) = self.complete_fetch(channel, ctx, result.is_ok()) else { return ControllerEvent::None };
+        let Some(from) = self.complete_fetch(channel, ctx, result.is_ok()) else {
+            return ControllerEvent::None;
+        };
         let partition_response = match result {
             Ok(Response::Fetch(mut response)) if response.error_code == ErrorCode::None => {
                 response.topics.pop().and_then(|mut topic| topic.partitions.pop())
@@ -291,8 +293,8 @@ impl Metadata {
             return ControllerEvent::None;
         };
         let leader = partition_response.current_leader.as_ref();
-        let leader_changed = leader
-            .is_some_and(|leader| self.update_leader(channel, leader.leader_id.0, leader.leader_epoch));
+        let leader_changed =
+            leader.is_some_and(|leader| self.update_leader(channel, leader.leader_id.0, leader.leader_epoch));
         if partition_response.error_code != ErrorCode::None {
             if !leader_changed {
                 channel.backoff(from, ctx.now);
@@ -319,7 +321,12 @@ impl Metadata {
     }
 
     /// Appends the fetched records to the local log and loads the committed ones.
-    fn apply_fetched(&mut self, disk: &mut dyn Disk, now_ms: i64, partition_response: &FetchPartition) -> Result<(), MetadataApplyError> {
+    fn apply_fetched(
+        &mut self,
+        disk: &mut dyn Disk,
+        now_ms: i64,
+        partition_response: &FetchPartition,
+    ) -> Result<(), MetadataApplyError> {
         // A new leader does not know the high watermark yet.
         self.high_watermark = self.high_watermark.max(partition_response.high_watermark);
         if let Some(id) = &partition_response.snapshot_id {
@@ -336,7 +343,8 @@ impl Metadata {
             return Ok(());
         }
         if !partition_response.records.is_empty() {
-            let info = self.log.append_as_follower(disk, &partition_response.records, self.leader_epoch, now_ms)?;
+            let info =
+                self.log.append_as_follower(disk, &partition_response.records, self.leader_epoch, now_ms)?;
             self.fetched.record(now_ms, info.records as f64);
         }
         // Use the controller's high watermark, capped at the local log end offset.
@@ -366,7 +374,9 @@ impl Metadata {
         ctx: &mut Ctx<'_>,
         result: Result<Response, SendError>,
     ) -> ControllerEvent {
-        let Some(from) = self.complete_fetch(channel, ctx, result.is_ok()) else { return ControllerEvent::None };
+        let Some(from) = self.complete_fetch(channel, ctx, result.is_ok()) else {
+            return ControllerEvent::None;
+        };
         let partition_response = match result {
             Ok(Response::Other(kind)) => match *kind {
                 ResponseKind::FetchSnapshot(mut partition_response) if partition_response.error_code == 0 => {

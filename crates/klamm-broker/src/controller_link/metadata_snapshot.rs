@@ -5,7 +5,9 @@ use bytes::{Bytes, BytesMut};
 use klamm_log::{Disk, Log, LogError};
 use klamm_metadata::{METADATA_TOPIC, MetadataPublisher, SnapshotId};
 use klamm_wire::Uuid;
-use klamm_wire::messages::fetch_snapshot_request::{PartitionSnapshot, SnapshotId as RequestedId, TopicSnapshot};
+use klamm_wire::messages::fetch_snapshot_request::{
+    PartitionSnapshot, SnapshotId as RequestedId, TopicSnapshot,
+};
 use klamm_wire::messages::fetch_snapshot_response::PartitionSnapshot as Piece;
 use klamm_wire::messages::{BrokerId, FetchSnapshotRequest, TopicName};
 

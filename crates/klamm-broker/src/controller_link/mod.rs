@@ -9,17 +9,17 @@
 pub(crate) mod assignments;
 mod auto_topic_creation;
 pub(crate) mod controller_channel;
+pub(crate) mod event;
 pub(crate) mod lifecycle;
 pub(crate) mod metadata;
 mod metadata_snapshot;
-pub(crate) mod event;
 mod producer_ids;
 
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_metadata::{MetadataDelta, SnapshotId};
 use klamm_common::{ClientIdentity, ConnectionId, Ctx, NodeId, ReplyTo, SendError, TraceKind};
+use klamm_metadata::{MetadataDelta, SnapshotId};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::{Response, StrBytes, Uuid};
@@ -27,9 +27,9 @@ use klamm_wire::{Response, StrBytes, Uuid};
 use self::assignments::AssignmentsManager;
 use self::auto_topic_creation::AutoTopicCreationManager;
 use self::controller_channel::{Call, ControllerChannel, Timer};
+use self::event::{ControllerEvent, MetadataApplyError};
 use self::lifecycle::{BrokerLifecycleManager, LifecycleDeps};
 use self::metadata::Metadata;
-use self::event::{ControllerEvent, MetadataApplyError};
 use self::producer_ids::ProducerIdManager;
 use crate::config::BrokerConfig;
 use crate::storage::Storage;
@@ -90,14 +90,18 @@ impl ControllerLink {
         let dirs = &storage.dirs;
         match call {
             Call::Registration => {
-                self.with_lifecycle(config, dirs, |lifecycle, deps| lifecycle.on_registration(deps, ctx, &result));
+                self.with_lifecycle(config, dirs, |lifecycle, deps| {
+                    lifecycle.on_registration(deps, ctx, &result)
+                });
             }
             Call::Heartbeat => {
-                return self
-                    .with_lifecycle(config, dirs, |lifecycle, deps| lifecycle.on_heartbeat(deps, ctx, &result));
+                return self.with_lifecycle(config, dirs, |lifecycle, deps| {
+                    lifecycle.on_heartbeat(deps, ctx, &result)
+                });
             }
             Call::MetadataFetch => {
-                let event = self.metadata.on_fetch_response(&mut *storage.disk, &mut self.channel, ctx, result);
+                let event =
+                    self.metadata.on_fetch_response(&mut *storage.disk, &mut self.channel, ctx, result);
                 if !matches!(event, ControllerEvent::MetadataApplyFailed(..)) {
                     self.fetch_metadata(config, &storage.dirs, ctx);
                 }
@@ -140,7 +144,9 @@ impl ControllerLink {
                 self.fetch_metadata(config, dirs, ctx);
             }
             Timer::Assignments => self.assignments.retry(),
-            Timer::DirectoryFailure(dir) => return self.lifecycle.on_directory_failure_timeout(dirs, dir, ctx),
+            Timer::DirectoryFailure(dir) => {
+                return self.lifecycle.on_directory_failure_timeout(dirs, dir, ctx);
+            }
         }
         ControllerEvent::None
     }
@@ -200,11 +206,18 @@ impl ControllerLink {
         ctx: &mut Ctx<'_>,
         is_fenced: bool,
     ) {
-        self.with_lifecycle(config, dirs, |lifecycle, deps| lifecycle.on_recovery_complete(deps, ctx, is_fenced));
+        self.with_lifecycle(config, dirs, |lifecycle, deps| {
+            lifecycle.on_recovery_complete(deps, ctx, is_fenced)
+        });
     }
 
     /// Reports a change in the set of cordoned log directories to the controller.
-    pub(crate) fn propagate_cordoned_dirs(&mut self, config: &BrokerConfig, dirs: &LogDirs, ctx: &mut Ctx<'_>) {
+    pub(crate) fn propagate_cordoned_dirs(
+        &mut self,
+        config: &BrokerConfig,
+        dirs: &LogDirs,
+        ctx: &mut Ctx<'_>,
+    ) {
         self.with_lifecycle(config, dirs, |lifecycle, deps| lifecycle.propagate_cordoned_dirs(deps, ctx));
     }
 
@@ -216,7 +229,9 @@ impl ControllerLink {
         ctx: &mut Ctx<'_>,
         dir: Dir,
     ) {
-        self.with_lifecycle(config, dirs, |lifecycle, deps| lifecycle.propagate_directory_failure(deps, ctx, dir));
+        self.with_lifecycle(config, dirs, |lifecycle, deps| {
+            lifecycle.propagate_directory_failure(deps, ctx, dir)
+        });
     }
 
     /// Requests that the controller move leadership away from this broker.

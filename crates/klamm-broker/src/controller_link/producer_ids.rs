@@ -92,7 +92,13 @@ impl ProducerIdManager {
     }
 
     /// Requests a block if one is needed and no request is in flight.
-    fn maybe_request_block(&mut self, config: &BrokerConfig, epoch: i64, channel: &mut ControllerChannel, ctx: &mut Ctx<'_>) {
+    fn maybe_request_block(
+        &mut self,
+        config: &BrokerConfig,
+        epoch: i64,
+        channel: &mut ControllerChannel,
+        ctx: &mut Ctx<'_>,
+    ) {
         if self.in_flight || (self.waiting.is_empty() && !self.coordinator_waiting) {
             return;
         }

@@ -5,16 +5,16 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::AclOperation;
-use klamm_metadata::handlers::acls::{describe, security_disabled_response, has_unknown_elements};
-use klamm_metadata::authorizer::cluster_authorization_error;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::AclOperation;
+use klamm_metadata::authorizer::cluster_authorization_error;
+use klamm_metadata::handlers::acls::{describe, has_unknown_elements, security_disabled_response};
 use klamm_wire::Request;
 use klamm_wire::error_response::error_response;
 
+use crate::components::BrokerComponents;
 use crate::handlers::forward;
 use crate::handlers::pending_requests::PendingRequests;
-use crate::components::BrokerComponents;
 
 /// Describes ACLs, or forwards a change to the controller.
 pub(crate) fn handle(
@@ -27,15 +27,26 @@ pub(crate) fn handle(
     let services = &broker.services;
     match &request {
         request if has_unknown_elements(request) => ctx.close(rc.reply_to),
-        Request::DescribeAcls(_) if services.config.authorizer.is_none() => ctx.reply(rc.reply_to, security_disabled_response()),
+        Request::DescribeAcls(_) if services.config.authorizer.is_none() => {
+            ctx.reply(rc.reply_to, security_disabled_response())
+        }
         Request::DescribeAcls(_) if !services.authorizer(&rc).allows_cluster(AclOperation::Describe) => {
-            if let Some(response) =
-                error_response(&request, rc.api_version, cluster_authorization_error(&request, AclOperation::Describe))
-            {
+            if let Some(response) = error_response(
+                &request,
+                rc.api_version,
+                cluster_authorization_error(&request, AclOperation::Describe),
+            ) {
                 ctx.reply(rc.reply_to, response);
             }
         }
         Request::DescribeAcls(request) => ctx.reply(rc.reply_to, describe(&services.image().acls, request)),
-        _ => forward::handle(pending_requests, &services.config, &services.controller_link.channel, ctx, rc, request),
+        _ => forward::handle(
+            pending_requests,
+            &services.config,
+            &services.controller_link.channel,
+            ctx,
+            rc,
+            request,
+        ),
     }
 }

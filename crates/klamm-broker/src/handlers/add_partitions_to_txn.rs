@@ -7,19 +7,19 @@
 //! Differences from Kafka: a version 4 or 5 request with no transactions gets a response. Kafka
 //! never responds to it.
 
-use klamm_metadata::AclOperation;
 use klamm_common::{Ctx, RequestContext, TopicPartition};
+use klamm_metadata::AclOperation;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::AddPartitionsToTxnRequest;
 use klamm_wire::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
 
-use crate::components::BrokerComponents;
 use crate::auth_helper::allows_topic;
+use crate::components::BrokerComponents;
 use klamm_coordinator::host::is_internal;
 use klamm_coordinator::transaction::state::TransactionVersion;
-use klamm_coordinator::transaction::{AddPartitions, AddReply, AddPartitionsResponseId};
+use klamm_coordinator::transaction::{AddPartitions, AddPartitionsResponseId, AddReply};
 
 /// The highest version that clients use.
 const LAST_CLIENT_VERSION: i16 = 3;
@@ -45,8 +45,12 @@ pub(crate) fn handle(
     let client_version =
         if rc.api_version > LAST_CLIENT_VERSION { TransactionVersion::V2 } else { TransactionVersion::V0 };
     let authorizer = broker.services.authorizer(&rc);
-    let batch =
-        broker.coordinators.transactions.start_add_partitions_response(ctx, rc.reply_to, rc.api_version, transactions.len());
+    let batch = broker.coordinators.transactions.start_add_partitions_response(
+        ctx,
+        rc.reply_to,
+        rc.api_version,
+        transactions.len(),
+    );
     for transaction in transactions {
         let verify_only = transaction.verify_only;
         let add = partitions_of(transaction, client_version, batch);
@@ -58,7 +62,9 @@ pub(crate) fn handle(
             {
                 Some(ErrorCode::TopicAuthorizationFailed)
             }
-            _ if !broker.services.metadata().has_partition(partition) => Some(ErrorCode::UnknownTopicOrPartition),
+            _ if !broker.services.metadata().has_partition(partition) => {
+                Some(ErrorCode::UnknownTopicOrPartition)
+            }
             _ => None,
         };
         if add.partitions().any(|partition| error_for(&partition).is_some()) {

@@ -8,10 +8,10 @@
 
 use std::collections::VecDeque;
 
-use klamm_log::VerificationGuard;
 use klamm_common::{
     CallId, Ctx, NodeId, RequestContext, SendError, Timestamp, TopicPartition, TransactionEvent,
 };
+use klamm_log::VerificationGuard;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
@@ -288,7 +288,8 @@ fn errors_of(response: &AddPartitionsToTxnResponse, txn_data: &TransactionData) 
                 }
                 error => error,
             };
-            let topic_partition = TopicPartition { topic: topic.name.0.clone(), partition: partition.partition_index };
+            let topic_partition =
+                TopicPartition { topic: topic.name.0.clone(), partition: partition.partition_index };
             errors.insert(topic_partition, error);
         }
     }

@@ -51,7 +51,12 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::AlterReplicaLogDirs(response));
 }
 
-fn alter(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, name: &TopicPartition, path: &str) -> Result<(), ErrorCode> {
+fn alter(
+    broker: &mut BrokerComponents,
+    ctx: &mut Ctx<'_>,
+    name: &TopicPartition,
+    path: &str,
+) -> Result<(), ErrorCode> {
     if name.to_string().len() + FUTURE_SUFFIX_LEN > MAX_DIR_NAME_LEN {
         return Err(ErrorCode::InvalidTopicException);
     }

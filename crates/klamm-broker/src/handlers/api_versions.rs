@@ -7,8 +7,8 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::handlers::api_versions::{api_versions_response, is_valid};
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::handlers::api_versions::{api_versions_response, is_valid};
 use klamm_wire::messages::{ApiVersionsRequest, ApiVersionsResponse, ResponseKind};
 use klamm_wire::{Api, ErrorCode, StrBytes};
 
@@ -28,7 +28,12 @@ pub(crate) fn handle(
                 let (name, version) = (&request.client_software_name, &request.client_software_version);
                 broker.telemetry.record_client_software(&rc.origin, name, version);
             }
-            api_versions_response(broker.services.image(), release, rc.api_version, Api::is_advertised_by_broker)
+            api_versions_response(
+                broker.services.image(),
+                release,
+                rc.api_version,
+                Api::is_advertised_by_broker,
+            )
         }
         Err(error) => ApiVersionsResponse::default().with_error_code(error.code()),
     };

@@ -4,8 +4,8 @@
 //! here and merged into its response. For "all topics" requests, topics that the principal may not
 //! describe are filtered out.
 
-use klamm_metadata::Authorizer;
 use klamm_common::{ConnectionId, Effect, ReplyTo};
+use klamm_metadata::Authorizer;
 use klamm_wire::Response;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::messages::alter_share_group_offsets_response::AlterShareGroupOffsetsResponseTopic;
@@ -53,15 +53,22 @@ impl UnauthorizedResults {
             (Self::DeleteGroups(unauthorized), ResponseKind::DeleteGroups(response)) => {
                 response.results.extend(unauthorized);
             }
-            (Self::OffsetFetch { authorizer, all_topics, unauthorized }, ResponseKind::OffsetFetch(response)) => {
-                for (group, _) in response.groups.iter_mut().zip(&all_topics).filter(|(_, all_topics)| **all_topics) {
+            (
+                Self::OffsetFetch { authorizer, all_topics, unauthorized },
+                ResponseKind::OffsetFetch(response),
+            ) => {
+                for (group, _) in
+                    response.groups.iter_mut().zip(&all_topics).filter(|(_, all_topics)| **all_topics)
+                {
                     group.topics.retain(|topic| can_describe_topic(&authorizer, &topic.name));
                 }
                 // Older versions have a single group at the top level.
                 if all_topics.first() == Some(&true) {
                     response.topics.retain(|topic| can_describe_topic(&authorizer, &topic.name));
                 }
-                unauthorized.into_iter().for_each(|(position, group)| response.groups.insert(position, group));
+                unauthorized
+                    .into_iter()
+                    .for_each(|(position, group)| response.groups.insert(position, group));
             }
             (
                 Self::DescribeShareGroupOffsets { authorizer, topics, unauthorized },
@@ -71,19 +78,24 @@ impl UnauthorizedResults {
                 for (group, topics) in described.filter(|(group, _)| group.error_code == 0) {
                     match topics {
                         Some(unauthorized) => group.topics.extend(unauthorized),
-                        None => group.topics.retain(|topic| can_describe_topic(&authorizer, &topic.topic_name)),
+                        None => {
+                            group.topics.retain(|topic| can_describe_topic(&authorizer, &topic.topic_name))
+                        }
                     }
                 }
-                unauthorized.into_iter().for_each(|(position, group)| response.groups.insert(position, group));
+                unauthorized
+                    .into_iter()
+                    .for_each(|(position, group)| response.groups.insert(position, group));
             }
             (Self::AlterShareGroupOffsets(unauthorized), ResponseKind::AlterShareGroupOffsets(response))
                 if response.error_code == 0 =>
             {
                 response.responses.splice(..0, unauthorized);
             }
-            (Self::DeleteShareGroupOffsets(unauthorized), ResponseKind::DeleteShareGroupOffsets(response))
-                if response.error_code == 0 =>
-            {
+            (
+                Self::DeleteShareGroupOffsets(unauthorized),
+                ResponseKind::DeleteShareGroupOffsets(response),
+            ) if response.error_code == 0 => {
                 response.responses.splice(..0, unauthorized);
             }
             _ => {}

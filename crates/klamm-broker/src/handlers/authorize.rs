@@ -2,18 +2,22 @@
 //!
 //! Checks for individual topics, groups or transactions are in each request's handler.
 
-use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_common::RequestContext;
+use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_wire::messages::TopicName;
 use klamm_wire::{ErrorCode, Request};
 
 use super::group::{consumer_group_heartbeat, find_coordinator, streams_group_heartbeat};
 use super::share;
-use crate::services::BrokerServices;
 use crate::auth_helper::can_describe_topic;
+use crate::services::BrokerServices;
 
 /// Returns the authorization error for the request as a whole, or `None` if it is authorized.
-pub(super) fn authorize_request(services: &BrokerServices, rc: &RequestContext, request: &Request) -> Option<ErrorCode> {
+pub(super) fn authorize_request(
+    services: &BrokerServices,
+    rc: &RequestContext,
+    request: &Request,
+) -> Option<ErrorCode> {
     use AclOperation::{Alter, ClusterAction, Delete, Describe, DescribeConfigs, Read};
     let authorizer = &services.authorizer(rc);
     if !authorizer.is_enforced() {
@@ -42,7 +46,9 @@ pub(super) fn authorize_request(services: &BrokerServices, rc: &RequestContext, 
         Request::StreamsGroupHeartbeat(r) if streams_group_heartbeat::is_enabled(services) => {
             group(authorizer, Read, &r.group_id)
         }
-        Request::StreamsGroupTopologyDescriptionUpdate(r) if streams_group_heartbeat::is_enabled(services) => {
+        Request::StreamsGroupTopologyDescriptionUpdate(r)
+            if streams_group_heartbeat::is_enabled(services) =>
+        {
             group(authorizer, Read, &r.group_id)
         }
         Request::FindCoordinator(r) if find_coordinator::is_share_lookup(r, rc.api_version) => {
@@ -55,9 +61,15 @@ pub(super) fn authorize_request(services: &BrokerServices, rc: &RequestContext, 
             group(authorizer, Read, &r.group_id).or_else(|| subscription(authorizer, topics))
         }
         Request::ShareFetch(r) if share::enabled(services) => group(authorizer, Read, r.group_id.as_ref()?),
-        Request::ShareAcknowledge(r) if share::enabled(services) => group(authorizer, Read, r.group_id.as_ref()?),
-        Request::AlterShareGroupOffsets(r) if share::enabled(services) => group(authorizer, Read, &r.group_id),
-        Request::DeleteShareGroupOffsets(r) if share::enabled(services) => group(authorizer, Delete, &r.group_id),
+        Request::ShareAcknowledge(r) if share::enabled(services) => {
+            group(authorizer, Read, r.group_id.as_ref()?)
+        }
+        Request::AlterShareGroupOffsets(r) if share::enabled(services) => {
+            group(authorizer, Read, &r.group_id)
+        }
+        Request::DeleteShareGroupOffsets(r) if share::enabled(services) => {
+            group(authorizer, Delete, &r.group_id)
+        }
 
         Request::InitProducerId(r) => match &r.transactional_id {
             Some(id) => transaction(authorizer, id),
@@ -83,7 +95,9 @@ pub(super) fn authorize_request(services: &BrokerServices, rc: &RequestContext, 
         Request::WriteTxnMarkers(_) => cluster(authorizer, ClusterAction),
 
         Request::AlterReplicaLogDirs(_) => cluster(authorizer, Alter),
-        Request::DescribeLogDirs(_) | Request::DescribeUserScramCredentials(_) => cluster(authorizer, Describe),
+        Request::DescribeLogDirs(_) | Request::DescribeUserScramCredentials(_) => {
+            cluster(authorizer, Describe)
+        }
         Request::DescribeClientQuotas(_) | Request::ListConfigResources(_) => {
             cluster(authorizer, DescribeConfigs)
         }

@@ -7,20 +7,22 @@
 //!
 //! Differences from Kafka: tokens are described in ID order.
 
-use klamm_metadata::handlers::delegation_tokens::{create_token_error_response, owner, authorize_token_request};
+use klamm_common::{Ctx, Principal, RequestContext};
+use klamm_metadata::handlers::delegation_tokens::{
+    authorize_token_request, create_token_error_response, owner,
+};
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
-use klamm_common::{Ctx, Principal, RequestContext};
 use klamm_wire::messages::describe_delegation_token_response::{
     DescribedDelegationToken, DescribedDelegationTokenRenewer,
 };
 use klamm_wire::messages::{DescribeDelegationTokenRequest, DescribeDelegationTokenResponse, ResponseKind};
 use klamm_wire::{ErrorCode, Request};
 
-use crate::services::BrokerServices;
+use crate::components::BrokerComponents;
 use crate::handlers::forward;
 use crate::handlers::pending_requests::PendingRequests;
-use crate::components::BrokerComponents;
+use crate::services::BrokerServices;
 
 /// Describes delegation tokens, or forwards a change to the controller.
 pub(crate) fn handle(
@@ -40,14 +42,26 @@ pub(crate) fn handle(
             if requested.renewers.iter().any(|renewer| *renewer.principal_type != *Principal::USER) =>
         {
             let owner = owner(requested, &requester).unwrap_or_else(|| requester.clone());
-            let rejection = create_token_error_response(rc.api_version, ErrorCode::InvalidPrincipalType, &owner, &requester);
+            let rejection = create_token_error_response(
+                rc.api_version,
+                ErrorCode::InvalidPrincipalType,
+                &owner,
+                &requester,
+            );
             ctx.reply(rc.reply_to, rejection);
         }
         Request::DescribeDelegationToken(requested) => {
             let response = describe(services, rc.api_version, &requester, &authorizer, requested);
             ctx.reply(rc.reply_to, ResponseKind::DescribeDelegationToken(response));
         }
-        _ => forward::handle(pending_requests, &services.config, &services.controller_link.channel, ctx, rc, request),
+        _ => forward::handle(
+            pending_requests,
+            &services.config,
+            &services.controller_link.channel,
+            ctx,
+            rc,
+            request,
+        ),
     }
 }
 
@@ -67,8 +81,9 @@ fn describe(
         let principal = |kind, name| Principal { kind, ..Principal::user(name) };
         owners.iter().map(|o| principal(o.principal_type.clone(), o.principal_name.clone())).collect()
     });
-    let matches_owner =
-        |token: &&DelegationToken| owners.as_ref().is_none_or(|owners| owners.iter().any(|o| token.is_owner_or_renewer(o)));
+    let matches_owner = |token: &&DelegationToken| {
+        owners.as_ref().is_none_or(|owners| owners.iter().any(|o| token.is_owner_or_renewer(o)))
+    };
     let may_describe = |token: &&DelegationToken| {
         token.is_owner_or_renewer(requester)
             || authorizer.allows(AclOperation::Describe, ResourceType::DelegationToken, &token.id)

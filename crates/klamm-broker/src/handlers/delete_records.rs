@@ -4,17 +4,17 @@
 
 use std::time::Duration;
 
+use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_log::ReadError;
 use klamm_metadata::AclOperation;
-use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
 use klamm_wire::messages::{DeleteRecordsRequest, DeleteRecordsResponse};
 
+use crate::auth_helper::allows_topic;
 use crate::components::BrokerComponents;
 use crate::replication::partition::{Changes, Slot};
-use crate::replication::purgatory::delete_records::{PendingPartition, DelayedDeleteRecords};
-use crate::auth_helper::allows_topic;
+use crate::replication::purgatory::delete_records::{DelayedDeleteRecords, PendingPartition};
 use klamm_coordinator::host::is_internal;
 
 /// The offset value that means "up to the high watermark".
@@ -110,7 +110,8 @@ fn delete(
         }
         Err(error) => return Err(error.code()),
     }
-    let low = partition.low_watermark(&broker.services.image().cluster).ok_or(ErrorCode::NotLeaderOrFollower)?;
+    let low =
+        partition.low_watermark(&broker.services.image().cluster).ok_or(ErrorCode::NotLeaderOrFollower)?;
     broker.replica_manager.replicas.enqueue_if_changed(slot);
     Ok((slot, offset, low))
 }

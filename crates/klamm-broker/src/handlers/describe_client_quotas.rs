@@ -5,9 +5,9 @@
 //!
 //! Differences from Kafka: entities come in a stable order; Kafka's is that of a hash table.
 
+use klamm_common::{Ctx, RequestContext};
 use klamm_metadata::quotas::{CLIENT_ID, IP, USER};
 use klamm_metadata::{ClientQuotasImage, QuotaEntity};
-use klamm_common::{Ctx, RequestContext};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_client_quotas_response::{EntityData, EntryData, ValueData};
 use klamm_wire::messages::{DescribeClientQuotasRequest, DescribeClientQuotasResponse, ResponseKind};

@@ -4,15 +4,15 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::handlers::describe_cluster::{EndpointType, base_response};
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::handlers::describe_cluster::{EndpointType, base_response};
 use klamm_wire::messages::describe_cluster_response::DescribeClusterBroker;
 use klamm_wire::messages::{BrokerId, DescribeClusterRequest, ResponseKind};
 
+use crate::auth_helper::cluster_operations;
+use crate::components::BrokerComponents;
 use crate::controller_link::metadata::LISTENER;
 use crate::handlers::metadata::random_alive_broker;
-use crate::components::BrokerComponents;
-use crate::auth_helper::cluster_operations;
 
 /// Responds with the cluster's brokers.
 pub(crate) fn handle(

@@ -5,8 +5,10 @@
 //! Differences from Kafka: a broker has a single logger, `root`, whose level has no effect on
 //! logging.
 
-use klamm_metadata::handlers::describe_configs::{DescribeConfigsContext, describe_configs_response, take_unauthorized};
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::handlers::describe_configs::{
+    DescribeConfigsContext, describe_configs_response, take_unauthorized,
+};
 use klamm_wire::messages::{DescribeConfigsRequest, ResponseKind};
 
 use crate::components::BrokerComponents;
@@ -20,9 +22,13 @@ pub(crate) fn handle(
 ) {
     let services = &broker.services;
     let authorizer = services.authorizer(&rc);
-    let unauthorized = if authorizer.is_enforced() { take_unauthorized(&authorizer, &mut request) } else { Vec::new() };
-    let source =
-        DescribeConfigsContext { node: services.config.settings.node, image: services.image(), config: services.config.layers() };
+    let unauthorized =
+        if authorizer.is_enforced() { take_unauthorized(&authorizer, &mut request) } else { Vec::new() };
+    let source = DescribeConfigsContext {
+        node: services.config.settings.node,
+        image: services.image(),
+        config: services.config.layers(),
+    };
     let mut response = describe_configs_response(&source, &request);
     response.results.extend(unauthorized);
     ctx.reply(rc.reply_to, ResponseKind::DescribeConfigs(response));

@@ -3,14 +3,14 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::{AclOperation, topic_name};
 use klamm_common::{Ctx, RequestContext, TopicPartition};
+use klamm_metadata::{AclOperation, topic_name};
 use klamm_wire::messages::describe_producers_response::{PartitionResponse, ProducerState, TopicResponse};
 use klamm_wire::messages::{DescribeProducersRequest, DescribeProducersResponse, ProducerId, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::components::BrokerComponents;
 use crate::auth_helper::allows_topic;
+use crate::components::BrokerComponents;
 use klamm_coordinator::UNKNOWN_PARTITION;
 
 /// Responds with the active producers of this broker's replicas.

@@ -3,8 +3,8 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::{ResourceType, topic_name};
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::{ResourceType, topic_name};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
@@ -14,9 +14,9 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::handlers::metadata::{offline_replicas, topics_from};
-use crate::components::BrokerComponents;
 use crate::auth_helper::can_describe_topic;
+use crate::components::BrokerComponents;
+use crate::handlers::metadata::{offline_replicas, topics_from};
 use klamm_coordinator::host::is_internal;
 
 /// Responds with one page of partitions and a cursor to the next page.
@@ -63,8 +63,13 @@ pub(crate) fn handle(
         });
     }
 
-    let limit =
-        broker.services.config.hot.max_request_partition_size_limit.min(request.response_partition_limit).max(1);
+    let limit = broker
+        .services
+        .config
+        .hot
+        .max_request_partition_size_limit
+        .min(request.response_partition_limit)
+        .max(1);
     let mut remaining = limit.unsigned_abs() as usize;
     let mut response = DescribeTopicPartitionsResponse::default();
     for name in names {

@@ -3,14 +3,14 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::{AclOperation, ResourceType};
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::{AclOperation, ResourceType};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_transactions_response::TransactionState;
 use klamm_wire::messages::{DescribeTransactionsRequest, DescribeTransactionsResponse, ResponseKind};
 
-use crate::components::BrokerComponents;
 use crate::auth_helper::can_describe_topic;
+use crate::components::BrokerComponents;
 
 /// Responds with the state of the requested transactional IDs.
 pub(crate) fn handle(

@@ -1,8 +1,8 @@
 //! DescribeUserScramCredentials (key 50), version 0 (KIP-554). Corresponds to
 //! `ScramImage.describe`.
 
-use klamm_metadata::ScramImage;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::ScramImage;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_user_scram_credentials_response::{
     CredentialInfo, DescribeUserScramCredentialsResult,

@@ -13,7 +13,12 @@ use klamm_coordinator::transaction::state::TransactionVersion;
 use klamm_coordinator::transaction::{EndReply, EndTransaction};
 
 /// Commits or aborts a transaction.
-pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: RequestContext, request: EndTxnRequest) {
+pub(crate) fn handle(
+    broker: &mut BrokerComponents,
+    ctx: &mut Ctx<'_>,
+    rc: RequestContext,
+    request: EndTxnRequest,
+) {
     let version = if rc.api_version > 4 { TransactionVersion::V2 } else { TransactionVersion::V0 };
     let end = EndTransaction {
         transactional_id: request.transactional_id.0,

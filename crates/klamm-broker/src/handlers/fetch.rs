@@ -10,24 +10,29 @@
 //! may redirect them to a preferred read replica (KIP-392).
 
 use indexmap::IndexMap;
+use klamm_common::{Ctx, NodeId, RequestContext};
 use klamm_log::FetchIsolation;
 use klamm_metadata::AclOperation;
-use klamm_common::{Ctx, NodeId, RequestContext};
 use klamm_wire::messages::{FetchRequest, TopicName};
 use klamm_wire::{ErrorCode, FetchPartition, FetchResponse, FetchTopic, Uuid};
 
-use crate::services::BrokerServices;
 use crate::components::BrokerComponents;
 use crate::quota::has_fetch_quota;
 use crate::replication::fetch_session::{FINAL_EPOCH, INITIAL_EPOCH, next_epoch};
 use crate::replication::partition::fetch::{FetchParams, PartitionFetch, PartitionRef, TopicRef};
-use crate::replication::purgatory::fetch::{FetchRequester, FetchItem, DelayedFetch, FetchScope, ReadAccess};
+use crate::replication::purgatory::fetch::{DelayedFetch, FetchItem, FetchRequester, FetchScope, ReadAccess};
+use crate::services::BrokerServices;
 
 /// The replica id of a consumer.
 const CONSUMER: i32 = -1;
 
 /// Responds with records, or delays the fetch until enough are available.
-pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: RequestContext, request: FetchRequest) {
+pub(crate) fn handle(
+    broker: &mut BrokerComponents,
+    ctx: &mut Ctx<'_>,
+    rc: RequestContext,
+    request: FetchRequest,
+) {
     if !matches!(request.isolation_level, 0 | 1) {
         return reject_isolation_level(ctx, &rc, &request);
     }
@@ -38,12 +43,16 @@ pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: Reque
             return ctx.reply(rc.reply_to, FetchResponse { error_code, ..FetchResponse::default() });
         }
     };
-    let selects_replica = broker.services.config.hot.rack_aware && rc.api_version >= 11 && !params.is_from_follower();
+    let selects_replica =
+        broker.services.config.hot.rack_aware && rc.api_version >= 11 && !params.is_from_follower();
     let rack = selects_replica.then(|| request.rack_id.clone()).filter(|rack| !rack.is_empty());
     let read_access = read_access(&broker.services, &rc, &params);
     let user = rc.principal().name;
     let RequestContext { reply_to, api_version, client_id, .. } = rc;
-    let op = DelayedFetch { requester: FetchRequester { reply_to, api_version, params, user, client_id, rack, read_access }, scope };
+    let op = DelayedFetch {
+        requester: FetchRequester { reply_to, api_version, params, user, client_id, rack, read_access },
+        scope,
+    };
     broker.replica_manager.start_fetch(&mut broker.services, ctx, op, request.max_wait_ms);
 }
 
@@ -152,12 +161,16 @@ fn partition_ref(api_version: i16, topic: &TopicName, topic_id: Uuid, partition:
 /// Returns the partitions to read. For a duplicate partition, the last entry is used at the
 /// position of the first.
 fn items(request: &FetchRequest, api_version: i16) -> Vec<FetchItem> {
-    let distinct: IndexMap<PartitionRef, PartitionFetch> = requested_partitions(request, api_version).collect();
+    let distinct: IndexMap<PartitionRef, PartitionFetch> =
+        requested_partitions(request, api_version).collect();
     distinct.into_iter().map(|(target, fetch)| FetchItem::new(target, fetch)).collect()
 }
 
 /// Returns the requested partitions, in request order.
-fn requested_partitions(request: &FetchRequest, api_version: i16) -> impl Iterator<Item = (PartitionRef, PartitionFetch)> {
+fn requested_partitions(
+    request: &FetchRequest,
+    api_version: i16,
+) -> impl Iterator<Item = (PartitionRef, PartitionFetch)> {
     request.topics.iter().flat_map(move |topic| {
         topic.partitions.iter().map(move |partition| {
             let fetch = PartitionFetch {

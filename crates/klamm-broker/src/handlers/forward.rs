@@ -9,14 +9,14 @@
 
 use std::time::Duration;
 
-use klamm_metadata::quotas::CONTROLLER_MUTATION_RATE;
 use klamm_common::{Ctx, RequestContext, SendError};
+use klamm_metadata::quotas::CONTROLLER_MUTATION_RATE;
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::throttle::throttle_time;
 use klamm_wire::{ErrorCode, Request, Response};
 
-use super::pending_requests::{Forwarded, Timer, PendingRequests};
+use super::pending_requests::{Forwarded, PendingRequests, Timer};
 use crate::config::BrokerConfig;
 use crate::controller_link::controller_channel::ControllerChannel;
 use crate::quota;
@@ -79,9 +79,16 @@ impl PendingRequests {
                 if let Some(forwarded) = self.forwarded.remove(&id) {
                     // The controller determines the throttle time, but the client's connection is
                     // on this broker.
-                    let client_id = forwarded.requester.and_then(|requester| requester.client_id).unwrap_or_default();
+                    let client_id =
+                        forwarded.requester.and_then(|requester| requester.client_id).unwrap_or_default();
                     let throttle_ms = throttle_time(&response).into();
-                    quota::throttle(ctx, forwarded.reply_to, &client_id, CONTROLLER_MUTATION_RATE, throttle_ms);
+                    quota::throttle(
+                        ctx,
+                        forwarded.reply_to,
+                        &client_id,
+                        CONTROLLER_MUTATION_RATE,
+                        throttle_ms,
+                    );
                     ctx.reply(forwarded.reply_to, response);
                 }
             }

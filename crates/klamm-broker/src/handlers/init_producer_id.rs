@@ -34,7 +34,11 @@ pub(crate) fn handle(
         (producer_id, epoch) => Some((producer_id, epoch)),
     };
     let Some(transactional_id) = request.transactional_id else {
-        return broker.services.controller_link.respond_with_producer_id(&broker.services.config, ctx, rc.reply_to);
+        return broker.services.controller_link.respond_with_producer_id(
+            &broker.services.config,
+            ctx,
+            rc.reply_to,
+        );
     };
     if transactional_id.is_empty() {
         return reject(ctx, ErrorCode::InvalidRequest);

@@ -6,14 +6,14 @@
 //!
 //! Differences from Kafka: resources come in a stable order; Kafka's is that of hash tables.
 
-use klamm_metadata::ConfigResourceKind;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::ConfigResourceKind;
 use klamm_wire::messages::list_config_resources_response::ConfigResource;
 use klamm_wire::messages::{ListConfigResourcesRequest, ListConfigResourcesResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::services::BrokerServices;
 use crate::components::BrokerComponents;
+use crate::services::BrokerServices;
 
 /// The resource types that a version 1 request can specify, and the default if it specifies none,
 /// in Kafka's response order.
@@ -57,7 +57,8 @@ fn names(services: &BrokerServices, kind: ConfigResourceKind) -> Vec<StrBytes> {
             set.filter(|resource| resource.kind == kind).map(|resource| resource.name.clone()).collect()
         }
         ConfigResourceKind::Broker | ConfigResourceKind::BrokerLogger => {
-            let alive = image.cluster.brokers().filter(|broker| services.metadata().address(broker.id).is_some());
+            let alive =
+                image.cluster.brokers().filter(|broker| services.metadata().address(broker.id).is_some());
             alive.map(|broker| StrBytes::from_string(broker.id.to_string())).collect()
         }
         ConfigResourceKind::Topic => image.topics.iter().map(|topic| topic.name.clone()).collect(),

@@ -9,18 +9,18 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_log::{TimestampOffset, special_timestamp};
 use klamm_common::{Ctx, Era, RequestContext, TopicPartition};
+use klamm_log::{TimestampOffset, special_timestamp};
 use klamm_sorted::SortedSet;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use klamm_wire::messages::{ListOffsetsRequest, ListOffsetsResponse, ResponseKind};
 
-use crate::handlers::list_offsets_v0;
-use crate::components::BrokerComponents;
-use crate::replication::partition::fetch::ReadFailure;
 use crate::auth_helper::{can_describe_topic, take_unauthorized};
+use crate::components::BrokerComponents;
+use crate::handlers::list_offsets_v0;
+use crate::replication::partition::fetch::ReadFailure;
 
 /// The replica id of a consumer.
 const CONSUMER: i32 = -1;
@@ -35,7 +35,9 @@ pub(crate) fn handle(
     mut request: ListOffsetsRequest,
 ) {
     let authorizer = broker.services.authorizer(&rc);
-    let unauthorized = take_unauthorized(&authorizer, &mut request.topics, |authorizer, topic| can_describe_topic(authorizer, &topic.name));
+    let unauthorized = take_unauthorized(&authorizer, &mut request.topics, |authorizer, topic| {
+        can_describe_topic(authorizer, &topic.name)
+    });
     if rc.api_version == 0 {
         return list_offsets_v0::handle(broker, ctx, rc, request, unauthorized);
     }

@@ -4,8 +4,8 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_log::special_timestamp;
 use klamm_common::{Ctx, RequestContext, TopicPartition};
+use klamm_log::special_timestamp;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
@@ -31,7 +31,8 @@ pub(crate) fn handle(
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|requested| {
             let name = TopicPartition { topic: topic.name.0.clone(), partition: requested.partition_index };
-            let entry = ListOffsetsPartitionResponse::default().with_partition_index(requested.partition_index);
+            let entry =
+                ListOffsetsPartitionResponse::default().with_partition_index(requested.partition_index);
             match lookup(broker, request.replica_id.0, &name, requested, now_ms) {
                 Ok(offsets) => entry.with_old_style_offsets(offsets),
                 Err(error) => entry.with_error_code(error.code()),
@@ -66,7 +67,8 @@ fn lookup(
     match requested.timestamp {
         special_timestamp::LATEST => {}
         special_timestamp::EARLIEST => offset_times.truncate(1),
-        time => offset_times.truncate(offset_times.iter().rposition(|(_, at)| *at <= time).map_or(0, |last| last + 1)),
+        time => offset_times
+            .truncate(offset_times.iter().rposition(|(_, at)| *at <= time).map_or(0, |last| last + 1)),
     }
     let count = usize::try_from(requested.max_num_offsets).map_err(|_| ErrorCode::UnknownServerError)?;
     let mut offsets: Vec<i64> = offset_times.iter().rev().take(count).map(|(offset, _)| *offset).collect();

@@ -5,8 +5,8 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::{AclOperation, ResourceType};
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::{AclOperation, ResourceType};
 use klamm_wire::messages::{ListTransactionsRequest, ResponseKind};
 
 use crate::components::BrokerComponents;

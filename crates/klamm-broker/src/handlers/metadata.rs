@@ -8,10 +8,10 @@
 //!
 //! Differences from Kafka: topics come in order of name (Kafka's order is that of a hash set).
 
+use klamm_common::{Ctx, NodeId, RequestContext};
 use klamm_metadata::{
     AclOperation, Authorizer, MetadataImage, PartitionRegistration, ResourceType, TopicImage, topic_name,
 };
-use klamm_common::{Ctx, NodeId, RequestContext};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::metadata_response::{
@@ -20,14 +20,19 @@ use klamm_wire::messages::metadata_response::{
 use klamm_wire::messages::{BrokerId, MetadataRequest, MetadataResponse, ResponseKind, TopicName};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use crate::services::BrokerServices;
+use crate::auth_helper::{allows_topic, can_describe_topic, cluster_operations};
 use crate::components::BrokerComponents;
-use crate::auth_helper::{allows_topic, cluster_operations, can_describe_topic};
+use crate::services::BrokerServices;
 use klamm_coordinator::host::is_internal;
 
 /// Responds with this broker's view of the cluster, and auto-creates requested topics that do not
 /// exist.
-pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: RequestContext, request: MetadataRequest) {
+pub(crate) fn handle(
+    broker: &mut BrokerComponents,
+    ctx: &mut Ctx<'_>,
+    rc: RequestContext,
+    request: MetadataRequest,
+) {
     let version = rc.api_version;
     let authorizer = broker.services.authorizer(&rc);
     let mut response =
@@ -44,11 +49,17 @@ pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: Reque
     let requested = request.topics.filter(|topics| version > 0 || !topics.is_empty());
     match requested {
         None => {
-            let topics = broker.services.image().topics.iter().filter(|topic| can_describe_topic(&authorizer, &topic.name));
+            let topics = broker
+                .services
+                .image()
+                .topics
+                .iter()
+                .filter(|topic| can_describe_topic(&authorizer, &topic.name));
             response.topics = topics.map(|topic| describe(broker.services.image(), topic, version)).collect();
         }
         Some(requested) => {
-            if version < 12 && requested.iter().any(|topic| topic.name.is_none() || !topic.topic_id.is_nil()) {
+            if version < 12 && requested.iter().any(|topic| topic.name.is_none() || !topic.topic_id.is_nil())
+            {
                 return reject(ctx, &rc, &requested, ErrorCode::InvalidRequest);
             }
             if requested.iter().any(|topic| topic.name.is_none() && topic.topic_id.is_nil()) {
@@ -58,9 +69,11 @@ pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: Reque
             let ids: SortedSet<Uuid> =
                 requested.iter().map(|topic| topic.topic_id).filter(|id| !id.is_nil()).collect();
             if ids.is_empty() {
-                let mut names = requested.into_iter().filter_map(|topic| topic.name).map(|name| name.0).collect();
+                let mut names =
+                    requested.into_iter().filter_map(|topic| topic.name).map(|name| name.0).collect();
                 let may_create = request.allow_auto_topic_creation;
-                unauthorized = split_unauthorized(&broker.services, version, &authorizer, &mut names, may_create);
+                unauthorized =
+                    split_unauthorized(&broker.services, version, &authorizer, &mut names, may_create);
                 by_name(&mut broker.services, ctx, &rc, &names, may_create, &mut response);
             } else {
                 let image = broker.services.image();
@@ -79,7 +92,8 @@ pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: Reque
     if version >= 8 && request.include_topic_authorized_operations {
         for topic in &mut response.topics {
             if let Some(name) = &topic.name {
-                topic.topic_authorized_operations = authorizer.authorized_operations(ResourceType::Topic, name);
+                topic.topic_authorized_operations =
+                    authorizer.authorized_operations(ResourceType::Topic, name);
             }
         }
     }

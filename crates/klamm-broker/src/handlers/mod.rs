@@ -7,8 +7,11 @@
 mod acls;
 mod add_offsets_to_txn;
 mod add_partitions_to_txn;
+pub(crate) mod add_partitions_to_txn_manager;
 mod alter_replica_log_dirs;
 mod api_versions;
+mod authorization_filter;
+mod authorize;
 mod delegation_tokens;
 mod delete_records;
 mod describe_client_quotas;
@@ -32,19 +35,16 @@ mod list_offsets_v0;
 mod list_transactions;
 pub(crate) mod metadata;
 mod offset_for_leader_epoch;
+pub(crate) mod pending_requests;
 pub(crate) mod produce;
 mod push_telemetry;
-mod authorization_filter;
 mod share;
 mod share_state;
 pub(crate) mod txn_offset_commit;
-pub(crate) mod add_partitions_to_txn_manager;
-pub(crate) mod pending_requests;
-mod authorize;
 pub(crate) mod write_txn_markers;
 
-use klamm_metadata::handlers::illegal_sasl_state;
 use klamm_common::{Ctx, Incoming, RequestContext};
+use klamm_metadata::handlers::illegal_sasl_state;
 use klamm_wire::error_response::error_response;
 use klamm_wire::{ErrorCode, Request};
 
@@ -80,7 +80,9 @@ pub(crate) fn dispatch(
         Request::ListTransactions(request) => list_transactions::handle(broker, ctx, rc, &request),
 
         Request::WriteTxnMarkers(request) => write_txn_markers::handle(broker, ctx, rc, request),
-        Request::TxnOffsetCommit(request) => txn_offset_commit::handle(broker, pending_requests, ctx, rc, request),
+        Request::TxnOffsetCommit(request) => {
+            txn_offset_commit::handle(broker, pending_requests, ctx, rc, request)
+        }
         Request::DescribeProducers(request) => describe_producers::handle(broker, ctx, &rc, request),
 
         Request::ApiVersions(request) => api_versions::handle(broker, ctx, rc, &request),
@@ -114,9 +116,14 @@ pub(crate) fn dispatch(
         | Request::UnregisterBroker(_)
         | Request::UnregisterController(_)
         | Request::UpdateFeatures(_)
-        | Request::AlterUserScramCredentials(_)) => {
-            forward::handle(pending_requests, &broker.services.config, &broker.services.controller_link.channel, ctx, rc, request)
-        }
+        | Request::AlterUserScramCredentials(_)) => forward::handle(
+            pending_requests,
+            &broker.services.config,
+            &broker.services.controller_link.channel,
+            ctx,
+            rc,
+            request,
+        ),
 
         request @ (Request::DescribeAcls(_) | Request::CreateAcls(_) | Request::DeleteAcls(_)) => {
             acls::handle(broker, pending_requests, ctx, rc, request);

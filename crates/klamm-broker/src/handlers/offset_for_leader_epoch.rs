@@ -5,15 +5,15 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::AclOperation;
 use klamm_common::{Ctx, RequestContext, TopicPartition};
+use klamm_metadata::AclOperation;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use klamm_wire::messages::offset_for_leader_epoch_response::{EpochEndOffset, OffsetForLeaderTopicResult};
 use klamm_wire::messages::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse, ResponseKind};
 
-use crate::components::BrokerComponents;
 use crate::auth_helper::{can_describe_topic, take_unauthorized};
+use crate::components::BrokerComponents;
 
 /// Responds with the end offsets of the requested leader epochs.
 pub(crate) fn handle(
@@ -26,7 +26,9 @@ pub(crate) fn handle(
     // Followers have `ClusterAction` permission, which covers all topics.
     let unauthorized = match authorizer.allows_cluster(AclOperation::ClusterAction) {
         true => Vec::new(),
-        false => take_unauthorized(&authorizer, &mut request.topics, |authorizer, topic| can_describe_topic(authorizer, &topic.topic)),
+        false => take_unauthorized(&authorizer, &mut request.topics, |authorizer, topic| {
+            can_describe_topic(authorizer, &topic.topic)
+        }),
     };
     let topics = request.topics.into_iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|requested| {

@@ -2,14 +2,14 @@
 
 use std::collections::VecDeque;
 
-use klamm_common::{ClientIdentity, CallId, ConnectionId, ReplyTo, RequestContext, TimerTable, Timestamp};
+use klamm_common::{CallId, ClientIdentity, ConnectionId, ReplyTo, RequestContext, TimerTable, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::Request;
 use klamm_wire::messages::FindCoordinatorRequest;
 use rustc_hash::FxHashMap;
 
-use super::authorization_filter::AuthorizationFilter;
 use super::add_partitions_to_txn_manager::AddPartitionsToTxnManager;
+use super::authorization_filter::AuthorizationFilter;
 
 /// The timers of pending requests.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

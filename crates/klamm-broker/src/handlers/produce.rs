@@ -11,8 +11,8 @@ mod append;
 pub(crate) mod codecs;
 pub(crate) mod verify;
 
-use klamm_metadata::{AclOperation, ResourceType};
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::{AclOperation, ResourceType};
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::{InspectedProduce, inspect_produce};

@@ -5,16 +5,18 @@
 //! * v5 the offsets' partition is added to the transaction implicitly (KIP-890)
 //! * v6 topic ids instead of names, `GROUP_ID_NOT_FOUND` and `STALE_MEMBER_EPOCH` (KIP-1319)
 
-use klamm_metadata::AclOperation;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::AclOperation;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::txn_offset_commit_response::TxnOffsetCommitResponseTopic;
 use klamm_wire::messages::{TopicName, TxnOffsetCommitRequest, TxnOffsetCommitResponse};
 
-use super::add_partitions_to_txn_manager::{CommitWaiter, PartitionErrors, TransactionData, TransactionSupportedOperation, Waiter};
+use super::add_partitions_to_txn_manager::{
+    CommitWaiter, PartitionErrors, TransactionData, TransactionSupportedOperation, Waiter,
+};
 use super::pending_requests::PendingRequests;
-use crate::components::BrokerComponents;
 use crate::auth_helper::allows_topic;
+use crate::components::BrokerComponents;
 use klamm_coordinator::group::txn::{self, TxnCommit};
 use klamm_coordinator::group::{coordinator_error, offsets_partition};
 
@@ -38,7 +40,8 @@ pub(crate) fn handle(
         let id = if by_id { Some(topic.topic_id) } else { broker.services.metadata().topic_id(&topic.name) };
         let known = id.and_then(|id| broker.services.metadata().topic_name(id).map(|name| (name, id)));
         let name = known.as_ref().map_or(&topic.name.0, |(name, _)| name);
-        let is_unauthorized = (known.is_some() || !by_id) && !allows_topic(&authorizer, AclOperation::Read, name);
+        let is_unauthorized =
+            (known.is_some() || !by_id) && !allows_topic(&authorizer, AclOperation::Read, name);
         let (count, error) = match &known {
             _ if is_unauthorized => (0, ErrorCode::TopicAuthorizationFailed),
             Some((name, _)) => {
@@ -81,10 +84,18 @@ pub(crate) fn handle(
     if !bumps_epoch && !broker.services.config.hot.transaction_verification {
         return commit_now(broker, ctx, &rc, commit);
     }
-    let topic_partition = offsets_partition(broker.coordinators.groups.partition_for(&commit.request.group_id));
+    let topic_partition =
+        offsets_partition(broker.coordinators.groups.partition_for(&commit.request.group_id));
     let producer = (commit.request.producer_id.0, commit.request.producer_epoch);
     // Offset commits have no sequence numbers.
-    let started = broker.replica_manager.start_verification(&broker.services, ctx, &topic_partition, producer, -1, bumps_epoch);
+    let started = broker.replica_manager.start_verification(
+        &broker.services,
+        ctx,
+        &topic_partition,
+        producer,
+        -1,
+        bumps_epoch,
+    );
     match started {
         Ok(None) => commit_now(broker, ctx, &rc, commit),
         Ok(guard) => {

@@ -15,7 +15,7 @@ use klamm_wire::record::control::EndTxnMarker;
 
 use crate::components::BrokerComponents;
 use crate::replication::purgatory::markers::response;
-use crate::replication::purgatory::produce::{ProduceCompletion, PendingPartition, DelayedProduce};
+use crate::replication::purgatory::produce::{DelayedProduce, PendingPartition, ProduceCompletion};
 use klamm_coordinator::host::GROUP_METADATA_TOPIC;
 use klamm_coordinator::marker::{MarkerOutcome, TxnEnd};
 
@@ -78,7 +78,12 @@ pub(crate) fn handle(
     } else {
         let completion = ProduceCompletion::Markers { id, outcomes };
         let timeout = Duration::from_millis(broker.services.config.hot.request_timeout_ms.into());
-        broker.replica_manager.await_replication(&mut broker.services, ctx, DelayedProduce { completion, pending }, timeout);
+        broker.replica_manager.await_replication(
+            &mut broker.services,
+            ctx,
+            DelayedProduce { completion, pending },
+            timeout,
+        );
     }
 }
 
@@ -115,7 +120,8 @@ fn append(
     let slot =
         broker.replica_manager.replicas.slot_by_name(partition).ok_or(ErrorCode::UnknownTopicOrPartition)?;
     let (batch, append_as) = end.batch(ctx.wall.millis());
-    let appended = broker.replica_manager.append_internal_as(&mut broker.services, ctx, partition, batch, append_as)?;
+    let appended =
+        broker.replica_manager.append_internal_as(&mut broker.services, ctx, partition, batch, append_as)?;
     end.trace(ctx, partition, appended.base_offset);
     Ok(PendingPartition { slot, required_offset: appended.next_offset, topic: 0, partition: 0 })
 }

@@ -4,20 +4,20 @@
 
 use std::time::Duration;
 
-use klamm_coordinator::CoordinatorTimer;
-use klamm_coordinator::group::{GroupInspection, GroupTimer};
 use klamm_common::idle::IdleClock;
 use klamm_common::{Era, NodeId, Timestamp, TopicPartition};
+use klamm_coordinator::CoordinatorTimer;
+use klamm_coordinator::group::{GroupInspection, GroupTimer};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::services::BrokerServices;
 use crate::broker::Broker;
-use crate::replication::timers::Timer;
 use crate::replication::isr_check_interval;
 use crate::replication::partition::isr::is_eligible;
 use crate::replication::partition::replica::Replica;
 use crate::replication::partition::{LeaderEnv, Partition};
+use crate::replication::timers::Timer;
+use crate::services::BrokerServices;
 
 /// The number of future ISR checks to consider. A lagging follower is removed at the third, or
 /// slightly later with clock skew.
@@ -111,7 +111,11 @@ impl Broker {
             Some(FollowerReasons {
                 id: replica.id,
                 log_end: replica.log_end_offset,
-                limits_high_watermark: partition.should_wait_for_replica(replica, offsets.log_end_offset, env),
+                limits_high_watermark: partition.should_wait_for_replica(
+                    replica,
+                    offsets.log_end_offset,
+                    env,
+                ),
                 is_eligible: is_eligible(env.cluster, replica, partition.eras),
                 behind_for: behind_for(replica, offsets.log_end_offset, env),
                 leaves_at: self.leaves_at(partition, replica, clock),
@@ -163,7 +167,8 @@ impl Broker {
     /// `__consumer_offsets` partition, or `None` if it is not that partition's coordinator.
     pub fn group_reasons(&self, partition: i32, id: &StrBytes) -> Option<GroupReasons> {
         let group = self.inspect_group(partition, id)?;
-        let deadline = |timer| self.components.coordinator_work.timers.deadline(&CoordinatorTimer::Group(timer));
+        let deadline =
+            |timer| self.components.coordinator_work.timers.deadline(&CoordinatorTimer::Group(timer));
         let per_member = |timer: &dyn Fn(StrBytes) -> GroupTimer| {
             let of = |id: &StrBytes| Some((id.clone(), deadline(timer(id.clone()))?));
             group.members.iter().filter_map(|member| of(&member.id)).collect()
@@ -171,8 +176,16 @@ impl Broker {
         Some(GroupReasons {
             join_deadline: deadline(GroupTimer::Join { partition, group: id.clone() }),
             sync_deadline: deadline(GroupTimer::Sync { partition, group: id.clone() }),
-            revocation_deadlines: per_member(&|member| GroupTimer::Rebalance { partition, group: id.clone(), member }),
-            session_deadlines: per_member(&|member| GroupTimer::Session { partition, group: id.clone(), member }),
+            revocation_deadlines: per_member(&|member| GroupTimer::Rebalance {
+                partition,
+                group: id.clone(),
+                member,
+            }),
+            session_deadlines: per_member(&|member| GroupTimer::Session {
+                partition,
+                group: id.clone(),
+                member,
+            }),
             group,
         })
     }

@@ -21,7 +21,11 @@ impl Broker {
 
     /// Whether the broker hosts a replica of the partition and its topic is compacted.
     pub fn is_compacted(&self, partition: &TopicPartition) -> bool {
-        self.components.replica_manager.replicas.by_name(partition).is_some_and(|replica| replica.log.config().compact)
+        self.components
+            .replica_manager
+            .replicas
+            .by_name(partition)
+            .is_some_and(|replica| replica.log.config().compact)
     }
 
     /// Rolls a new segment in a replica's log, unless the active segment is empty.

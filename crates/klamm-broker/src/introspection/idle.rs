@@ -6,26 +6,26 @@
 
 use std::time::Duration;
 
-use klamm_coordinator::CoordinatorTimer;
-use klamm_coordinator::group::GroupTimer;
 use klamm_common::idle::{
     IdleClock, IdleHeartbeat, IdlePeers, IdleTraffic, ParkedFetch, RepeatedFetch, next_occurrence,
 };
 use klamm_common::{CallId, NodeId, ReplyTo, Timestamp};
+use klamm_coordinator::CoordinatorTimer;
+use klamm_coordinator::group::GroupTimer;
 
-use crate::services::BrokerServices;
 use crate::broker::Broker;
+use crate::components::BrokerComponents;
 use crate::controller_link::controller_channel as control;
 use crate::controller_link::metadata;
-use crate::components::BrokerComponents;
-use crate::replication::timers::{Call, Timer};
+use crate::log_maintenance::cleaner::cleaner_backoff;
+use crate::log_maintenance::{self, LogMaintenance};
 use crate::replication::isr_check_interval;
 use crate::replication::purgatory::OpId;
 use crate::replication::purgatory::fetch::{DelayedFetch, FetchScope};
 use crate::replication::replicas::Replicas;
+use crate::replication::timers::{Call, Timer};
+use crate::services::BrokerServices;
 use crate::storage::log_dirs::Dir;
-use crate::log_maintenance::cleaner::cleaner_backoff;
-use crate::log_maintenance::{self, LogMaintenance};
 
 /// A periodic task.
 struct PeriodicTask {
@@ -86,7 +86,8 @@ impl Broker {
     pub fn idle_until(&self, clock: IdleClock, peers: &IdlePeers) -> Timestamp {
         let BrokerComponents { services, replica_manager, share, coordinator_work, .. } = &self.components;
         let is_idle = |op: &DelayedFetch| matches!(op.requester.reply_to, ReplyTo::Node { node, call } if peers.parked.contains(&(node, call)));
-        let fetches = replica_manager.fetch_purgatory.iter().filter(|(_, op, _)| !is_idle(op)).map(|(_, _, at)| at);
+        let fetches =
+            replica_manager.fetch_purgatory.iter().filter(|(_, op, _)| !is_idle(op)).map(|(_, _, at)| at);
         let heartbeats = services.controller_link.channel.timers.iter().map(|(timer, at)| match timer {
             control::Timer::Heartbeat if peers.heartbeat => Timestamp::MAX,
             _ => at,
@@ -96,8 +97,10 @@ impl Broker {
             None => at,
         };
         let checks = replica_manager.timers.iter().map(|(timer, at)| next_work(self.isr_check(timer), at));
-        let log_maintenance = self.log_maintenance.timers.iter().map(|(timer, at)| next_work(self.log_task(timer, clock), at));
-        let sweeps = coordinator_work.timers.iter().map(|(timer, at)| next_work(self.sweep(timer, clock), at));
+        let log_maintenance =
+            self.log_maintenance.timers.iter().map(|(timer, at)| next_work(self.log_task(timer, clock), at));
+        let sweeps =
+            coordinator_work.timers.iter().map(|(timer, at)| next_work(self.sweep(timer, clock), at));
         [
             replica_manager.produce_purgatory.next_deadline(),
             replica_manager.delete_records_purgatory.next_deadline(),
@@ -226,7 +229,8 @@ impl Broker {
     pub fn skip_heartbeats(&mut self, at: Timestamp) {
         let controller_link = &mut self.components.services.controller_link;
         controller_link.channel.timers.postpone(&control::Timer::Heartbeat, at);
-        controller_link.lifecycle.reported_offset = controller_link.metadata.image().provenance.last_contained_offset;
+        controller_link.lifecycle.reported_offset =
+            controller_link.metadata.image().provenance.last_contained_offset;
     }
 }
 
@@ -243,7 +247,8 @@ fn is_idle_fetch(components: &BrokerComponents, id: OpId, op: &DelayedFetch) -> 
 
 /// Whether an empty response from this leader is followed by an identical fetch.
 fn repeats_fetch(components: &BrokerComponents, leader: NodeId) -> bool {
-    !components.services.quotas.replication.follower.is_set() && components.replica_manager.fetchers.is_idle(leader)
+    !components.services.quotas.replication.follower.is_set()
+        && components.replica_manager.fetchers.is_idle(leader)
 }
 
 fn idle_heartbeat(services: &BrokerServices) -> Option<IdleHeartbeat> {
@@ -274,7 +279,8 @@ fn all_isrs_fully_caught_up(replicas: &Replicas, me: NodeId) -> bool {
 fn is_checkpointed(components: &BrokerComponents) -> bool {
     components.services.storage.dirs.online().into_iter().all(|dir| {
         let metadata = (dir == Dir::METADATA).then(|| components.services.metadata().log());
-        let here = components.replica_manager.replicas.iter().filter(|(_, p)| p.dir == dir).map(|(_, p)| &p.log);
+        let here =
+            components.replica_manager.replicas.iter().filter(|(_, p)| p.dir == dir).map(|(_, p)| &p.log);
         let manager = components.services.storage.dirs.manager(dir);
         manager.is_some_and(|manager| manager.is_checkpointed(metadata.into_iter().chain(here)))
     })

@@ -1,10 +1,10 @@
 //! Read-only views of a broker's replicas, for invariant checkers.
 
 use bytes::Bytes;
+use klamm_common::{NodeId, TopicPartition};
 use klamm_log::producer_state::ActiveProducer;
 use klamm_log::{Disk, EpochEntry, FetchIsolation};
 use klamm_metadata::{LeaderRecoveryState, NO_LEADER};
-use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::Uuid;
 use klamm_wire::record::batch::BatchHeader;
 

@@ -4,10 +4,10 @@
 //! This is the highest layer. It may access everything in the broker, and no other module may
 //! depend on it.
 
+pub(crate) mod explain;
 pub(crate) mod faults;
 mod idle;
 pub(crate) mod inspect;
 pub(crate) mod metrics;
 pub(crate) mod status;
 pub(crate) mod stored_log;
-pub(crate) mod explain;

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use klamm_common::{NodeId, TopicPartition};
 use klamm_coordinator::group::{GroupInspection, GroupView};
 use klamm_coordinator::transaction::TransactionViews;
 use klamm_log::Disk;
 use klamm_metadata::MetadataImage;
-use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::InspectedProduce;
@@ -15,8 +15,8 @@ use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{StrBytes, Uuid};
 
 use crate::broker::Broker;
-use crate::handlers::produce::codecs::codecs;
 use crate::components::BrokerComponents;
+use crate::handlers::produce::codecs::codecs;
 use crate::replication::partition::Partition;
 
 /// A broker's view of a partition that it hosts a replica of.
@@ -75,7 +75,10 @@ impl Broker {
 
     /// Returns all groups that this broker coordinates, by group ID.
     pub fn groups(&self) -> BTreeMap<StrBytes, GroupView> {
-        self.components.coordinators.groups.views(|topic| self.components.services.metadata().topic_name(topic))
+        self.components
+            .coordinators
+            .groups
+            .views(|topic| self.components.services.metadata().topic_name(topic))
     }
 
     /// Returns the state of a group in a `__consumer_offsets` partition, including uncommitted

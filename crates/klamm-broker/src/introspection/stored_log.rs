@@ -2,8 +2,8 @@
 //! cluster.
 
 use bytes::Bytes;
-use klamm_log::{EpochEntry, FetchIsolation};
 use klamm_common::TopicPartition;
+use klamm_log::{EpochEntry, FetchIsolation};
 use klamm_wire::StrBytes;
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
@@ -54,7 +54,13 @@ impl Broker {
         let first = first.max(log.log_start_offset());
         let mut offset = first;
         while offset < log.log_end_offset() {
-            let read = log.read(&*self.components.services.storage.disk, offset, CHUNK, FetchIsolation::LogEnd, true);
+            let read = log.read(
+                &*self.components.services.storage.disk,
+                offset,
+                CHUNK,
+                FetchIsolation::LogEnd,
+                true,
+            );
             let Ok(read) = read else { break };
             let from = offset;
             for batch in BatchIter::new(read.records.concat().into()) {

@@ -5,15 +5,15 @@
 
 use std::time::Duration;
 
-use klamm_log::{CleanReport, CleanerSettings, LogError};
 use klamm_common::config::broker;
 use klamm_common::{Ctx, TopicPartition, TraceKind};
+use klamm_log::{CleanReport, CleanerSettings, LogError};
 
-use super::{Timer, LogMaintenance};
-use crate::services::BrokerServices;
+use super::{LogMaintenance, Timer};
 use crate::config::BrokerConfig;
 use crate::replication::ReplicaManager;
 use crate::replication::partition::Slot;
+use crate::services::BrokerServices;
 use crate::storage::log_dirs::Dir;
 
 /// The minimum delay between two chunks of a compaction. `log.cleaner.io.max.bytes.per.second` may
@@ -31,7 +31,12 @@ impl LogMaintenance {
     }
 
     /// Starts compacting the dirtiest logs, and continues the compactions in progress.
-    pub(super) fn clean_logs(&mut self, replica_manager: &mut ReplicaManager, services: &mut BrokerServices, ctx: &mut Ctx<'_>) {
+    pub(super) fn clean_logs(
+        &mut self,
+        replica_manager: &mut ReplicaManager,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+    ) {
         let (threads, settings) = cleaner_settings(&services.config);
         let mut running = std::mem::take(&mut self.cleaning);
         running.retain(|(slot, name)| {
@@ -60,7 +65,8 @@ impl LogMaintenance {
             self.apply_compacted_retention(replica_manager, services, ctx);
         }
         let rate = services.config.get(broker::LOG_CLEANER_IO_MAX_BYTES_PER_SECOND);
-        let pause = Duration::try_from_secs_f64(read as f64 / rate).unwrap_or(CHUNK_INTERVAL).max(CHUNK_INTERVAL);
+        let pause =
+            Duration::try_from_secs_f64(read as f64 / rate).unwrap_or(CHUNK_INTERVAL).max(CHUNK_INTERVAL);
         self.timers.set(Timer::Clean, ctx.now + pause);
     }
 

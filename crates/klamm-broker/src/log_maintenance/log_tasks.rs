@@ -3,18 +3,18 @@
 
 use std::time::Duration;
 
-use klamm_log::disk::{FlushId, FlushOutcome};
-use klamm_log::{DeletedSegments, LogError};
 use klamm_common::config::broker;
 use klamm_common::{Ctx, TraceKind};
+use klamm_log::disk::{FlushId, FlushOutcome};
+use klamm_log::{DeletedSegments, LogError};
 use klamm_sorted::SortedMap;
 
-use super::{Timer, LogMaintenance};
-use crate::services::BrokerServices;
+use super::{LogMaintenance, Timer};
 use crate::config::BrokerConfig;
 use crate::replication::ReplicaManager;
 use crate::replication::partition::{Changes, Slot};
 use crate::replication::replicas::Replicas;
+use crate::services::BrokerServices;
 use crate::storage::log_dirs::Dir;
 
 impl LogMaintenance {
@@ -55,9 +55,8 @@ impl LogMaintenance {
             let metadata = (dir == Dir::METADATA).then(|| services.controller_link.metadata.log());
             let logs = replicas.iter().filter(|(_, p)| p.dir == dir).map(|(_, partition)| &partition.log);
             match services.storage.dirs.manager_mut(dir) {
-                Some(manager) => {
-                    manager.checkpoint_logs(&mut *services.storage.disk, &mut metadata.into_iter().chain(logs))
-                }
+                Some(manager) => manager
+                    .checkpoint_logs(&mut *services.storage.disk, &mut metadata.into_iter().chain(logs)),
                 None => Ok(()),
             }
         });
@@ -125,7 +124,12 @@ impl LogMaintenance {
     }
 
     /// Flushes the logs whose `flush.ms` has elapsed (`LogManager.flushDirtyLogs`).
-    pub(super) fn flush_logs(&mut self, replica_manager: &mut ReplicaManager, services: &mut BrokerServices, ctx: &mut Ctx<'_>) {
+    pub(super) fn flush_logs(
+        &mut self,
+        replica_manager: &mut ReplicaManager,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+    ) {
         let now = ctx.wall.millis();
         for_each_online_dir(replica_manager, services, ctx, |replicas, services, dir| {
             for partition in replicas.iter_mut().filter(|p| p.dir == dir) {
@@ -172,7 +176,12 @@ impl LogMaintenance {
 
     /// Closes the logs cleanly: flushes them, and writes snapshots, checkpoints and the clean
     /// shutdown marker.
-    pub(crate) fn close_logs(&mut self, replica_manager: &mut ReplicaManager, services: &mut BrokerServices, ctx: &mut Ctx<'_>) {
+    pub(crate) fn close_logs(
+        &mut self,
+        replica_manager: &mut ReplicaManager,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+    ) {
         let epoch = Some(services.controller_link.epoch()).filter(|epoch| *epoch >= 0);
         let now = ctx.wall.millis();
         for_each_online_dir(replica_manager, services, ctx, |replicas, services, dir| {
@@ -241,7 +250,11 @@ fn for_each_online_dir(
     }
 }
 
-fn write_high_watermarks(replicas: &mut Replicas, services: &mut BrokerServices, dir: Dir) -> Result<(), LogError> {
+fn write_high_watermarks(
+    replicas: &mut Replicas,
+    services: &mut BrokerServices,
+    dir: Dir,
+) -> Result<(), LogError> {
     let in_dir = replicas.iter().filter(|(_, p)| p.dir == dir);
     let offsets: SortedMap<(String, i32), i64> =
         in_dir.map(|(_, p)| ((p.name.topic.to_string(), p.name.partition), p.log.high_watermark())).collect();

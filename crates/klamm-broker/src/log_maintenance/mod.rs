@@ -10,9 +10,9 @@ mod log_tasks;
 use klamm_common::{Ctx, TimerTable, TopicPartition};
 use klamm_sorted::SortedSet;
 
-use crate::services::BrokerServices;
 use crate::replication::ReplicaManager;
 use crate::replication::partition::Slot;
+use crate::services::BrokerServices;
 
 /// The timers of the log tasks.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,7 +51,9 @@ impl LogMaintenance {
         timer: &Timer,
     ) {
         match timer {
-            Timer::CheckpointHighWatermarks => self.checkpoint_high_watermarks(replica_manager, services, ctx),
+            Timer::CheckpointHighWatermarks => {
+                self.checkpoint_high_watermarks(replica_manager, services, ctx)
+            }
             Timer::CheckpointLogs => self.checkpoint_logs(replica_manager, services, ctx),
             Timer::Retention => self.apply_retention(replica_manager, services, ctx),
             Timer::Clean => self.clean_logs(replica_manager, services, ctx),

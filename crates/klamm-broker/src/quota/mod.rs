@@ -11,12 +11,12 @@ pub(crate) mod replication;
 
 use std::time::Duration;
 
+use klamm_common::config::broker;
+use klamm_common::{Ctx, Rate, ReplyTo, Sensor, TraceKind};
 use klamm_metadata::quotas::{
     CONSUMER_BYTE_RATE, ClientLimits, PRODUCER_BYTE_RATE, QuotaTags, REQUEST_PERCENTAGE,
 };
 use klamm_metadata::{ClientQuotasImage, ConnectionQuotas};
-use klamm_common::config::broker;
-use klamm_common::{Ctx, Rate, ReplyTo, Sensor, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
@@ -111,7 +111,8 @@ impl ClientQuotas {
     ) -> i32 {
         let Some(limits) = image.limits(CONSUMER_BYTE_RATE) else { return 0 };
         let now_ms = ctx.wall.millis();
-        let throttle_time = self.fetch.record(limits, &charge.user, &charge.client_id, charge.bytes as f64, now_ms);
+        let throttle_time =
+            self.fetch.record(limits, &charge.user, &charge.client_id, charge.bytes as f64, now_ms);
         if throttle_time > 0 {
             self.fetch.unrecord(limits, charge, now_ms);
         }
@@ -128,7 +129,8 @@ impl ClientQuotas {
         now_ms: i64,
     ) -> Duration {
         let Some(limits) = image.limits(REQUEST_PERCENTAGE) else { return Duration::ZERO };
-        let throttle_time_ms = self.time.record(limits, user, client_id, elapsed.as_secs_f64() * 100.0, now_ms);
+        let throttle_time_ms =
+            self.time.record(limits, user, client_id, elapsed.as_secs_f64() * 100.0, now_ms);
         Duration::from_millis(throttle_time_ms.unsigned_abs())
     }
 
@@ -243,7 +245,8 @@ impl ClientRates {
         let max_throttle_ms = self.max_throttle_ms;
         let client = self.client(tags, now_ms);
         client.rate.record(used, now_ms);
-        let throttle_time = bound.map_or(0, |bound| client.rate.throttle_ms(bound, now_ms)).min(max_throttle_ms);
+        let throttle_time =
+            bound.map_or(0, |bound| client.rate.throttle_ms(bound, now_ms)).min(max_throttle_ms);
         if throttle_time > 0 {
             client.throttled.record(now_ms, throttle_time as f64);
         }

@@ -5,8 +5,8 @@
 //! replicas but throttle only those that are out of sync, so a throttle never causes a follower to
 //! leave the ISR.
 
-use klamm_log::LogConfig;
 use klamm_common::{NodeId, Samples};
+use klamm_log::LogConfig;
 
 use crate::config::BrokerConfig;
 use klamm_common::config::broker;
@@ -23,7 +23,8 @@ pub(crate) struct Throttled {
 impl Throttled {
     /// Reads the throttles of one partition on broker `me` from the topic configuration.
     pub(crate) fn of(config: &LogConfig, partition: i32, me: NodeId) -> Self {
-        let is_throttled = |list: &[String]| list.iter().any(|replica| matches_replica(replica, partition, me));
+        let is_throttled =
+            |list: &[String]| list.iter().any(|replica| matches_replica(replica, partition, me));
         Self {
             as_leader: is_throttled(&config.leader_replication_throttled_replicas),
             as_follower: is_throttled(&config.follower_replication_throttled_replicas),

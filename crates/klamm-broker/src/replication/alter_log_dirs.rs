@@ -6,14 +6,14 @@
 
 use std::time::Duration;
 
-use klamm_log::{Disk, FetchIsolation, Log, LogError, ReadError};
 use klamm_common::{Ctx, TopicIdPartition, TraceKind};
+use klamm_log::{Disk, FetchIsolation, Log, LogError, ReadError};
 use klamm_wire::ErrorCode;
 
 use super::ReplicaManager;
-use super::timers::Timer;
 use super::partition::future::{FutureReplica, Promotion};
 use super::partition::{Changes, Slot};
+use super::timers::Timer;
 use crate::services::BrokerServices;
 use crate::storage::log_dirs::Dir;
 
@@ -105,7 +105,13 @@ impl ReplicaManager {
 
     /// Cancels a move. If the new directory was reported to the controller, the old one is reported
     /// again.
-    pub(crate) fn drop_future(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, slot: Slot, delete: bool) {
+    pub(crate) fn drop_future(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        slot: Slot,
+        delete: bool,
+    ) {
         let Some(partition) = self.replicas.get_mut(slot) else { return };
         let Some(mut future) = partition.future.take() else { return };
         let (name, dir) = (partition.name.clone(), partition.dir);
@@ -228,7 +234,12 @@ impl ReplicaManager {
     }
 
     /// Replaces the current log with the future log (`LogManager.replaceCurrentWithFutureLog`).
-    fn promote(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, slot: Slot) -> Result<(), (Dir, LogError)> {
+    fn promote(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        slot: Slot,
+    ) -> Result<(), (Dir, LogError)> {
         let Some(partition) = self.replicas.get_mut(slot) else { return Ok(()) };
         let Some(future) = partition.future.take() else { return Ok(()) };
         let FutureReplica { dir: to, mut log, .. } = *future;

@@ -1,8 +1,8 @@
 //! Sends ISR change proposals to the controller, one request at a time, with the latest proposal
 //! for each partition (`AlterPartitionManager`).
 
-use klamm_metadata::LeaderRecoveryState;
 use klamm_common::{CallId, Ctx, NodeId, SendError, TopicIdPartition, TraceKind};
+use klamm_metadata::LeaderRecoveryState;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use klamm_wire::messages::alter_partition_response::PartitionData as PartitionResponse;
@@ -118,7 +118,9 @@ impl AlterPartitionManager {
             // Retry a partition that is missing from the response
             // (`AlterPartitionManager.handleAlterPartitionResponse`).
             match responses.get(&key) {
-                Some(response) => self.on_partition_response(replicas, services, ctx, key, proposal, response),
+                Some(response) => {
+                    self.on_partition_response(replicas, services, ctx, key, proposal, response)
+                }
                 None => {
                     self.pending.entry(key).or_insert(proposal);
                 }
@@ -176,7 +178,12 @@ impl AlterPartitionManager {
 
     /// Proposes removing lagging followers from the ISR of every partition that this broker leads
     /// (`ReplicaManager.maybeShrinkIsr`).
-    pub(super) fn shrink_isrs(&mut self, replicas: &mut Replicas, services: &BrokerServices, ctx: &mut Ctx<'_>) {
+    pub(super) fn shrink_isrs(
+        &mut self,
+        replicas: &mut Replicas,
+        services: &BrokerServices,
+        ctx: &mut Ctx<'_>,
+    ) {
         for slot in replicas.slots() {
             let env = LeaderEnv::new(&services.config, &services.controller_link, ctx);
             let Some(partition) = replicas.get_mut(slot) else { continue };

@@ -3,22 +3,26 @@
 
 use std::time::Duration;
 
-use klamm_coordinator::host::InternalAppend;
-use klamm_log::{AppendOptions, AppendError, AppendOrigin, LogAppendInfo, ReadError, VerificationGuard};
 use klamm_common::{Ctx, TopicPartition};
+use klamm_coordinator::host::InternalAppend;
+use klamm_log::{AppendError, AppendOptions, AppendOrigin, LogAppendInfo, ReadError, VerificationGuard};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::record::inspect::{BatchFacts, InspectedBatch};
 use klamm_wire::{ErrorCode, RecordBatch};
 
 use super::ReplicaManager;
 use super::partition::{Changes, LeaderEnv, Partition, Slot};
-use super::purgatory::produce::{ProduceCompletion, DelayedProduce};
+use super::purgatory::produce::{DelayedProduce, ProduceCompletion};
 use crate::services::BrokerServices;
 
 impl ReplicaManager {
     /// Returns the slot of a partition's local replica, or the error that Kafka returns if there is
     /// none (`getPartitionOrException`).
-    pub(crate) fn local_partition(&self, services: &BrokerServices, name: &TopicPartition) -> Result<Slot, ErrorCode> {
+    pub(crate) fn local_partition(
+        &self,
+        services: &BrokerServices,
+        name: &TopicPartition,
+    ) -> Result<Slot, ErrorCode> {
         match self.replicas.slot_by_name(name) {
             Some(slot) => Ok(slot),
             None if self.replicas.offline.contains_key(name) => Err(ErrorCode::KafkaStorageError),
@@ -28,7 +32,11 @@ impl ReplicaManager {
     }
 
     /// Returns a partition's local replica, or the error that Kafka returns if there is none.
-    pub(crate) fn replica(&self, services: &BrokerServices, name: &TopicPartition) -> Result<&Partition, ErrorCode> {
+    pub(crate) fn replica(
+        &self,
+        services: &BrokerServices,
+        name: &TopicPartition,
+    ) -> Result<&Partition, ErrorCode> {
         self.replicas.get(self.local_partition(services, name)?).ok_or(ErrorCode::NotLeaderOrFollower)
     }
 
@@ -136,7 +144,12 @@ impl ReplicaManager {
     }
 
     /// Sends the Produce response, or records the outcome of transaction markers.
-    pub(crate) fn complete_produce(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, op: DelayedProduce) {
+    pub(crate) fn complete_produce(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        op: DelayedProduce,
+    ) {
         match op.completion {
             ProduceCompletion::Produce { reply_to, mut response, charge } => {
                 if let Some(charge) = charge {

@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
+use klamm_common::{Ctx, Era, NodeId, TopicIdPartition, TraceKind};
 use klamm_coordinator::host::CoordinatorEvent;
 use klamm_metadata::{MetadataDelta, PartitionRegistration};
-use klamm_common::{Ctx, Era, NodeId, TopicIdPartition, TraceKind};
 use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 
@@ -16,7 +16,12 @@ use crate::services::BrokerServices;
 impl ReplicaManager {
     /// Applies topic and partition changes in Kafka's order: deletions, then leaders, then
     /// followers.
-    pub(crate) fn apply_delta(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, delta: &MetadataDelta) {
+    pub(crate) fn apply_delta(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        delta: &MetadataDelta,
+    ) {
         let me = services.config.settings.node;
         let mut deleted = Vec::new();
         let changed = delta.topics.values().map(|topic| topic.partitions.len()).sum();
@@ -75,7 +80,9 @@ impl ReplicaManager {
         topic: &StrBytes,
         registration: &PartitionRegistration,
     ) -> bool {
-        let Some(slot) = self.get_or_create_partition(services, ctx, key, topic, registration) else { return false };
+        let Some(slot) = self.get_or_create_partition(services, ctx, key, topic, registration) else {
+            return false;
+        };
         self.fetchers.remove(slot);
         self.alter_partition.cancel(&key);
         let env = LeaderEnv::new(&services.config, &services.controller_link, ctx);
@@ -113,7 +120,9 @@ impl ReplicaManager {
         topic: &StrBytes,
         registration: &PartitionRegistration,
     ) {
-        let Some(slot) = self.get_or_create_partition(services, ctx, key, topic, registration) else { return };
+        let Some(slot) = self.get_or_create_partition(services, ctx, key, topic, registration) else {
+            return;
+        };
         self.alter_partition.cancel(&key);
         let Some(partition) = self.replicas.get_mut(slot) else { return };
         let Some(change) = partition.make_follower(registration) else { return };
@@ -145,7 +154,9 @@ impl ReplicaManager {
         leader: NodeId,
         epoch: i32,
     ) {
-        if services.image().cluster.broker(leader).is_some() && !services.controller_link.lifecycle.is_stopping() {
+        if services.image().cluster.broker(leader).is_some()
+            && !services.controller_link.lifecycle.is_stopping()
+        {
             self.fetchers.add_partition(slot, key, leader, epoch);
         } else {
             self.fetchers.remove(slot);
@@ -196,7 +207,12 @@ impl ReplicaManager {
     }
 
     /// Compares a replica's actual log directory with the one in the metadata.
-    fn check_assignment(&mut self, services: &mut BrokerServices, slot: Slot, registration: &PartitionRegistration) {
+    fn check_assignment(
+        &mut self,
+        services: &mut BrokerServices,
+        slot: Slot,
+        registration: &PartitionRegistration,
+    ) {
         let Some(partition) = self.replicas.get(slot) else { return };
         if let Some(future) = &partition.future
             && registration.directory(services.config.settings.node) == services.storage.dirs.id(future.dir)

@@ -1,8 +1,8 @@
 //! Completes delayed operations and notifies listeners when a partition changes.
 
-use klamm_coordinator::host::CoordinatorEvent;
 use klamm_common::breakpoint::PausePoint;
 use klamm_common::{Ctx, TopicPartition, TraceKind};
+use klamm_coordinator::host::CoordinatorEvent;
 use klamm_wire::ErrorCode;
 
 use super::ReplicaManager;
@@ -62,7 +62,8 @@ impl ReplicaManager {
         {
             changes = changes.without(Changes::HIGH_WATERMARK);
         }
-        if !self.produce_purgatory.is_empty() && (changes.has(Changes::HIGH_WATERMARK) || changes.has(Changes::ROLE))
+        if !self.produce_purgatory.is_empty()
+            && (changes.has(Changes::HIGH_WATERMARK) || changes.has(Changes::ROLE))
         {
             if leads {
                 let error = if enough { ErrorCode::None } else { ErrorCode::NotEnoughReplicasAfterAppend };
@@ -113,7 +114,12 @@ impl ReplicaManager {
         }
     }
 
-    fn complete_delayed_delete_records(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, slot: Slot) {
+    fn complete_delayed_delete_records(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        slot: Slot,
+    ) {
         let low = match self.replicas.get(slot) {
             Some(partition) => {
                 partition.low_watermark(&services.image().cluster).ok_or(ErrorCode::NotLeaderOrFollower)

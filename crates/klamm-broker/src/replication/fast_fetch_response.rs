@@ -1,8 +1,8 @@
 //! Fast path for the common follower fetch: new records, no errors, no divergence, no throttling.
 //! It must produce the same response as the general path in `fetch_messages.rs`.
 
-use klamm_log::{Disk, FetchIsolation};
 use klamm_common::{CallId, Ctx, NodeId, ReplyTo, TopicIdPartition};
+use klamm_log::{Disk, FetchIsolation};
 use klamm_wire::ErrorCode;
 use klamm_wire::fetch_response::{FetchPartition, FetchResponse, FetchTopic};
 use smallvec::SmallVec;
@@ -15,8 +15,8 @@ use super::purgatory::OpId;
 use super::purgatory::fetch::FetchScope;
 use super::replicas::Replicas;
 use super::subscriptions::subscribe;
-use crate::services::BrokerServices;
 use crate::controller_link::lifecycle::LifecycleState;
+use crate::services::BrokerServices;
 
 /// A fetch response to a follower, in the fast path's compact form.
 #[derive(Debug, Clone)]
@@ -66,10 +66,16 @@ impl FastFetchResponse {
 impl ReplicaManager {
     /// Completes a follower's delayed fetch if it has new records and nothing else to report.
     /// Otherwise returns `false` without changing anything.
-    pub(super) fn try_complete_fetch_fast(&mut self, services: &BrokerServices, ctx: &mut Ctx<'_>, id: OpId) -> bool {
+    pub(super) fn try_complete_fetch_fast(
+        &mut self,
+        services: &BrokerServices,
+        ctx: &mut Ctx<'_>,
+        id: OpId,
+    ) -> bool {
         let Some(op) = self.fetch_purgatory.get_mut(id) else { return false };
         let FetchScope::Session { id: session_id, epoch } = op.scope else { return false };
-        let (ReplyTo::Node { node: follower, call }, params) = (op.requester.reply_to, op.requester.params) else {
+        let (ReplyTo::Node { node: follower, call }, params) = (op.requester.reply_to, op.requester.params)
+        else {
             return false;
         };
         let is_eligible = params.is_from_follower()
@@ -81,7 +87,9 @@ impl ReplicaManager {
         let session = sessions.get_mut(session_id).filter(|session| is_eligible && session.epoch == epoch);
         let Some(session) = session else { return false };
         let indexes = session.take_dirty_indexes();
-        let Some(mut partitions) = read_partitions(session, replicas, &*services.storage.disk, &params, &indexes) else {
+        let Some(mut partitions) =
+            read_partitions(session, replicas, &*services.storage.disk, &params, &indexes)
+        else {
             indexes.into_iter().for_each(|index| session.mark_dirty(index));
             return false;
         };
@@ -90,7 +98,9 @@ impl ReplicaManager {
         self.fetch_purgatory.take(id);
         self.parked_followers.remove(&params.replica);
         let fetched = FastFetchResponse { follower, call, session_id, partitions };
-        if self.fast_path.enabled && matches!(services.controller_link.lifecycle.state, LifecycleState::Running) {
+        if self.fast_path.enabled
+            && matches!(services.controller_link.lifecycle.state, LifecycleState::Running)
+        {
             self.fast_path.responses.push_back(fetched);
             // This placeholder preserves the response's position among the effects.
             ctx.reply(ReplyTo::Node { node: follower, call }, FetchResponse::default());

@@ -8,20 +8,20 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use klamm_log::FetchIsolation;
 use klamm_common::{Ctx, Principal, ReplyTo};
+use klamm_log::FetchIsolation;
 use smallvec::SmallVec;
 
 use super::ReplicaManager;
-use super::timers::Call;
+use super::fast_fetch_response::{FastFetchPartition, FastFetchResponse};
 use super::fetch_session::{INITIAL_EPOCH, next_epoch};
-use super::fast_fetch_response::{FastFetchResponse, FastFetchPartition};
-use super::follower_fetch_request::{FETCH_VERSION, FollowerFetchRequest, ChangedPartition};
+use super::follower_fetch_request::{ChangedPartition, FETCH_VERSION, FollowerFetchRequest};
 use super::partition::fetch::{FetchParams, PartitionFetch, PartitionRef, TopicRef};
 use super::partition::{LeaderEnv, Partition, Slot};
-use super::purgatory::fetch::{FetchRequester, DelayedFetch, FetchScope};
+use super::purgatory::fetch::{DelayedFetch, FetchRequester, FetchScope};
 use super::replica_fetcher::Fetched;
 use super::subscriptions::subscribe;
+use super::timers::Call;
 use crate::services::BrokerServices;
 
 /// The fetch responses that a leader passes to its followers in this step without a message.
@@ -36,7 +36,12 @@ impl ReplicaManager {
     /// Applies a fast-path response that `can_apply_fast` accepted, and returns the follower's next
     /// fetch. Returns `None` on any failure, in which case the caller must drain the step's pending
     /// actions.
-    pub(crate) fn apply_fast_fetch_response(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, response: FastFetchResponse) -> Option<FollowerFetchRequest> {
+    pub(crate) fn apply_fast_fetch_response(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        response: FastFetchResponse,
+    ) -> Option<FollowerFetchRequest> {
         let Some(Call::FollowerFetch { leader }) = self.calls.remove(&response.call) else { return None };
         let fetcher = self.fetchers.by_leader.get_mut(&leader)?;
         fetcher.in_flight = false;
@@ -110,7 +115,13 @@ impl ReplicaManager {
             let offsets = partition.log.offsets();
             let is_up_to_date = cached.high_watermark == offsets.high_watermark
                 && cached.log_start_offset == offsets.log_start_offset;
-            let update = partition.update_follower_fetch_state(&params, &cached.fetch, offsets.log_end_offset, id, env);
+            let update = partition.update_follower_fetch_state(
+                &params,
+                &cached.fetch,
+                offsets.log_end_offset,
+                id,
+                env,
+            );
             if let Ok(Some(proposal)) = update {
                 alter_partition.propose(ctx, partition, proposal, "follower caught up");
             }
@@ -163,7 +174,8 @@ impl ReplicaManager {
                 let found =
                     slot.and_then(|slot| Some((fetcher.partitions.get(&slot)?, self.replicas.get(slot)?)));
                 found.is_some_and(|(fetch_state, partition)| {
-                    fetch_state.requested_position == Some((partition.log.log_end_offset(), fetch_state.leader_epoch))
+                    fetch_state.requested_position
+                        == Some((partition.log.log_end_offset(), fetch_state.leader_epoch))
                         && fetch_state.delayed_until.is_none()
                         && !fetch_state.resetting
                         && partition.subscribers.is_empty()
@@ -195,12 +207,15 @@ impl ReplicaManager {
         // The partitions in this request may also be in the queue, with their previous fetch state.
         let is_up_to_date = |cached: &PartitionRef| {
             next.changed.iter().any(|fetched| {
-                cached.partition == fetched.key.partition && cached.topic == TopicRef::Id(fetched.key.topic_id)
+                cached.partition == fetched.key.partition
+                    && cached.topic == TopicRef::Id(fetched.key.topic_id)
             })
         };
-        fetched && session.dirty().all(|(_, cached)| {
-            is_up_to_date(&cached.target) || cached.slot.is_some_and(|slot| has_no_data(slot, &cached.fetch))
-        })
+        fetched
+            && session.dirty().all(|(_, cached)| {
+                is_up_to_date(&cached.target)
+                    || cached.slot.is_some_and(|slot| has_no_data(slot, &cached.fetch))
+            })
     }
 }
 

@@ -7,18 +7,18 @@ use klamm_common::{Ctx, NodeId, ReplyTo};
 use klamm_wire::{ErrorCode, FetchResponse};
 
 use super::ReplicaManager;
-use super::fetch_response::{response_size, record_throttled_bytes, throttled_response, add_partition};
+use super::fetch_response::{add_partition, record_throttled_bytes, response_size, throttled_response};
 use super::fetch_session::{FetchSession, INVALID_SESSION_ID};
 use super::partition::Slot;
 use super::partition::fetch::FetchParams;
 use super::purgatory::OpId;
-use super::purgatory::fetch::{FetchRequester, FetchItem, DelayedFetch, FetchScope};
-use super::read_from_log::{ReadPass, FetchAttempt, PartitionRead};
+use super::purgatory::fetch::{DelayedFetch, FetchItem, FetchRequester, FetchScope};
+use super::read_from_log::{FetchAttempt, PartitionRead, ReadPass};
 use super::replicas::Replicas;
-use super::subscriptions::{update_resolved, subscribe, unsubscribe};
-use crate::services::BrokerServices;
+use super::subscriptions::{subscribe, unsubscribe, update_resolved};
 use crate::controller_link::metadata::Metadata;
 use crate::quota::has_fetch_quota;
+use crate::services::BrokerServices;
 
 /// The result of reading one partition of a session.
 struct SessionRead {
@@ -70,7 +70,12 @@ impl ReplicaManager {
     /// Completes the delayed fetches of followers that were just assigned a partition led by this
     /// broker. A follower has one fetch in flight, and would add the new partition only in the
     /// next. Kafka leaves them waiting for `replica.fetch.wait.max.ms`.
-    pub(super) fn complete_follower_fetches(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, followers: &[NodeId]) {
+    pub(super) fn complete_follower_fetches(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        followers: &[NodeId],
+    ) {
         for follower in followers {
             if let Some(id) = self.parked_followers.get(follower).copied() {
                 self.check_fetch(services, ctx, id, true);
@@ -80,7 +85,13 @@ impl ReplicaManager {
 
     /// Rechecks a parked fetch. If `is_last` is set, the fetch has timed out and completes
     /// regardless.
-    pub(super) fn check_fetch(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, id: OpId, mut is_last: bool) {
+    pub(super) fn check_fetch(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        id: OpId,
+        mut is_last: bool,
+    ) {
         if !is_last && self.try_complete_fetch_fast(services, ctx, id) {
             return;
         }
@@ -133,7 +144,9 @@ impl ReplicaManager {
             FetchScope::Full { items, wants_session } => {
                 self.try_full(services, ctx, requester, items, *wants_session, attempt)
             }
-            FetchScope::Session { id, epoch } => self.try_session(services, ctx, requester, (*id, *epoch), attempt),
+            FetchScope::Session { id, epoch } => {
+                self.try_session(services, ctx, requester, (*id, *epoch), attempt)
+            }
         };
         if let Some(response) = &response
             && requester.params.is_from_follower()
@@ -156,7 +169,8 @@ impl ReplicaManager {
         attempt: FetchAttempt,
     ) -> Option<FetchResponse> {
         let mut pass = ReadPass::new(requester, INVALID_SESSION_ID, attempt);
-        let reads: Vec<_> = items.iter_mut().map(|item| self.read_item(services, ctx, &mut pass, item)).collect();
+        let reads: Vec<_> =
+            items.iter_mut().map(|item| self.read_item(services, ctx, &mut pass, item)).collect();
         if attempt.is_first {
             for item in items.iter().filter(|item| !item.unknown) {
                 self.replicas.metrics_mut(item.slot).fetch_requests += 1;
@@ -200,7 +214,12 @@ impl ReplicaManager {
         Some(response)
     }
 
-    fn create_session(&mut self, ctx: &mut Ctx<'_>, requester: &FetchRequester, partitions: usize) -> Option<i32> {
+    fn create_session(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        requester: &FetchRequester,
+        partitions: usize,
+    ) -> Option<i32> {
         let created = self.sessions.create(
             ctx.rng,
             ctx.now.as_millis(),
@@ -269,7 +288,13 @@ impl ReplicaManager {
                 return Some(throttled);
             }
         }
-        Some(build_session_response(session, replicas, &services.controller_link.metadata, requester, results))
+        Some(build_session_response(
+            session,
+            replicas,
+            &services.controller_link.metadata,
+            requester,
+            results,
+        ))
     }
 
     /// Whether a delayed fetch can complete: `min_bytes` are available, or one of its partitions
@@ -314,7 +339,8 @@ impl ReplicaManager {
                 return None;
             }
         }
-        let available = partition.log.available(&*services.storage.disk, fetch.fetch_offset, params.isolation);
+        let available =
+            partition.log.available(&*services.storage.disk, fetch.fetch_offset, params.isolation);
         // Disk errors are handled by the subsequent read.
         Some(available.ok()??.min(u64::from(fetch.max_bytes.max(0).unsigned_abs())))
     }
@@ -367,7 +393,8 @@ fn build_session_response(
         if !read.data.records.is_empty() {
             session.move_to_end(index);
         }
-        let is_new = session.get_mut(index).is_some_and(|cached| cached.maybe_update_response_data(&read.data));
+        let is_new =
+            session.get_mut(index).is_some_and(|cached| cached.maybe_update_response_data(&read.data));
         if is_pending {
             session.mark_dirty(index);
         } else {

@@ -7,12 +7,12 @@ use klamm_wire::messages::fetch_response::{LeaderIdAndEpoch, NodeEndpoint};
 use klamm_wire::{ErrorCode, FetchPartition, FetchResponse, FetchTopic, StrBytes, Uuid};
 
 use super::partition::fetch::TopicRef;
-use super::purgatory::fetch::{FetchRequester, FetchItem};
+use super::purgatory::fetch::{FetchItem, FetchRequester};
 use super::replicas::Replicas;
-use crate::services::BrokerServices;
 use crate::controller_link::metadata::Metadata;
 use crate::quota::QuotaCharge;
 use crate::quota::replication::ReplicationQuota;
+use crate::services::BrokerServices;
 
 /// Adds one partition's result to a response, in the last topic entry if it is for the same topic.
 pub(super) fn add_partition(

@@ -144,7 +144,13 @@ pub(crate) struct ReplicaFetcherManager {
 
 impl ReplicaFetcherManager {
     /// Starts fetching a partition from `leader` in `leader_epoch`.
-    pub(crate) fn add_partition(&mut self, slot: Slot, key: TopicIdPartition, leader: NodeId, leader_epoch: i32) {
+    pub(crate) fn add_partition(
+        &mut self,
+        slot: Slot,
+        key: TopicIdPartition,
+        leader: NodeId,
+        leader_epoch: i32,
+    ) {
         if let Some(old) = self.leaders.insert(slot, leader).filter(|old| *old != leader) {
             self.remove_from_fetcher(old, slot);
         }

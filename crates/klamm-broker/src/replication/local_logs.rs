@@ -4,15 +4,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_log::{Log, LogConfig};
-use klamm_metadata::{DIRECTORY_UNASSIGNED, PartitionRegistration};
 use klamm_common::config::broker;
 use klamm_common::{Ctx, TopicIdPartition, TopicPartition, TraceKind};
+use klamm_log::{Log, LogConfig};
+use klamm_metadata::{DIRECTORY_UNASSIGNED, PartitionRegistration};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::ReplicaManager;
-use super::timers::Timer;
 use super::partition::{Partition, Slot};
+use super::timers::Timer;
 use crate::services::BrokerServices;
 use crate::storage::log_dirs::Dir;
 
@@ -43,7 +43,8 @@ impl ReplicaManager {
             if loaded.topic_id == Some(key.topic_id) {
                 let mut log = loaded.log;
                 log.update_config(self.topic_log_config(services, topic));
-                let slot = self.insert_partition(services, Partition::new(name, key.topic_id, dir, log, eras));
+                let slot =
+                    self.insert_partition(services, Partition::new(name, key.topic_id, dir, log, eras));
                 self.resume_move(services, ctx, slot);
                 return Some(slot);
             }
@@ -70,7 +71,9 @@ impl ReplicaManager {
             let (id, config) = (Some(key.topic_id), config.clone());
             match manager.create_log(&mut *services.storage.disk, topic, name.partition, id, config, now) {
                 Ok(log) => {
-                    return Some(self.insert_partition(services, Partition::new(name, key.topic_id, dir, log, eras)));
+                    return Some(
+                        self.insert_partition(services, Partition::new(name, key.topic_id, dir, log, eras)),
+                    );
                 }
                 Err(error) => self.on_log_failure(services, ctx, dir, &error),
             }
@@ -106,7 +109,13 @@ impl ReplicaManager {
     }
 
     /// Deletes a log. Its files are removed later.
-    pub(crate) fn delete_log(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, dir: Dir, log: Log) {
+    pub(crate) fn delete_log(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        dir: Dir,
+        log: Log,
+    ) {
         let Some(manager) = services.storage.dirs.manager_mut(dir) else { return };
         match manager.delete_log(&mut *services.storage.disk, log, ctx.wall.millis()) {
             Ok(()) => self.remove_deleted_logs(services, ctx),
@@ -173,7 +182,14 @@ impl ReplicaManager {
 
     /// Renames the directory of a stray log, leaving it for an operator to handle
     /// (`LogManager.isStrayReplica`).
-    fn rename_stray_log(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, name: &TopicPartition, dir: Dir, log: Log) {
+    fn rename_stray_log(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        name: &TopicPartition,
+        dir: Dir,
+        log: Log,
+    ) {
         let Some(manager) = services.storage.dirs.manager_mut(dir) else { return };
         match manager.mark_stray(&mut *services.storage.disk, log, ctx.wall.millis()) {
             Ok(to) => {
@@ -184,7 +200,12 @@ impl ReplicaManager {
     }
 
     /// Rolls a new segment in a replica's log, unless the active segment is empty.
-    pub(crate) fn roll_log(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, name: &TopicPartition) {
+    pub(crate) fn roll_log(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        name: &TopicPartition,
+    ) {
         let Some(slot) = self.replicas.slot_by_name(name) else { return };
         let Some(partition) = self.replicas.get_mut(slot) else { return };
         let dir = partition.dir;

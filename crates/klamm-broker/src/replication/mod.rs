@@ -6,44 +6,43 @@
 //! handlers nor the coordinators: handlers call into it, and it queues partition events for the
 //! coordinators and share groups.
 
+mod alter_log_dirs;
 mod alter_partition;
 mod append;
 mod apply_delta;
-pub(crate) mod fast_path;
-pub(crate) mod timers;
 mod complete_delayed;
-pub(crate) mod metrics;
-mod log_dir_failure;
+mod dirty_partitions;
+pub(crate) mod fast_fetch_response;
+pub(crate) mod fast_path;
+mod fetch_messages;
 mod fetch_response;
 pub(crate) mod fetch_session;
 mod fetcher_manager;
-mod fetch_messages;
-mod local_logs;
-mod alter_log_dirs;
-pub(crate) mod fast_fetch_response;
 pub(crate) mod follower_fetch_request;
+mod local_logs;
+mod log_dir_failure;
+pub(crate) mod metrics;
 pub(crate) mod partition;
 pub(crate) mod purgatory;
 pub(crate) mod read_from_log;
 mod replica_fetcher;
 pub(crate) mod replicas;
 mod subscriptions;
-mod dirty_partitions;
+pub(crate) mod timers;
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use klamm_coordinator::CoordinatorEvent;
-use klamm_common::config::broker;
 use klamm_common::breakpoint::Breakpoints;
+use klamm_common::config::broker;
 use klamm_common::{CallId, ConnectionId, Ctx, NodeId, SendError, TimerTable, Timestamp};
+use klamm_coordinator::CoordinatorEvent;
 use klamm_sorted::SortedSet;
 use klamm_wire::{Response, Uuid};
 use rustc_hash::FxHashMap;
 
 use self::alter_partition::AlterPartitionManager;
 use self::fast_path::FastPath;
-use self::timers::{Call, Timer};
 use self::fetch_session::FetchSessionCache;
 use self::fetcher_manager::ReplicaFetcherManager;
 use self::partition::Slot;
@@ -53,8 +52,9 @@ use self::purgatory::markers::MarkerRequests;
 use self::purgatory::produce::DelayedProduce;
 use self::purgatory::{OpId, Purgatory};
 use self::replicas::Replicas;
-use crate::services::BrokerServices;
+use self::timers::{Call, Timer};
 use crate::config::BrokerConfig;
+use crate::services::BrokerServices;
 
 /// The time for which a fetch session is protected from eviction, in milliseconds
 /// (`FetchSession.MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS`).
@@ -231,7 +231,10 @@ impl ReplicaManager {
 
     /// Returns the number of delayed operations.
     pub(crate) fn delayed_operations(&self) -> usize {
-        self.produce_purgatory.len() + self.fetch_purgatory.len() + self.delete_records_purgatory.len() + self.markers.len()
+        self.produce_purgatory.len()
+            + self.fetch_purgatory.len()
+            + self.delete_records_purgatory.len()
+            + self.markers.len()
     }
 }
 

@@ -1,10 +1,10 @@
 //! Reads a partition for a fetch, and applies the checks and limits (`ReplicaManager.readFromLog`).
 
 use bytes::{Bytes, BytesMut};
+use klamm_common::{Ctx, NodeId, TopicPartition};
 use klamm_coordinator::host::LogChunk;
 use klamm_log::{FetchData, FetchIsolation, ReadError};
 use klamm_metadata::{AclOperation, ResourceType};
-use klamm_common::{Ctx, NodeId, TopicPartition};
 use klamm_wire::messages::BrokerId;
 use klamm_wire::messages::fetch_response::{AbortedTransaction, EpochEndOffset};
 use klamm_wire::record::batch::BatchIter;
@@ -14,7 +14,7 @@ use super::ReplicaManager;
 use super::partition::fetch::{FetchParams, PartitionFetch, ReadFailure, TopicRef};
 use super::partition::replica::Replica;
 use super::partition::{LeaderEnv, Partition, Slot};
-use super::purgatory::fetch::{FetchRequester, FetchItem, ReadAccess};
+use super::purgatory::fetch::{FetchItem, FetchRequester, ReadAccess};
 use super::replicas::Replicas;
 use crate::services::BrokerServices;
 
@@ -145,7 +145,9 @@ impl ReplicaManager {
         // The slot may have been reused for another partition.
         let found = item.slot.filter(|slot| self.replicas.get(*slot).is_some_and(|p| item.target.matches(p)));
         let slot = match pass.requester.read_access.as_ref() {
-            Some(read_access) if !may_read(services, read_access, item) => Err((ErrorCode::TopicAuthorizationFailed, true)),
+            Some(read_access) if !may_read(services, read_access, item) => {
+                Err((ErrorCode::TopicAuthorizationFailed, true))
+            }
             _ => found.map_or_else(|| self.resolve(services, item), Ok),
         };
         let slot = match slot {
@@ -234,7 +236,8 @@ impl ReplicaManager {
         let partition = self.replicas.get_mut(slot).ok_or(ErrorCode::NotLeaderOrFollower)?;
         let limit = pass.max_bytes.min(usize::try_from(fetch.max_bytes).unwrap_or(0));
         let dir = partition.dir;
-        let mut info = match partition.read(&*services.storage.disk, params, fetch, limit, pass.min_one_batch) {
+        let mut info = match partition.read(&*services.storage.disk, params, fetch, limit, pass.min_one_batch)
+        {
             Ok(info) => info,
             Err(ReadFailure::Rejected(error)) => return Err(error),
             Err(ReadFailure::Storage(error)) => {
@@ -264,7 +267,8 @@ impl ReplicaManager {
             pass.read += info.data.size;
         }
         // Kafka omits the aborted transactions if the batch is too large for the response.
-        let includes_aborted = params.isolation == FetchIsolation::TxnCommitted && !info.data.first_entry_incomplete;
+        let includes_aborted =
+            params.isolation == FetchIsolation::TxnCommitted && !info.data.first_entry_incomplete;
         let aborted = includes_aborted.then(|| {
             let aborted = info.data.aborted_transactions.iter();
             aborted
@@ -339,17 +343,22 @@ impl ReplicaManager {
             return Ok(LogChunk { batches: Vec::new(), next_offset: offset });
         }
         let dir = partition.dir;
-        let data =
-            match partition.log.read(&*services.storage.disk, offset, max_bytes, FetchIsolation::LogEnd, true) {
-                Ok(data) => data,
-                Err(error) => {
-                    let code = error.code();
-                    if let ReadError::Log(error) = error {
-                        self.on_log_failure(services, ctx, dir, &error);
-                    }
-                    return Err(code);
+        let data = match partition.log.read(
+            &*services.storage.disk,
+            offset,
+            max_bytes,
+            FetchIsolation::LogEnd,
+            true,
+        ) {
+            Ok(data) => data,
+            Err(error) => {
+                let code = error.code();
+                if let ReadError::Log(error) = error {
+                    self.on_log_failure(services, ctx, dir, &error);
                 }
-            };
+                return Err(code);
+            }
+        };
         let mut batches = Vec::new();
         for batch in BatchIter::new(concat_slices(&data.records)) {
             batches.push(batch.map_err(|error| error.code)?);

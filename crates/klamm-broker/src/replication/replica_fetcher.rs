@@ -6,20 +6,20 @@
 //! changed on the leader.
 
 use bytes::Bytes;
-use klamm_log::AppendError;
 use klamm_common::breakpoint::PausePoint;
 use klamm_common::{CallId, Ctx, Era, NodeId, SendError, TopicIdPartition, TopicPartition, TraceKind};
+use klamm_log::AppendError;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName};
 use klamm_wire::{ErrorCode, FetchPartition, Response};
 use smallvec::SmallVec;
 
 use super::ReplicaManager;
-use super::timers::{Call, Timer};
 use super::fetch_session::{FINAL_EPOCH, INITIAL_EPOCH, INVALID_SESSION_ID};
-use super::follower_fetch_request::{FollowerFetchRequest, ChangedPartition};
+use super::follower_fetch_request::{ChangedPartition, FollowerFetchRequest};
 use super::partition::fetch::PartitionFetch;
 use super::partition::{Changes, Slot};
+use super::timers::{Call, Timer};
 use crate::services::BrokerServices;
 
 /// The ListOffsets version that followers use.
@@ -115,8 +115,11 @@ impl ReplicaManager {
             false => std::mem::take(&mut fetcher.to_forget).into_iter().collect(),
         };
         fetcher.in_flight = true;
-        let wait =
-            if fetcher.session_epoch == FINAL_EPOCH { 0 } else { services.config.hot.replica_fetch_wait_max_ms };
+        let wait = if fetcher.session_epoch == FINAL_EPOCH {
+            0
+        } else {
+            services.config.hot.replica_fetch_wait_max_ms
+        };
         let call = CallId(*ctx.next_call);
         *ctx.next_call += 1;
         Some(FollowerFetchRequest {
@@ -221,17 +224,22 @@ impl ReplicaManager {
         let Some(partition) = self.replicas.get(slot) else { return };
         let position = (partition.log.log_end_offset(), fetch_state.leader_epoch);
         // The partition was reassigned to this fetcher or truncated while the fetch was in flight.
-        if fetch_state.requested_position != Some(position) || fetch_state.delayed_until.is_some() || fetch_state.resetting {
+        if fetch_state.requested_position != Some(position)
+            || fetch_state.delayed_until.is_some()
+            || fetch_state.resetting
+        {
             return;
         }
         match partition_data.error_code {
             ErrorCode::None => {
                 let eras = services.config.settings.eras;
-                let (high_watermark, diverges) = (partition_data.high_watermark, partition_data.diverging_epoch.is_some());
+                let (high_watermark, diverges) =
+                    (partition_data.high_watermark, partition_data.diverging_epoch.is_some());
                 let result = match &partition_data.diverging_epoch {
                     Some(end) => self.truncate_to_epoch(services, ctx, slot, end.epoch, end.end_offset),
                     None => {
-                        let (records, log_start_offset) = (&partition_data.records[..], partition_data.log_start_offset);
+                        let (records, log_start_offset) =
+                            (&partition_data.records[..], partition_data.log_start_offset);
                         let data = Fetched { records, high_watermark, log_start_offset };
                         self.append_fetched(services, ctx, slot, data)
                     }
@@ -323,8 +331,12 @@ impl ReplicaManager {
         let before = (partition.log.log_end_offset(), partition.log.log_start_offset());
         if !data.records.is_empty() {
             let epoch = partition.leader_epoch;
-            let result =
-                partition.append_as_follower(&mut *services.storage.disk, data.records, epoch, ctx.wall.millis());
+            let result = partition.append_as_follower(
+                &mut *services.storage.disk,
+                data.records,
+                epoch,
+                ctx.wall.millis(),
+            );
             if let Err(error) = result {
                 self.replicas.enqueue_if_changed(slot);
                 return Err(error);
@@ -381,7 +393,12 @@ impl ReplicaManager {
     }
 
     /// Truncates to the high watermark, as a new follower did before KIP-101.
-    pub(crate) fn truncate_to_high_watermark(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, slot: Slot) {
+    pub(crate) fn truncate_to_high_watermark(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        slot: Slot,
+    ) {
         let Some(partition) = self.replicas.get(slot) else { return };
         let (dir, target) = (partition.dir, partition.log.high_watermark());
         if let Err(error) =
@@ -425,7 +442,14 @@ impl ReplicaManager {
         self.replicas.enqueue_if_changed(slot);
     }
 
-    fn send_list_offsets(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, leader: NodeId, slot: Slot, timestamp: i64) {
+    fn send_list_offsets(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        leader: NodeId,
+        slot: Slot,
+        timestamp: i64,
+    ) {
         let Some(partition) = self.replicas.get(slot) else { return };
         let topic = ListOffsetsTopic::default()
             .with_name(TopicName(partition.name.topic.clone()))
@@ -466,7 +490,10 @@ impl ReplicaManager {
             },
             _ => return self.finish_reset(services, ctx, leader, slot, false),
         };
-        let Some(partition_data) = partition_data.topics.first().and_then(|topic| topic.partitions.first()) else { return };
+        let Some(partition_data) = partition_data.topics.first().and_then(|topic| topic.partitions.first())
+        else {
+            return;
+        };
         if partition_data.error_code != 0 {
             return self.finish_reset(services, ctx, leader, slot, false);
         }
@@ -479,7 +506,8 @@ impl ReplicaManager {
             self.truncate(services, ctx, slot, partition_data.offset, "the leader's log ends before")
         } else if partition_data.offset > log_end {
             let (offset, now) = (partition_data.offset, ctx.wall.millis());
-            let done = partition.log.truncate_fully_and_start_at(&mut *services.storage.disk, offset, None, now);
+            let done =
+                partition.log.truncate_fully_and_start_at(&mut *services.storage.disk, offset, None, now);
             self.on_truncated(ctx, slot, log_end, "the leader's log starts after");
             done.map_err(AppendError::from)
         } else {
@@ -491,7 +519,14 @@ impl ReplicaManager {
         }
     }
 
-    fn finish_reset(&mut self, services: &mut BrokerServices, ctx: &Ctx<'_>, leader: NodeId, slot: Slot, done: bool) {
+    fn finish_reset(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &Ctx<'_>,
+        leader: NodeId,
+        slot: Slot,
+        done: bool,
+    ) {
         let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) else { return };
         let Some(fetch_state) = fetcher.partitions.get_mut(&slot) else { return };
         fetch_state.resetting = false;

@@ -4,15 +4,15 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use klamm_log::{LogConfig, LogError, LogLimits};
 use klamm_common::{TopicIdPartition, TopicPartition};
+use klamm_log::{LogConfig, LogError, LogLimits};
 use klamm_sorted::SortedMap;
 use klamm_wire::{StrBytes, Uuid};
 use rustc_hash::FxHashMap;
 
+use super::dirty_partitions::DirtyPartitions;
 use super::metrics::{RemovedReplicaMetrics, TopicMetrics};
 use super::partition::{Changes, Partition, Slot};
-use super::dirty_partitions::DirtyPartitions;
 use crate::storage::Storage;
 use crate::storage::log_dirs::Dir;
 

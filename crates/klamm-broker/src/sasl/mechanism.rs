@@ -9,8 +9,8 @@ use klamm_wire::StrBytes;
 #[cfg(feature = "oauth")]
 use super::oauthbearer;
 use super::{plain, scram};
-use crate::services::BrokerServices;
 use crate::config::BrokerConfig;
+use crate::services::BrokerServices;
 
 /// A SASL mechanism.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -11,11 +11,11 @@ mod scram;
 
 use std::time::Duration;
 
-use klamm_metadata::handlers::api_versions::is_valid;
 use klamm_common::config::{PrincipalRules, SSL_PRINCIPAL_MAPPING_RULES, broker};
 use klamm_common::{
     ConnectionId, Ctx, Effect, Incoming, Origin, Principal, ReplyTo, Timestamp, TraceKind, WallTime,
 };
+use klamm_metadata::handlers::api_versions::is_valid;
 use klamm_sorted::SortedMap;
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::{
@@ -24,7 +24,7 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{Api, ApiError, ErrorCode, Request, Response, StrBytes};
 
-use self::mechanism::{Exchange, Mechanism, Progress, AuthenticationError};
+use self::mechanism::{AuthenticationError, Exchange, Mechanism, Progress};
 #[cfg(feature = "oauth")]
 pub use self::oauthbearer::signing_keys;
 use crate::services::BrokerServices;
@@ -85,7 +85,11 @@ impl Authentication {
         let principal = Principal::user(StrBytes::from(name));
         let session =
             Session { principal: principal.clone(), mechanism: None, expires_at: None, last_reauth: None };
-        let user = SaslServerAuthenticator { listener: listener.to_owned().into(), phase: None, session: Some(session) };
+        let user = SaslServerAuthenticator {
+            listener: listener.to_owned().into(),
+            phase: None,
+            session: Some(session),
+        };
         self.clients.insert(connection, user);
         Ok(principal)
     }
@@ -209,7 +213,8 @@ impl Session {
     /// Whether the client may re-authenticate now
     /// (`KafkaChannel.maybeBeginServerReauthentication`).
     fn can_reauthenticate(&self, now: Timestamp) -> bool {
-        self.expires_at.is_some() && self.last_reauth.is_none_or(|final_message| now.since(final_message) >= MIN_REAUTH_INTERVAL)
+        self.expires_at.is_some()
+            && self.last_reauth.is_none_or(|final_message| now.since(final_message) >= MIN_REAUTH_INTERVAL)
     }
 }
 
@@ -250,7 +255,12 @@ impl SaslContext<'_, '_> {
 
 impl SaslServerAuthenticator {
     /// Handles the SaslHandshake request, which selects the mechanism.
-    fn handle_handshake(&mut self, sasl: &mut SaslContext<'_, '_>, version: i16, request: &SaslHandshakeRequest) {
+    fn handle_handshake(
+        &mut self,
+        sasl: &mut SaslContext<'_, '_>,
+        version: i16,
+        request: &SaslHandshakeRequest,
+    ) {
         let enabled = Mechanism::enabled(&sasl.services.config, &self.listener);
         let names = enabled.iter().map(|mechanism| StrBytes::from_static_str(mechanism.name())).collect();
         let response = SaslHandshakeResponse::default().with_mechanisms(names);
@@ -261,7 +271,8 @@ impl SaslServerAuthenticator {
             return sasl.fail_authentication(Some(ResponseKind::SaslHandshake(response).into()), Some(cause));
         };
         let raw = version == 0;
-        let mechanism_changed = self.session.as_ref().is_some_and(|session| session.mechanism != Some(mechanism));
+        let mechanism_changed =
+            self.session.as_ref().is_some_and(|session| session.mechanism != Some(mechanism));
         self.phase = Some(match mechanism_changed {
             true => Phase::ReauthBadMechanism { raw },
             false => Phase::Authenticate { mechanism, exchange: Box::new(Exchange::new(mechanism)), raw },
@@ -273,7 +284,8 @@ impl SaslServerAuthenticator {
     fn handle_token(&mut self, sasl: &mut SaslContext<'_, '_>, request: &SaslAuthenticateRequest) {
         let Some(Phase::Authenticate { mechanism, exchange, raw }) = &mut self.phase else {
             // Kafka does not send a response either.
-            return sasl.fail_authentication(None, Some("it logs in again with another SASL mechanism".to_owned()));
+            return sasl
+                .fail_authentication(None, Some("it logs in again with another SASL mechanism".to_owned()));
         };
         let (mechanism, raw) = (*mechanism, *raw);
         let progress = exchange
@@ -287,13 +299,15 @@ impl SaslServerAuthenticator {
             Ok(Progress::Rejected { message, cause, missing_key: unknown_key }) => {
                 sasl.trace(&cause);
                 sasl.ctx.effects.push(Effect::TokenRejected { to: sasl.to, cause, unknown_key });
-                let response = SaslAuthenticateResponse::default().with_auth_bytes(message.into_bytes().into());
+                let response =
+                    SaslAuthenticateResponse::default().with_auth_bytes(message.into_bytes().into());
                 sasl.ctx.reply(sasl.to, ResponseKind::SaslAuthenticate(response));
             }
             Ok(Progress::Done { user, final_message }) => {
                 let lifetime = self.lifetime(sasl, mechanism, user.expires_at);
                 if lifetime.is_some_and(|millis| millis > MAX_SESSION_LIFETIME_MS) {
-                    return sasl.close_immediately("its token is good for longer than Kafka can count".to_owned());
+                    return sasl
+                        .close_immediately("its token is good for longer than Kafka can count".to_owned());
                 }
                 self.start_session(sasl, user.principal, mechanism, lifetime);
                 let lifetime = lifetime.unwrap_or(0);
@@ -307,14 +321,21 @@ impl SaslServerAuthenticator {
             Err(AuthenticationError::Fatal(cause)) => sasl.close_immediately(cause),
             Err(error) => {
                 let (message, cause) = match error {
-                    AuthenticationError::Public(cause) | AuthenticationError::Fatal(cause) => (cause.clone(), Some(cause)),
+                    AuthenticationError::Public(cause) | AuthenticationError::Fatal(cause) => {
+                        (cause.clone(), Some(cause))
+                    }
                     AuthenticationError::Acknowledged(message) => (message, None),
-                    AuthenticationError::Private(cause) => (self.generic_error_message(mechanism), Some(cause)),
+                    AuthenticationError::Private(cause) => {
+                        (self.generic_error_message(mechanism), Some(cause))
+                    }
                 };
                 let response = SaslAuthenticateResponse::default()
                     .with_error_code(ErrorCode::SaslAuthenticationFailed.code())
                     .with_error_message(Some(message.into()));
-                sasl.fail_authentication((!raw).then(|| ResponseKind::SaslAuthenticate(response).into()), cause);
+                sasl.fail_authentication(
+                    (!raw).then(|| ResponseKind::SaslAuthenticate(response).into()),
+                    cause,
+                );
             }
         }
     }
@@ -345,9 +366,15 @@ impl SaslServerAuthenticator {
 
     /// Returns the session lifetime in milliseconds for a credential that expires at `until`, or
     /// `None` for no limit (`SaslServerAuthenticator.ReauthInfo`).
-    fn lifetime(&self, sasl: &SaslContext<'_, '_>, mechanism: Mechanism, until: Option<WallTime>) -> Option<i64> {
+    fn lifetime(
+        &self,
+        sasl: &SaslContext<'_, '_>,
+        mechanism: Mechanism,
+        until: Option<WallTime>,
+    ) -> Option<i64> {
         let layers = sasl.services.config.layers();
-        let max_reauth_ms = layers.get_for_listener(&self.listener, mechanism.name(), broker::CONNECTIONS_MAX_REAUTH_MS);
+        let max_reauth_ms =
+            layers.get_for_listener(&self.listener, mechanism.name(), broker::CONNECTIONS_MAX_REAUTH_MS);
         let remaining_ms = until.map(|at| at.millis().saturating_sub(sasl.ctx.wall.millis()).max(0));
         (max_reauth_ms > 0).then_some(max_reauth_ms).into_iter().chain(remaining_ms).min()
     }

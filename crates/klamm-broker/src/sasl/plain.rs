@@ -4,10 +4,13 @@
 use klamm_common::scram::constant_time_eq;
 use klamm_sorted::SortedMap;
 
-use super::mechanism::{AuthenticatedUser, Progress, AuthenticationError};
+use super::mechanism::{AuthenticatedUser, AuthenticationError, Progress};
 
 /// Authenticates the username and password in a token.
-pub(super) fn authenticate(token: &[u8], users: &SortedMap<String, String>) -> Result<Progress, AuthenticationError> {
+pub(super) fn authenticate(
+    token: &[u8],
+    users: &SortedMap<String, String>,
+) -> Result<Progress, AuthenticationError> {
     let reject = |reason: &str| Err(AuthenticationError::Public(reason.to_owned()));
     let text = String::from_utf8_lossy(token);
     let parts: Vec<&str> = text.split('\0').take(4).collect();

@@ -4,11 +4,11 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use klamm_metadata::tokens::TokenKey;
 use klamm_common::scram::{ITERATIONS, ScramCredential, ScramMechanism, constant_time_eq, xor};
 use klamm_common::{Principal, Rng, WallTime, sasl};
+use klamm_metadata::tokens::TokenKey;
 
-use super::mechanism::{AuthenticatedUser, Progress, AuthenticationError};
+use super::mechanism::{AuthenticatedUser, AuthenticationError, Progress};
 use crate::services::BrokerServices;
 
 /// The state of a SCRAM exchange.
@@ -36,7 +36,12 @@ impl Exchange {
     }
 
     /// Evaluates the client's next token.
-    pub(super) fn evaluate_response(&mut self, services: &BrokerServices, rng: &mut Rng, token: &[u8]) -> Result<Progress, AuthenticationError> {
+    pub(super) fn evaluate_response(
+        &mut self,
+        services: &BrokerServices,
+        rng: &mut Rng,
+        token: &[u8],
+    ) -> Result<Progress, AuthenticationError> {
         let text =
             str::from_utf8(token).ok().filter(|text| text.bytes().all(|byte| (1..0x80).contains(&byte)));
         match self.challenge.take() {
@@ -46,8 +51,14 @@ impl Exchange {
     }
 
     /// Handles the client's first message and returns the server's challenge.
-    fn challenge(&mut self, services: &BrokerServices, rng: &mut Rng, text: Option<&str>) -> Result<Progress, AuthenticationError> {
-        let malformed = || AuthenticationError::Private("Invalid SCRAM client first message format".to_owned());
+    fn challenge(
+        &mut self,
+        services: &BrokerServices,
+        rng: &mut Rng,
+        text: Option<&str>,
+    ) -> Result<Progress, AuthenticationError> {
+        let malformed =
+            || AuthenticationError::Private("Invalid SCRAM client first message format".to_owned());
         let ClientFirstMessage { authorization_id, user, nonce, by_token, bare } =
             text.and_then(ClientFirstMessage::parse).ok_or_else(malformed)?;
         let (identity, credential) = match by_token {
@@ -68,18 +79,31 @@ impl Exchange {
     }
 
     /// Looks up a user and their stored credential.
-    fn user(&self, services: &BrokerServices, name: &str) -> Result<(AuthenticatedUser, ScramCredential), AuthenticationError> {
+    fn user(
+        &self,
+        services: &BrokerServices,
+        name: &str,
+    ) -> Result<(AuthenticatedUser, ScramCredential), AuthenticationError> {
         let credential = services.image().scram.get(name, self.mechanism);
-        let unknown = || AuthenticationError::Private("Authentication failed: Invalid user credentials".to_owned());
+        let unknown =
+            || AuthenticationError::Private("Authentication failed: Invalid user credentials".to_owned());
         Ok((AuthenticatedUser::user(name), credential.cloned().ok_or_else(unknown)?))
     }
 
     /// Looks up the owner of a delegation token and derives its credential. An expired token is
     /// accepted until it is removed, but its session has a lifetime of zero.
-    fn token(&self, services: &BrokerServices, rng: &mut Rng, id: &str) -> Result<(AuthenticatedUser, ScramCredential), AuthenticationError> {
+    fn token(
+        &self,
+        services: &BrokerServices,
+        rng: &mut Rng,
+        id: &str,
+    ) -> Result<(AuthenticatedUser, ScramCredential), AuthenticationError> {
         let key = TokenKey::read(services.config.layers());
         let (token, key) = services.image().tokens.get(id).zip(key).ok_or_else(|| {
-            AuthenticationError::Private(format!("Token Authentication failed: Invalid tokenId : {}", truncate_for_log(id)))
+            AuthenticationError::Private(format!(
+                "Token Authentication failed: Invalid tokenId : {}",
+                truncate_for_log(id)
+            ))
         })?;
         let (password, salt) = (STANDARD.encode(key.hmac(id)), sasl::nonce(rng));
         let salted = self.mechanism.salt(&password, salt.as_bytes(), ITERATIONS);
@@ -92,8 +116,9 @@ impl Exchange {
     fn verify(&self, challenge: Challenge, text: Option<&str>) -> Result<Progress, AuthenticationError> {
         let reject = |reason: &str| AuthenticationError::Private(reason.to_owned());
         let Challenge { identity, credential, nonce, auth_message } = challenge;
-        let ClientFinalMessage { channel, nonce: repeated, proof } =
-            text.and_then(ClientFinalMessage::parse).ok_or_else(|| reject("Invalid SCRAM client final message format"))?;
+        let ClientFinalMessage { channel, nonce: repeated, proof } = text
+            .and_then(ClientFinalMessage::parse)
+            .ok_or_else(|| reject("Invalid SCRAM client final message format"))?;
         if repeated != nonce {
             return Err(reject("Invalid client nonce in the final client message."));
         }

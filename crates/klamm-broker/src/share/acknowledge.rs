@@ -5,7 +5,7 @@ use klamm_common::Timestamp;
 use klamm_wire::ErrorCode;
 
 use super::acquire::OffsetRange;
-use super::partition::{Limits, AcknowledgeError, SharePartition};
+use super::partition::{AcknowledgeError, Limits, SharePartition};
 use super::record_state::{InFlightState, RecordState};
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
@@ -60,7 +60,8 @@ const OFFSET_NOT_ACQUIRED: AcknowledgeError =
 const TRANSITION_ONGOING: AcknowledgeError =
     invalid_state("The record state is invalid. The acknowledgement of delivery could not be completed.");
 const NOT_BATCH_OWNER: AcknowledgeError = invalid_state("Member is not the owner of batch record");
-const RENEWAL_DISABLED: AcknowledgeError = invalid_state("Renewing acquisition locks is not enabled for the group.");
+const RENEWAL_DISABLED: AcknowledgeError =
+    invalid_state("Renewing acquisition locks is not enabled for the group.");
 const NOT_OFFSET_OWNER: AcknowledgeError = invalid_state("Member is not the owner of offset");
 
 const fn invalid_state(message: &'static str) -> AcknowledgeError {
@@ -260,7 +261,8 @@ impl SharePartition {
         self.recompute_lock_expiry();
         // A record with a transition being persisted keeps its lock, and is resolved when the write
         // completes.
-        self.first_lock_expiry = self.first_lock_expiry.filter(|lock| *lock > now).or_else(|| self.first_lock_after(now));
+        self.first_lock_expiry =
+            self.first_lock_expiry.filter(|lock| *lock > now).or_else(|| self.first_lock_after(now));
         changes
     }
 
@@ -271,7 +273,12 @@ impl SharePartition {
 
     /// Commits or rolls back the transitions after their write. Returns `true` if the start offset
     /// advanced.
-    pub(crate) fn complete_transitions(&mut self, changes: &[StateBatch], written: bool, now: Timestamp) -> bool {
+    pub(crate) fn complete_transitions(
+        &mut self,
+        changes: &[StateBatch],
+        written: bool,
+        now: Timestamp,
+    ) -> bool {
         for change in changes {
             let from = self.batches.range(..=change.first).next_back().map_or(change.first, |(at, _)| *at);
             for batch in self.batches.range_mut(from..=change.last.max(from)).map(|(_, batch)| batch) {
@@ -282,7 +289,8 @@ impl SharePartition {
                     state.complete_transition(written, now);
                     self.find_next_fetch_offset |= state.state == RecordState::Available;
                     if let Some(lock) = state.lock {
-                        self.first_lock_expiry = Some(self.first_lock_expiry.map_or(lock, |known| known.min(lock)));
+                        self.first_lock_expiry =
+                            Some(self.first_lock_expiry.map_or(lock, |known| known.min(lock)));
                     }
                 }
             }

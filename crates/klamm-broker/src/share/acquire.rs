@@ -93,7 +93,15 @@ impl SharePartition {
         if known.is_empty() {
             self.acquire_new(request, (base_offset, last), max, lock, &mut acquired);
         } else {
-            self.acquire_cached(request, &known, (read_from, base_offset, last), max, limits, lock, &mut acquired);
+            self.acquire_cached(
+                request,
+                &known,
+                (read_from, base_offset, last),
+                max,
+                limits,
+                lock,
+                &mut acquired,
+            );
         }
         if acquired.is_empty() || request.aborted.is_empty() {
             return acquired;
@@ -216,7 +224,8 @@ impl SharePartition {
             let state = InFlightState::new(RecordState::Acquired, 1, request.member.clone(), Some(lock));
             let mut batch = InFlightBatch::new(first, last, state);
             if last_acquired < last {
-                let beyond = batch.split().iter_mut().skip(usize::try_from(last_acquired - first + 1).unwrap_or(0));
+                let beyond =
+                    batch.split().iter_mut().skip(usize::try_from(last_acquired - first + 1).unwrap_or(0));
                 beyond.for_each(|state| {
                     *state = InFlightState::new(RecordState::Available, 0, StrBytes::default(), None);
                 });
@@ -305,7 +314,9 @@ fn acquire_per_offset(
         if offset < first || !state.is_acquirable() {
             continue;
         }
-        if offset > last || isolate_last_delivery && state.deliveries == limits.max_deliveries - 1 && !taken.is_empty() {
+        if offset > last
+            || isolate_last_delivery && state.deliveries == limits.max_deliveries - 1 && !taken.is_empty()
+        {
             break;
         }
         if state.deliveries >= throttle_threshold && at_most.is_none() {

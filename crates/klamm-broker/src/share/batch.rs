@@ -74,7 +74,9 @@ impl InFlightBatch {
                 usize::try_from(self.len()).unwrap_or(0).saturating_sub(before)
             }
             States::Shared(_) => 0,
-            States::PerOffset(each) => each.iter().skip(before).filter(|state| state.state.is_terminal()).count(),
+            States::PerOffset(each) => {
+                each.iter().skip(before).filter(|state| state.state.is_terminal()).count()
+            }
         }
     }
 

@@ -1,10 +1,10 @@
 //! Share group configuration: the broker's defaults, overridden by the group's own
 //! (`ShareGroupConfigProvider`).
 
+use klamm_common::config::{Key, duration_ms, group_resource as own, share};
 use klamm_log::FetchIsolation;
 use klamm_metadata::features::SHARE_VERSION;
 use klamm_metadata::{ConfigResource, ConfigsImage, MetadataImage};
-use klamm_common::config::{Key, duration_ms, group_resource as own, share};
 use klamm_wire::StrBytes;
 
 use super::partition::Limits;

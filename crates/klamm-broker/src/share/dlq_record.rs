@@ -137,7 +137,8 @@ impl Contents {
             let (key, value) =
                 self.records.get(&at).map_or((None, None), |(k, v)| (k.as_deref(), v.as_deref()));
             let header_sizes = headers.iter().map(|(key, value)| key.len() + value.map_or(0, <[u8]>::len));
-            let size = header_sizes.sum::<usize>() + key.map_or(0, <[u8]>::len) + value.map_or(0, <[u8]>::len);
+            let size =
+                header_sizes.sum::<usize>() + key.map_or(0, <[u8]>::len) + value.map_or(0, <[u8]>::len);
             if at > next && batch.size() + size + OVERHEAD > limit {
                 break;
             }

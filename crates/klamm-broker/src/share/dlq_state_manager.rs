@@ -8,12 +8,12 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use klamm_metadata::ConfigResource;
 use klamm_common::config::share::{
     ERRORS_DEADLETTERQUEUE_AUTO_CREATE_TOPICS_ENABLE, ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX,
 };
 use klamm_common::config::{broker, topic};
 use klamm_common::{CallId, Ctx, NodeId, SendError, TimerTable};
+use klamm_metadata::ConfigResource;
 use klamm_sorted::SortedMap;
 use klamm_wire::api::api_of;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
@@ -23,13 +23,13 @@ use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 use rustc_hash::FxHashMap;
 
 use super::config::{copies_records, dead_letter_topic};
-use super::metrics::DlqMetrics;
 use super::dlq_record::{Contents, DeadLetter, Origin};
 use super::manager::{SharePartitionManager, trace_changes, trace_name};
+use super::metrics::DlqMetrics;
 use super::persister::Callback;
 use super::record_state::RecordState;
-use crate::services::BrokerServices;
 use crate::replication::ReplicaManager;
+use crate::services::BrokerServices;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
@@ -178,7 +178,8 @@ impl DlqStateManager {
         let known = services.metadata().topic_name(op.key.topic_id);
         let topic = known.unwrap_or_else(|| StrBytes::from_string(op.key.topic_id.to_string()));
         let origin = Origin { topic, partition: op.key.partition, group: &op.key.group };
-        let (records, last) = contents.build_batch(&origin, op.letter, op.next, queue.limit, ctx.wall.millis());
+        let (records, last) =
+            contents.build_batch(&origin, op.letter, op.next, queue.limit, ctx.wall.millis());
         op.in_flight_to = last;
         let data = PartitionProduceData::default().with_index(dlq_partition).with_records(Some(records));
         let topic = TopicProduceData::default()
@@ -193,7 +194,14 @@ impl DlqStateManager {
         self.send_request(services, ctx, id, leader, request.into());
     }
 
-    fn send_request(&mut self, services: &BrokerServices, ctx: &mut Ctx<'_>, id: u64, node: NodeId, request: Request) {
+    fn send_request(
+        &mut self,
+        services: &BrokerServices,
+        ctx: &mut Ctx<'_>,
+        id: u64,
+        node: NodeId,
+        request: Request,
+    ) {
         let versions = api_of(&request).versions_in(services.config.settings.kafka_version);
         let version = versions.map_or(0, |(_, max)| max);
         let call = ctx.send(node, version, request, TIMEOUT_MS);
@@ -230,7 +238,8 @@ impl DlqStateManager {
                 }
             }
             ResponseKind::Produce(response) => {
-                let result_entry = response.responses.first().and_then(|topic| topic.partition_responses.first());
+                let result_entry =
+                    response.responses.first().and_then(|topic| topic.partition_responses.first());
                 match result_entry.and_then(|result_entry| ErrorCode::from_code(result_entry.error_code)) {
                     Some(ErrorCode::None) => self.on_written(replica_manager, services, ctx, id),
                     Some(ErrorCode::NotLeaderOrFollower) => self.retry(ctx, id, Operation::Write),
@@ -244,7 +253,13 @@ impl DlqStateManager {
         }
     }
 
-    fn on_written(&mut self, replica_manager: &mut ReplicaManager, services: &mut BrokerServices, ctx: &mut Ctx<'_>, id: u64) {
+    fn on_written(
+        &mut self,
+        replica_manager: &mut ReplicaManager,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        id: u64,
+    ) {
         let Some(op) = self.ops.get_mut(&id) else { return };
         let records = u64::try_from(op.in_flight_to + 1 - op.next).unwrap_or(0);
         self.counts.entry(op.key.group.clone()).or_default().records += records;
@@ -334,7 +349,12 @@ impl SharePartitionManager {
     }
 
     /// Archives records after their dead-letter write has succeeded or failed.
-    pub(super) fn archive_dead_lettered(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, completed: &CompletedWrite) {
+    pub(super) fn archive_dead_lettered(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        completed: &CompletedWrite,
+    ) {
         let CompletedWrite { key, instance, letter, outcome } = completed;
         let Some(cached) = self.get_instance(key, *instance) else { return };
         cached.partition.archive(letter.first, letter.last + 1, RecordState::Archiving);
@@ -343,6 +363,12 @@ impl SharePartitionManager {
             vec![StateBatch { first: letter.first, last: letter.last, state, count: letter.deliveries }];
         let write = cached.partition.write_operation(&changes);
         trace_changes(services, ctx, key, &changes, outcome);
-        self.persister.enqueue(services, ctx, key.clone(), write, Callback::Applied(key.clone(), *instance, changes));
+        self.persister.enqueue(
+            services,
+            ctx,
+            key.clone(),
+            write,
+            Callback::Applied(key.clone(), *instance, changes),
+        );
     }
 }

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_log::{FetchData, FetchIsolation};
 use klamm_common::{Ctx, NodeId, ReplyTo, ShareEvent};
+use klamm_log::{FetchData, FetchIsolation};
 use klamm_wire::messages::share_fetch_response::{AcquiredRecords, PartitionData};
 use klamm_wire::messages::{ResponseKind, ShareFetchResponse};
 use klamm_wire::record::batch::BatchIter;
@@ -13,13 +13,13 @@ use klamm_wire::{ErrorCode, RecordBatch, StrBytes};
 
 use super::acquire::{Acquired, Acquisition, OffsetRange, count};
 use super::manager::{SharePartitionManager, trace_name};
+use super::purgatory::{DelayedOperation, Fetched, ShareFetch, WatchKey};
 use super::session::TopicPartitionId;
-use super::purgatory::{Fetched, ShareFetch, DelayedOperation, WatchKey};
-use crate::services::BrokerServices;
 use crate::replication::ReplicaManager;
 use crate::replication::partition::fetch::{FetchParams, PartitionFetch, ReadFailure};
 use crate::replication::purgatory::OpId;
 use crate::replication::read_from_log::concat_slices;
+use crate::services::BrokerServices;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 
 /// The result of reading one partition.
@@ -77,7 +77,8 @@ impl SharePartitionManager {
         }
         let deadline = ctx.now + Duration::from_millis(max_wait_ms.max(0).unsigned_abs().into());
         let connection = op.connection;
-        let id = self.pending_count.insert(DelayedOperation::Fetch(op), watches, deadline, ctx.trace.effect());
+        let id =
+            self.pending_count.insert(DelayedOperation::Fetch(op), watches, deadline, ctx.trace.effect());
         if let Some(connection) = connection {
             self.parked.insert(connection, id);
         }
@@ -91,7 +92,12 @@ impl SharePartitionManager {
     /// Responds with `SHARE_SESSION_LIMIT_REACHED` after a delay of `max_wait_ms`.
     pub(crate) fn reject_after_delay(&mut self, ctx: &Ctx<'_>, to: ReplyTo, max_wait_ms: i32) {
         let deadline = ctx.now + Duration::from_millis(max_wait_ms.max(0).unsigned_abs().into());
-        self.pending_count.insert(DelayedOperation::TooManySessions(to), Vec::new(), deadline, ctx.trace.effect());
+        self.pending_count.insert(
+            DelayedOperation::TooManySessions(to),
+            Vec::new(),
+            deadline,
+            ctx.trace.effect(),
+        );
     }
 
     /// Rechecks a delayed operation. If `force` is set, it has timed out and completes regardless.
@@ -113,21 +119,28 @@ impl SharePartitionManager {
                 let code = ErrorCode::ShareSessionLimitReached.code();
                 ctx.reply(to, ResponseKind::ShareFetch(ShareFetchResponse::default().with_error_code(code)));
             }
-            Some(DelayedOperation::Fetch(op)) => match self.try_fetch(replica_manager, services, ctx, &op, force) {
-                None => self.pending_count.check_in(id, DelayedOperation::Fetch(op)),
-                Some(done) => {
-                    self.pending_count.take(id);
-                    if let Some(connection) = op.connection {
-                        self.parked.remove(&connection);
+            Some(DelayedOperation::Fetch(op)) => {
+                match self.try_fetch(replica_manager, services, ctx, &op, force) {
+                    None => self.pending_count.check_in(id, DelayedOperation::Fetch(op)),
+                    Some(done) => {
+                        self.pending_count.take(id);
+                        if let Some(connection) = op.connection {
+                            self.parked.remove(&connection);
+                        }
+                        self.on_fetch_complete(services, ctx, op.pending, done);
                     }
-                    self.on_fetch_complete(services, ctx, op.pending, done);
                 }
-            },
+            }
         }
     }
 
     /// Completes all delayed operations that have timed out.
-    pub(crate) fn expire(&mut self, replica_manager: &mut ReplicaManager, services: &mut BrokerServices, ctx: &mut Ctx<'_>) {
+    pub(crate) fn expire(
+        &mut self,
+        replica_manager: &mut ReplicaManager,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+    ) {
         while let Some((id, cause)) = self.pending_count.first_due(ctx.now) {
             ctx.set_cause(cause);
             self.check(replica_manager, services, ctx, id, true);
@@ -151,7 +164,8 @@ impl SharePartitionManager {
         let mut readable = Vec::new();
         for id in op.partitions.iter().filter(|id| !op.failed.contains_key(id)) {
             let key = SharePartitionKey { group: op.group.clone(), topic_id: id.0, partition: id.1 };
-            let Some(cached) = self.partitions.get_mut(&key).filter(|cached| cached.partition.is_active()) else {
+            let Some(cached) = self.partitions.get_mut(&key).filter(|cached| cached.partition.is_active())
+            else {
                 continue;
             };
             if cached.partition.can_acquire(limits) {
@@ -165,8 +179,15 @@ impl SharePartitionManager {
         let mut remaining_bytes = usize::try_from(op.max_bytes).unwrap_or(0);
         let (mut reads, mut size, mut has_error) = (Vec::new(), 0, false);
         for (id, offset) in readable {
-            let data =
-                read_for_share_group(replica_manager, services, ctx, (id, offset), op.isolation, bytes_per_partition.min(remaining_bytes), size == 0);
+            let data = read_for_share_group(
+                replica_manager,
+                services,
+                ctx,
+                (id, offset),
+                op.isolation,
+                bytes_per_partition.min(remaining_bytes),
+                size == 0,
+            );
             match &data {
                 Ok(fetched) => {
                     size += fetched.records.len();

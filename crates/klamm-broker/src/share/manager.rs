@@ -1,8 +1,8 @@
 //! The share-partitions that this broker leads, their members' sessions, and the delayed share
 //! fetches (`SharePartitionManager`).
 
-use klamm_log::{ReadError, special_timestamp};
 use klamm_common::{ConnectionId, Ctx, ShareEvent, TimerTable, TopicPartition};
+use klamm_log::{ReadError, special_timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 
@@ -12,14 +12,14 @@ use super::dlq_state_manager::DlqStateManager;
 use super::partition::SharePartition;
 use super::partition_metadata_client::PartitionMetadataClient;
 use super::persister::{Callback, Persister};
+use super::purgatory::{DelayedOperation, Pending, PendingId, WatchKey};
 use super::session::{SessionKey, ShareSessionCache, TopicPartitionId};
-use super::purgatory::{Pending, PendingId, DelayedOperation, WatchKey};
-use crate::services::BrokerServices;
 use crate::config::BrokerConfig;
 use crate::replication::ReplicaManager;
 use crate::replication::purgatory::{OpId, Purgatory};
-use klamm_coordinator::share_coordinator::request::{ShareStateResult, ShareStateRequest};
+use crate::services::BrokerServices;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
+use klamm_coordinator::share_coordinator::request::{ShareStateRequest, ShareStateResult};
 use klamm_coordinator::share_coordinator::state::{StateBatch, UNINITIALIZED_START_OFFSET};
 
 /// A cached share-partition, with an instance ID that is never reused.
@@ -76,7 +76,8 @@ impl SharePartitionManager {
 
     /// Returns the number of delayed fetches and the total number of keys that they watch.
     pub(crate) fn delayed_fetches(&self) -> (usize, usize) {
-        let fetches = self.pending_count.iter().filter(|(_, wait, _)| matches!(wait, DelayedOperation::Fetch(_)));
+        let fetches =
+            self.pending_count.iter().filter(|(_, wait, _)| matches!(wait, DelayedOperation::Fetch(_)));
         (fetches.count(), self.pending_count.watched())
     }
 
@@ -154,7 +155,12 @@ impl SharePartitionManager {
     }
 
     /// Releases the records whose acquisition lock has expired.
-    pub(crate) fn expire_locks(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, key: &SharePartitionKey) {
+    pub(crate) fn expire_locks(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        key: &SharePartitionKey,
+    ) {
         let limits = self.config.limits(services.image(), &key.group);
         let Some(cached) = self.partitions.get_mut(key) else { return };
         let changes = cached.partition.expire(limits, ctx.now);
@@ -164,7 +170,9 @@ impl SharePartitionManager {
             return;
         }
         trace_changes(services, ctx, key, &changes, "acquisition lock timed out");
-        self.persist(services, ctx, key, changes, |changes| Callback::Applied(key.clone(), instance, changes));
+        self.persist(services, ctx, key, changes, |changes| {
+            Callback::Applied(key.clone(), instance, changes)
+        });
         self.wake(key);
     }
 
@@ -208,7 +216,13 @@ impl SharePartitionManager {
             let keys =
                 self.partitions.keys().filter(|key| key.topic_id == topic && key.partition == partition);
             for key in keys.cloned().collect::<Vec<_>>() {
-                self.drop_partition(replica_manager, services, ctx, &key, "not the partition's leader any more");
+                self.drop_partition(
+                    replica_manager,
+                    services,
+                    ctx,
+                    &key,
+                    "not the partition's leader any more",
+                );
             }
         }
         let watch = WatchKey::Log(topic, partition);
@@ -258,11 +272,21 @@ impl SharePartitionManager {
             let leader_epoch = partition.leader_epoch;
             let instance = self.next_id;
             self.next_id += 1;
-            let cached = CachedSharePartition { instance, partition: SharePartition::new(leader_epoch), loading_for: None };
+            let cached = CachedSharePartition {
+                instance,
+                partition: SharePartition::new(leader_epoch),
+                loading_for: None,
+            };
             self.partitions.insert(key.clone(), cached);
             replica_manager.has_share_listeners = true;
             let callback = Callback::Load(key.clone(), instance);
-            self.persister.enqueue(services, ctx, key.clone(), ShareStateRequest::Read { leader_epoch }, callback);
+            self.persister.enqueue(
+                services,
+                ctx,
+                key.clone(),
+                ShareStateRequest::Read { leader_epoch },
+                callback,
+            );
         }
         self.partitions.get_mut(key).ok_or(ErrorCode::NotLeaderOrFollower)
     }
@@ -277,7 +301,9 @@ impl SharePartitionManager {
     ) {
         self.draining.retain(|_, cached| cached.partition.has_dead_letters());
         match callback {
-            Callback::Load(key, instance) => self.on_loaded(replica_manager, services, ctx, &key, instance, &response),
+            Callback::Load(key, instance) => {
+                self.on_loaded(replica_manager, services, ctx, &key, instance, &response)
+            }
             Callback::Changes(key, instance, changes, response_slot) => {
                 let written = response.error == ErrorCode::None;
                 let mut moved = false;
@@ -296,7 +322,14 @@ impl SharePartitionManager {
                     self.wake(&key);
                 }
                 if let Some((pending, slot)) = response_slot {
-                    self.on_acknowledgements_persisted(services, ctx, pending, slot, error, response.message.filter(|_| !written));
+                    self.on_acknowledgements_persisted(
+                        services,
+                        ctx,
+                        pending,
+                        slot,
+                        error,
+                        response.message.filter(|_| !written),
+                    );
                 }
             }
             // The persister aggregates these itself.
@@ -312,7 +345,11 @@ impl SharePartitionManager {
         }
     }
 
-    pub(super) fn get_instance(&mut self, key: &SharePartitionKey, instance: u64) -> Option<&mut CachedSharePartition> {
+    pub(super) fn get_instance(
+        &mut self,
+        key: &SharePartitionKey,
+        instance: u64,
+    ) -> Option<&mut CachedSharePartition> {
         let current = self.partitions.get_mut(key).filter(|cached| cached.instance == instance);
         current.or_else(|| self.draining.get_mut(&instance))
     }
@@ -351,12 +388,18 @@ impl SharePartitionManager {
         let Some(cached) = self.get_instance(key, instance) else { return };
         let leader_epoch = cached.partition.leader_epoch;
         let loaded = match response.error {
-            ErrorCode::None => start_offset(replica_manager, services, ctx, key, leader_epoch, response.start_offset)
-                .and_then(|start| {
-                    let loaded =
-                        cached.partition.load(response.state_epoch, start, &response.batches, max_deliveries);
-                    if loaded { Ok(start) } else { Err(ErrorCode::UnknownServerError) }
-                }),
+            ErrorCode::None => {
+                start_offset(replica_manager, services, ctx, key, leader_epoch, response.start_offset)
+                    .and_then(|start| {
+                        let loaded = cached.partition.load(
+                            response.state_epoch,
+                            start,
+                            &response.batches,
+                            max_deliveries,
+                        );
+                        if loaded { Ok(start) } else { Err(ErrorCode::UnknownServerError) }
+                    })
+            }
             error => Err(persister_error(error)),
         };
         let loading_for = cached.loading_for.take();
@@ -372,7 +415,9 @@ impl SharePartitionManager {
                 self.send_dead_letters(replica_manager, services, ctx, key, instance, &response.batches);
             }
             Err(error) => {
-                if let Some(DelayedOperation::Fetch(op)) = loading_for.and_then(|id| self.pending_count.get_mut(id)) {
+                if let Some(DelayedOperation::Fetch(op)) =
+                    loading_for.and_then(|id| self.pending_count.get_mut(id))
+                {
                     op.failed.insert((key.topic_id, key.partition), error);
                 }
                 self.drop_partition(replica_manager, services, ctx, key, "its state could not be read");
@@ -452,8 +497,10 @@ fn start_offset(
         return Ok(stored);
     }
     let reset = offset_reset(&services.image().configs, &key.group);
-    let slot =
-        replica_manager.replicas.slot_by_id(key.topic_id, key.partition).ok_or(ErrorCode::NotLeaderOrFollower)?;
+    let slot = replica_manager
+        .replicas
+        .slot_by_id(key.topic_id, key.partition)
+        .ok_or(ErrorCode::NotLeaderOrFollower)?;
     let partition = replica_manager.replicas.get(slot).ok_or(ErrorCode::NotLeaderOrFollower)?;
     if !partition.is_leader() {
         return Err(ErrorCode::NotLeaderOrFollower);
@@ -493,7 +540,8 @@ const fn persister_error(error: ErrorCode) -> ErrorCode {
 
 /// Returns the topic partition of a share-partition, for trace events.
 pub(super) fn trace_name(services: &BrokerServices, key: &SharePartitionKey) -> TopicPartition {
-    let topic = services.metadata().topic_name(key.topic_id).unwrap_or_else(|| StrBytes::from_static_str("?"));
+    let topic =
+        services.metadata().topic_name(key.topic_id).unwrap_or_else(|| StrBytes::from_static_str("?"));
     TopicPartition { topic, partition: key.partition }
 }
 

@@ -189,7 +189,8 @@ impl SharePartition {
     /// (`deliveryCompleteCount`, KIP-1226). This includes transitions that are still being
     /// persisted, since the state written with the count includes them too.
     pub(crate) fn delivery_complete_count(&self) -> i32 {
-        let done = self.batches.values().map(|batch| batch.terminal_count_from(self.start_offset)).sum::<usize>();
+        let done =
+            self.batches.values().map(|batch| batch.terminal_count_from(self.start_offset)).sum::<usize>();
         i32::try_from(done).unwrap_or(i32::MAX)
     }
 
@@ -282,10 +283,16 @@ impl SharePartition {
             self.gaps = None;
             return true;
         }
-        let Some((first, batch)) = self.batches.range(..=last_complete_offset).next_back() else { return false };
+        let Some((first, batch)) = self.batches.range(..=last_complete_offset).next_back() else {
+            return false;
+        };
         let (first, is_batch_end) = (*first, batch.last == last_complete_offset);
         let keep_from = if is_batch_end {
-            let next = self.batches.range(last_complete_offset + 1..).next().map_or(last_complete_offset + 1, |(next, _)| *next);
+            let next = self
+                .batches
+                .range(last_complete_offset + 1..)
+                .next()
+                .map_or(last_complete_offset + 1, |(next, _)| *next);
             self.start_offset = self.start_offset.max(next);
             if let Some(gap) = self.active_gap() {
                 self.start_offset = self.start_offset.min(gap);

@@ -4,8 +4,8 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use klamm_log::special_timestamp;
 use klamm_common::{CallId, Ctx, NodeId, SendError, TimerTable, TopicPartition};
+use klamm_log::special_timestamp;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName};
@@ -13,7 +13,7 @@ use klamm_wire::{Api, ApiKey, ErrorCode, Response};
 use rustc_hash::FxHashMap;
 
 use crate::services::BrokerServices;
-use klamm_coordinator::group::{PersisterResults, PendingDescribeOffsets};
+use klamm_coordinator::group::{PendingDescribeOffsets, PersisterResults};
 
 /// The base of the exponential backoff. The first retry waits twice this long
 /// (`REQUEST_BACKOFF_MS`).
@@ -155,7 +155,9 @@ impl PartitionMetadataClient {
         let Some(leader_request) = self.requests.remove(&id) else { return };
         let Some(lookup) = self.lookups.get_mut(&leader_request.lookup) else { return };
         let default_error = listed.as_ref().err().copied().unwrap_or(ErrorCode::UnknownTopicOrPartition);
-        lookup.end_offsets.extend(leader_request.partitions.into_iter().map(|partition| (partition, Err(default_error))));
+        lookup
+            .end_offsets
+            .extend(leader_request.partitions.into_iter().map(|partition| (partition, Err(default_error))));
         for topic in listed.into_iter().flat_map(|response| response.topics) {
             for listed in topic.partitions {
                 let partition = TopicPartition::new(topic.name.0.clone(), listed.partition_index);
@@ -168,7 +170,8 @@ impl PartitionMetadataClient {
         }
         lookup.missing -= 1;
         if lookup.missing == 0
-            && let Some(Lookup { requested, responses, end_offsets, .. }) = self.lookups.remove(&leader_request.lookup)
+            && let Some(Lookup { requested, responses, end_offsets, .. }) =
+                self.lookups.remove(&leader_request.lookup)
         {
             self.completed.push_back((requested, responses, end_offsets));
         }

@@ -13,15 +13,21 @@ use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::manager::{SharePartitionManager, trace_changes, trace_renewed};
 use super::persister::Callback;
+use super::purgatory::{Acknowledged, Fetched, PartitionAcknowledgements, Pending, PendingId, RequestKind};
 use super::session::{FINAL_EPOCH, SessionKey, TopicPartitionId, next_epoch};
-use super::purgatory::{Acknowledged, Fetched, RequestKind, Pending, PendingId, PartitionAcknowledgements};
 use crate::services::BrokerServices;
 use klamm_coordinator::UNKNOWN_PARTITION;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 
 impl SharePartitionManager {
     /// Registers a pending request.
-    pub(crate) fn register_request(&mut self, to: ReplyTo, session: SessionKey, epoch: i32, kind: RequestKind) -> PendingId {
+    pub(crate) fn register_request(
+        &mut self,
+        to: ReplyTo,
+        session: SessionKey,
+        epoch: i32,
+        kind: RequestKind,
+    ) -> PendingId {
         let id = PendingId(self.next_id);
         self.next_id += 1;
         self.pending.insert(id, Pending { to, session, epoch, kind, acknowledged: Vec::new() });
@@ -66,7 +72,8 @@ impl SharePartitionManager {
                         Ok(changes) => {
                             trace_changes(services, ctx, &key, &changes, "acknowledged");
                             let position = Some((pending, slot));
-                            let callback = |changes| Callback::Changes(key.clone(), instance, changes, position);
+                            let callback =
+                                |changes| Callback::Changes(key.clone(), instance, changes, position);
                             self.persist(services, ctx, &key, changes, callback);
                         }
                     }
@@ -130,7 +137,8 @@ impl SharePartitionManager {
         let Some(Pending { to, session, epoch, kind, acknowledged }) = self.pending.remove(&id) else {
             return;
         };
-        let lock_ms = i32::try_from(self.config.limits(services.image(), &session.0).lock_ms).unwrap_or(i32::MAX);
+        let lock_ms =
+            i32::try_from(self.config.limits(services.image(), &session.0).lock_ms).unwrap_or(i32::MAX);
         let response = match kind {
             RequestKind::Acknowledge => {
                 let data = build_acknowledge_response(services, acknowledged);
@@ -190,7 +198,11 @@ fn leader_hint(services: &BrokerServices, error: i16, id: TopicPartitionId) -> O
     Some(Leader { id: hint.leader, epoch: hint.epoch, endpoint })
 }
 
-fn build_fetch_response(services: &BrokerServices, fetched: Vec<Fetched>, acknowledged: Vec<Acknowledged>) -> ShareFetchResponse {
+fn build_fetch_response(
+    services: &BrokerServices,
+    fetched: Vec<Fetched>,
+    acknowledged: Vec<Acknowledged>,
+) -> ShareFetchResponse {
     let mut response = ShareFetchResponse::default();
     for (topic, mut data) in fetched {
         if let Some(leader) = leader_hint(services, data.error_code, (topic, data.partition_index)) {
@@ -239,7 +251,10 @@ fn partitions_of(response: &mut ShareFetchResponse, topic: Uuid) -> &mut Vec<Par
     &mut response.responses[position].partitions
 }
 
-fn build_acknowledge_response(services: &BrokerServices, acknowledged: Vec<Acknowledged>) -> ShareAcknowledgeResponse {
+fn build_acknowledge_response(
+    services: &BrokerServices,
+    acknowledged: Vec<Acknowledged>,
+) -> ShareAcknowledgeResponse {
     let mut response = ShareAcknowledgeResponse::default();
     for Acknowledged { id: (topic, index), result } in acknowledged {
         let (error, message) = result.unwrap_or((ErrorCode::None, None));

@@ -24,10 +24,10 @@ use rustc_hash::FxHashMap;
 
 use super::purgatory::PendingId;
 use crate::services::BrokerServices;
-use klamm_coordinator::group::{PersisterResults, PersisterRequests, PersisterCallback};
+use klamm_coordinator::group::{PersisterCallback, PersisterRequests, PersisterResults};
 use klamm_coordinator::host::SHARE_GROUP_STATE_TOPIC;
-use klamm_coordinator::share_coordinator::request::{ShareStateResult, ShareStateRequest};
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
+use klamm_coordinator::share_coordinator::request::{ShareStateRequest, ShareStateResult};
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
 /// The base of the exponential backoff. The first retry waits twice this long
@@ -143,7 +143,8 @@ impl Persister {
         if operations.is_empty() {
             return self.completed_batches.push_back((requested, PersisterResults::new()));
         }
-        self.batches.insert(id, Batch { missing: operations.len(), results: PersisterResults::new(), requested });
+        self.batches
+            .insert(id, Batch { missing: operations.len(), results: PersisterResults::new(), requested });
         for (key, operation) in operations {
             self.enqueue(services, ctx, key, operation, Callback::Group(id));
         }
@@ -179,7 +180,8 @@ impl Persister {
             return self.back_off(services, ctx, id, ErrorCode::CoordinatorNotAvailable);
         };
         let state_partition = op.key.coordinator_partition(partitions);
-        let Some((node, ..)) = services.metadata().leader_endpoint(SHARE_GROUP_STATE_TOPIC, state_partition) else {
+        let Some((node, ..)) = services.metadata().leader_endpoint(SHARE_GROUP_STATE_TOPIC, state_partition)
+        else {
             return self.back_off(services, ctx, id, ErrorCode::CoordinatorNotAvailable);
         };
         let request = request(&op.key, &op.operation);
@@ -200,7 +202,9 @@ impl Persister {
         let state_result = match result {
             Ok(Response::Other(kind)) => state_result(*kind),
             Ok(Response::Fetch(_)) => None,
-            Err(SendError::Disconnected) => return self.back_off(services, ctx, id, ErrorCode::NetworkException),
+            Err(SendError::Disconnected) => {
+                return self.back_off(services, ctx, id, ErrorCode::NetworkException);
+            }
             Err(SendError::TimedOut) => return self.back_off(services, ctx, id, ErrorCode::RequestTimedOut),
         };
         let Some(state_result) = state_result else {
@@ -227,7 +231,8 @@ impl Persister {
         let Some(op) = self.ops.get_mut(&id) else { return };
         op.attempts += 1;
         if op.attempts >= MAX_ATTEMPTS {
-            let message = format!("Exhausted max retries to complete {} RPC without success.", name(&op.operation));
+            let message =
+                format!("Exhausted max retries to complete {} RPC without success.", name(&op.operation));
             let message = Some(StrBytes::from_string(message));
             let state_result = ShareStateResult { error, message, ..ShareStateResult::ok(op.key.partition) };
             self.awaiting_topic.retain(|waiting| *waiting != id);
@@ -237,10 +242,17 @@ impl Persister {
         self.timers.set(id, ctx.now + Duration::from_millis(wait));
     }
 
-    fn finish(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, id: u64, mut state_result: ShareStateResult) {
+    fn finish(
+        &mut self,
+        services: &mut BrokerServices,
+        ctx: &mut Ctx<'_>,
+        id: u64,
+        mut state_result: ShareStateResult,
+    ) {
         let Some(op) = self.ops.remove(&id) else { return };
         if state_result.error != ErrorCode::None {
-            let reason = state_result.message.as_deref().or_else(|| state_result.error.message()).unwrap_or_default();
+            let reason =
+                state_result.message.as_deref().or_else(|| state_result.error.message()).unwrap_or_default();
             let message = format!("Error in {} RPC. {reason}", name(&op.operation));
             state_result.message = Some(StrBytes::from_string(message));
         }
@@ -282,11 +294,18 @@ fn request(key: &SharePartitionKey, operation: &ShareStateRequest) -> Request {
         }
         ShareStateRequest::Read { leader_epoch } => {
             use read_share_group_state_request::PartitionData;
-            let requested = PartitionData::default().with_partition(partition).with_leader_epoch(*leader_epoch);
+            let requested =
+                PartitionData::default().with_partition(partition).with_leader_epoch(*leader_epoch);
             let topic = ReadStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
             ReadShareGroupStateRequest::default().with_group_id(group).with_topics(vec![topic]).into()
         }
-        ShareStateRequest::Write { state_epoch, leader_epoch, start_offset, delivery_complete_count, batches } => {
+        ShareStateRequest::Write {
+            state_epoch,
+            leader_epoch,
+            start_offset,
+            delivery_complete_count,
+            batches,
+        } => {
             use write_share_group_state_request::PartitionData;
             let batches = batches.iter().map(|batch| {
                 WireBatch::default()

@@ -1,8 +1,8 @@
 //! Pending share group requests, and the delayed fetches among them that wait for records.
 
+use klamm_common::{ConnectionId, ReplyTo};
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 use klamm_log::FetchIsolation;
-use klamm_common::{ConnectionId, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::share_fetch_response::PartitionData;
 use klamm_wire::{ErrorCode, StrBytes, Uuid};

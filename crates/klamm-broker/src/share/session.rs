@@ -87,7 +87,11 @@ impl ShareSessionCache {
     /// # Errors
     ///
     /// Returns `SHARE_SESSION_NOT_FOUND` or `INVALID_SHARE_SESSION_EPOCH`.
-    pub(crate) fn advance_epoch(&mut self, key: &SessionKey, epoch: i32) -> Result<&mut ShareSession, ErrorCode> {
+    pub(crate) fn advance_epoch(
+        &mut self,
+        key: &SessionKey,
+        epoch: i32,
+    ) -> Result<&mut ShareSession, ErrorCode> {
         let session = self.sessions.get_mut(key).ok_or(ErrorCode::ShareSessionNotFound)?;
         if session.epoch != epoch {
             return Err(ErrorCode::InvalidShareSessionEpoch);

@@ -92,7 +92,8 @@ impl Leader {
         let fetch_offset = self.partition.next_fetch_offset();
         let read = self.log.iter().filter(|(_, last)| *last >= fetch_offset).take(batches);
         let read: Vec<OffsetRange> = read.copied().collect();
-        let aborted: Vec<OffsetRange> = read.iter().filter(|span| self.aborted.contains(span)).copied().collect();
+        let aborted: Vec<OffsetRange> =
+            read.iter().filter(|span| self.aborted.contains(span)).copied().collect();
         let request = Acquisition {
             member: &member(n),
             batch_size,

@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
+use klamm_common::{Ctx, TopicPartition, TraceKind};
 use klamm_log::{
     Disk, LoadedLog, LogConfig, LogError, LogLimits, LogManager, LogManagerSettings, MetaProperties,
 };
-use klamm_common::{Ctx, TopicPartition, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 
@@ -164,7 +164,8 @@ impl LogDirs {
 
     /// Returns the directory that contains a disk path.
     pub(crate) fn dir_of_path(&self, path: &str) -> Option<Dir> {
-        let contains_path = |dir: &LogDir| path.strip_prefix(&dir.path).is_some_and(|rest| rest.starts_with('/'));
+        let contains_path =
+            |dir: &LogDir| path.strip_prefix(&dir.path).is_some_and(|rest| rest.starts_with('/'));
         self.enumerate().find(|(_, dir)| contains_path(dir)).map(|(at, _)| at)
     }
 

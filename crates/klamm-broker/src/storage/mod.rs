@@ -6,8 +6,8 @@
 
 pub(crate) mod log_dirs;
 
-use klamm_log::{Disk, LogError};
 use klamm_common::TopicPartition;
+use klamm_log::{Disk, LogError};
 use klamm_sorted::SortedMap;
 
 use self::log_dirs::{Dir, LoadedLogs, LogDirs};

@@ -9,9 +9,9 @@ mod payload;
 mod protobuf;
 mod store;
 
+use klamm_common::{ConnectionId, Ctx, Origin, RequestContext, TraceKind};
 use klamm_metadata::client_metrics::ClientMetricsSubscription;
 use klamm_metadata::{ConfigResourceKind, ConfigsImage};
-use klamm_common::{ConnectionId, Ctx, Origin, RequestContext, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{
     GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse, PushTelemetryRequest,
@@ -49,7 +49,8 @@ pub(crate) struct ClientMetricsManager {
 impl ClientMetricsManager {
     /// Reloads the subscriptions from the metadata.
     pub(crate) fn update_subscriptions(&mut self, configs: &ConfigsImage) {
-        let subscription_configs = configs.iter().filter(|(name, _)| name.kind == ConfigResourceKind::ClientMetrics);
+        let subscription_configs =
+            configs.iter().filter(|(name, _)| name.kind == ConfigResourceKind::ClientMetrics);
         let read = |set: &SortedMap<StrBytes, StrBytes>| {
             let set = set.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
             ClientMetricsSubscription::read(&set).ok()
@@ -138,14 +139,20 @@ impl ClientMetricsManager {
     }
 
     /// Returns the client instance, creating or refreshing it if needed.
-    fn get_or_create_instance(&mut self, rc: &RequestContext, id: Uuid, now_ms: i64) -> &mut ClientMetricsInstance {
+    fn get_or_create_instance(
+        &mut self,
+        rc: &RequestContext,
+        id: Uuid,
+        now_ms: i64,
+    ) -> &mut ClientMetricsInstance {
         let known = self.instances.get(&id).filter(|instance| instance.expires_ms > now_ms);
         if known.is_none_or(|instance| instance.version < self.version) {
             let client = known.map_or_else(|| self.client(rc, id), |instance| instance.client.clone());
             if !self.instances.contains_key(&id) {
                 self.evict_if_full(now_ms);
             }
-            self.instances.insert(id, ClientMetricsInstance::new(id, client, self.version, self.subscriptions.iter()));
+            self.instances
+                .insert(id, ClientMetricsInstance::new(id, client, self.version, self.subscriptions.iter()));
             if let Origin::Client { connection, .. } = &rc.origin {
                 self.connections.insert(*connection, id);
             }

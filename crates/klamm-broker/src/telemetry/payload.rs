@@ -102,7 +102,8 @@ impl Walk<'_> {
                 (7, sum) => (sum.fields()?, true),
                 _ => continue,
             };
-            let flag = |number| fields_numbered(data, number).last().transpose()?.map_or(Ok(0), Value::varint);
+            let flag =
+                |number| fields_numbered(data, number).last().transpose()?.map_or(Ok(0), Value::varint);
             let merge = if is_sum && flag(2)? == DELTA { Merge::Add } else { Merge::Replace };
             let monotonic = is_sum && flag(3)? != 0;
             for point in fields_numbered(data, 1) {
@@ -130,7 +131,8 @@ impl Walk<'_> {
         attributes(fields, 7, &mut own)?;
         let Some(value) = value else { return Ok(()) };
         let labels = own.len() + resource_labels.len();
-        let short = own.iter().chain(resource_labels).all(|(name, value)| name.len().max(value.len()) <= MAX_TEXT);
+        let short =
+            own.iter().chain(resource_labels).all(|(name, value)| name.len().max(value.len()) <= MAX_TEXT);
         if self.taken < MAX_VALUES && labels <= MAX_LABELS && short && name.len() <= MAX_TEXT {
             (self.visit)(&DataPoint { name, labels: [&own, resource_labels], value, monotonic, merge });
             self.taken += 1;

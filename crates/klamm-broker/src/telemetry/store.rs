@@ -5,7 +5,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::{StrBytes, Uuid};
 
 use super::instance::{Client, ClientMetricsInstance};
-use super::payload::{Merge, DataPoint};
+use super::payload::{DataPoint, Merge};
 
 /// The maximum size of one client's stored series, in bytes.
 const MAX_CLIENT_BYTES: usize = 1 << 20;
@@ -41,7 +41,12 @@ pub(super) struct MetricsStore(SortedMap<Uuid, ClientMetrics>);
 impl MetricsStore {
     /// Returns a client's series, creating the entry if needed. The entry expires with the client
     /// instance.
-    pub(super) fn entry(&mut self, id: Uuid, instance: &ClientMetricsInstance, now_ms: i64) -> &mut ClientMetrics {
+    pub(super) fn entry(
+        &mut self,
+        id: Uuid,
+        instance: &ClientMetricsInstance,
+        now_ms: i64,
+    ) -> &mut ClientMetrics {
         self.0.retain(|_, metrics| metrics.expires_ms > now_ms);
         let mut total_bytes: usize = self.0.values().map(|metrics| metrics.size).sum();
         while total_bytes > MAX_TOTAL_BYTES - MAX_CLIENT_BYTES {
@@ -76,7 +81,8 @@ impl ClientMetrics {
         let labels = pushed.labels.into_iter().flatten();
         let labels: Vec<_> = labels.map(|(name, value)| ((*name).to_owned(), value.to_string())).collect();
         // Each exported series is also labeled with the client's identity.
-        let identity_sizes = [&self.client_id, &self.software_name, &self.software_version].map(|text| text.len());
+        let identity_sizes =
+            [&self.client_id, &self.software_name, &self.software_version].map(|text| text.len());
         let texts = labels.iter().map(|(name, value)| LABEL_OVERHEAD + name.len() + value.len());
         let size = SERIES_OVERHEAD + pushed.name.len() + texts.chain(identity_sizes).sum::<usize>();
         let series = (pushed.name.to_owned(), labels);

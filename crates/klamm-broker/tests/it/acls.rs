@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use klamm_metadata::acl::CLUSTER_NAME;
-use klamm_metadata::{AclOperation, AclPermission, PatternType, ResourceType};
 use klamm_common::config::STANDARD_AUTHORIZER;
 use klamm_common::{ConnectionId, NodeId};
+use klamm_metadata::acl::CLUSTER_NAME;
+use klamm_metadata::{AclOperation, AclPermission, PatternType, ResourceType};
 use klamm_wire::messages::alter_client_quotas_request::EntryData;
 use klamm_wire::messages::alter_configs_request::AlterConfigsResource as LegacyResource;
 use klamm_wire::messages::alter_partition_reassignments_request::ReassignableTopic;

@@ -73,7 +73,10 @@ fn metadata_reports_offline_brokers_and_replicas() {
     c.wait_for("the broker to be fenced", Duration::from_secs(30), |c| c.status("t", 0).isr.len() == 2);
     let response = metadata(&mut c, &["t"], false);
     assert_eq!(response.brokers.iter().map(|b| b.node_id.0).collect::<Vec<_>>(), [1, 2]);
-    assert_eq!(response.topics[0].partitions[0].offline_replicas.iter().map(|b| b.0).collect::<Vec<_>>(), [3]);
+    assert_eq!(
+        response.topics[0].partitions[0].offline_replicas.iter().map(|b| b.0).collect::<Vec<_>>(),
+        [3]
+    );
 }
 
 fn list_offset(c: &mut Cluster, version: i16, timestamp: i64) -> ListOffsetsPartitionResponse {

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_log::Disk;
 use klamm_common::NodeId;
+use klamm_log::Disk;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use klamm_wire::messages::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest, ResponseKind};
@@ -212,7 +212,10 @@ fn target_failure_cancels_the_move_and_source_failure_drops_the_replica() {
     c.wait_for("the follower to leave the ISR", Duration::from_secs(60), |c| {
         !c.status("t", 0).isr.contains(&NodeId(other))
     });
-    assert!(locations(&mut c, other, "t", 0).iter().all(|location| !location.3), "the future log is dropped too");
+    assert!(
+        locations(&mut c, other, "t", 0).iter().all(|location| !location.3),
+        "the future log is dropped too"
+    );
 }
 
 #[test]

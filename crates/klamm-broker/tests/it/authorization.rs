@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use klamm_metadata::acl::CLUSTER_NAME;
-use klamm_metadata::{AclOperation, ResourceType};
 use klamm_common::ConnectionId;
 use klamm_common::config::STANDARD_AUTHORIZER;
+use klamm_metadata::acl::CLUSTER_NAME;
+use klamm_metadata::{AclOperation, ResourceType};
 use klamm_wire::messages::create_acls_request::AclCreation;
 use klamm_wire::messages::delete_acls_request::DeleteAclsFilter;
 use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
@@ -52,7 +52,12 @@ fn acl(host: &'static str, permission: i8, operation: AclOperation, resource: Re
         .with_permission_type(permission)
 }
 
-fn call(c: &mut Cluster, connection: ConnectionId, version: i16, request: impl Into<Request>) -> ResponseKind {
+fn call(
+    c: &mut Cluster,
+    connection: ConnectionId,
+    version: i16,
+    request: impl Into<Request>,
+) -> ResponseKind {
     let sent = c.send_over(connection, version, request);
     c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
     c.response(sent).clone()

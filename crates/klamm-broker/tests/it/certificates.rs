@@ -33,7 +33,9 @@ fn certificate_principal_determines_permissions() {
             .with_operation(1)
             .with_permission_type(1);
         let sent = c.send_over(connection, 3, request);
-        let ResponseKind::DescribeAcls(response) = c.response(sent) else { panic!("unexpected response type") };
+        let ResponseKind::DescribeAcls(response) = c.response(sent) else {
+            panic!("unexpected response type")
+        };
         let code = ErrorCode::from_code(response.error_code);
         c.input(Input::Disconnect { connection });
         code

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use klamm_common::{ClientAddress, ConnectionId, Eras, NodeId, Timestamp, WallTime};
 use klamm_log::Disk;
-use klamm_common::{ConnectionId, Eras, NodeId, ClientAddress, Timestamp, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::messages::create_topics_request::{
@@ -221,7 +221,12 @@ impl Cluster {
         self.connect_as(broker, "127.0.0.1", listener)
     }
 
-    fn connect_as(&mut self, broker: i32, host: impl Into<ClientAddress>, listener: Option<StrBytes>) -> ConnectionId {
+    fn connect_as(
+        &mut self,
+        broker: i32,
+        host: impl Into<ClientAddress>,
+        listener: Option<StrBytes>,
+    ) -> ConnectionId {
         let connection = ConnectionId(self.next_connection);
         self.next_connection += 1;
         self.connections.insert(broker, connection);
@@ -447,7 +452,8 @@ impl Cluster {
     pub(crate) fn send_delete_records(&mut self, topic: &'static str, partition: i32, offset: i64) -> Sent {
         let leader = self.leader(topic, partition);
         let requested = DeleteRecordsPartition::default().with_partition_index(partition).with_offset(offset);
-        let topic = DeleteRecordsTopic::default().with_name(topic_name(topic)).with_partitions(vec![requested]);
+        let topic =
+            DeleteRecordsTopic::default().with_name(topic_name(topic)).with_partitions(vec![requested]);
         let request = DeleteRecordsRequest::default().with_timeout_ms(5_000).with_topics(vec![topic]);
         self.send(leader, 2, request)
     }
@@ -581,7 +587,9 @@ pub(crate) fn fetch(topic: &'static str, partition: i32, offset: i64, max_wait_m
         .with_min_bytes(1)
         .with_max_bytes(1 << 25)
         .with_session_epoch(-1)
-        .with_topics(vec![FetchTopic::default().with_topic(topic_name(topic)).with_partitions(vec![requested])])
+        .with_topics(vec![
+            FetchTopic::default().with_topic(topic_name(topic)).with_partitions(vec![requested]),
+        ])
 }
 
 pub(crate) fn key_of(request: &Request) -> ApiKey {

@@ -39,7 +39,9 @@ fn create(c: &mut Cluster, name: &'static str, replicas: i16, on: &[i32]) -> Err
         _ => topic.with_num_partitions(-1).with_replication_factor(-1).with_assignments(vec![assignment]),
     };
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
-    let ResponseKind::CreateTopics(response) = c.call(1, 7, request) else { panic!("unexpected response type") };
+    let ResponseKind::CreateTopics(response) = c.call(1, 7, request) else {
+        panic!("unexpected response type")
+    };
     c.run(Duration::from_secs(1));
     error(response.topics[0].error_code)
 }

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_log::Disk;
 use klamm_common::{NodeId, TraceKind};
+use klamm_log::Disk;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use klamm_wire::messages::describe_topic_partitions_request::TopicRequest;

@@ -74,7 +74,12 @@ fn tid() -> TransactionalId {
 }
 
 /// Sends a request on a connection and waits for its outcome.
-fn send_and_wait(c: &mut Cluster, connection: ConnectionId, version: i16, request: impl Into<Request>) -> Outcome {
+fn send_and_wait(
+    c: &mut Cluster,
+    connection: ConnectionId,
+    version: i16,
+    request: impl Into<Request>,
+) -> Outcome {
     let sent = c.send_over(connection, version, request);
     c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
     c.outcome(sent).cloned().expect("the request has completed")

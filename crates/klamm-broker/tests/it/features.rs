@@ -88,7 +88,9 @@ fn feature_levels_can_be_upgraded_and_downgraded() {
     );
     assert_eq!(
         update(&mut c, tv, 1, 9, false),
-        rejected("1 for feature transaction.version. The controller does not support the given upgrade type.")
+        rejected(
+            "1 for feature transaction.version. The controller does not support the given upgrade type."
+        )
     );
     assert_eq!(
         update(&mut c, "nonsense", 1, UPGRADE, false),

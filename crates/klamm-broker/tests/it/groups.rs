@@ -202,7 +202,9 @@ fn find_coordinator_times_out_after_one_second_without_the_topic() {
     c.run(Duration::from_millis(999));
     assert!(c.outcome(sent).is_none());
     c.run(Duration::from_millis(1));
-    let ResponseKind::FindCoordinator(response) = c.response(sent) else { panic!("unexpected response type") };
+    let ResponseKind::FindCoordinator(response) = c.response(sent) else {
+        panic!("unexpected response type")
+    };
     assert_eq!(error(response.coordinators[0].error_code), ErrorCode::CoordinatorNotAvailable);
 }
 

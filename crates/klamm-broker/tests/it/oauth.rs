@@ -11,7 +11,7 @@ use ring::signature::{Ed25519KeyPair, KeyPair as _};
 use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, Outcome};
-use crate::sasl::{authenticated, select_mechanism, connect, is_served, send_token, token, trace};
+use crate::sasl::{authenticated, connect, is_served, select_mechanism, send_token, token, trace};
 
 /// The start time of the test clusters, in seconds.
 const NOW: i64 = 1_700_000_000;
@@ -138,7 +138,10 @@ fn unsecured_token_rules_are_configured_per_listener() {
     let mut c =
         Cluster::start(1, &[MECHANISM, ("listener.name.outside.oauthbearer.sasl.jaas.config", module)]);
     let with_scope = |c: &mut Cluster, scope: Value| {
-        authenticate(c, &unsecured(&json!({ "email": "a@b", "exp": NOW - 1, "iat": NOW - 9, "scope": scope })))
+        authenticate(
+            c,
+            &unsecured(&json!({ "email": "a@b", "exp": NOW - 1, "iat": NOW - 9, "scope": scope })),
+        )
     };
     // A token that expired within the allowed clock skew is accepted, with a session lifetime of
     // zero.
@@ -160,7 +163,8 @@ fn client_can_send_another_token_after_a_rejection() {
     let (challenge, lifetime) = send_token(&mut c, connection, "n,,\x01auth=Bearer a.b.c\x01\x01").unwrap();
     assert_eq!((&*challenge, lifetime), (INVALID.as_bytes(), 0));
     let good = unsecured(&json!({ "sub": "alice", "exp": NOW + 3600 }));
-    send_token(&mut c, connection, format!("n,a=alice,\x01auth=Bearer {good}\x01tenant=a b\x01\x01")).unwrap();
+    send_token(&mut c, connection, format!("n,a=alice,\x01auth=Bearer {good}\x01tenant=a b\x01\x01"))
+        .unwrap();
     assert!(is_served(&mut c, connection));
 
     let mut error_for = |message: String| {
@@ -257,7 +261,11 @@ fn signed_token_is_validated() {
         json!({ "scope": "" }),
         json!({ "scope": ["read", "read "] }),
     ] {
-        assert_eq!(authenticate(&mut c, &one.sign(&claims(invalid.clone()))), Err(INVALID.to_owned()), "{invalid}");
+        assert_eq!(
+            authenticate(&mut c, &one.sign(&claims(invalid.clone()))),
+            Err(INVALID.to_owned()),
+            "{invalid}"
+        );
     }
     for header in [
         json!({ "alg": "none" }),

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_log::Disk;
 use klamm_common::NodeId;
+use klamm_log::Disk;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::ResponseKind;
 

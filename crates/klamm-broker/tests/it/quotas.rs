@@ -288,7 +288,9 @@ fn controller_mutation_quota_rejects_requests_until_the_debt_is_repaid() {
         CreatePartitionsTopic::default().with_name(topic_name("b")).with_count(3).with_assignments(None);
     let request = CreatePartitionsRequest::default().with_topics(vec![grown]).with_timeout_ms(10_000);
     let sent = c.send(1, 3, request);
-    let ResponseKind::CreatePartitions(response) = c.response(sent) else { panic!("unexpected response type") };
+    let ResponseKind::CreatePartitions(response) = c.response(sent) else {
+        panic!("unexpected response type")
+    };
     assert_eq!(response.results[0].error_code, ErrorCode::ThrottlingQuotaExceeded.code());
     assert_eq!(throttle_of(&c, sent), 500);
     let request =

@@ -45,7 +45,11 @@ pub(crate) fn token(token: impl Into<Vec<u8>>) -> SaslAuthenticateRequest {
 }
 
 /// Sends SaslHandshake, and returns the response's error code and mechanisms.
-pub(crate) fn select_mechanism(c: &mut Cluster, connection: ConnectionId, mechanism: &str) -> (ErrorCode, Vec<String>) {
+pub(crate) fn select_mechanism(
+    c: &mut Cluster,
+    connection: ConnectionId,
+    mechanism: &str,
+) -> (ErrorCode, Vec<String>) {
     let sent = c.send_over(connection, 1, handshake(mechanism));
     c.run(Duration::from_secs(1));
     let ResponseKind::SaslHandshake(SaslHandshakeResponse { error_code, mechanisms, .. }) = c.response(sent)
@@ -79,7 +83,11 @@ pub(crate) fn send_token(
     Err(response.error_message.as_deref().unwrap().to_owned())
 }
 
-pub(crate) fn authenticate_plain(c: &mut Cluster, connection: ConnectionId, bytes: &str) -> Result<i64, String> {
+pub(crate) fn authenticate_plain(
+    c: &mut Cluster,
+    connection: ConnectionId,
+    bytes: &str,
+) -> Result<i64, String> {
     assert_eq!(select_mechanism(c, connection, "PLAIN").0, ErrorCode::None);
     send_token(c, connection, bytes).map(|(response, lifetime)| {
         assert!(response.is_empty());
@@ -154,7 +162,10 @@ fn invalid_password_is_reported_after_the_failure_delay() {
     c.run(Duration::from_millis(1));
     let response = authenticated(&c, sent);
     assert_eq!(response.error_code, ErrorCode::SaslAuthenticationFailed.code());
-    assert_eq!(response.error_message.as_deref(), Some("Authentication failed: Invalid username or password"));
+    assert_eq!(
+        response.error_message.as_deref(),
+        Some("Authentication failed: Invalid username or password")
+    );
     assert_eq!(c.outcome(queued), Some(&Outcome::Closed));
     let trace = trace(&c);
     assert!(trace.contains("login from 127.0.0.1 refused: Authentication failed"), "{trace}");
@@ -317,7 +328,10 @@ fn scram_accepts_only_a_valid_proof() {
         upsert(&mut c, "carol,=", mechanism, "pencil");
         let first = "n=carol=2C=3D,r=nonce";
         let (connection, server_first) = challenge(&mut c, mechanism, first);
-        assert!(server_first.starts_with("r=nonce") && server_first.ends_with(",s=c2FsdA==,i=4096"), "{server_first}");
+        assert!(
+            server_first.starts_with("r=nonce") && server_first.ends_with(",s=c2FsdA==,i=4096"),
+            "{server_first}"
+        );
         let proof = prove(mechanism, "pencil", first, &server_first);
         let (response, _) = send_token(&mut c, connection, proof.clone()).unwrap();
         assert!(response.starts_with(b"v="));

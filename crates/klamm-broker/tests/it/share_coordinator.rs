@@ -185,7 +185,10 @@ fn share_partition_state_is_stored_and_fenced() {
     assert_eq!(initialize(&mut c, other_coordinator, "g", t, -1, 1, 0), ErrorCode::InvalidRequest);
     let nowhere = Uuid::from_u128(9);
     let other_coordinator = coordinator(&mut c, 1, "g", nowhere, 0);
-    assert_eq!(initialize(&mut c, other_coordinator, "g", nowhere, 0, 1, 0), ErrorCode::UnknownTopicOrPartition);
+    assert_eq!(
+        initialize(&mut c, other_coordinator, "g", nowhere, 0, 1, 0),
+        ErrorCode::UnknownTopicOrPartition
+    );
     let state = read(&mut c, at, "g", t, 0, 3);
     assert_eq!((state.start_offset, batches(&state)), (8, kept.to_vec()));
 

@@ -154,7 +154,11 @@ fn record_is_archived_even_if_its_queue_is_unusable() {
     c.alter_config(TOPIC, QUEUE, ENABLED, Some("true"));
     c.alter_config(4, "", "errors.deadletterqueue.topic.name.prefix", Some("dead."));
     c.run(Duration::from_secs(1));
-    reject_without_dead_letter(&mut c, &mut member, "the dead-letter queue's name lacks the prefix that it must have");
+    reject_without_dead_letter(
+        &mut c,
+        &mut member,
+        "the dead-letter queue's name lacks the prefix that it must have",
+    );
     assert_eq!(letters(&mut c), [""; 0]);
     // Below share.version 2 there are no dead-letter queues.
     c.alter_config(4, "", "errors.deadletterqueue.topic.name.prefix", None);

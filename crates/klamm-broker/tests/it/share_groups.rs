@@ -107,7 +107,11 @@ fn only_initialized_partitions_are_assigned() {
         ("Stable", "simple", 2)
     );
 
-    assert_eq!(error(heartbeat(&mut c, at, "two", -1, None).error_code), ErrorCode::None, "the member leaves");
+    assert_eq!(
+        error(heartbeat(&mut c, at, "two", -1, None).error_code),
+        ErrorCode::None,
+        "the member leaves"
+    );
     c.run(Duration::from_secs(2));
     let alone = heartbeat(&mut c, at, "one", shared.member_epoch, None);
     assert_eq!(assigned(&alone), Some(vec![0, 1, 2, 3]));

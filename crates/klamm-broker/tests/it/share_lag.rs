@@ -10,7 +10,7 @@ use klamm_world::{Command, FaultId};
 
 use crate::cluster::Cluster;
 use crate::share::{Member, error};
-use crate::share_groups::{heartbeat, described_offsets, group_coordinator};
+use crate::share_groups::{described_offsets, group_coordinator, heartbeat};
 use crate::share_offsets::{alter, altered, join};
 
 /// Returns the start offset and lag of the group `g` in partition 0 of a topic.

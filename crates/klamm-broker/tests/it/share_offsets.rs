@@ -18,7 +18,7 @@ use klamm_world::{Command, FaultId, Input};
 use crate::cluster::Cluster;
 use crate::share::{Member, error};
 use crate::share_coordinator::s;
-use crate::share_groups::{assigned, heartbeat, group_coordinator, offsets};
+use crate::share_groups::{assigned, group_coordinator, heartbeat, offsets};
 
 /// Topics with partitions and start offsets.
 type Starts<'a> = &'a [(&'a str, &'a [(i32, i64)])];
@@ -128,7 +128,11 @@ fn group_starts_at_the_altered_offset() {
 
     assert_eq!(alter(&mut c, at, &[("t", &[(0, 1)])]), Err(ErrorCode::NonEmptyGroup));
     assert_eq!(delete(&mut c, at, &["t"]), Err(ErrorCode::NonEmptyGroup));
-    assert_eq!(error(heartbeat(&mut c, at, "one", -1, None).error_code), ErrorCode::None, "the member leaves");
+    assert_eq!(
+        error(heartbeat(&mut c, at, "one", -1, None).error_code),
+        ErrorCode::None,
+        "the member leaves"
+    );
     assert_eq!(alter(&mut c, at, &[("t", &[(0, 1)])]), altered("t", 0));
     // The leader's cached state is fenced by the new state epoch.
     assert_eq!(one.acknowledge(&mut c, &[(3, 3, &[1])]), ErrorCode::NotLeaderOrFollower);

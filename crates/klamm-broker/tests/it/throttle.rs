@@ -38,7 +38,10 @@ fn time_reassignment(c: &mut Cluster) -> Duration {
 
 fn assert_about(expected: f64, elapsed: Duration) {
     let elapsed = elapsed.as_secs_f64();
-    assert!((expected - 1.0..=expected + 1.0).contains(&elapsed), "expected about {expected} s, got {elapsed}");
+    assert!(
+        (expected - 1.0..=expected + 1.0).contains(&elapsed),
+        "expected about {expected} s, got {elapsed}"
+    );
 }
 
 #[test]

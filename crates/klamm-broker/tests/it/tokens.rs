@@ -5,10 +5,10 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use klamm_metadata::{AclOperation, AclPermission, PatternType, ResourceType};
 use klamm_common::config::STANDARD_AUTHORIZER;
 use klamm_common::scram::ScramMechanism;
 use klamm_common::{ConnectionId, NodeId};
+use klamm_metadata::{AclOperation, AclPermission, PatternType, ResourceType};
 use klamm_wire::messages::create_acls_request::AclCreation;
 use klamm_wire::messages::create_delegation_token_request::CreatableRenewers;
 use klamm_wire::messages::describe_delegation_token_request::DescribeDelegationTokenOwner;
@@ -21,7 +21,7 @@ use klamm_wire::{ErrorCode, Request, StrBytes};
 use klamm_world::{Command, WorldSettings};
 
 use crate::cluster::Cluster;
-use crate::sasl::{MECHANISMS, select_mechanism, is_served, authenticate_plain, prove, send_token, trace};
+use crate::sasl::{MECHANISMS, authenticate_plain, is_served, prove, select_mechanism, send_token, trace};
 
 const KEY: (&str, &str) = ("delegation.token.secret.key", "the cluster's own");
 const USERS: (&str, &str) = (
@@ -131,7 +131,8 @@ impl Secured {
         assert_eq!(select_mechanism(&mut self.c, connection, mechanism.name()).0, ErrorCode::None);
         let first = format!("n={id},r=nonce,tokenauth=true");
         let (server_first, _) = send_token(&mut self.c, connection, format!("n,,{first}"))?;
-        let proof = prove(mechanism, &STANDARD.encode(hmac), &first, &String::from_utf8(server_first).unwrap());
+        let proof =
+            prove(mechanism, &STANDARD.encode(hmac), &first, &String::from_utf8(server_first).unwrap());
         send_token(&mut self.c, connection, proof).map(|(_, lifetime)| lifetime)
     }
 
@@ -187,7 +188,8 @@ fn client_authenticates_with_a_delegation_token() {
     assert_eq!(token.max_timestamp_ms - token.issue_timestamp_ms, 7 * 24 * 60 * MINUTE);
     for mechanism in ScramMechanism::ALL {
         // The token also works on the other broker.
-        let (connection, lifetime) = s.authenticate_with_token(2, mechanism, &token.token_id, &token.hmac).unwrap();
+        let (connection, lifetime) =
+            s.authenticate_with_token(2, mechanism, &token.token_id, &token.hmac).unwrap();
         assert!((23 * 60 * MINUTE..24 * 60 * MINUTE).contains(&lifetime), "{lifetime}");
         assert!(is_served(&mut s.c, connection));
         // A token-authenticated client cannot manage tokens.
@@ -201,7 +203,10 @@ fn client_authenticates_with_a_delegation_token() {
             "Authentication failed during authentication due to invalid credentials with SASL mechanism {}",
             mechanism.name()
         );
-        assert_eq!(s.authenticate_with_token(1, mechanism, &token.token_id, &token.hmac[1..]), Err(generic_error.clone()));
+        assert_eq!(
+            s.authenticate_with_token(1, mechanism, &token.token_id, &token.hmac[1..]),
+            Err(generic_error.clone())
+        );
         assert_eq!(s.authenticate_with_token(1, mechanism, "alice", &token.hmac), Err(generic_error));
     }
     let trace = trace(&s.c);
@@ -271,7 +276,10 @@ fn only_owners_and_renewers_can_renew_or_expire_tokens() {
     let invalid = own_token().with_renewers(vec![renewer("Group", "g")]);
     assert_eq!(s.create(alice, invalid), Err(ErrorCode::InvalidPrincipalType));
     let crowd = (0..2_000).map(|n| renewer("User", &format!("{n:05000}")));
-    assert_eq!(s.create(alice, own_token().with_renewers(crowd.collect())), Err(ErrorCode::RecordListTooLarge));
+    assert_eq!(
+        s.create(alice, own_token().with_renewers(crowd.collect())),
+        Err(ErrorCode::RecordListTooLarge)
+    );
     // An expired token is removed promptly.
     let token = s.create(alice, own_token().with_max_lifetime_ms(MINUTE)).unwrap();
     s.c.run(Duration::from_secs(58));
@@ -307,7 +315,8 @@ fn tokens_for_other_users_require_permission() {
     s.allow("User:alice", AclOperation::CreateTokens, ResourceType::User, "User:bob");
     let bobs = s.create(alice, token_for("bob")).unwrap();
     assert_eq!((&*bobs.principal_name, &*bobs.token_requester_principal_name), ("bob", "alice"));
-    let (connection, _) = s.authenticate_with_token(1, ScramMechanism::Sha256, &bobs.token_id, &bobs.hmac).unwrap();
+    let (connection, _) =
+        s.authenticate_with_token(1, ScramMechanism::Sha256, &bobs.token_id, &bobs.hmac).unwrap();
     assert!(is_served(&mut s.c, connection));
     assert!(trace(&s.c).contains("client logged in as User:bob with SCRAM-SHA-256 and a"));
 

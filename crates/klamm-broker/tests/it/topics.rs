@@ -42,7 +42,9 @@ fn create(c: &mut Cluster, partitions: i32, replication_factor: i16) -> ErrorCod
         .with_num_partitions(partitions)
         .with_replication_factor(replication_factor);
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
-    let ResponseKind::CreateTopics(response) = c.call(1, 7, request) else { panic!("unexpected response type") };
+    let ResponseKind::CreateTopics(response) = c.call(1, 7, request) else {
+        panic!("unexpected response type")
+    };
     code(response.topics[0].error_code)
 }
 

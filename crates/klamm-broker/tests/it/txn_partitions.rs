@@ -341,7 +341,9 @@ fn a_transactional_batch_needs_a_transactional_id_and_one_producer() {
             .with_topic_data(vec![topic])
     };
     let mut codes = |request: ProduceRequest| -> Vec<i16> {
-        let ResponseKind::Produce(response) = c.call(1, 11, request) else { panic!("unexpected response type") };
+        let ResponseKind::Produce(response) = c.call(1, 11, request) else {
+            panic!("unexpected response type")
+        };
         response.responses[0].partition_responses.iter().map(|p| p.error_code).collect()
     };
     let unauthorized = ErrorCode::TransactionalIdAuthorizationFailed.code();

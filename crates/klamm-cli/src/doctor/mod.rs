@@ -10,7 +10,9 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
-use klamm_doctor::{Finding, Level, Observed, Score, Thresholds, CollectOptions, findings, collect, report, score};
+use klamm_doctor::{
+    CollectOptions, Finding, Level, Observed, Score, Thresholds, collect, findings, report, score,
+};
 use klamm_scenario::syntax;
 
 use crate::client::Bootstrap;
@@ -85,7 +87,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 }
 
 fn diagnose(arguments: &Arguments) -> anyhow::Result<ExitCode> {
-    let thresholds = arguments.thresholds.as_deref().map_or_else(|| Ok(Thresholds::default()), read_thresholds)?;
+    let thresholds =
+        arguments.thresholds.as_deref().map_or_else(|| Ok(Thresholds::default()), read_thresholds)?;
     if arguments.timeout.is_zero() {
         anyhow::bail!("--timeout must be greater than 0s");
     }

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::record::{ProducerRecord, Header, from_json};
+use crate::record::{Header, ProducerRecord, from_json};
 
 /// The input format.
 pub(super) enum Format {

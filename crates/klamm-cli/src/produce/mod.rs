@@ -16,7 +16,7 @@ use crate::client::{Bootstrap, Cluster, Topic, check_error};
 use crate::errors::UsageError;
 use crate::lines::Lines;
 use crate::output;
-use crate::record::{ProducerRecord, Header};
+use crate::record::{Header, ProducerRecord};
 
 mod format;
 
@@ -80,9 +80,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     {
         let count = topic.partitions.len();
         let name = &arguments.topic;
-        return Err(
-            UsageError(format!("topic {name} has no partition {partition} (partition count: {count})")).into()
-        );
+        return Err(UsageError(format!(
+            "topic {name} has no partition {partition} (partition count: {count})"
+        ))
+        .into());
     }
     let acks = match arguments.acks {
         Acks::Leader => 1,

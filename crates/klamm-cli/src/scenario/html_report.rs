@@ -1,8 +1,8 @@
 //! The HTML report of `klamm scenario run --html`.
 
-use klamm_studio_assets::{PageError, StartData};
 use klamm_scenario::report::{html, json};
 use klamm_scenario::{Report, syntax};
+use klamm_studio_assets::{PageError, StartData};
 
 use super::{NamedText, Run};
 use crate::errors::UsageError;
@@ -12,7 +12,9 @@ pub(super) fn render(run: &Run, files: &[NamedText], reports: &[Report]) -> Resu
     let json;
     let start = match files {
         // Embed the source only if it contains no passwords.
-        [(name, text)] if run.is_reproducible_from_source() && !syntax::has_secrets(text) => StartData::Text { name, text },
+        [(name, text)] if run.is_reproducible_from_source() && !syntax::has_secrets(text) => {
+            StartData::Text { name, text }
+        }
         _ => {
             json = json::render(reports).to_string();
             StartData::Reports { reports: &json }

@@ -4,7 +4,9 @@ use std::io::Write as _;
 use std::path::PathBuf;
 
 use clap::Args;
-use klamm_server::{ListenerSpec, Properties, SecurityProtocol, ServerSettings, TopologyOverrides, StartError, User};
+use klamm_server::{
+    ListenerSpec, Properties, SecurityProtocol, ServerSettings, StartError, TopologyOverrides, User,
+};
 
 use super::clients::ClientConfigs;
 use super::topic;
@@ -156,7 +158,9 @@ impl Arguments {
         let implies_sasl = !settings.users.is_empty() && settings.is_unauthenticated();
         let secure = self.secure.or_else(|| implies_sasl.then_some(SecurityProtocol::SaslPlaintext));
         let keystore_config = self.config.iter().find(|pair| pair.contains("ssl.keystore."));
-        if let (Some(protocol), Some(keystore_config)) = (secure.filter(|protocol| protocol.has_tls()), keystore_config) {
+        if let (Some(protocol), Some(keystore_config)) =
+            (secure.filter(|protocol| protocol.has_tls()), keystore_config)
+        {
             let (key, name) = (keystore_config.split('=').next().unwrap_or_default(), protocol.name());
             return Err(UsageError(format!(
                 "--secure generates certificates, which conflicts with {key}; to use your own, \

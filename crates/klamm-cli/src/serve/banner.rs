@@ -139,7 +139,6 @@ impl Banner<'_> {
 
 /// Returns the client properties needed to connect, apart from credentials.
 fn client_properties(protocol: SecurityProtocol, mechanism: &str) -> String {
-    let sasl =
-        if protocol.has_login() { format!("  sasl.mechanism = {mechanism}\n") } else { String::new() };
+    let sasl = if protocol.has_login() { format!("  sasl.mechanism = {mechanism}\n") } else { String::new() };
     format!("  security.protocol = {protocol}\n{sasl}")
 }

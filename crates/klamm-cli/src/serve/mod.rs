@@ -13,15 +13,15 @@ use crate::errors::UsageError;
 use crate::output;
 use crate::trace::file::Writer;
 
-mod banner;
 mod arguments;
+mod banner;
 mod clients;
 mod shutdown;
 mod start;
 mod topic;
 
-use banner::Banner;
 pub(crate) use arguments::Arguments;
+use banner::Banner;
 pub(crate) use shutdown::ShutdownSignal;
 pub(crate) use topic::topic;
 
@@ -30,7 +30,8 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let json = arguments.json;
     let parent = arguments.exit_with_parent.then(parent_id);
     let (print, file) = (arguments.trace, arguments.trace_file.clone());
-    let control = arguments.control.as_deref().map(|address| listen("--scenario-port", address)).transpose()?;
+    let control =
+        arguments.control.as_deref().map(|address| listen("--scenario-port", address)).transpose()?;
     #[cfg(feature = "http")]
     let http = arguments.http.as_deref().map(|address| listen("--http", address)).transpose()?;
     #[cfg(not(feature = "http"))]
@@ -84,7 +85,11 @@ fn join_trace_writer(tracer: Option<JoinHandle<std::io::Result<()>>>) -> anyhow:
 }
 
 /// Spawns a thread that writes trace events until the cluster stops.
-fn spawn_trace_writer(mut events: TraceStream, print: bool, mut file: Option<Writer>) -> JoinHandle<std::io::Result<()>> {
+fn spawn_trace_writer(
+    mut events: TraceStream,
+    print: bool,
+    mut file: Option<Writer>,
+) -> JoinHandle<std::io::Result<()>> {
     std::thread::spawn(move || {
         loop {
             let event = match events.try_next() {

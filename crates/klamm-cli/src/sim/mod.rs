@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use klamm_common::era::Eras;
-use klamm_sim::{FaultKind, Plan, Profile, SeedRange, PlanParams, shrink};
+use klamm_sim::{FaultKind, Plan, PlanParams, Profile, SeedRange, shrink};
 
 /// Like `std::println!`, but does not panic if the reader (such as `| head`) has closed the pipe.
 macro_rules! println {
@@ -14,15 +14,15 @@ macro_rules! println {
     }};
 }
 
-mod summary;
 mod report;
 mod seeds;
 mod sensitivity;
+mod summary;
 
 pub(crate) use report::replay;
 
-use summary::SummaryPrinter;
 use seeds::Totals;
+use summary::SummaryPrinter;
 
 /// Simulate random clusters under random faults, checking every invariant after every event
 #[derive(clap::Args)]

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use klamm_sim::{PlanFile, Outcome, Plan, ShrinkResult, run};
+use klamm_sim::{Outcome, Plan, PlanFile, ShrinkResult, run};
 use serde_json::json;
 
 use super::Arguments;

@@ -8,7 +8,7 @@ use klamm_sim::{Outcome, Plan, PlanParams, run, run_until_recovered};
 use serde_json::{Value, json};
 
 use super::Arguments;
-use super::summary::{SummaryPrinter, Summary};
+use super::summary::{Summary, SummaryPrinter};
 
 /// Totals over the completed seeds.
 #[derive(Default)]
@@ -143,8 +143,9 @@ fn progress(arguments: &Arguments, seeds: u64, seed: u64, total: u64, outcome: &
             })
         );
     } else if seeds.is_multiple_of(50) || outcome.violated_invariant().is_some() {
-        let verdict =
-            outcome.violated_invariant().map_or_else(|| "ok".to_owned(), |id| format!("FAILED ({id} violated)"));
+        let verdict = outcome
+            .violated_invariant()
+            .map_or_else(|| "ok".to_owned(), |id| format!("FAILED ({id} violated)"));
         eprintln!("{seeds}/{total} seed {seed}: {verdict}");
     }
     if outcome.is_vacuous() {

@@ -7,7 +7,7 @@ use klamm_sim::{ShrinkResult, invariants_violated_by_version, sensitivity_in, ve
 use serde_json::{Value, json};
 
 use super::Arguments;
-use super::summary::{SummaryPrinter, Summary};
+use super::summary::{Summary, SummaryPrinter};
 
 /// Progress through the legacy behaviors.
 struct Progress {
@@ -40,8 +40,10 @@ impl Summary for Progress {
 pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
     let (seeds, tries) = (arguments.seeds, arguments.tries);
     let eras: Vec<_> = Era::ALL.iter().filter(|era| !era.breaks.is_empty()).collect();
-    let versions: Vec<_> = (0..=2).filter(|version| !invariants_violated_by_version(*version).is_empty()).collect();
-    let progress = Progress { total: eras.len() + versions.len(), tried: 0, found: 0, current: String::new() };
+    let versions: Vec<_> =
+        (0..=2).filter(|version| !invariants_violated_by_version(*version).is_empty()).collect();
+    let progress =
+        Progress { total: eras.len() + versions.len(), tried: 0, found: 0, current: String::new() };
     let summary = SummaryPrinter::start(progress, arguments.json)?;
     if !arguments.json {
         println!("| legacy behavior | invariant | failing seed | smallest run |\n|---|---|---|---|");

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{BufWriter, Read as _, Write as _};
 use std::path::Path;
 
-use klamm_common::{NodeId, NarrativeEvent, Timestamp, TraceEvent};
+use klamm_common::{NarrativeEvent, NodeId, Timestamp, TraceEvent};
 use klamm_world::recording::Fidelity;
 use serde_json::{Map, Value, json};
 
@@ -157,8 +157,8 @@ pub(crate) fn read(path: &Path, allow_truncated: bool) -> Result<(Vec<Entry>, Fi
         let fidelity = replayed.map_err(|error| usage_error(path, &error))?;
         return Ok((entries, fidelity));
     }
-    let text =
-        String::from_utf8(bytes).map_err(|_| UsageError(format!("{name} is not a klamm trace or recording")))?;
+    let text = String::from_utf8(bytes)
+        .map_err(|_| UsageError(format!("{name} is not a klamm trace or recording")))?;
     let complete_len = if allow_truncated { text.rfind('\n').map_or(0, |end| end + 1) } else { text.len() };
     let entries = parse(&text[..complete_len]).map_err(|(line, reason)| match line {
         0 => UsageError(format!("{name} {reason}")),

@@ -64,9 +64,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     }
     let shown: Vec<Entry> = match arguments.why {
         Some(_) if arguments.file.len() > 1 => {
-            return Err(
-                UsageError("--why requires a single file, because event ids are per file".to_owned()).into()
-            );
+            return Err(UsageError(
+                "--why requires a single file, because event ids are per file".to_owned(),
+            )
+            .into());
         }
         Some(id) => cause_chain(&entries, id)?,
         None => {

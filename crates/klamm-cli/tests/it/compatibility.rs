@@ -94,7 +94,8 @@ fn configs(served: &KlammProcess, topic: &'static str) -> Vec<(String, String)> 
     let broker = served.bootstrap().split(',').next().unwrap();
     let response = send_request(broker, ApiKey::DescribeConfigs, 4, &Request::DescribeConfigs(request));
     let ResponseKind::DescribeConfigs(response) = response else { panic!("{response:?}") };
-    let set = response.results[0].configs.iter().filter(|config| config.config_source == DYNAMIC_TOPIC_CONFIG);
+    let set =
+        response.results[0].configs.iter().filter(|config| config.config_source == DYNAMIC_TOPIC_CONFIG);
     set.map(|config| (config.name.to_string(), config.value.as_deref().unwrap_or("").to_owned())).collect()
 }
 
@@ -145,7 +146,9 @@ fn data_directory_from_77211cb_opens_with_all_its_data() {
         .with_topics(vec![topic]);
     let request = Request::Fetch(request);
     let fetched = served.bootstrap().split(',').find_map(|broker| {
-        let ResponseKind::Fetch(response) = send_request(broker, ApiKey::Fetch, 12, &request) else { panic!() };
+        let ResponseKind::Fetch(response) = send_request(broker, ApiKey::Fetch, 12, &request) else {
+            panic!()
+        };
         let partition = response.responses[0].partitions[0].clone();
         (partition.error_code == 0).then_some(partition)
     });

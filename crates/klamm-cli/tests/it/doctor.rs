@@ -51,12 +51,16 @@ fn connection_failures_are_explained() {
             .contains("the broker closed the connection: it requires TLS, or is older")
     );
     assert!(doctor(&fake_broker(b"", false)).ends_with("timed out after 500ms waiting for a response\n"));
-    assert!(doctor(&fake_broker(b"HTTP/1.1 400 Bad Request\r\n\r\n", true)).contains("invalid response size"));
+    assert!(
+        doctor(&fake_broker(b"HTTP/1.1 400 Bad Request\r\n\r\n", true)).contains("invalid response size")
+    );
     // An ApiVersions v0 response: correlation id, no error, and one API.
     let old = b"\0\0\0\x10\0\0\0\x01\0\0\0\0\0\x01\0\x03\0\0\0\0";
     assert!(doctor(&fake_broker(old, false)).contains("older than Kafka 0.10"));
     let new = b"\0\0\0\x10\0\0\0\x01\0\0\0\0\0\x01\0\x03\0\x63\0\x64";
-    assert!(doctor(&fake_broker(new, false)).contains("supports Metadata versions 99 to 100, but this client"));
+    assert!(
+        doctor(&fake_broker(new, false)).contains("supports Metadata versions 99 to 100, but this client")
+    );
     // A SASL listener responds to ApiVersions, then closes the connection on the next request.
     let sasl = b"\0\0\0\x10\0\0\0\x01\0\0\0\0\0\x01\0\x03\0\0\0\x0d";
     assert!(doctor(&fake_broker(sasl, true)).contains("it may require SASL authentication"));

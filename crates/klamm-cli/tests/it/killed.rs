@@ -99,7 +99,10 @@ fn acknowledged_records_survive_sigkill() {
             }
             let started_at = Instant::now();
             while acknowledged.iter().zip(&before).any(|(list, before)| count(list) < before + enough) {
-                assert!(started_at.elapsed() < Duration::from_secs(60), "timed out waiting for acknowledgements");
+                assert!(
+                    started_at.elapsed() < Duration::from_secs(60),
+                    "timed out waiting for acknowledgements"
+                );
                 std::thread::sleep(Duration::from_millis(1));
             }
             served.signal("KILL");

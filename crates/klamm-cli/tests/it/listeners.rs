@@ -12,7 +12,12 @@ use klamm_wire::{ApiKey, StrBytes};
 use crate::process::{KlammProcess, klamm, klamm_ok};
 
 /// Sends one request to a broker and returns the response.
-fn send_request(address: &str, api_key: ApiKey, api_version: i16, request: impl Into<RequestKind>) -> ResponseKind {
+fn send_request(
+    address: &str,
+    api_key: ApiKey,
+    api_version: i16,
+    request: impl Into<RequestKind>,
+) -> ResponseKind {
     let header = RequestHeader { api_key, api_version, correlation_id: 1, client_id: None };
     let mut stream = TcpStream::connect(address).unwrap();
     stream.write_all(&encode_request(&header, &request.into()).unwrap()).unwrap();
@@ -32,7 +37,8 @@ fn advertised(bootstrap: &str) -> [String; 3] {
         let addresses: Vec<_> = brokers.iter().map(|(_, host, port)| format!("{host}:{port}")).collect();
         addresses.join(",")
     };
-    let ResponseKind::Metadata(metadata) = send_request(broker, ApiKey::Metadata, 12, MetadataRequest::default())
+    let ResponseKind::Metadata(metadata) =
+        send_request(broker, ApiKey::Metadata, 12, MetadataRequest::default())
     else {
         panic!("expected a Metadata response")
     };

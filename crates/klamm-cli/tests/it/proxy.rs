@@ -40,7 +40,11 @@ fn startup_errors_are_reported_in_one_line() {
     let error_line = |arguments: &[&str], code| {
         let output = klamm(&[&["proxy"], arguments].concat());
         let error_line = String::from_utf8(output.stderr).unwrap();
-        assert_eq!((output.status.code(), error_line.trim_end().lines().count()), (Some(code), 1), "{error_line}");
+        assert_eq!(
+            (output.status.code(), error_line.trim_end().lines().count()),
+            (Some(code), 1),
+            "{error_line}"
+        );
         error_line
     };
     let no_address = error_line(&["--upstream", "kafka"], 2);
@@ -50,7 +54,10 @@ fn startup_errors_are_reported_in_one_line() {
     );
     let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let unreachable = error_line(&["--upstream", &free], 1);
-    assert!(unreachable.starts_with(&format!("klamm: cannot connect to a Kafka broker at {free}: ")), "{unreachable}");
+    assert!(
+        unreachable.starts_with(&format!("klamm: cannot connect to a Kafka broker at {free}: ")),
+        "{unreachable}"
+    );
     let cluster = KlammProcess::start(&["--brokers", "1"]);
     let port = cluster.bootstrap().rsplit_once(':').unwrap().1;
     let taken = error_line(&["--upstream", cluster.bootstrap(), "--port", port], 2);

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::process::{KlammProcess, klamm_with_stdin, klamm_ok};
+use crate::process::{KlammProcess, klamm_ok, klamm_with_stdin};
 
 /// Returns all records of a topic as JSON, sorted by partition and offset.
 fn records(at: &str, topic: &str) -> Vec<Value> {

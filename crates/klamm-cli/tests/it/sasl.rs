@@ -58,8 +58,14 @@ produce p one
 
 #[test]
 fn every_command_authenticates() {
-    let served =
-        KlammProcess::start(&["--brokers", "2", "--user", "alice:a secret, \"quoted\"", "--topic", "orders:2:2"]);
+    let served = KlammProcess::start(&[
+        "--brokers",
+        "2",
+        "--user",
+        "alice:a secret, \"quoted\"",
+        "--topic",
+        "orders:2:2",
+    ]);
     let files = ConfigFiles::new();
     for mechanism in ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] {
         let config = files.java(mechanism, mechanism, "a secret, \\\\\"quoted\\\\\"");
@@ -159,7 +165,8 @@ fn client_reauthenticates_before_session_expires() {
         "connections.max.reauth.ms=1500",
     ]);
     let files = ConfigFiles::new();
-    let security = ClientSecurityConfig::read(Path::new(&files.java("alice", "SCRAM-SHA-512", "secret"))).unwrap();
+    let security =
+        ClientSecurityConfig::read(Path::new(&files.java("alice", "SCRAM-SHA-512", "secret"))).unwrap();
     let mut cluster = Cluster::connect_with(served.bootstrap(), security).unwrap();
     let started_at = Instant::now();
     while started_at.elapsed() < Duration::from_secs(4) {
@@ -184,7 +191,9 @@ fn sasl_passes_through_the_proxy() {
         let bad_password = files.java("wrong", mechanism, "guess");
         klamm_err(&["topics", "--bootstrap", proxy.bootstrap(), "--command-config", &bad_password]);
     }
-    assert!(klamm_err(&["topics", "--bootstrap", proxy.bootstrap()]).contains("requires SASL authentication"));
+    assert!(
+        klamm_err(&["topics", "--bootstrap", proxy.bootstrap()]).contains("requires SASL authentication")
+    );
     authenticate_with_raw_tokens(proxy.bootstrap().split(',').next().unwrap());
 }
 
@@ -233,7 +242,8 @@ fn banner_lists_only_existing_files() {
     assert!(!secured("sasl_plaintext").contains("configuration files"), "there are no client files");
     let printed = secured("sasl_ssl");
     assert!(
-        printed.contains("configuration files") && printed.ends_with("\n  ca.pem, the CA certificate to trust\n"),
+        printed.contains("configuration files")
+            && printed.ends_with("\n  ca.pem, the CA certificate to trust\n"),
         "{printed}"
     );
     assert!(folder.path().join("ca.pem").is_file());

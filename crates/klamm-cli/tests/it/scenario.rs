@@ -158,7 +158,10 @@ fn errors_are_printed_as_json_with_json_flag() {
         let (code, out, err) = scenario(&[&["run", "--json"], arguments].concat());
         assert_eq!((code, err.as_str()), (Some(2), ""), "{out}");
         let reported: serde_json::Value = serde_json::from_str(&out).unwrap();
-        assert_eq!((reported["held"].as_bool(), reported["runs"].as_array().map(Vec::len)), (Some(false), Some(0)));
+        assert_eq!(
+            (reported["held"].as_bool(), reported["runs"].as_array().map(Vec::len)),
+            (Some(false), Some(0))
+        );
         reported["mistakes"].as_array().unwrap().clone()
     };
     let invalid = file(dir.path(), "wrong.kdl", "scenario \"A\"\n  crahs 1\nsleep 5s\n");
@@ -193,7 +196,8 @@ fn all_scenarios_pass_against_a_cluster_with_a_scenario_port() {
     let dir = tempfile::tempdir().unwrap();
     let served = KlammProcess::start(&["--brokers", "2", "--topic", "kept:2:1", "--control", "0"]);
     let (bootstrap, scenario_server) = (served.bootstrap(), served.line["control"].as_str().unwrap());
-    let (code, out, err) = scenario(&["run", &scenarios(""), "--bootstrap", bootstrap, "--control", scenario_server]);
+    let (code, out, err) =
+        scenario(&["run", &scenarios(""), "--bootstrap", bootstrap, "--control", scenario_server]);
     assert_eq!(code, Some(0), "{out}{err}");
     // The cluster is back in its initial state.
     assert!(klamm_ok(&["topics", "--bootstrap", bootstrap, "list"], "").contains("kept"));
@@ -214,12 +218,16 @@ fn scenario_server_must_control_the_bootstrap_cluster() {
     let passing = file(dir.path(), "held.kdl", PASSING);
     let served = KlammProcess::start(&["--control", "0"]);
     let (bootstrap, scenario_server) = (served.bootstrap(), served.line["control"].as_str().unwrap());
-    let (code, out, err) = scenario(&["run", &passing, "--bootstrap", "127.0.0.1:1", "--control", scenario_server]);
-    let reported = format!("the scenario server at {scenario_server} controls the cluster at {bootstrap}, not 127.0.0.1:1");
+    let (code, out, err) =
+        scenario(&["run", &passing, "--bootstrap", "127.0.0.1:1", "--control", scenario_server]);
+    let reported = format!(
+        "the scenario server at {scenario_server} controls the cluster at {bootstrap}, not 127.0.0.1:1"
+    );
     assert_eq!((code, out.as_str(), err.as_str()), (Some(2), "", &*format!("klamm: {reported}\n")));
     // An unreachable scenario server is a usage error.
     drop(served);
-    let (code, _, err) = scenario(&["run", &passing, "--bootstrap", "127.0.0.1:1", "--control", "127.0.0.1:1"]);
+    let (code, _, err) =
+        scenario(&["run", &passing, "--bootstrap", "127.0.0.1:1", "--control", "127.0.0.1:1"]);
     assert_eq!(code, Some(2));
     assert!(err.starts_with("klamm: cannot connect to a klamm scenario server at 127.0.0.1:1: "), "{err}");
 }

@@ -73,8 +73,14 @@ fn controllers_use_the_given_ports() {
 
 #[test]
 fn creates_the_topics_given_on_the_command_line() {
-    let served =
-        KlammProcess::start(&["--topic", "orders:6:3", "--topic", "payments:2:1", "--config", "num.partitions=4"]);
+    let served = KlammProcess::start(&[
+        "--topic",
+        "orders:6:3",
+        "--topic",
+        "payments:2:1",
+        "--config",
+        "num.partitions=4",
+    ]);
     let listed = klamm_ok(&["topics", "--bootstrap", served.bootstrap()], "");
     let rows: Vec<Vec<&str>> = listed.lines().skip(1).map(|line| line.split_whitespace().collect()).collect();
     assert_eq!(rows, [["orders", "6", "3", "0"], ["payments", "2", "1", "0"]]);
@@ -131,7 +137,8 @@ fn diverging_replay_reports_the_time_interval() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("recording");
     let path = file.to_str().unwrap();
-    let served = KlammProcess::start(&["--config", "num.partitions=4", "--topic", "old:1:3", "--record", path]);
+    let served =
+        KlammProcess::start(&["--config", "num.partitions=4", "--topic", "old:1:3", "--record", path]);
     // A digest may be taken at the very moment a topic is created, and the reported interval starts
     // at a digest. Create another topic between the two.
     klamm_ok(&["topics", "--bootstrap", served.bootstrap(), "create", "between:1:3"], "");

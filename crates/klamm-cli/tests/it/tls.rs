@@ -105,7 +105,8 @@ fn every_command_supports_tls() {
         cluster.port
     );
     let java = ["--command-config", &files.write("java", &java)];
-    let librdkafka = format!("{SASL_SSL_PROPERTIES}bootstrap.servers=localhost:{}\nssl.ca.location={ca}\n", cluster.port);
+    let librdkafka =
+        format!("{SASL_SSL_PROPERTIES}bootstrap.servers=localhost:{}\nssl.ca.location={ca}\n", cluster.port);
     let librdkafka = ["--command-config", &files.write("librdkafka", &librdkafka)];
     let line = "x".repeat(100_000);
     klamm_ok(&[&["produce", "orders"], &java[..]].concat(), &format!("{line}\n{line}\n"));

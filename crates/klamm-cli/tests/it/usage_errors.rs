@@ -60,7 +60,10 @@ fn invalid_listener_references_are_rejected() {
     ] {
         let (listeners, set) = (format!("listeners={listeners}"), format!("{key}={value}"));
         let given = if listeners.ends_with('=') { &[][..] } else { &["--config", &listeners] };
-        assert_eq!(usage_error(&[given, &["--config", &set]].concat()), format!("klamm: {set}: {expected}\n"));
+        assert_eq!(
+            usage_error(&[given, &["--config", &set]].concat()),
+            format!("klamm: {set}: {expected}\n")
+        );
     }
     assert_eq!(
         usage_error(&[

@@ -4,7 +4,7 @@ use klamm_sorted::SortedMap;
 
 use super::def::{ConfigKey, Valid, config_keys};
 use super::find;
-use super::view::{ConfigSource, ConfigEntry, ConfigEntrySynonym};
+use super::view::{ConfigEntry, ConfigEntrySynonym, ConfigSource};
 
 config_keys! {
     /// The configuration keys of a client metrics subscription, sorted by name.

@@ -4,7 +4,7 @@
 use klamm_sorted::SortedMap;
 
 use super::def::{ConfigError, ConfigKey, Key, Synonym, Valid, config_keys};
-use super::view::{BrokerConfig, ConfigSource, ConfigEntry, ConfigEntrySynonym};
+use super::view::{BrokerConfig, ConfigEntry, ConfigEntrySynonym, ConfigSource};
 use super::{find, group, share, streams};
 
 const fn same(name: &'static str) -> Synonym {

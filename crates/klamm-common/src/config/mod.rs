@@ -29,14 +29,14 @@ pub mod group;
 pub mod group_resource;
 mod jaas;
 mod names;
-mod suggest;
+mod oauthbearer;
 mod principal_rules;
 mod properties;
 mod reference;
 pub mod share;
 pub mod streams;
+mod suggest;
 mod tls;
-mod oauthbearer;
 pub mod topic;
 pub mod transaction;
 mod unused;
@@ -56,15 +56,15 @@ pub use group_resource::{
     GROUP_KEYS, describe_group, group_key, validate_group_configs, validate_group_defaults,
 };
 pub use jaas::{LoginModule, client_jaas_config, plain_jaas_config, plain_users};
-pub use names::{is_tls_property, is_foreign, is_unused, listener_key};
-pub use suggest::{edit_distance, suggest_key};
+pub use names::{is_foreign, is_tls_property, is_unused, listener_key};
+pub use oauthbearer::{JwtValidatorConfig, OAUTHBEARER, SignedJwtConfig, UnsecuredJwtConfig};
 pub use principal_rules::PrincipalRules;
 pub use properties::{PropertiesError, Property, read_properties};
 pub use reference::reference;
 pub use share::SHARE_KEYS;
 pub use streams::STREAMS_KEYS;
+pub use suggest::{edit_distance, suggest_key};
 pub use tls::{SSL_PRINCIPAL_MAPPING_RULES, TLS_KEYS};
-pub use oauthbearer::{OAUTHBEARER, SignedJwtConfig, JwtValidatorConfig, UnsecuredJwtConfig};
 pub use topic::TOPIC_KEYS;
 pub use transaction::TRANSACTION_COORDINATOR_KEYS;
 pub use unused::UNUSED_KEYS;
@@ -72,7 +72,7 @@ pub use validate::{
     DEFAULT_LOG_DIR, cordoned_log_dirs, log_dir_paths, validate_dynamic_broker_configs,
     validate_static_broker_config, validate_topic_configs,
 };
-pub use view::{BrokerConfig, ConfigSource, ConfigEntry, ConfigEntrySynonym, TopicConfig};
+pub use view::{BrokerConfig, ConfigEntry, ConfigEntrySynonym, ConfigSource, TopicConfig};
 
 /// Returns the definition of a topic configuration key.
 pub fn topic_key(name: &str) -> Option<&'static ConfigKey> {

@@ -81,7 +81,8 @@ pub fn is_unused(name: &str) -> bool {
     let per_listener_key = || listener_key(name).and_then(|_| strip_listener_prefix(name));
     find(UNUSED_KEYS, name).is_some()
         || is_plugin_property(name)
-        || per_listener_key().is_some_and(|key| !LISTENER_SASL_KEYS.contains(&key) && find(TLS_KEYS, key).is_none())
+        || per_listener_key()
+            .is_some_and(|key| !LISTENER_SASL_KEYS.contains(&key) && find(TLS_KEYS, key).is_none())
 }
 
 /// Returns whether a server property is a TLS setting, either global or per listener.

@@ -123,9 +123,13 @@ impl SignedJwtConfig {
                 "",
             )
         })?;
-        let audiences = config.get_for_listener(listener, OAUTHBEARER, broker::SASL_OAUTHBEARER_EXPECTED_AUDIENCE);
-        let any_audience =
-            config.get_for_listener(listener, OAUTHBEARER, broker::SASL_OAUTHBEARER_ALLOW_UNVERIFIED_AUDIENCE);
+        let audiences =
+            config.get_for_listener(listener, OAUTHBEARER, broker::SASL_OAUTHBEARER_EXPECTED_AUDIENCE);
+        let any_audience = config.get_for_listener(
+            listener,
+            OAUTHBEARER,
+            broker::SASL_OAUTHBEARER_ALLOW_UNVERIFIED_AUDIENCE,
+        );
         if audiences.is_empty() && !any_audience {
             return Err(missing_key(
                 broker::SASL_OAUTHBEARER_EXPECTED_AUDIENCE.name(),
@@ -194,8 +198,13 @@ mod tests {
 
     #[test]
     fn unsecured_tokens_need_no_configuration() {
-        let Ok(JwtValidatorConfig::Unsecured(defaults)) = read(&[]) else { panic!("expected unsecured JWT settings") };
-        assert_eq!((&*defaults.principal_claim, &*defaults.scope_claim, defaults.clock_skew_ms), ("sub", "scope", 0));
+        let Ok(JwtValidatorConfig::Unsecured(defaults)) = read(&[]) else {
+            panic!("expected unsecured JWT settings")
+        };
+        assert_eq!(
+            (&*defaults.principal_claim, &*defaults.scope_claim, defaults.clock_skew_ms),
+            ("sub", "scope", 0)
+        );
         let set = format!(
             "{MODULE} unsecuredValidatorPrincipalClaimName=\"email\" unsecuredValidatorRequiredScope=\" a  b \" \
              unsecuredValidatorAllowableClockSkewMs=\"3000\";"
@@ -228,7 +237,9 @@ mod tests {
             assert!(error.contains(missing), "{error}");
             set.push((key, value));
         }
-        let Ok(JwtValidatorConfig::Signed(rules)) = read(&set) else { panic!("expected signed JWT settings") };
+        let Ok(JwtValidatorConfig::Signed(rules)) = read(&set) else {
+            panic!("expected signed JWT settings")
+        };
         assert_eq!(rules.audiences, ["kafka", "klamm"]);
         assert_eq!((rules.clock_skew_seconds, rules.refresh_ms), (30, 3_600_000));
         set[0].1 = "com.example.Validator";

@@ -88,9 +88,7 @@ impl PrincipalRules {
         for rule in &self.rules {
             let (whole, pattern, replacement, case) = match rule {
                 Rule::Default => return Ok(distinguished_name.to_owned()),
-                Rule::Replace { whole, pattern, replacement, case } => {
-                    (whole, pattern, replacement, case)
-                }
+                Rule::Replace { whole, pattern, replacement, case } => (whole, pattern, replacement, case),
             };
             if whole.is_match(distinguished_name) {
                 let name = replace_all(pattern, distinguished_name, &escaped(replacement, pattern))?;

@@ -39,7 +39,10 @@ impl Digest {
             kind,
             TraceKind::Client(_) | TraceKind::Group(_) | TraceKind::Share(_) | TraceKind::Transaction(_)
         );
-        kind.hash(&mut FieldHasher { hash: &mut self.hash, discriminants_to_skip: if grouped { 2 } else { 1 } });
+        kind.hash(&mut FieldHasher {
+            hash: &mut self.hash,
+            discriminants_to_skip: if grouped { 2 } else { 1 },
+        });
     }
 
     pub(super) fn value(&self) -> u64 {

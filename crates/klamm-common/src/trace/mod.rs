@@ -12,20 +12,20 @@ mod event;
 mod group;
 mod hash;
 mod names;
-mod pattern;
-mod rpc_errors;
-mod render;
-mod share;
 mod narrative;
+mod pattern;
+mod render;
+mod rpc_errors;
+mod share;
 mod transaction;
 
 pub use client::ClientDid;
 pub use event::{EventId, TraceEvent, TraceKind};
 pub use group::GroupEvent;
 pub use names::{EventKind, UnknownKind};
+pub use narrative::{NarrativeEvent, narrate, phrases};
 pub use pattern::TracePattern;
 pub use share::ShareEvent;
-pub use narrative::{NarrativeEvent, narrate, phrases};
 pub use transaction::TransactionEvent;
 
 use std::collections::VecDeque;

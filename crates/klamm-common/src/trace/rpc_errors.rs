@@ -63,7 +63,9 @@ fn error(kind: &ResponseKind) -> Option<(&'static str, i16)> {
         }
         ResponseKind::BrokerHeartbeat(response) => ("BrokerHeartbeat", response.error_code),
         // Other registration errors have their own event.
-        ResponseKind::BrokerRegistration(response) if response.error_code == ErrorCode::NotController.code() => {
+        ResponseKind::BrokerRegistration(response)
+            if response.error_code == ErrorCode::NotController.code() =>
+        {
             ("BrokerRegistration", response.error_code)
         }
         ResponseKind::DeleteShareGroupState(response) => {
@@ -88,7 +90,9 @@ fn error(kind: &ResponseKind) -> Option<(&'static str, i16)> {
         ResponseKind::ReadShareGroupStateSummary(response) => {
             ("ReadShareGroupStateSummary", first_error(0, partitions!(response.results)))
         }
-        ResponseKind::Vote(response) => ("Vote", first_error(response.error_code, partitions!(response.topics))),
+        ResponseKind::Vote(response) => {
+            ("Vote", first_error(response.error_code, partitions!(response.topics)))
+        }
         ResponseKind::WriteShareGroupState(response) => {
             ("WriteShareGroupState", first_error(0, partitions!(response.results)))
         }

@@ -1,8 +1,8 @@
 //! DescribeAcls (key 29), CreateAcls (key 30) and DeleteAcls (key 31). Corresponds to `AclApis`.
 
-use klamm_metadata::Acl;
-use klamm_metadata::handlers::acls::{describe, security_disabled_response, has_unknown_elements};
 use klamm_common::{Ctx, ReplyTo};
+use klamm_metadata::Acl;
+use klamm_metadata::handlers::acls::{describe, has_unknown_elements, security_disabled_response};
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use klamm_wire::messages::create_acls_response::AclCreationResult;
@@ -26,7 +26,9 @@ pub(super) fn try_handle_locally(
 ) -> bool {
     match request {
         request if has_unknown_elements(request) => ctx.close(to),
-        Request::DescribeAcls(_) if controller.authorizer.is_none() => ctx.reply(to, security_disabled_response()),
+        Request::DescribeAcls(_) if controller.authorizer.is_none() => {
+            ctx.reply(to, security_disabled_response())
+        }
         Request::DescribeAcls(request) => ctx.reply(to, describe(&controller.state.image.acls, request)),
         request if controller.authorizer.is_none() => {
             let error = ApiError::new(ErrorCode::SecurityDisabled, "No Authorizer is configured.");

@@ -1,7 +1,7 @@
 //! AlterClientQuotas (key 49): sets and removes quotas of users and client ids (KIP-546).
 
-use klamm_metadata::{MetadataRecord, QuotaEntity};
 use klamm_common::{Ctx, ReplyTo};
+use klamm_metadata::{MetadataRecord, QuotaEntity};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::alter_client_quotas_request::EntryData as Requested;
 use klamm_wire::messages::alter_client_quotas_response::{EntityData, EntryData};
@@ -54,7 +54,8 @@ pub(super) fn handle(
 fn values(requested: &Requested) -> Option<SortedMap<StrBytes, Option<f64>>> {
     let mut seen = SortedSet::new();
     let is_unique = requested.ops.iter().all(|op| seen.insert(&op.key));
-    is_unique.then(|| requested.ops.iter().map(|op| (op.key.clone(), (!op.remove).then_some(op.value))).collect())
+    is_unique
+        .then(|| requested.ops.iter().map(|op| (op.key.clone(), (!op.remove).then_some(op.value))).collect())
 }
 
 fn entry(entity: &QuotaEntity, error: Option<&ApiError>) -> EntryData {

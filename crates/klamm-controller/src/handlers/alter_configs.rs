@@ -1,13 +1,13 @@
 //! AlterConfigs (key 33): replaces the entire configuration of a resource. Superseded by
 //! IncrementalAlterConfigs.
 
-use klamm_metadata::Authorizer;
 use klamm_common::{Ctx, Incoming};
+use klamm_metadata::Authorizer;
 use klamm_wire::ApiError;
 use klamm_wire::messages::alter_configs_response::AlterConfigsResourceResponse;
 use klamm_wire::messages::{AlterConfigsRequest, AlterConfigsResponse, ResponseKind};
 
-use super::configs::{ResourceResult, RequestedResource, alter_resources};
+use super::configs::{RequestedResource, ResourceResult, alter_resources};
 use crate::config_control;
 use crate::controller::Controller;
 

@@ -1,10 +1,10 @@
 //! AlterUserScramCredentials (key 51, KIP-554): sets and deletes SCRAM credentials
 //! (`ScramControlManager`).
 
-use klamm_metadata::record::RemoveUserScramCredentialRecord;
-use klamm_metadata::{MetadataRecord, ScramImage, credential_record};
 use klamm_common::scram::ScramMechanism;
 use klamm_common::{Ctx, ReplyTo};
+use klamm_metadata::record::RemoveUserScramCredentialRecord;
+use klamm_metadata::{MetadataRecord, ScramImage, credential_record};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_user_scram_credentials_request::{
     ScramCredentialDeletion, ScramCredentialUpsertion,

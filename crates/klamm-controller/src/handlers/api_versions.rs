@@ -2,8 +2,8 @@
 //! sends it to a controller that is being added as a voter. Corresponds to
 //! `ControllerApis.handleApiVersionsRequest`.
 
-use klamm_metadata::handlers::api_versions::{api_versions_response, is_valid};
 use klamm_common::{Ctx, ReplyTo};
+use klamm_metadata::handlers::api_versions::{api_versions_response, is_valid};
 use klamm_wire::messages::{ApiVersionsRequest, ApiVersionsResponse, ResponseKind};
 use klamm_wire::{Api, ErrorCode};
 

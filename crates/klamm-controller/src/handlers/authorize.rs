@@ -1,8 +1,8 @@
 //! Cluster-level authorization of controller requests (`ControllerApis`). Topic and config
 //! permissions are checked by the individual handlers.
 
-use klamm_metadata::handlers::acls::has_unknown_elements;
 use klamm_metadata::authorizer::cluster_authorization_error;
+use klamm_metadata::handlers::acls::has_unknown_elements;
 use klamm_metadata::{AclOperation, Authorizer};
 use klamm_wire::{ApiError, Request};
 
@@ -11,7 +11,8 @@ pub(super) fn authorize_request(authorizer: &Authorizer, request: &Request) -> O
     if !authorizer.is_enforced() {
         return None;
     }
-    let required_operation = required_operation(request).filter(|operation| !authorizer.allows_cluster(*operation))?;
+    let required_operation =
+        required_operation(request).filter(|operation| !authorizer.allows_cluster(*operation))?;
     Some(cluster_authorization_error(request, required_operation))
 }
 

@@ -2,8 +2,8 @@
 //! forwarding broker (`ConfigAdminManager.preprocess`), because klamm's brokers forward these
 //! requests unchanged.
 
-use klamm_metadata::{AclOperation, Authorizer, ConfigResource, ConfigResourceKind, MetadataRecord};
 use klamm_common::{NodeId, Origin};
+use klamm_metadata::{AclOperation, Authorizer, ConfigResource, ConfigResourceKind, MetadataRecord};
 use klamm_sorted::SortedSet;
 use klamm_wire::{ApiError, ErrorCode, KafkaVersion, StrBytes};
 
@@ -69,7 +69,11 @@ fn invalid(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidRequest, message)
 }
 
-fn target(release: KafkaVersion, origin: &Origin, requested: &RequestedResource) -> Result<ConfigResource, ApiError> {
+fn target(
+    release: KafkaVersion,
+    origin: &Origin,
+    requested: &RequestedResource,
+) -> Result<ConfigResource, ApiError> {
     let mut keys = SortedSet::new();
     if !requested.keys.iter().all(|(key, _)| keys.insert(key)) {
         return Err(invalid("Error due to duplicate config keys"));

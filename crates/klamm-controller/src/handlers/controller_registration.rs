@@ -16,8 +16,9 @@ pub(super) fn handle(
     let mut response = ControllerRegistrationResponse::default().with_error_message(None);
     let record = controller_control::register(controller, request);
     if let Err(ApiError { code, .. }) = &record {
-        response =
-            response.with_error_code(code.code()).with_error_message(ApiError::with_default_message(*code).text());
+        response = response
+            .with_error_code(code.code())
+            .with_error_message(ApiError::with_default_message(*code).text());
     }
     let records = record.ok().into_iter().collect::<Vec<_>>();
     let response = ResponseKind::ControllerRegistration(response);

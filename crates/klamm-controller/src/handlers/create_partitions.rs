@@ -1,7 +1,7 @@
 //! CreatePartitions (key 37): adds partitions to existing topics.
 
-use klamm_metadata::Authorizer;
 use klamm_common::{Ctx, Incoming};
+use klamm_metadata::Authorizer;
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
 use klamm_wire::messages::create_partitions_response::CreatePartitionsTopicResult;
 use klamm_wire::messages::{CreatePartitionsRequest, CreatePartitionsResponse, ResponseKind};

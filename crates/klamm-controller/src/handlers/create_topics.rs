@@ -1,7 +1,7 @@
 //! CreateTopics (key 19).
 
-use klamm_metadata::Authorizer;
 use klamm_common::{Ctx, Incoming};
+use klamm_metadata::Authorizer;
 use klamm_wire::messages::create_topics_response::CreatableTopicResult;
 use klamm_wire::messages::{CreateTopicsRequest, CreateTopicsResponse, ResponseKind};
 

@@ -1,10 +1,10 @@
 //! CreateDelegationToken (key 38), RenewDelegationToken (39) and ExpireDelegationToken (40).
 //! Corresponds to `ControllerApis`.
 
-use klamm_metadata::handlers::delegation_tokens::{create_token_response, owner, authorize_token_request};
+use klamm_common::{Ctx, Incoming, Principal};
+use klamm_metadata::handlers::delegation_tokens::{authorize_token_request, create_token_response, owner};
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
 use klamm_metadata::{Authorizer, MetadataRecord};
-use klamm_common::{Ctx, Incoming, Principal};
 use klamm_wire::messages::{
     CreateDelegationTokenRequest, ExpireDelegationTokenRequest, ExpireDelegationTokenResponse,
     RenewDelegationTokenRequest, RenewDelegationTokenResponse, ResponseKind,
@@ -15,7 +15,11 @@ use crate::controller::Controller;
 use crate::token_control::{self, TokenSpec};
 
 /// Sends an error response and returns `true` if the principal may not make this token request.
-pub(super) fn reject_if_unauthorized(ctx: &mut Ctx<'_>, authorizer: &Authorizer, incoming: &Incoming) -> bool {
+pub(super) fn reject_if_unauthorized(
+    ctx: &mut Ctx<'_>,
+    authorizer: &Authorizer,
+    incoming: &Incoming,
+) -> bool {
     let principal = incoming.origin.principal();
     let response = authorize_token_request(incoming.api_version, &incoming.request, &principal, authorizer);
     response.map(|response| ctx.reply(incoming.reply_to, response)).is_some()

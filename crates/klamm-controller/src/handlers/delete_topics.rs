@@ -1,7 +1,7 @@
 //! DeleteTopics (key 20): by name, and from version 6 by id (KIP-516).
 
-use klamm_metadata::Authorizer;
 use klamm_common::{Ctx, Incoming};
+use klamm_metadata::Authorizer;
 use klamm_wire::Uuid;
 use klamm_wire::messages::delete_topics_response::DeletableTopicResult;
 use klamm_wire::messages::{DeleteTopicsRequest, DeleteTopicsResponse, ResponseKind};

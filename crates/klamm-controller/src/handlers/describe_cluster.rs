@@ -1,10 +1,10 @@
 //! DescribeCluster (key 60): the controllers' endpoints and the active controller (KIP-919).
 //! Corresponds to `ControllerApis.handleDescribeCluster`.
 
+use klamm_common::{Ctx, ReplyTo};
 use klamm_metadata::acl::CLUSTER_NAME;
 use klamm_metadata::handlers::describe_cluster::{EndpointType, base_response};
 use klamm_metadata::{Authorizer, ResourceType};
-use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::describe_cluster_response::DescribeClusterBroker;
 use klamm_wire::messages::{BrokerId, DescribeClusterRequest, DescribeClusterResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
@@ -19,9 +19,11 @@ pub(super) fn handle(
     authorizer: &Authorizer,
     request: &DescribeClusterRequest,
 ) {
-    let mut response = describe(controller, version, request).unwrap_or_else(|error_response| *error_response);
+    let mut response =
+        describe(controller, version, request).unwrap_or_else(|error_response| *error_response);
     if authorizer.is_enforced() && response.error_code == 0 && request.include_cluster_authorized_operations {
-        response.cluster_authorized_operations = authorizer.authorized_operations(ResourceType::Cluster, CLUSTER_NAME);
+        response.cluster_authorized_operations =
+            authorizer.authorized_operations(ResourceType::Cluster, CLUSTER_NAME);
     }
     ctx.reply(to, ResponseKind::DescribeCluster(response));
 }

@@ -1,9 +1,11 @@
 //! DescribeConfigs (key 32): any controller responds from its own image
 //! (`ControllerApis.handleDescribeConfigsRequest`).
 
-use klamm_metadata::Authorizer;
-use klamm_metadata::handlers::describe_configs::{DescribeConfigsContext, describe_configs_response, take_unauthorized};
 use klamm_common::{Ctx, ReplyTo};
+use klamm_metadata::Authorizer;
+use klamm_metadata::handlers::describe_configs::{
+    DescribeConfigsContext, describe_configs_response, take_unauthorized,
+};
 use klamm_wire::messages::{DescribeConfigsRequest, ResponseKind};
 
 use crate::controller::Controller;

@@ -1,8 +1,8 @@
 //! DescribeQuorum (key 55): the voters, the observers and their replication progress (KIP-595,
 //! KIP-836, KIP-853).
 
-use klamm_metadata::METADATA_TOPIC;
 use klamm_common::{Ctx, NodeId, ReplyTo};
+use klamm_metadata::METADATA_TOPIC;
 use klamm_wire::messages::describe_quorum_response::{Listener, Node, PartitionData, TopicData};
 use klamm_wire::messages::{BrokerId, DescribeQuorumRequest, DescribeQuorumResponse, ResponseKind};
 use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};
@@ -22,7 +22,11 @@ pub(super) fn handle(
         }
         _ => false,
     };
-    let response = if is_metadata_partition { describe(controller, ctx, version) } else { unknown_partition_response(request) };
+    let response = if is_metadata_partition {
+        describe(controller, ctx, version)
+    } else {
+        unknown_partition_response(request)
+    };
     ctx.reply(to, ResponseKind::DescribeQuorum(response));
 }
 
@@ -50,8 +54,9 @@ fn describe(controller: &mut Controller, ctx: &Ctx<'_>, version: i16) -> Describ
         }
         None => {
             let error = ErrorCode::NotLeaderOrFollower;
-            partition =
-                partition.with_error_code(error.code()).with_error_message(ApiError::with_default_message(error).text());
+            partition = partition
+                .with_error_code(error.code())
+                .with_error_message(ApiError::with_default_message(error).text());
         }
     }
     let topic = TopicData::default().with_topic_name(topic_name()).with_partitions(vec![partition]);

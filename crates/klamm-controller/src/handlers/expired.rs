@@ -23,7 +23,9 @@ impl Controller {
             Request::DeleteTopics(r) if !(r.topics.is_empty() && r.topic_names.is_empty()) => r.timeout_ms,
             Request::CreatePartitions(r) if !r.topics.is_empty() => r.timeout_ms,
             Request::AlterPartitionReassignments(r) if !r.topics.is_empty() => r.timeout_ms,
-            Request::ElectLeaders(r) if r.topic_partitions.as_ref().is_none_or(|topics| !topics.is_empty()) => {
+            Request::ElectLeaders(r)
+                if r.topic_partitions.as_ref().is_none_or(|topics| !topics.is_empty()) =>
+            {
                 r.timeout_ms
             }
             _ => return None,

@@ -1,8 +1,8 @@
 //! Fetch (key 1) of the metadata log, by brokers and other controllers. A fetch that finds no new
 //! data is delayed until there is some or its max wait time expires.
 
-use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
 use klamm_common::{Ctx, NodeId, ReplyTo};
+use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
 use klamm_wire::messages::FetchRequest;
 use klamm_wire::{ErrorCode, FetchResponse};
 

@@ -1,14 +1,14 @@
 //! IncrementalAlterConfigs (key 44): sets, deletes, appends to and subtracts from individual keys
 //! (KIP-339).
 
-use klamm_metadata::{Authorizer, ConfigResource, MetadataRecord};
 use klamm_common::{Ctx, Incoming};
+use klamm_metadata::{Authorizer, ConfigResource, MetadataRecord};
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
 use klamm_wire::messages::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse, ResponseKind};
 use klamm_wire::{ApiError, ErrorCode};
 
-use super::configs::{ResourceResult, RequestedResource, alter_resources};
+use super::configs::{RequestedResource, ResourceResult, alter_resources};
 use crate::config_control::{self, ConfigOp, ConfigOps};
 use crate::controller::Controller;
 

@@ -1,9 +1,9 @@
 //! UpdateFeatures (key 57): upgrades or downgrades feature levels (KIP-584). A request is applied
 //! atomically.
 
+use klamm_common::{Ctx, ReplyTo};
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::features::KRAFT_VERSION;
-use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::update_features_response::UpdatableFeatureResult;
 use klamm_wire::messages::{ResponseKind, UpdateFeaturesRequest, UpdateFeaturesResponse};
 use klamm_wire::{ErrorCode, StrBytes};
@@ -27,8 +27,8 @@ pub(super) fn handle(
     });
     let kraft_version = request.feature_updates.iter().find(|update| &*update.feature == KRAFT_VERSION);
     let kraft_version = kraft_version.map(|update| update.max_version_level);
-    let first_error =
-        first_error.or_else(|| kraft_version.and_then(|level| controller.raft.check_kraft_version(level).err()));
+    let first_error = first_error
+        .or_else(|| kraft_version.and_then(|level| controller.raft.check_kraft_version(level).err()));
     if let Some(error) = &first_error {
         records.clear();
         let message = format!(

@@ -1,7 +1,7 @@
 //! UpdateRaftVoter (key 82): a voter reports its listeners to the quorum leader (KIP-853).
 
-use klamm_log::LogError;
 use klamm_common::{Ctx, ReplyTo};
+use klamm_log::LogError;
 use klamm_wire::messages::update_raft_voter_response::CurrentLeader;
 use klamm_wire::messages::{BrokerId, ResponseKind, UpdateRaftVoterRequest, UpdateRaftVoterResponse};
 

@@ -1,10 +1,10 @@
 //! Encoding of metadata log batches.
 
 use bytes::{BufMut, Bytes, BytesMut};
+use klamm_common::NodeId;
 use klamm_log::AppendError;
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::record::version_of;
-use klamm_common::NodeId;
 use klamm_wire::ErrorCode;
 use klamm_wire::record::batch::RecordBatch;
 use klamm_wire::record::builder::BatchBuilder;

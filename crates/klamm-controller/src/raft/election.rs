@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
+use klamm_common::{Ctx, NodeId, ReplyTo, TraceKind};
 use klamm_log::LogError;
 use klamm_metadata::METADATA_TOPIC;
-use klamm_common::{Ctx, NodeId, ReplyTo, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{
     BrokerId, ResponseKind, TopicName, VoteRequest, VoteResponse, vote_request, vote_response,
@@ -13,9 +13,9 @@ use klamm_wire::messages::{
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::Raft;
-use super::request_manager::RequestKind;
 use super::leader::LeaderState;
 use super::quorum_state::State;
+use super::request_manager::RequestKind;
 
 /// The Vote version that supports pre-vote. The next constant is the version before it.
 const VOTE_VERSION: i16 = 2;
@@ -192,7 +192,9 @@ impl Raft {
             Some(ErrorCode::FencedLeaderEpoch)
         } else if candidate.0 < 0 {
             Some(ErrorCode::InvalidRequest)
-        } else if request.voter_id.0 >= 0 && !self.is_valid_voter_key(request.voter_id, requested.voter_directory_id) {
+        } else if request.voter_id.0 >= 0
+            && !self.is_valid_voter_key(request.voter_id, requested.voter_directory_id)
+        {
             Some(ErrorCode::InvalidVoterKey)
         } else {
             None

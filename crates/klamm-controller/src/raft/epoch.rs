@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use klamm_log::LogError;
 use klamm_common::{Ctx, NodeId, ReplyTo};
+use klamm_log::LogError;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{
     BeginQuorumEpochRequest, BeginQuorumEpochResponse, BrokerId, EndQuorumEpochRequest,
@@ -16,9 +16,9 @@ use klamm_wire::messages::{
 };
 
 use super::Raft;
-use super::request_manager::RequestKind;
 use super::election::metadata_topic;
 use super::quorum_state::State;
+use super::request_manager::RequestKind;
 
 impl Raft {
     /// Sends BeginQuorumEpoch to the voters that have not fetched recently

@@ -42,7 +42,13 @@ impl FetchPurgatory {
 impl Raft {
     /// Responds to a fetch immediately, or delays it for up to `max_wait_ms` until there is new
     /// data.
-    pub(crate) fn fetch_or_wait(&mut self, ctx: &mut Ctx<'_>, to: ReplyTo, params: FetchParams, max_wait_ms: i32) {
+    pub(crate) fn fetch_or_wait(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        to: ReplyTo,
+        params: FetchParams,
+        max_wait_ms: i32,
+    ) {
         let before = self.high_watermark;
         let (response, can_complete) = self.try_complete_fetch(ctx, params, true);
         if can_complete || max_wait_ms <= 0 {

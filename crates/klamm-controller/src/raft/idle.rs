@@ -112,7 +112,8 @@ impl Raft {
         until: Timestamp,
         sent_at: Timestamp,
     ) {
-        let Some(directory_id) = self.fetch_purgatory.postpone(ReplyTo::Node { node: from, call }, until) else {
+        let Some(directory_id) = self.fetch_purgatory.postpone(ReplyTo::Node { node: from, call }, until)
+        else {
             return;
         };
         if let State::Leader(leader) = &mut self.state {

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_metadata::Voter;
 use klamm_common::{Ctx, NodeId, Timestamp};
+use klamm_metadata::Voter;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Uuid;
 use klamm_wire::messages::BrokerId;
@@ -141,7 +141,8 @@ impl LeaderState {
 
     /// Returns the other voters that have not fetched for `interval`.
     pub(super) fn inactive_voters(&self, me: NodeId, now: Timestamp, interval: Duration) -> Vec<NodeId> {
-        let is_inactive = |replica: &ReplicaState| replica.last_fetch.is_none_or(|last| last + interval <= now);
+        let is_inactive =
+            |replica: &ReplicaState| replica.last_fetch.is_none_or(|last| last + interval <= now);
         self.voters.iter().filter(|(id, r)| **id != me && is_inactive(r)).map(|(id, _)| *id).collect()
     }
 
@@ -186,7 +187,13 @@ impl LeaderState {
     }
 
     /// Records a skipped idle fetch, at time `at`, from a replica that is caught up.
-    pub(super) fn record_idle_fetch(&mut self, from: NodeId, directory_id: Uuid, at: Timestamp, wall_ms: i64) {
+    pub(super) fn record_idle_fetch(
+        &mut self,
+        from: NodeId,
+        directory_id: Uuid,
+        at: Timestamp,
+        wall_ms: i64,
+    ) {
         let votes = self.is_voter(from, directory_id);
         let replica =
             if votes { self.voters.get_mut(&from) } else { self.observers.get_mut(&(from, directory_id)) };
@@ -203,8 +210,9 @@ impl LeaderState {
     /// Returns the highest offset that a majority of the voters has reached. `own_end` is the
     /// leader's flushed end offset.
     pub(super) fn majority_offset(&self, me: NodeId, own_end: i64) -> Option<i64> {
-        let end =
-            |(id, replica): (&NodeId, &ReplicaState)| if *id == me { Some(own_end) } else { replica.end_offset };
+        let end = |(id, replica): (&NodeId, &ReplicaState)| {
+            if *id == me { Some(own_end) } else { replica.end_offset }
+        };
         let mut ends: Vec<Option<i64>> = self.voters.iter().map(end).collect();
         ends.sort_unstable_by(|a, b| b.cmp(a));
         ends[ends.len() / 2]
@@ -225,9 +233,9 @@ impl Raft {
     ) -> Option<(Vec<DescribedReplica>, Vec<DescribedReplica>)> {
         let (me, own_end) = (self.me, self.log.log_end_offset());
         let State::Leader(leader) = &mut self.state else { return None };
-        leader
-            .observers
-            .retain(|_, replica| replica.last_fetch.is_some_and(|last| last + OBSERVER_SESSION_TIMEOUT > ctx.now));
+        leader.observers.retain(|_, replica| {
+            replica.last_fetch.is_some_and(|last| last + OBSERVER_SESSION_TIMEOUT > ctx.now)
+        });
         let now_ms = ctx.wall.millis();
         let describe = |id: NodeId, directory_id: Uuid, replica: &ReplicaState| {
             let (end, fetched, caught_up) = if id == me {

@@ -8,7 +8,6 @@
 //! This module does not interpret metadata records.
 
 mod batch;
-mod request_manager;
 mod election;
 mod epoch;
 mod fetch_purgatory;
@@ -16,6 +15,7 @@ mod idle;
 mod leader;
 mod quorum_state;
 mod replication;
+mod request_manager;
 mod snapshot;
 mod storage;
 mod view;
@@ -31,19 +31,19 @@ pub(crate) use storage::storage_error;
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_common::config::{BrokerConfig, broker};
+use klamm_common::{CallId, Ctx, Era, Eras, EventId, NodeId, Rng, SendError, Timestamp};
 use klamm_log::disk::FlushId;
 use klamm_log::{Disk, Log, LogError, LogManager, LogManagerSettings};
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
-use klamm_common::config::{BrokerConfig, broker};
-use klamm_common::{CallId, Ctx, Era, Eras, EventId, NodeId, Rng, SendError, Timestamp};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{Request, Response, StrBytes, Uuid};
 
 use crate::metrics::RaftMetrics;
 use crate::settings::ControllerSettings;
-use request_manager::{RequestManager, RequestKind};
 use fetch_purgatory::FetchPurgatory;
 use quorum_state::State;
+use request_manager::{RequestKind, RequestManager};
 use snapshot::Snapshots;
 use storage::{check_or_write_meta, log_config};
 use voter_changes::VoterChange;
@@ -327,7 +327,12 @@ impl Raft {
     /// Returns when [`poll`](Self::poll) must be called next.
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
         let voter_change = self.voter_change.as_ref().map(VoterChange::deadline);
-        let others = [self.retry_at, self.fetch_purgatory.next_deadline(), self.snapshots.next_deadline(), voter_change];
+        let others = [
+            self.retry_at,
+            self.fetch_purgatory.next_deadline(),
+            self.snapshots.next_deadline(),
+            voter_change,
+        ];
         others.into_iter().flatten().chain(self.state_deadline()).min()
     }
 
@@ -355,7 +360,14 @@ impl Raft {
     }
 
     /// Sends a request to another controller.
-    fn send(&mut self, ctx: &mut Ctx<'_>, to: NodeId, version: i16, request: Request, request_kind: RequestKind) {
+    fn send(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        to: NodeId,
+        version: i16,
+        request: Request,
+        request_kind: RequestKind,
+    ) {
         let call = ctx.send(to, version, request, self.config.request_timeout_ms);
         self.request_manager.on_request_sent(to, call, request_kind);
     }

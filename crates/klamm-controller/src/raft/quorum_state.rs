@@ -1,9 +1,9 @@
 //! The Raft states (`QuorumState`, `EpochState`), and the `quorum-state` file, which persists the
 //! election state across restarts (`FileQuorumStateStore`).
 
+use klamm_common::{Ctx, NodeId, Timestamp, TraceKind};
 use klamm_log::disk::FlushState;
 use klamm_log::{Disk, LogError};
-use klamm_common::{Ctx, NodeId, Timestamp, TraceKind};
 use klamm_sorted::SortedSet;
 
 use super::Raft;

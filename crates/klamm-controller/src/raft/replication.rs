@@ -1,16 +1,18 @@
 //! Metadata log replication: handling fetches as the leader, and fetching as a follower.
 
+use klamm_common::{Ctx, NodeId, TopicPartition, TraceKind};
 use klamm_log::LogError;
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
-use klamm_common::{Ctx, NodeId, TopicPartition, TraceKind};
-use klamm_wire::messages::fetch_request::{FetchPartition as Requested, FetchTopic, ReplicaState as FetchReplicaState};
+use klamm_wire::messages::fetch_request::{
+    FetchPartition as Requested, FetchTopic, ReplicaState as FetchReplicaState,
+};
 use klamm_wire::messages::fetch_response::EpochEndOffset;
 use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
 use klamm_wire::{ErrorCode, FetchPartition, FetchResponse, StrBytes, Uuid};
 
 use super::Raft;
-use super::request_manager::RequestKind;
 use super::quorum_state::State;
+use super::request_manager::RequestKind;
 
 /// The maximum time that the leader may delay a fetch, in milliseconds
 /// (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
@@ -76,7 +78,12 @@ impl Raft {
     /// Builds the response to a fetch, and returns whether it can be sent immediately
     /// (`tryCompleteFetchRequest`). If `update_state` is true, also updates the fetcher's replica
     /// state.
-    pub(super) fn try_complete_fetch(&mut self, ctx: &Ctx<'_>, params: FetchParams, update_state: bool) -> (FetchResponse, bool) {
+    pub(super) fn try_complete_fetch(
+        &mut self,
+        ctx: &Ctx<'_>,
+        params: FetchParams,
+        update_state: bool,
+    ) -> (FetchResponse, bool) {
         // An epoch of -1 matches any leader epoch.
         let request_epoch =
             if params.current_leader_epoch == -1 { self.epoch } else { params.current_leader_epoch };
@@ -93,7 +100,13 @@ impl Raft {
                     && params.from.0 >= 0
                     && params.from != self.me
                 {
-                    leader.update_replica_state(ctx, params.from, params.directory_id, params.offset, leader_end);
+                    leader.update_replica_state(
+                        ctx,
+                        params.from,
+                        params.directory_id,
+                        params.offset,
+                        leader_end,
+                    );
                 }
                 self.update_leader_high_watermark();
                 match self.read_log(params.offset, params.max_bytes) {
@@ -195,8 +208,9 @@ impl Raft {
             State::Unattached { .. } => None,
             _ => return,
         };
-        let to =
-            leader.filter(|leader| self.request_manager.is_ready(*leader, ctx.now)).or_else(|| self.find_ready_bootstrap_server(ctx));
+        let to = leader
+            .filter(|leader| self.request_manager.is_ready(*leader, ctx.now))
+            .or_else(|| self.find_ready_bootstrap_server(ctx));
         let Some(to) = to else { return };
         if let State::Follower(follower) = &self.state
             && let Some(download) = &follower.download

@@ -51,7 +51,10 @@ impl RequestManager {
     /// Whether a Fetch or FetchSnapshot request is in flight to any node.
     pub(super) fn is_fetching(&self) -> bool {
         let fetching = |connection: &ConnectionState| {
-            matches!(connection, ConnectionState::Awaiting(_, RequestKind::Fetch | RequestKind::FetchSnapshot))
+            matches!(
+                connection,
+                ConnectionState::Awaiting(_, RequestKind::Fetch | RequestKind::FetchSnapshot)
+            )
         };
         self.open.values().any(fetching)
     }

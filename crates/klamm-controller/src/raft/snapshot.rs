@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
+use klamm_common::{Ctx, NodeId, ReplyTo, Timestamp, TraceKind};
 use klamm_log::disk::{FlushId, FlushState};
 use klamm_log::{Disk, LogError};
 use klamm_metadata::{METADATA_TOPIC, MetadataImage, SnapshotId, snapshot};
-use klamm_common::{Ctx, NodeId, ReplyTo, Timestamp, TraceKind};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{BrokerId, FetchSnapshotRequest, FetchSnapshotResponse, ResponseKind, TopicName};
 use klamm_wire::messages::{fetch_snapshot_request, fetch_snapshot_response};
@@ -143,7 +143,12 @@ impl Raft {
     }
 
     /// Registers a snapshot once its file is durable, and installs it if it was fetched.
-    fn on_snapshot_durable(&mut self, ctx: &mut Ctx<'_>, id: SnapshotId, installs: bool) -> Result<(), LogError> {
+    fn on_snapshot_durable(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        id: SnapshotId,
+        installs: bool,
+    ) -> Result<(), LogError> {
         let bytes = self.disk.read_file(&self.snapshot_path(id))?.unwrap_or_default();
         let timestamp = snapshot::last_timestamp(&bytes).unwrap_or(0);
         self.snapshots.files.retain(|(known, ..)| *known != id);
@@ -228,7 +233,8 @@ impl Raft {
         while let [(_, _, timestamp), (next, ..), ..] = self.snapshots.files[..] {
             let size: u64 =
                 self.snapshots.files.iter().map(|(_, size, _)| size).sum::<u64>() + self.log.size();
-            let too_large = u64::try_from(self.config.retention_bytes).is_ok_and(|max_bytes| size > max_bytes);
+            let too_large =
+                u64::try_from(self.config.retention_bytes).is_ok_and(|max_bytes| size > max_bytes);
             let too_old =
                 self.config.retention_ms >= 0 && now_ms.saturating_sub(timestamp) > self.config.retention_ms;
             if !(too_large || too_old) || next.end_offset > self.log.high_watermark() {
@@ -296,7 +302,8 @@ impl Raft {
             .with_leader_id(BrokerId(self.leader_or_none()))
             .with_leader_epoch(self.epoch);
         let mut partition = fetch_snapshot_response::PartitionSnapshot::default().with_current_leader(leader);
-        let id = SnapshotId { end_offset: requested.snapshot_id.end_offset, epoch: requested.snapshot_id.epoch };
+        let id =
+            SnapshotId { end_offset: requested.snapshot_id.end_offset, epoch: requested.snapshot_id.epoch };
         let position = usize::try_from(requested.position).unwrap_or(usize::MAX);
         let contents = self.read_snapshot(id)?;
         let error = match (self.leader_only_error(requested.current_leader_epoch), &contents) {

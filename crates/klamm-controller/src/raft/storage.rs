@@ -2,14 +2,14 @@
 //! identity.
 
 use bytes::Bytes;
+use klamm_common::config::{BrokerConfig, broker};
+use klamm_common::{Ctx, NodeId};
 use klamm_log::disk::FlushOutcome;
 use klamm_log::{
     AppendError, AppendOrigin, Disk, FetchIsolation, LogConfig, LogError, LogManager, MetaProperties,
     ReadError,
 };
 use klamm_metadata::MetadataRecord;
-use klamm_common::config::{BrokerConfig, broker};
-use klamm_common::{Ctx, NodeId};
 use klamm_wire::Uuid;
 use klamm_wire::record::inspect::inspect_batches;
 

@@ -1,7 +1,7 @@
 //! Read-only accessors for the Raft state.
 
-use klamm_metadata::SnapshotId;
 use klamm_common::NodeId;
+use klamm_metadata::SnapshotId;
 use klamm_wire::Uuid;
 
 use super::Raft;

@@ -3,10 +3,10 @@
 
 use std::fmt::Write as _;
 
+use klamm_common::{Ctx, NodeId, ReplyTo, SendError, Timestamp};
 use klamm_log::LogError;
 use klamm_metadata::features::{KRAFT_VERSION, KRAFT_VERSIONS};
 use klamm_metadata::{QuorumImage, Voter};
-use klamm_common::{Ctx, NodeId, ReplyTo, SendError, Timestamp};
 use klamm_wire::messages::add_raft_voter_request::Listener;
 use klamm_wire::messages::{
     AddRaftVoterRequest, AddRaftVoterResponse, ApiVersionsRequest, ApiVersionsResponse,
@@ -17,8 +17,8 @@ use klamm_wire::record::control::{ControlType, control_batch};
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
 
 use super::Raft;
-use super::request_manager::RequestKind;
 use super::quorum_state::State;
+use super::request_manager::RequestKind;
 
 /// The ApiVersions version that reports features with a minimum level of 0.
 const API_VERSIONS_VERSION: i16 = 4;
@@ -225,7 +225,8 @@ impl Raft {
         match checked {
             Ok(quorum) => {
                 let deadline = self.change_deadline(ctx);
-                let change = VoterChange { kind: VoterChangeKind::Remove, to: Some(to), offset: None, deadline };
+                let change =
+                    VoterChange { kind: VoterChangeKind::Remove, to: Some(to), offset: None, deadline };
                 self.write_voters(ctx, change, &quorum)
             }
             Err(error) => {

@@ -5,9 +5,9 @@
 //! (`ControllerSettings::addresses`), they all support the same levels, and their fetches carry
 //! their directory ids. Other senders get the same response as from Kafka.
 
+use klamm_common::{Ctx, NodeId};
 use klamm_log::LogError;
 use klamm_metadata::Voter;
-use klamm_common::{Ctx, NodeId};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::UpdateRaftVoterRequest;
 

@@ -2,9 +2,9 @@
 //! latest set in the log, whether committed or not.
 
 use bytes::Bytes;
+use klamm_common::{NodeId, Timestamp};
 use klamm_log::{FetchIsolation, LogError};
 use klamm_metadata::{QuorumImage, Voter};
-use klamm_common::{NodeId, Timestamp};
 use klamm_wire::Uuid;
 use klamm_wire::record::batch::{BatchIter, RecordBatch};
 
@@ -126,7 +126,11 @@ impl Raft {
     }
 
     /// Applies any voter sets in newly appended batches. They take effect immediately.
-    pub(super) fn update_voters_after_append(&mut self, records: &[Bytes], now: Timestamp) -> Result<(), LogError> {
+    pub(super) fn update_voters_after_append(
+        &mut self,
+        records: &[Bytes],
+        now: Timestamp,
+    ) -> Result<(), LogError> {
         let known = self.voter_sets.logged.len();
         self.apply_voter_records(records)?;
         if self.voter_sets.logged.len() != known {

@@ -1,9 +1,9 @@
 //! ISR changes requested by partition leaders (`ReplicationControlManager.alterPartition`).
 
+use klamm_common::{Era, NodeId};
 use klamm_metadata::{
     LeaderRecoveryState, MetadataRecord, NO_LEADER_CHANGE, PartitionRegistration, TopicImage,
 };
-use klamm_common::{Era, NodeId};
 use klamm_wire::messages::alter_partition_request::PartitionData as RequestPartition;
 use klamm_wire::messages::alter_partition_response::{PartitionData, TopicData};
 use klamm_wire::messages::{AlterPartitionRequest, AlterPartitionResponse, BrokerId};

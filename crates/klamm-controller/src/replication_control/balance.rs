@@ -1,9 +1,9 @@
 //! Automatic leader rebalancing: moves leadership back to preferred replicas
 //! (`maybeBalancePartitionLeaders`).
 
-use klamm_metadata::MetadataRecord;
 use klamm_common::config::broker;
 use klamm_common::{NodeId, TopicIdPartition};
+use klamm_metadata::MetadataRecord;
 use klamm_sorted::{SortedMap, SortedSet};
 
 use super::leaders::elect_all;

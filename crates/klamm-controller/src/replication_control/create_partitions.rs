@@ -1,7 +1,7 @@
 //! Adds partitions to existing topics (`ReplicationControlManager.createPartitions`).
 
-use klamm_metadata::{AclOperation, Authorizer, MetadataRecord, ResourceType, TopicImage};
 use klamm_common::{NodeId, Rng};
+use klamm_metadata::{AclOperation, Authorizer, MetadataRecord, ResourceType, TopicImage};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
 use klamm_wire::messages::create_partitions_response::CreatePartitionsTopicResult;

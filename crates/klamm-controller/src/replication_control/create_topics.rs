@@ -1,11 +1,11 @@
 //! Topic creation (`ReplicationControlManager.createTopics`, `ControllerApis.createTopics`).
 
+use klamm_common::config::{ConfigEntry, ConfigSource, broker, topic_key};
+use klamm_common::{NodeId, Rng};
 use klamm_metadata::record::TopicRecord;
 use klamm_metadata::{
     AclOperation, Authorizer, ConfigResource, METADATA_TOPIC, MetadataRecord, ResourceType,
 };
-use klamm_common::config::{ConfigSource, ConfigEntry, broker, topic_key};
-use klamm_common::{NodeId, Rng};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
@@ -47,11 +47,9 @@ pub(crate) fn create_topics(
         result
     };
     let mut results: Vec<CreatableTopicResult> = authorized.into_iter().map(create).collect();
-    results.extend(
-        duplicates.iter().map(|name| {
-            create_topic_error(name, &ApiError::new(ErrorCode::InvalidRequest, "Duplicate topic name."))
-        }),
-    );
+    results.extend(duplicates.iter().map(|name| {
+        create_topic_error(name, &ApiError::new(ErrorCode::InvalidRequest, "Duplicate topic name."))
+    }));
     if request.topics.iter().any(|topic| &*topic.name.0 == METADATA_TOPIC)
         && !duplicates.contains(METADATA_TOPIC.as_bytes())
     {
@@ -114,7 +112,8 @@ fn create_topic_result(
     quota: &mut MutationQuota<'_>,
     records: &mut Vec<MetadataRecord>,
 ) -> CreatableTopicResult {
-    create_topic(state, rng, topic, quota, records).unwrap_or_else(|error| create_topic_error(&topic.name.0, &error))
+    create_topic(state, rng, topic, quota, records)
+        .unwrap_or_else(|error| create_topic_error(&topic.name.0, &error))
 }
 
 fn create_topic(
@@ -127,8 +126,11 @@ fn create_topic(
     let name = &topic.name.0;
     check_name(state, name)?;
     let config_records = config_records(state, topic)?;
-    let assignments =
-        if topic.assignments.is_empty() { place_replicas(state, rng, topic)? } else { assigned(state, topic)? };
+    let assignments = if topic.assignments.is_empty() {
+        place_replicas(state, rng, topic)?
+    } else {
+        assigned(state, topic)?
+    };
     let topic_id = rng.uuid();
     let mut partitions = Vec::with_capacity(assignments.len());
     for (index, replicas) in assignments.iter().enumerate() {
@@ -231,7 +233,11 @@ fn all_fenced_in_assignment(index: i32) -> ApiError {
 }
 
 /// Places the replicas automatically.
-fn place_replicas(state: &ClusterState, rng: &mut Rng, topic: &CreatableTopic) -> Result<Vec<Vec<NodeId>>, ApiError> {
+fn place_replicas(
+    state: &ClusterState,
+    rng: &mut Rng,
+    topic: &CreatableTopic,
+) -> Result<Vec<Vec<NodeId>>, ApiError> {
     if topic.replication_factor < -1 || topic.replication_factor == 0 {
         return Err(ApiError::new(
             ErrorCode::InvalidReplicationFactor,

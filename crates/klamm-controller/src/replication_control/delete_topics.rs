@@ -1,8 +1,8 @@
 //! Deletes topics, by name or by id (`ControllerApis.deleteTopics`).
 
+use klamm_common::config::broker;
 use klamm_metadata::record::RemoveTopicRecord;
 use klamm_metadata::{AclOperation, Authorizer, MetadataRecord, ResourceType};
-use klamm_common::config::broker;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::delete_topics_response::DeletableTopicResult;
 use klamm_wire::messages::{DeleteTopicsRequest, DeleteTopicsResponse};
@@ -86,7 +86,11 @@ pub(crate) fn delete_topics(
             continue;
         }
         let Some(id) = topics.id(name) else {
-            reject(Some(name), Uuid::nil(), &ApiError::with_default_message(ErrorCode::UnknownTopicOrPartition));
+            reject(
+                Some(name),
+                Uuid::nil(),
+                &ApiError::with_default_message(ErrorCode::UnknownTopicOrPartition),
+            );
             continue;
         };
         if !is_allowed(AclOperation::Delete, name) {

@@ -1,7 +1,7 @@
 //! Log directory assignment and failure handling (KIP-112, KIP-858).
 
-use klamm_metadata::MetadataRecord;
 use klamm_common::{NodeId, TopicIdPartition};
+use klamm_metadata::MetadataRecord;
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::assign_replicas_to_dirs_response::{DirectoryData, PartitionData, TopicData};
 use klamm_wire::messages::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse};
@@ -21,7 +21,8 @@ pub(crate) fn directories_offline(
     records: &mut Vec<MetadataRecord>,
 ) {
     let Some(broker) = state.image.cluster.broker(id) else { return };
-    let newly_offline: Vec<Uuid> = broker.log_dirs.iter().copied().filter(|dir| offline.contains(dir)).collect();
+    let newly_offline: Vec<Uuid> =
+        broker.log_dirs.iter().copied().filter(|dir| offline.contains(dir)).collect();
     if newly_offline.is_empty() {
         return;
     }

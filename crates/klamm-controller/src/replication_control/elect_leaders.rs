@@ -1,7 +1,7 @@
 //! Leader elections requested through ElectLeaders (`ReplicationControlManager.electLeaders`).
 
-use klamm_metadata::MetadataRecord;
 use klamm_common::TopicIdPartition;
+use klamm_metadata::MetadataRecord;
 use klamm_wire::messages::elect_leaders_response::{PartitionResult, ReplicaElectionResult};
 use klamm_wire::messages::{ElectLeadersRequest, ElectLeadersResponse};
 use klamm_wire::{ApiError, ErrorCode, StrBytes};

@@ -1,8 +1,8 @@
 //! Leader and ISR updates when a broker is fenced, is unfenced, shuts down or loses a directory.
 
+use klamm_common::{NodeId, TopicIdPartition};
 use klamm_metadata::record::{BrokerRegistrationChangeRecord, UnregisterBrokerRecord};
 use klamm_metadata::{MetadataRecord, PartitionRegistration};
-use klamm_common::{NodeId, TopicIdPartition};
 use klamm_wire::Uuid;
 
 use super::default_dir;

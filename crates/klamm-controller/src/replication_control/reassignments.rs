@@ -5,8 +5,8 @@
 //! ISR change that brings the last adding replica in sync also drops the removing replicas, in the
 //! same record (`PartitionChangeBuilder`).
 
-use klamm_metadata::{MetadataRecord, PartitionRegistration, TopicImage};
 use klamm_common::{NodeId, TopicIdPartition};
+use klamm_metadata::{MetadataRecord, PartitionRegistration, TopicImage};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::alter_partition_reassignments_request::ReassignablePartition;
 use klamm_wire::messages::alter_partition_reassignments_response::{

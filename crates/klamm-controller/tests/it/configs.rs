@@ -1,7 +1,7 @@
 //! Dynamic configuration.
 
-use klamm_metadata::{ConfigResource, ConfigResourceKind, MetadataRecord};
 use klamm_common::NodeId;
+use klamm_metadata::{ConfigResource, ConfigResourceKind, MetadataRecord};
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::update_features_request::FeatureUpdateKey;
 use klamm_wire::messages::{

@@ -1,7 +1,7 @@
 //! UnregisterController (KIP-1312) and UpdateRaftVoter (KIP-853).
 
-use klamm_metadata::{MetadataRecord, snapshot};
 use klamm_common::NodeId;
+use klamm_metadata::{MetadataRecord, snapshot};
 use klamm_wire::messages::update_raft_voter_request::{KRaftVersionFeature, Listener};
 use klamm_wire::messages::{
     ResponseKind, UnregisterControllerRequest, UpdateRaftVoterRequest, UpdateRaftVoterResponse,

@@ -1,7 +1,7 @@
 //! Replica directory assignment and log directory failures (KIP-858).
 
-use klamm_metadata::{DIRECTORY_LOST, DIRECTORY_UNASSIGNED};
 use klamm_common::NodeId;
+use klamm_metadata::{DIRECTORY_LOST, DIRECTORY_UNASSIGNED};
 use klamm_wire::messages::assign_replicas_to_dirs_request::{DirectoryData, PartitionData, TopicData};
 use klamm_wire::messages::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, BrokerId};
 use klamm_wire::{ErrorCode, Uuid};

@@ -1,8 +1,8 @@
 //! Partition leader elections as brokers are fenced and unfenced (the rules of
 //! `PartitionChangeBuilder`).
 
-use klamm_metadata::{LeaderRecoveryState, NO_LEADER, PartitionRegistration};
 use klamm_common::NodeId;
+use klamm_metadata::{LeaderRecoveryState, NO_LEADER, PartitionRegistration};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{CreateTopicsRequest, ElectLeadersRequest};
 

@@ -3,12 +3,12 @@
 
 use std::time::Duration;
 
-use klamm_controller::{Controller, ControllerSettings};
-use klamm_log::MemoryDisk;
-use klamm_metadata::{MetadataImage, MetadataPublisher, PartitionRegistration, SUPPORTED_FEATURES};
 use klamm_common::{
     CallId, Ctx, Effect, Incoming, NodeId, Origin, ReplyTo, Rng, Timestamp, Trace, TraceKind, WallTime,
 };
+use klamm_controller::{Controller, ControllerSettings};
+use klamm_log::MemoryDisk;
+use klamm_metadata::{MetadataImage, MetadataPublisher, PartitionRegistration, SUPPORTED_FEATURES};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::messages::alter_partition_request::{

@@ -1,6 +1,7 @@
 //! Controller integration tests, driven by the requests that brokers and clients send.
 #![expect(unreachable_pub, clippy::unwrap_used, reason = "modules of one test binary")]
 
+mod activation;
 mod alter_partition;
 mod brokers;
 mod configs;
@@ -9,8 +10,7 @@ mod directories;
 mod elections;
 mod harness;
 mod log;
+mod offline_metadata;
 mod properties;
 mod reassignments;
-mod offline_metadata;
-mod activation;
 mod topics;

@@ -1,8 +1,8 @@
 //! Reading the metadata on stopped controllers' disks, and handing it over to other controllers.
 
+use klamm_common::NodeId;
 use klamm_controller::{Handover, StoredMetadata};
 use klamm_log::{Disk, MemoryDisk};
-use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::UpdateFeaturesRequest;
 use klamm_wire::messages::update_features_request::FeatureUpdateKey;
@@ -116,7 +116,8 @@ fn changing_controllers_resets_the_voter_set_in_the_log() {
         .with_feature("kraft.version".into())
         .with_max_version_level(1)
         .with_upgrade_type(1);
-    let response = harness.update_features(UpdateFeaturesRequest::default().with_feature_updates(vec![update]));
+    let response =
+        harness.update_features(UpdateFeaturesRequest::default().with_feature_updates(vec![update]));
     assert_eq!(response.error_code, 0, "{response:?}");
     let mut disks =
         Disks::from([(NodeId(100), disk_of(harness)), (NodeId(101), empty()), (NodeId(102), empty())]);

@@ -1,7 +1,7 @@
 //! Partition reassignment (KIP-455, `ReplicationControlManager`).
 
-use klamm_metadata::PartitionRegistration;
 use klamm_common::{NodeId, TraceKind};
+use klamm_metadata::PartitionRegistration;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::ListPartitionReassignmentsRequest;
 use klamm_wire::messages::list_partition_reassignments_request::ListPartitionReassignmentsTopics;

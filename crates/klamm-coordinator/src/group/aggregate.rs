@@ -40,12 +40,22 @@ pub(crate) struct ResponseAggregator {
 
 impl ResponseAggregator {
     /// Starts an OffsetFetch response with `groups` entries.
-    pub(crate) fn start_fetch(&mut self, ctx: &mut Ctx<'_>, requester: ParkedRequest, groups: usize) -> ResponseId {
+    pub(crate) fn start_fetch(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        requester: ParkedRequest,
+        groups: usize,
+    ) -> ResponseId {
         self.open(ctx, requester, groups, Entries::Fetch(vec![OffsetFetchResponseGroup::default(); groups]))
     }
 
     /// Starts a DeleteGroups response with `groups` entries.
-    pub(crate) fn start_delete(&mut self, ctx: &mut Ctx<'_>, requester: ParkedRequest, groups: usize) -> ResponseId {
+    pub(crate) fn start_delete(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        requester: ParkedRequest,
+        groups: usize,
+    ) -> ResponseId {
         self.open(ctx, requester, groups, Entries::Delete(vec![DeletableGroupResult::default(); groups]))
     }
 
@@ -59,7 +69,13 @@ impl ResponseAggregator {
         self.open(ctx, requester, groups, Entries::ShareOffsets(vec![ShareOffsets::default(); groups]))
     }
 
-    fn open(&mut self, ctx: &mut Ctx<'_>, requester: ParkedRequest, remaining: usize, entries: Entries) -> ResponseId {
+    fn open(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        requester: ParkedRequest,
+        remaining: usize,
+        entries: Entries,
+    ) -> ResponseId {
         let id = ResponseId(self.next);
         self.next += 1;
         self.open.insert(id, PartialResponse { requester, remaining, entries });
@@ -75,7 +91,9 @@ impl ResponseAggregator {
         slot: usize,
         group: OffsetFetchResponseGroup,
     ) {
-        if let Some(PartialResponse { entries: Entries::Fetch(groups), remaining, .. }) = self.open.get_mut(&id) {
+        if let Some(PartialResponse { entries: Entries::Fetch(groups), remaining, .. }) =
+            self.open.get_mut(&id)
+        {
             groups[slot] = group;
             *remaining -= 1;
         }
@@ -90,7 +108,9 @@ impl ResponseAggregator {
         slot: usize,
         result: DeletableGroupResult,
     ) {
-        if let Some(PartialResponse { entries: Entries::Delete(results), remaining, .. }) = self.open.get_mut(&id) {
+        if let Some(PartialResponse { entries: Entries::Delete(results), remaining, .. }) =
+            self.open.get_mut(&id)
+        {
             results[slot] = result;
             *remaining -= 1;
         }
@@ -105,7 +125,9 @@ impl ResponseAggregator {
         slot: usize,
         group: ShareOffsets,
     ) {
-        if let Some(PartialResponse { entries: Entries::ShareOffsets(groups), remaining, .. }) = self.open.get_mut(&id) {
+        if let Some(PartialResponse { entries: Entries::ShareOffsets(groups), remaining, .. }) =
+            self.open.get_mut(&id)
+        {
             groups[slot] = group;
             *remaining -= 1;
         }
@@ -124,7 +146,9 @@ impl ResponseAggregator {
         }
         let Some(partial) = self.open.remove(&id) else { return };
         let response = match partial.entries {
-            Entries::Fetch(groups) => ResponseKind::OffsetFetch(fetch_response(groups, partial.requester.version)),
+            Entries::Fetch(groups) => {
+                ResponseKind::OffsetFetch(fetch_response(groups, partial.requester.version))
+            }
             Entries::Delete(results) => {
                 ResponseKind::DeleteGroups(DeleteGroupsResponse::default().with_results(results))
             }

@@ -6,8 +6,8 @@ use klamm_wire::messages::{LeaveGroupResponse, OffsetDeleteResponse, ResponseKin
 use super::deferred::DeferredEvent;
 use super::env::Env;
 use super::modern::consumer::heartbeat::error_response;
-use super::modern::share::pending::{PersisterOperation, PersisterCallback};
 use super::modern::share::heartbeat::error_response as share_error_response;
+use super::modern::share::pending::{PersisterCallback, PersisterOperation};
 use super::modern::streams::heartbeat::error_response as streams_error_response;
 use super::reply;
 use super::shard::Shard;
@@ -15,7 +15,12 @@ use super::write::WriteFailure;
 
 impl Shard {
     /// Runs a deferred event. `result` is `Ok` if its records were committed.
-    pub(crate) fn complete_deferred(&mut self, env: &mut Env<'_, '_>, deferred: DeferredEvent, result: Result<(), WriteFailure>) {
+    pub(crate) fn complete_deferred(
+        &mut self,
+        env: &mut Env<'_, '_>,
+        deferred: DeferredEvent,
+        result: Result<(), WriteFailure>,
+    ) {
         let failure = result.err();
         let error = failure.map(|failure| failure.error);
         match deferred {
@@ -46,7 +51,11 @@ impl Shard {
                 };
                 env.ctx.reply(to, ResponseKind::ShareGroupHeartbeat(response));
                 if let Some(requests) = initialize.filter(|_| error.is_none()) {
-                    env.host.call_share_coordinator(env.ctx, requests, PersisterCallback(PersisterOperation::Initialize(group)));
+                    env.host.call_share_coordinator(
+                        env.ctx,
+                        requests,
+                        PersisterCallback(PersisterOperation::Initialize(group)),
+                    );
                 }
             }
             DeferredEvent::StreamsHeartbeat { to, response, group, missing_topics } => match error {

@@ -14,10 +14,10 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::classic::member::{ParkedRequest, Protocol};
 use super::aggregate::ResponseId;
-use super::modern::share::pending::{PersisterRequests, PersisterCallback};
+use super::classic::member::{ParkedRequest, Protocol};
 use super::modern::share::delete_offsets_response::PendingDeleteOffsets;
+use super::modern::share::pending::{PersisterCallback, PersisterRequests};
 use crate::marker::{MarkerOutcome, MarkersId};
 
 /// An action to run once the preceding writes are committed or have failed.
@@ -72,7 +72,12 @@ pub(crate) enum DeferredEvent {
     /// A classic member's JoinGroup to a consumer group.
     MemberJoin(Box<MemberJoin>),
     /// A classic member's SyncGroup to a consumer group.
-    MemberSync { group: StrBytes, member: StrBytes, requester: ParkedRequest, response: Box<SyncGroupResponse> },
+    MemberSync {
+        group: StrBytes,
+        member: StrBytes,
+        requester: ParkedRequest,
+        response: Box<SyncGroupResponse>,
+    },
     /// An OffsetCommit response.
     Commit {
         to: ReplyTo,

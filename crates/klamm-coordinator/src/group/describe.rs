@@ -52,7 +52,9 @@ impl Shard {
         let matches_filter = |filter: &[StrBytes], name: &str| {
             filter.is_empty() || filter.iter().any(|wanted| wanted.trim().eq_ignore_ascii_case(name))
         };
-        let wanted = |group: &&Group| matches_filter(states, group.state_name()) && matches_filter(types, group.type_name());
+        let wanted = |group: &&Group| {
+            matches_filter(states, group.state_name()) && matches_filter(types, group.type_name())
+        };
         let listed = self.groups.iter().map(|(_, group)| group).filter(wanted).map(|group| {
             ListedGroup::default()
                 .with_group_id(GroupId::from(group.id().clone()))

@@ -9,9 +9,9 @@ use klamm_common::config::group_resource::{
 use klamm_common::{Ctx, Timestamp};
 use klamm_wire::StrBytes;
 
+use super::aggregate::ResponseAggregator;
 use super::config::GroupConfig;
 use super::deferred::DeferredEvent;
-use super::aggregate::ResponseAggregator;
 use super::timer::GroupTimer;
 use crate::host::Host;
 use crate::runtime::StateLog;
@@ -48,12 +48,20 @@ impl Env<'_, '_> {
 
     /// Returns a consumer group's heartbeat interval, in milliseconds.
     pub(crate) fn consumer_heartbeat_interval_ms(&self, group: &StrBytes) -> i32 {
-        self.group_config_or(group, CONSUMER_HEARTBEAT_INTERVAL_MS, self.config.consumer.heartbeat_interval_ms)
+        self.group_config_or(
+            group,
+            CONSUMER_HEARTBEAT_INTERVAL_MS,
+            self.config.consumer.heartbeat_interval_ms,
+        )
     }
 
     /// Returns the minimum interval between a consumer group's target assignments, in milliseconds.
     pub(crate) fn consumer_assignment_interval_ms(&self, group: &StrBytes) -> i32 {
-        self.group_config_or(group, CONSUMER_ASSIGNMENT_INTERVAL_MS, self.config.consumer.assignment_interval_ms)
+        self.group_config_or(
+            group,
+            CONSUMER_ASSIGNMENT_INTERVAL_MS,
+            self.config.consumer.assignment_interval_ms,
+        )
     }
 
     /// Returns a group's override of an integer setting, or `default` if it has none.

@@ -9,15 +9,14 @@
 //! Behavior follows Kafka 4.4. If a member sends a second JoinGroup or SyncGroup while its first is
 //! still pending, the first never gets a response, as in Kafka.
 
-mod classic;
-mod config;
-mod describe;
-mod deferred;
-mod service;
-mod env;
-mod complete;
-mod faults;
 mod aggregate;
+mod classic;
+mod complete;
+mod config;
+mod deferred;
+mod describe;
+mod env;
+mod faults;
 mod groups;
 mod inspect;
 mod lifecycle;
@@ -25,6 +24,7 @@ pub(crate) mod modern;
 mod offsets;
 mod records;
 mod reply;
+mod service;
 mod shard;
 #[cfg(test)]
 mod tests;
@@ -41,20 +41,22 @@ use klamm_wire::{ErrorCode, StrBytes, Uuid};
 use crate::host::{CoordinatorEvent, GROUP_METADATA_TOPIC, Host};
 use crate::partition_for;
 pub use crate::runtime::coordinator_error;
-use crate::runtime::{OwnedPartition, LoadProgress, CoordinatorRuntime, LoadedChunk, StateTopic};
+use crate::runtime::{CoordinatorRuntime, LoadProgress, LoadedChunk, OwnedPartition, StateTopic};
 
 pub use classic::assignment::assigned_partitions;
 pub use inspect::{AssignedPartitions, GroupInspection, GroupMemberInspection};
-pub use modern::share::pending::{PersisterResults, PersisterRequests, PendingDescribeOffsets, PersisterCallback};
+pub use modern::share::pending::{
+    PendingDescribeOffsets, PersisterCallback, PersisterRequests, PersisterResults,
+};
 pub use offsets::fetch::GroupFetch;
 pub use offsets::txn;
 pub use timer::GroupTimer;
 pub use view::GroupView;
 
+use aggregate::ResponseAggregator;
 use classic::member::ParkedRequest;
 use config::{GroupConfig, LOAD_BUFFER_SIZE};
 use deferred::DeferredEvent;
-use aggregate::ResponseAggregator;
 
 use env::Env;
 use shard::Shard;

@@ -18,7 +18,7 @@ use super::modern::consumer::records::ConsumerRecord;
 use super::modern::share::records::ShareRecord;
 use super::modern::streams::records::StreamsRecord;
 use super::offsets::store::OffsetAndMetadata;
-use crate::owned::{to_owned_str, to_owned_bytes};
+use crate::owned::{to_owned_bytes, to_owned_str};
 use crate::record::decode_batch;
 
 /// The version that Kafka writes since 2.3 (`GROUP_METADATA_VALUE_VERSION`).

@@ -74,7 +74,11 @@ pub(crate) fn drop_request(
 }
 
 /// Builds a member's JoinGroup response for the current generation.
-pub(crate) fn join_response(group: &ClassicGroup, member: &StrBytes, with_members: bool) -> JoinGroupResponse {
+pub(crate) fn join_response(
+    group: &ClassicGroup,
+    member: &StrBytes,
+    with_members: bool,
+) -> JoinGroupResponse {
     let members = if with_members { members(group) } else { Vec::new() };
     JoinGroupResponse::default()
         .with_members(members)

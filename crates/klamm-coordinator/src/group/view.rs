@@ -110,7 +110,8 @@ fn assigned(
             .members()
             .map(|m| {
                 let topics = m.assigned.iter();
-                let partitions = topics.flat_map(|(id, assigned_indexes)| named(*id, &mut assigned_indexes.keys().copied()));
+                let partitions = topics
+                    .flat_map(|(id, assigned_indexes)| named(*id, &mut assigned_indexes.keys().copied()));
                 (m.id.clone(), partitions.collect())
             })
             .collect(),
@@ -118,7 +119,8 @@ fn assigned(
             .members()
             .map(|m| {
                 let topics = m.assigned.iter();
-                let partitions = topics.flat_map(|(id, assigned_indexes)| named(*id, &mut assigned_indexes.iter().copied()));
+                let partitions = topics
+                    .flat_map(|(id, assigned_indexes)| named(*id, &mut assigned_indexes.iter().copied()));
                 (m.id.clone(), partitions.collect())
             })
             .collect(),

@@ -1,11 +1,11 @@
 //! Tracks the loaded, written and committed offsets of one partition of a coordinator's topic.
 
-use klamm_log::AppendOptions;
 use klamm_common::{Ctx, Timestamp, TopicPartition};
+use klamm_log::AppendOptions;
 use klamm_wire::{ErrorCode, RecordBatch};
 
-use super::topic::StateTopic;
 use super::deferred_queue::DeferredEventQueue;
+use super::topic::StateTopic;
 use crate::host::{Host, InternalAppend};
 
 /// A coordinator's handle to a partition's log. `W` is the type of deferred events.

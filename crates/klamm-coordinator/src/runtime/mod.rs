@@ -5,15 +5,15 @@
 //! offsets, and the deferred events. It never calls back into a coordinator: the coordinator pops
 //! the events that are due and handles them. It must not depend on the contents of records.
 
+mod deferred_queue;
 mod error;
 mod log;
 mod partitions;
 #[cfg(test)]
 mod tests;
 mod topic;
-mod deferred_queue;
 
 pub use error::coordinator_error;
 pub(crate) use log::{LoadedChunk, StateLog};
-pub(crate) use partitions::{OwnedPartition, LoadProgress, CoordinatorRuntime};
+pub(crate) use partitions::{CoordinatorRuntime, LoadProgress, OwnedPartition};
 pub(crate) use topic::StateTopic;

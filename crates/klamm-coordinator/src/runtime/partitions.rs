@@ -89,7 +89,8 @@ impl<S, W> CoordinatorRuntime<S, W> {
         max_bytes: usize,
         mut replay: impl FnMut(&mut S, LoadedChunk),
     ) -> Option<LoadProgress> {
-        let OwnedPartition { log, state } = self.owned.get_mut(&partition).filter(|owned| !owned.log.is_serving())?;
+        let OwnedPartition { log, state } =
+            self.owned.get_mut(&partition).filter(|owned| !owned.log.is_serving())?;
         // Read twice, so that a short log (the common case) loads in one call: the second read
         // finds its end.
         for _ in 0..2 {
@@ -105,7 +106,11 @@ impl<S, W> CoordinatorRuntime<S, W> {
 
     /// Removes a partition that this broker no longer leads, cancels its timers, and returns it
     /// with its deferred events.
-    pub(crate) fn on_resignation(&mut self, host: &mut dyn Host, partition: i32) -> Option<OwnedPartition<S, W>> {
+    pub(crate) fn on_resignation(
+        &mut self,
+        host: &mut dyn Host,
+        partition: i32,
+    ) -> Option<OwnedPartition<S, W>> {
         let owned = self.owned.remove(&partition)?;
         for timer in [self.topic.load, self.topic.write_timeout] {
             host.cancel_timer(&timer(partition));

@@ -6,7 +6,7 @@ use std::time::Duration;
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ErrorCode, KafkaVersion, RecordBatch};
 
-use super::{OwnedPartition, LoadProgress, CoordinatorRuntime, LoadedChunk, StateTopic};
+use super::{CoordinatorRuntime, LoadProgress, LoadedChunk, OwnedPartition, StateTopic};
 use crate::group::GroupTimer;
 use crate::host::{CoordinatorTimer, GROUP_METADATA_TOPIC};
 use crate::testing::{Driver, FakeBroker, broker_config};

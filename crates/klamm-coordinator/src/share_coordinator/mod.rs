@@ -5,11 +5,11 @@
 //! is applied once it is in the local log, and acknowledged once it is committed. The leader epoch
 //! and the state epoch fence stale requests.
 
-pub mod request;
 mod config;
-mod operations;
 pub mod key;
+mod operations;
 mod records;
+pub mod request;
 mod serve;
 mod shard;
 pub mod state;
@@ -24,13 +24,13 @@ use klamm_common::{Ctx, ReplyTo, ShareEvent};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use crate::host::{CoordinatorEvent, Host, SHARE_GROUP_STATE_TOPIC};
-use crate::runtime::{OwnedPartition, LoadProgress, CoordinatorRuntime, LoadedChunk, StateTopic};
+use crate::runtime::{CoordinatorRuntime, LoadProgress, LoadedChunk, OwnedPartition, StateTopic};
 
 pub use timer::ShareCoordinatorTimer;
 
-use request::{ShareStateResult, ShareStateRequest, ResponseAggregator, ResponseBuilder};
 use config::ShareCoordinatorConfig;
 use key::SharePartitionKey;
+use request::{ResponseAggregator, ResponseBuilder, ShareStateRequest, ShareStateResult};
 use serve::{Env, PendingResult};
 use shard::Shard;
 
@@ -117,10 +117,14 @@ impl ShareCoordinator {
         requests: TopicRequests,
         build_response: ResponseBuilder,
     ) {
-        if group.is_empty() || requests.is_empty() || requests.iter().any(|(_, partitions)| partitions.is_empty()) {
+        if group.is_empty()
+            || requests.is_empty()
+            || requests.iter().any(|(_, partitions)| partitions.is_empty())
+        {
             return ctx.reply(to, build_response(Vec::new()));
         }
-        let partition_counts = requests.iter().map(|(topic, partitions)| (*topic, partitions.len())).collect();
+        let partition_counts =
+            requests.iter().map(|(topic, partitions)| (*topic, partitions.len())).collect();
         let response_id = self.aggregator.start(to, build_response, partition_counts);
         let flattened = requests.into_iter().flat_map(|(topic, partitions)| {
             partitions.into_iter().map(move |(partition, request)| (topic, partition, request))
@@ -134,7 +138,12 @@ impl ShareCoordinator {
                         ErrorCode::CoordinatorLoadInProgress => "The share coordinator is loading.",
                         _ => "This is not the correct coordinator.",
                     };
-                    self.aggregator.set_result(ctx, response_id, slot, ShareStateResult::error(partition, error, message));
+                    self.aggregator.set_result(
+                        ctx,
+                        response_id,
+                        slot,
+                        ShareStateResult::error(partition, error, message),
+                    );
                 }
             }
         }
@@ -180,7 +189,9 @@ impl ShareCoordinator {
     /// Unloads a partition after a leadership change, failing all pending requests with
     /// `NOT_COORDINATOR`.
     fn on_resignation(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
-        let Some(OwnedPartition { mut log, .. }) = self.shards.on_resignation(host, partition) else { return };
+        let Some(OwnedPartition { mut log, .. }) = self.shards.on_resignation(host, partition) else {
+            return;
+        };
         while let Some(pending) = log.pop_abandoned() {
             pending.fail(ctx, &mut self.aggregator, ErrorCode::NotCoordinator);
         }

@@ -4,10 +4,10 @@
 use klamm_common::Ctx;
 use klamm_wire::ErrorCode;
 
-use super::request::{ShareStateResult, ShareStateRequest};
 use super::config::ShareCoordinatorConfig;
 use super::key::SharePartitionKey;
 use super::records::Change;
+use super::request::{ShareStateRequest, ShareStateResult};
 use super::shard::{Entry, Shard};
 use super::state::{ShareState, StateBatch, UNINITIALIZED_START_OFFSET, combine};
 use crate::host::Host;
@@ -31,7 +31,12 @@ const FENCED_STATE: ValidationError = (
 
 impl Shard {
     /// Validates a request: its fields, its leader and state epochs, and that the partition exists.
-    pub(super) fn validate(&self, host: &dyn Host, key: &SharePartitionKey, request: &ShareStateRequest) -> Result<(), ValidationError> {
+    pub(super) fn validate(
+        &self,
+        host: &dyn Host,
+        key: &SharePartitionKey,
+        request: &ShareStateRequest,
+    ) -> Result<(), ValidationError> {
         let invalid = |message| Err((ErrorCode::InvalidRequest, message));
         if key.partition < 0 {
             return invalid(NEGATIVE_PARTITION);
@@ -122,7 +127,10 @@ impl Shard {
                 });
                 (change, result)
             }
-            (ShareStateRequest::Write { start_offset, delivery_complete_count, batches, .. }, Some(entry)) => {
+            (
+                ShareStateRequest::Write { start_offset, delivery_complete_count, batches, .. },
+                Some(entry),
+            ) => {
                 let leader_epoch = entry.state.leader_epoch;
                 (
                     Some(entry.next_change(
@@ -148,8 +156,13 @@ impl Shard {
                 };
                 (None, result)
             }
-            (ShareStateRequest::Summary, None) => (None, ShareStateResult { start_offset: UNINITIALIZED_START_OFFSET, ..ok }),
-            (ShareStateRequest::Read { .. } | ShareStateRequest::Write { .. } | ShareStateRequest::Delete, None) => (None, ok),
+            (ShareStateRequest::Summary, None) => {
+                (None, ShareStateResult { start_offset: UNINITIALIZED_START_OFFSET, ..ok })
+            }
+            (
+                ShareStateRequest::Read { .. } | ShareStateRequest::Write { .. } | ShareStateRequest::Delete,
+                None,
+            ) => (None, ok),
         }
     }
 }

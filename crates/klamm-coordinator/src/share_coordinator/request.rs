@@ -106,16 +106,30 @@ pub(crate) struct ResponseAggregator {
 
 impl ResponseAggregator {
     /// Starts a response, given the number of partitions for each topic.
-    pub(crate) fn start(&mut self, to: ReplyTo, build_response: ResponseBuilder, topics: Vec<(Uuid, usize)>) -> ResponseId {
+    pub(crate) fn start(
+        &mut self,
+        to: ReplyTo,
+        build_response: ResponseBuilder,
+        topics: Vec<(Uuid, usize)>,
+    ) -> ResponseId {
         let id = ResponseId(self.next);
         self.next += 1;
         let remaining = topics.iter().map(|(_, partitions)| partitions).sum();
-        self.open.insert(id, PartialResponse { to, build_response, topics, results: vec![None; remaining], remaining });
+        self.open.insert(
+            id,
+            PartialResponse { to, build_response, topics, results: vec![None; remaining], remaining },
+        );
         id
     }
 
     /// Sets one result, and sends the response if it was the last.
-    pub(crate) fn set_result(&mut self, ctx: &mut Ctx<'_>, id: ResponseId, slot: usize, result: ShareStateResult) {
+    pub(crate) fn set_result(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        id: ResponseId,
+        slot: usize,
+        result: ShareStateResult,
+    ) {
         let Some(partial) = self.open.get_mut(&id) else { return };
         let Some(entry) = partial.results.get_mut(slot) else { return };
         if entry.replace(result).is_none() {
@@ -124,7 +138,9 @@ impl ResponseAggregator {
         if partial.remaining > 0 {
             return;
         }
-        let Some(PartialResponse { to, build_response, topics, results, .. }) = self.open.remove(&id) else { return };
+        let Some(PartialResponse { to, build_response, topics, results, .. }) = self.open.remove(&id) else {
+            return;
+        };
         let mut results = results.into_iter().flatten();
         let topics =
             topics.into_iter().map(|(id, partitions)| (id, results.by_ref().take(partitions).collect()));

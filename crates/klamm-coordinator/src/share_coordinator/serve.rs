@@ -6,10 +6,10 @@ use std::time::Duration;
 use klamm_common::Ctx;
 use klamm_wire::{ErrorCode, Uuid};
 
-use super::request::{ShareStateResult, ShareStateRequest, ResponseId, ResponseAggregator};
 use super::config::ShareCoordinatorConfig;
 use super::key::SharePartitionKey;
 use super::records::{Change, Record, encode};
+use super::request::{ResponseAggregator, ResponseId, ShareStateRequest, ShareStateResult};
 use super::shard::{Entry, Shard};
 use super::state::ShareState;
 use crate::host::Host;
@@ -45,18 +45,28 @@ impl PendingResult {
 
     /// Replaces the result with an error, because the writes that it depends on were not committed.
     pub(super) fn fail(self, ctx: &mut Ctx<'_>, aggregator: &mut ResponseAggregator, error: ErrorCode) {
-        let result = ShareStateResult::error(self.result.partition, error, "The share-group state was not committed.");
+        let result =
+            ShareStateResult::error(self.result.partition, error, "The share-group state was not committed.");
         Self { result, ..self }.result(ctx, aggregator);
     }
 }
 
 impl Shard {
     /// Handles a request for one share-partition. The result is sent once its writes are committed.
-    pub(crate) fn handle(&mut self, env: &mut Env<'_, '_>, key: SharePartitionKey, request: ShareStateRequest, slot: Slot) {
+    pub(crate) fn handle(
+        &mut self,
+        env: &mut Env<'_, '_>,
+        key: SharePartitionKey,
+        request: ShareStateRequest,
+        slot: Slot,
+    ) {
         let partition = key.partition;
-        let outcome = self.validate(env.host, &key, &request).map(|()| self.plan(env.ctx, env.config, &key, request));
+        let outcome =
+            self.validate(env.host, &key, &request).map(|()| self.plan(env.ctx, env.config, &key, request));
         match outcome {
-            Err((error, message)) => after_writes(env, slot, ShareStateResult::error(partition, error, message)),
+            Err((error, message)) => {
+                after_writes(env, slot, ShareStateResult::error(partition, error, message))
+            }
             Ok((None, result)) => after_writes(env, slot, result),
             Ok((Some(change), result)) => match self.append(env, vec![Record { key, change }]) {
                 Ok(()) => defer(env, PendingResult { slot, result }),

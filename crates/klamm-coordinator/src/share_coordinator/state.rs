@@ -68,7 +68,10 @@ pub fn combine(existing: &[StateBatch], new: &[StateBatch], start_offset: i64) -
     let mut range_start = 0;
     for (offset, changes) in edges {
         if let Some(((count, state), _)) = open.last_key_value() {
-            push(&mut combined, StateBatch { first: range_start, last: offset - 1, state: *state, count: *count });
+            push(
+                &mut combined,
+                StateBatch { first: range_start, last: offset - 1, state: *state, count: *count },
+            );
         }
         for (rank, delta) in changes {
             let covering = open.entry(rank).or_default();

@@ -1,14 +1,14 @@
 //! A fake broker for coordinator tests, with one in-memory log, a timer table and topic metadata.
 
-use klamm_log::AppendOptions;
 use klamm_common::config::BrokerConfig;
 use klamm_common::{Ctx, NodeId, TimerTable, Timestamp, TopicPartition};
+use klamm_log::AppendOptions;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::WriteTxnMarkersRequest;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes, Uuid};
 
-use crate::group::{PersisterResults, PersisterRequests, PendingDescribeOffsets, PersisterCallback};
+use crate::group::{PendingDescribeOffsets, PersisterCallback, PersisterRequests, PersisterResults};
 use crate::host::{CoordinatorEvent, CoordinatorTimer, Host, InternalAppend, Leader, LogChunk, Topic};
 use crate::marker::{MarkerOutcome, MarkersId};
 
@@ -178,7 +178,13 @@ impl Host for FakeBroker {
         self.topic_creation_errors.clone()
     }
 
-    fn fetch_end_offsets(&mut self, _: &mut Ctx<'_>, _: SortedSet<TopicPartition>, _: PendingDescribeOffsets, _: PersisterResults) {
+    fn fetch_end_offsets(
+        &mut self,
+        _: &mut Ctx<'_>,
+        _: SortedSet<TopicPartition>,
+        _: PendingDescribeOffsets,
+        _: PersisterResults,
+    ) {
         panic!("FakeBroker cannot fetch end offsets");
     }
 

@@ -67,7 +67,8 @@ impl Driver {
         let new = usize::try_from(self.trace.recorded() - recorded)
             .expect("the event count of a step fits in usize");
         let new = self.trace.events().rev().take(new);
-        self.dropped_count += new.filter(|event| event.kind.kind() == EventKind::RequestForgotten).count() as u64;
+        self.dropped_count +=
+            new.filter(|event| event.kind.kind() == EventKind::RequestForgotten).count() as u64;
         for effect in effects {
             let Effect::Reply { to: ReplyTo::Client { ordinal, .. }, response: Response::Other(response) } =
                 effect
@@ -75,7 +76,10 @@ impl Driver {
                 panic!("expected a response, got another effect: {effect:?}");
             };
             self.response_count += 1;
-            assert!(self.responses.insert(ordinal, *response).is_none(), "request {ordinal} got two responses");
+            assert!(
+                self.responses.insert(ordinal, *response).is_none(),
+                "request {ordinal} got two responses"
+            );
         }
         result
     }

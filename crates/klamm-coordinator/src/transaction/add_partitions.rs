@@ -29,7 +29,12 @@ impl TransactionCoordinator {
     }
 
     /// Adds one transaction's result to a response.
-    pub fn add_result(&mut self, ctx: &mut Ctx<'_>, id: AddPartitionsResponseId, result: AddPartitionsToTxnResult) {
+    pub fn add_result(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        id: AddPartitionsResponseId,
+        result: AddPartitionsToTxnResult,
+    ) {
         self.add_partitions_responses.add(ctx, id, result);
     }
 

@@ -44,7 +44,12 @@ impl AddPartitionsResponses {
     }
 
     /// Adds one result, and sends the response if it was the last.
-    pub(super) fn add(&mut self, ctx: &mut Ctx<'_>, id: AddPartitionsResponseId, result: AddPartitionsToTxnResult) {
+    pub(super) fn add(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        id: AddPartitionsResponseId,
+        result: AddPartitionsToTxnResult,
+    ) {
         if let Some(partial) = self.open.get_mut(&id) {
             partial.remaining = partial.remaining.saturating_sub(1);
             partial.results.push(result);

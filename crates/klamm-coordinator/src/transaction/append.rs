@@ -128,7 +128,13 @@ impl TransactionCoordinator {
         }
     }
 
-    fn on_committed(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32, change: PendingChange) {
+    fn on_committed(
+        &mut self,
+        host: &mut dyn Host,
+        ctx: &mut Ctx<'_>,
+        partition: i32,
+        change: PendingChange,
+    ) {
         let PendingChange { transits, action } = change;
         let mut result = Ok(());
         for (id, transit) in transits {
@@ -170,7 +176,8 @@ impl TransactionCoordinator {
         error: ErrorCode,
     ) {
         let PendingChange { transits, action } = change;
-        let will_retry = matches!(action, CompletionAction::Complete(_)) && error == ErrorCode::CoordinatorNotAvailable;
+        let will_retry =
+            matches!(action, CompletionAction::Complete(_)) && error == ErrorCode::CoordinatorNotAvailable;
         if let Ok(owned) = self.shards.serving_mut(partition)
             && !will_retry
         {
@@ -199,7 +206,9 @@ impl TransactionCoordinator {
             CompletionAction::End { end, bumps_epoch, is_epoch_fence } => {
                 self.complete_end_transaction(host, ctx, &end, bumps_epoch, is_epoch_fence, result);
             }
-            CompletionAction::Complete(completion) => self.on_completion_written(host, ctx, completion, result),
+            CompletionAction::Complete(completion) => {
+                self.on_completion_written(host, ctx, completion, result)
+            }
             CompletionAction::Expire => {}
         }
     }

@@ -52,7 +52,9 @@ impl EndTransaction {
         match current.state {
             TransactionState::Ongoing => EndTxnDecision::Transition(self.prepare_state(), false),
             state if state == self.complete_state() => EndTxnDecision::Retry,
-            state if state == self.prepare_state() => EndTxnDecision::Reject(ErrorCode::ConcurrentTransactions),
+            state if state == self.prepare_state() => {
+                EndTxnDecision::Reject(ErrorCode::ConcurrentTransactions)
+            }
             TransactionState::Dead | TransactionState::PrepareEpochFence => {
                 EndTxnDecision::Reject(ErrorCode::UnknownServerError)
             }
@@ -169,7 +171,10 @@ impl TransactionCoordinator {
         let (state, no_partition_added) = match decision {
             EndTxnDecision::Reject(error) => return Err(error),
             EndTxnDecision::Retry if version.bumps_epoch() => {
-                return Ok(PreparedEnd::Retry((metadata.current.producer_id, metadata.current.producer_epoch)));
+                return Ok(PreparedEnd::Retry((
+                    metadata.current.producer_id,
+                    metadata.current.producer_epoch,
+                )));
             }
             EndTxnDecision::Retry => return Ok(PreparedEnd::Retry((NO_PRODUCER_ID, NO_PRODUCER_EPOCH))),
             EndTxnDecision::Transition(state, no_partition_added) => (state, no_partition_added),

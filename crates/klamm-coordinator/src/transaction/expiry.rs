@@ -96,12 +96,17 @@ impl TransactionCoordinator {
 
     /// Prepares the removal of as many of a partition's expired ids as fit in a batch. Returns
     /// `None` if there are none left.
-    fn next_expired(&mut self, partition: i32, cutoff_ms: i64) -> Option<Vec<(StrBytes, TxnTransitMetadata)>> {
+    fn next_expired(
+        &mut self,
+        partition: i32,
+        cutoff_ms: i64,
+    ) -> Option<Vec<(StrBytes, TxnTransitMetadata)>> {
         let owned = self.shards.serving_mut(partition).ok()?;
         let mut expired = Vec::new();
         let mut bytes = 0;
         for (id, metadata) in &mut owned.state {
-            let is_expired = metadata.current.state.is_expiration_allowed() && metadata.current.last_update_ms <= cutoff_ms;
+            let is_expired = metadata.current.state.is_expiration_allowed()
+                && metadata.current.last_update_ms <= cutoff_ms;
             if is_expired
                 && metadata.pending.is_none()
                 && let Ok(transit) = metadata.prepare_dead()

@@ -5,12 +5,14 @@ use klamm_wire::ErrorCode;
 use klamm_wire::messages::{InitProducerIdResponse, ProducerId, ResponseKind};
 
 use super::change::CompletionAction;
-use super::metadata::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata, is_epoch_exhausted};
+use super::metadata::{
+    NO_PRODUCER_EPOCH, NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata, is_epoch_exhausted,
+};
 use super::requests::{EndReply, EndTransaction, InitProducerId};
 use super::state::TransactionState;
 use super::{TransactionCoordinator, server_version};
-use crate::owned::to_owned_str;
 use crate::host::{CoordinatorEvent, Host};
+use crate::owned::to_owned_str;
 use crate::runtime::OwnedPartition;
 
 /// The maximum number of requests that wait for producer ids. Further ones get a retriable error.

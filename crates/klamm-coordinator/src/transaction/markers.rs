@@ -12,7 +12,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::messages::{ResponseKind, WriteTxnMarkersRequest};
 use klamm_wire::{ErrorCode, Response, StrBytes};
 
-use super::change::{CompletionAction, Completion};
+use super::change::{Completion, CompletionAction};
 use super::outbox::Marker;
 use super::state::TransactionState;
 use super::{TransactionCoordinator, TransactionTimer};

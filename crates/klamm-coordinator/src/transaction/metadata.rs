@@ -127,7 +127,11 @@ impl TransactionMetadata {
             }
             Some(_) => return Err(ErrorCode::ProducerFenced),
         };
-        let next = TxnTransitMetadata { producer_epoch, last_producer_epoch, ..self.transit_to_empty(timeout_ms, now_ms) };
+        let next = TxnTransitMetadata {
+            producer_epoch,
+            last_producer_epoch,
+            ..self.transit_to_empty(timeout_ms, now_ms)
+        };
         self.prepare(next)
     }
 
@@ -310,7 +314,8 @@ fn is_valid_epoch(current: &TxnTransitMetadata, next: &TxnTransitMetadata) -> bo
                     && next.prev_producer_id == current.producer_id;
             }
             S::PrepareCommit | S::PrepareAbort => {
-                return next.last_producer_epoch == current.producer_epoch && next.producer_id == current.producer_id;
+                return next.last_producer_epoch == current.producer_epoch
+                    && next.producer_id == current.producer_id;
             }
             _ => {}
         }

@@ -9,17 +9,17 @@
 //! must not depend on how they are stored. Behavior follows Kafka 4.4.
 
 mod add_partitions;
-mod append;
 mod add_partitions_response;
+mod append;
 mod change;
 mod config;
-mod metrics;
 mod end;
 mod expiry;
 mod init_producer_id;
 mod list;
 mod markers;
 pub mod metadata;
+mod metrics;
 mod outbox;
 mod records;
 mod requests;
@@ -36,19 +36,19 @@ use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::host::{CoordinatorEvent, Host, TRANSACTION_STATE_TOPIC};
-use crate::runtime::{OwnedPartition, LoadProgress, CoordinatorRuntime, LoadedChunk, StateTopic};
+use crate::runtime::{CoordinatorRuntime, LoadProgress, LoadedChunk, OwnedPartition, StateTopic};
 
 pub use add_partitions_response::AddPartitionsResponseId;
-pub use metrics::TransactionMetrics;
 pub use metadata::{TransactionView, TransactionViews};
+pub use metrics::TransactionMetrics;
 pub use requests::{AddPartitions, AddReply, EndReply, EndTransaction, InitProducerId};
 pub use timer::TransactionTimer;
 
 use add_partitions_response::AddPartitionsResponses;
 use change::PendingChange;
 use config::TransactionConfig;
-use metrics::LoadTimes;
 use metadata::TransactionMetadata;
+use metrics::LoadTimes;
 use outbox::MarkerQueues;
 use state::TransactionVersion;
 
@@ -156,7 +156,10 @@ impl TransactionCoordinator {
     }
 
     /// Returns the partition that owns a transactional id, if it is fully loaded.
-    fn serving(&mut self, transactional_id: &str) -> Result<&mut OwnedPartition<Transactions, PendingChange>, ErrorCode> {
+    fn serving(
+        &mut self,
+        transactional_id: &str,
+    ) -> Result<&mut OwnedPartition<Transactions, PendingChange>, ErrorCode> {
         self.shards.serving_mut(self.partition_for(transactional_id))
     }
 
@@ -175,7 +178,9 @@ impl TransactionCoordinator {
     /// Unloads a partition after a leadership change, failing all pending requests with
     /// `NOT_COORDINATOR`.
     fn on_resignation(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
-        let Some(OwnedPartition { mut log, .. }) = self.shards.on_resignation(host, partition) else { return };
+        let Some(OwnedPartition { mut log, .. }) = self.shards.on_resignation(host, partition) else {
+            return;
+        };
         self.markers.remove_partition(partition);
         self.load_times.cancel(partition);
         while let Some(PendingChange { action, .. }) = log.pop_abandoned() {

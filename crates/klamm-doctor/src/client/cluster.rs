@@ -170,7 +170,8 @@ impl Cluster {
                 })
                 .collect();
             partitions.sort_by_key(|partition| partition.index);
-            let has_leaders = !partitions.is_empty() && partitions.iter().all(|partition| partition.leader >= 0);
+            let has_leaders =
+                !partitions.is_empty() && partitions.iter().all(|partition| partition.leader >= 0);
             let settled = match topic.error_code {
                 0 => has_leaders,
                 // UNKNOWN_TOPIC_OR_PARTITION, LEADER_NOT_AVAILABLE
@@ -234,7 +235,8 @@ impl Cluster {
         // `__consumer_offsets`.
         for attempt in 0.. {
             let key = StrBytes::from_string(group.to_owned());
-            let response = self.bootstrap_connection.send(3, &FindCoordinatorRequest::default().with_key(key))?;
+            let response =
+                self.bootstrap_connection.send(3, &FindCoordinatorRequest::default().with_key(key))?;
             // COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE
             if !matches!(response.error_code, 14 | 15) || attempt == 50 {
                 check_error(response.error_code, response.error_message.as_deref())

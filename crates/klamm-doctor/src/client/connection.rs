@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, anyhow, bail, ensure};
 use bytes::BytesMut;
 use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Request, StrBytes};
-use klamm_net_client::{ClientSecurityConfig, Channel, ConnectionError, Timeouts};
+use klamm_net_client::{Channel, ClientSecurityConfig, ConnectionError, Timeouts};
 use klamm_wire::messages::{ApiKey, ApiVersionsRequest, RequestHeader, ResponseHeader};
 
 /// A broker connection, with the API versions that the broker supports.
@@ -43,8 +43,11 @@ impl Connection {
             .round_trip(0, &ApiVersionsRequest::default())
             .with_context(|| format!("{address} did not respond like a Kafka broker"))?;
         super::check_error(api_versions.error_code, None)?;
-        connection.versions =
-            api_versions.api_keys.iter().map(|api| (api.api_key, (api.min_version, api.max_version))).collect();
+        connection.versions = api_versions
+            .api_keys
+            .iter()
+            .map(|api| (api.api_key, (api.min_version, api.max_version)))
+            .collect();
         Ok(connection)
     }
 
@@ -53,7 +56,11 @@ impl Connection {
     /// # Errors
     ///
     /// If no broker is reachable, returns the error of [`open`](Self::open) for the first one.
-    pub fn open_any(addresses: &str, security: &ClientSecurityConfig, timeouts: Timeouts) -> anyhow::Result<Self> {
+    pub fn open_any(
+        addresses: &str,
+        security: &ClientSecurityConfig,
+        timeouts: Timeouts,
+    ) -> anyhow::Result<Self> {
         let mut failure = None;
         for address in addresses.split(',').map(str::trim).filter(|address| !address.is_empty()) {
             match Self::open(address, security, timeouts) {

@@ -4,7 +4,7 @@
 mod cluster;
 mod connection;
 
-pub use cluster::{Cluster, Partition, OffsetSpec, Topic};
+pub use cluster::{Cluster, OffsetSpec, Partition, Topic};
 pub use connection::Connection;
 pub use klamm_net_client::{ClientSecurityConfig, SecurityConfigError, Timeouts};
 

@@ -17,7 +17,12 @@ const BROKER_RESOURCE: i8 = 4;
 
 impl Collector {
     /// Connects to each broker at its advertised address.
-    pub(super) fn connect(&mut self, metadata: &MetadataResponse, security: &ClientSecurityConfig, timeouts: Timeouts) {
+    pub(super) fn connect(
+        &mut self,
+        metadata: &MetadataResponse,
+        security: &ClientSecurityConfig,
+        timeouts: Timeouts,
+    ) {
         let reached = parallel_map(&mut addresses(metadata), |(id, address)| {
             let connection = Connection::open(address, security, timeouts)
                 .map_err(|error| format!("{error:#}"))
@@ -37,10 +42,10 @@ impl Collector {
     pub(super) fn collect_brokers(&mut self) {
         match self.fenced_brokers() {
             Ok(fenced) => self.observed.offline_brokers.extend(fenced),
-            Err(error) => self
-                .observed
-                .gaps
-                .push(Gap { what: "offline brokers without replicas".to_owned(), reason: format!("{error:#}") }),
+            Err(error) => self.observed.gaps.push(Gap {
+                what: "offline brokers without replicas".to_owned(),
+                reason: format!("{error:#}"),
+            }),
         }
         let described = self.on_all_brokers(|node| {
             directories(&mut node.connection)
@@ -86,10 +91,11 @@ fn verify_broker_id(id: i32, mut connection: Connection) -> Result<Connection, S
         .with_resource_name(StrBytes::from_string(id.to_string()))
         .with_configuration_keys(Some(Vec::new()));
     let response = connection.send(4, &DescribeConfigsRequest::default().with_resources(vec![broker]));
-    let is_other_broker = response.ok().and_then(|response| response.results.into_iter().next()).is_some_and(|result| {
-        let text = result.error_message.unwrap_or_default();
-        result.error_code == ErrorCode::InvalidRequest.code() && text.contains("Unexpected broker id")
-    });
+    let is_other_broker =
+        response.ok().and_then(|response| response.results.into_iter().next()).is_some_and(|result| {
+            let text = result.error_message.unwrap_or_default();
+            result.error_code == ErrorCode::InvalidRequest.code() && text.contains("Unexpected broker id")
+        });
     if is_other_broker {
         Err("a different broker is listening at this address".to_owned())
     } else {

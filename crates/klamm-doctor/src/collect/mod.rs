@@ -1,9 +1,9 @@
 //! Collects a cluster's state with read-only requests, sent to each broker's advertised address.
 
+mod authorization;
 mod brokers;
 mod groups;
 mod quorum;
-mod authorization;
 mod topics;
 mod transactions;
 
@@ -104,7 +104,8 @@ impl Collector {
         ensure!(version >= 1, "{bootstrap} is older than Kafka 0.10, which is not supported");
         // A null topic list requests all topics, and creates none.
         let request = MetadataRequest::default().with_topics(None);
-        let metadata = bootstrap_connection.send(13, &request).context("cannot fetch the cluster metadata")?;
+        let metadata =
+            bootstrap_connection.send(13, &request).context("cannot fetch the cluster metadata")?;
         check_error(metadata.error_code, None)?;
         let mut collector = Self { bootstrap_connection, nodes: Vec::new(), observed: Observed::default() };
         let first = bootstrap.split(',').map(str::trim).find(|address| !address.is_empty());

@@ -11,8 +11,12 @@ use crate::observed::{Gap, Quorum, Voter};
 impl Collector {
     /// Sends DescribeQuorum to a broker, which forwards it to the controller.
     pub(super) fn collect_quorum(&mut self) {
-        let unknown = |reason: anyhow::Error| Gap { what: "controllers".to_owned(), reason: format!("{reason:#}") };
-        let version = self.bootstrap_connection.reconnect_if_broken().and_then(|()| self.bootstrap_connection.version::<DescribeQuorumRequest>(2));
+        let unknown =
+            |reason: anyhow::Error| Gap { what: "controllers".to_owned(), reason: format!("{reason:#}") };
+        let version = self
+            .bootstrap_connection
+            .reconnect_if_broken()
+            .and_then(|()| self.bootstrap_connection.version::<DescribeQuorumRequest>(2));
         if let Err(error) = version {
             self.observed.gaps.push(unknown(error));
             return;

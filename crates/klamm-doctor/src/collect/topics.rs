@@ -41,7 +41,12 @@ impl Collector {
             let replicas = partitions.iter().flat_map(|partition| &partition.replicas);
             self.observed.offline_brokers.extend(replicas.filter(|id| !present.contains(id)));
             let name = name.to_string();
-            self.observed.topics.push(Topic { name, is_internal: topic.is_internal, min_isr: None, partitions });
+            self.observed.topics.push(Topic {
+                name,
+                is_internal: topic.is_internal,
+                min_isr: None,
+                partitions,
+            });
         }
         self.observed.topics.sort_by(|a, b| (a.is_internal, &a.name).cmp(&(b.is_internal, &b.name)));
     }
@@ -112,7 +117,8 @@ fn fetch_eligible_leaders(connection: &mut Connection, topics: &mut [Topic]) -> 
             .with_topics(vec![TopicRequest::default().with_name(name)])
             .with_response_partition_limit(2_000);
         for reported in connection.send(0, &request)?.topics.into_iter().flat_map(|topic| topic.partitions) {
-            let partition = topic.partitions.iter_mut().find(|candidate| candidate.index == reported.partition_index);
+            let partition =
+                topic.partitions.iter_mut().find(|candidate| candidate.index == reported.partition_index);
             let Some(partition) = partition else { continue };
             let others = [reported.eligible_leader_replicas, reported.last_known_elr].into_iter().flatten();
             if let Some(others) = others.into_iter().find(|others| !others.is_empty()) {
@@ -129,9 +135,12 @@ fn exclude_adding_replicas(connection: &mut Connection, topics: &mut [Topic]) ->
     let response = connection.send(0, &request)?;
     check_error(response.error_code, response.error_message.as_deref())?;
     for reassignment in response.topics {
-        let Some(topic) = topics.iter_mut().find(|topic| topic.name == reassignment.name.as_str()) else { continue };
+        let Some(topic) = topics.iter_mut().find(|topic| topic.name == reassignment.name.as_str()) else {
+            continue;
+        };
         for reassignment in reassignment.partitions {
-            let partition = topic.partitions.iter_mut().find(|candidate| candidate.index == reassignment.partition_index);
+            let partition =
+                topic.partitions.iter_mut().find(|candidate| candidate.index == reassignment.partition_index);
             let Some(partition) = partition else { continue };
             let added = |id: &i32| reassignment.adding_replicas.iter().any(|added| added.0 == *id);
             partition.replicas.retain(|id| !added(id));

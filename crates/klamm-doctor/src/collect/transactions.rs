@@ -10,7 +10,7 @@ use klamm_wire::messages::{
     DescribeProducersRequest, DescribeTransactionsRequest, ListTransactionsRequest, ProducerId, TopicName,
 };
 
-use super::authorization::{check_topic_authorization, missing_permission, can_describe_all_transactions};
+use super::authorization::{can_describe_all_transactions, check_topic_authorization, missing_permission};
 use super::{Collector, Node};
 use crate::client::{Connection, check_error};
 use crate::observed::{Gap, PartitionId, Transaction};
@@ -55,7 +55,11 @@ impl Collector {
             return;
         }
         let what = "hanging transactions".to_owned();
-        let reason = match self.bootstrap_connection.reconnect_if_broken().and_then(|()| can_describe_all_transactions(&mut self.bootstrap_connection)) {
+        let reason = match self
+            .bootstrap_connection
+            .reconnect_if_broken()
+            .and_then(|()| can_describe_all_transactions(&mut self.bootstrap_connection))
+        {
             Ok(true) => None,
             Ok(false) => Some(missing_permission("Describe", "all transactional ids")),
             Err(error) => Some(format!("{error:#}")),
@@ -115,7 +119,10 @@ impl Collector {
 
     /// Merges the coordinators' results and records the gaps. Also returns whether every
     /// coordinator responded.
-    fn merge_results(&mut self, reported: Vec<Result<Vec<TransactionState>, Gap>>) -> (Vec<TransactionState>, bool) {
+    fn merge_results(
+        &mut self,
+        reported: Vec<Result<Vec<TransactionState>, Gap>>,
+    ) -> (Vec<TransactionState>, bool) {
         let (mut all, mut is_complete) = (Vec::new(), true);
         for reported in reported {
             match reported {
@@ -153,9 +160,12 @@ fn describe(
         return Ok(Vec::new());
     }
     let ids = listed.transaction_states.into_iter().map(|listed| listed.transactional_id).collect();
-    let described = connection.send(0, &DescribeTransactionsRequest::default().with_transactional_ids(ids))?;
+    let described =
+        connection.send(0, &DescribeTransactionsRequest::default().with_transactional_ids(ids))?;
     let mut open = described.transaction_states;
-    open.retain(|reported| reported.error_code == 0 && OPEN_STATES.contains(&reported.transaction_state.as_str()));
+    open.retain(|reported| {
+        reported.error_code == 0 && OPEN_STATES.contains(&reported.transaction_state.as_str())
+    });
     if !by_coordinator && max_age >= 0 {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
         let now = i64::try_from(now).unwrap_or(i64::MAX);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::reassignment::reassignment_commands;
-use super::{Area, RuleContext, Finding, Severity, Subject, bytes, count};
+use super::{Area, Finding, RuleContext, Severity, Subject, bytes, count};
 
 const ADVICE: &str = "Reassign partitions: the first command generates a plan, and the second executes it.";
 
@@ -12,7 +12,8 @@ fn reassign_all_topics(context: RuleContext<'_>) -> Vec<String> {
 }
 
 pub(super) fn leaders(context: RuleContext<'_>) -> Option<Finding> {
-    let mut leader_count: BTreeMap<i32, i64> = context.observed.brokers.iter().map(|broker| (broker.id, 0)).collect();
+    let mut leader_count: BTreeMap<i32, i64> =
+        context.observed.brokers.iter().map(|broker| (broker.id, 0)).collect();
     for leader in context.observed.partitions().filter_map(|(_, partition)| partition.leader) {
         *leader_count.entry(leader).or_default() += 1;
     }
@@ -26,7 +27,8 @@ pub(super) fn leaders(context: RuleContext<'_>) -> Option<Finding> {
         Subject::new(format!("broker {id}"), format!("leads {}", count(leader_count, "partition")))
     };
     let mut commands = reassign_all_topics(context);
-    let elect = context.tool("kafka-leader-election").raw_args("--election-type preferred --all-topic-partitions");
+    let elect =
+        context.tool("kafka-leader-election").raw_args("--election-type preferred --all-topic-partitions");
     commands.push(elect.text());
     Some(Finding {
         kind: "leaders-uneven",

@@ -1,7 +1,7 @@
 //! Findings about unreachable or offline brokers.
 
 use super::reassignment::reassignment_commands;
-use super::{Area, RuleContext, Finding, Fallback, Severity, Subject, count, list};
+use super::{Area, Fallback, Finding, RuleContext, Severity, Subject, count, list};
 use crate::observed::Topic;
 use crate::shell::ToolCommand;
 
@@ -42,7 +42,8 @@ pub(super) fn offline(context: RuleContext<'_>) -> Option<Finding> {
     let offline = &context.observed.offline_brokers;
     let first_offline = offline.first()?;
     let affected = |id: &i32| {
-        let partitions = context.observed.partitions().filter(|(_, partition)| partition.replicas.contains(id));
+        let partitions =
+            context.observed.partitions().filter(|(_, partition)| partition.replicas.contains(id));
         Subject::new(format!("broker {id}"), count(partitions.count(), "replica"))
     };
     Some(Finding {
@@ -76,7 +77,8 @@ fn decommission(context: RuleContext<'_>) -> Option<Fallback> {
         topic.partitions.iter().any(|partition| partition.replicas.iter().any(|id| offline.contains(id)))
     };
     let affected: Vec<_> = context.observed.topics.iter().filter(is_affected).collect();
-    let replicas = affected.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.replicas.len());
+    let replicas =
+        affected.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.replicas.len());
     if replicas.max().unwrap_or(0) > context.observed.brokers.len() {
         return None;
     }
@@ -84,7 +86,10 @@ fn decommission(context: RuleContext<'_>) -> Option<Fallback> {
     if !affected.is_empty() {
         commands.extend(reassignment_commands(context, affected.into_iter()));
     }
-    let unregister = |id| ToolCommand::with_subcommand("kafka-cluster", "unregister", &context.observed.bootstrap).option("--id", id);
+    let unregister = |id| {
+        ToolCommand::with_subcommand("kafka-cluster", "unregister", &context.observed.bootstrap)
+            .option("--id", id)
+    };
     commands.extend(offline.iter().map(|id| unregister(id).text()));
     Some(Fallback {
         when: "If the broker will not return, reassign its replicas and unregister it".to_owned(),

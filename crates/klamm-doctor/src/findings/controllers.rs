@@ -1,6 +1,6 @@
 //! Findings about unavailable or lagging controllers.
 
-use super::{Area, RuleContext, Finding, Severity, Subject, list};
+use super::{Area, Finding, RuleContext, Severity, Subject, list};
 use crate::observed::{Quorum, Voter};
 
 /// The command that starts a controller. Run it on the controller's host, in the Kafka installation
@@ -32,7 +32,8 @@ pub(super) fn unavailable(context: RuleContext<'_>) -> Option<Finding> {
 
 pub(super) fn lagging(context: RuleContext<'_>) -> Option<Finding> {
     let Quorum::Available { leader, voters } = &context.observed.quorum else { return None };
-    let allowed = i64::try_from(context.thresholds.controller_seconds).unwrap_or(i64::MAX).saturating_mul(1_000);
+    let allowed =
+        i64::try_from(context.thresholds.controller_seconds).unwrap_or(i64::MAX).saturating_mul(1_000);
     // Kafka reports catch-up timestamps since 3.3.
     let has_times = voters.iter().any(|voter| voter.caught_up.is_some());
     let is_lagging = |voter: &&Voter| match voter.lag_ms {

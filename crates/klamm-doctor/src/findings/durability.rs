@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use super::reassignment::execute;
-use super::{Area, RuleContext, Finding, Severity, Subject, count};
+use super::{Area, Finding, RuleContext, Severity, Subject, count};
 use crate::observed::Topic;
 use crate::shell::quote;
 
@@ -26,7 +26,9 @@ fn reassign(context: RuleContext<'_>, topic: &Topic, replica_count: &mut BTreeMa
         let mut replicas = partition.replicas.clone();
         while replicas.len() < RECOMMENDED_REPLICAS.min(replica_count.len()) {
             let others = replica_count.iter_mut().filter(|(id, _)| !replicas.contains(id));
-            let Some((id, replica_count)) = others.min_by_key(|(_, replica_count)| **replica_count) else { break };
+            let Some((id, replica_count)) = others.min_by_key(|(_, replica_count)| **replica_count) else {
+                break;
+            };
             *replica_count += 1;
             replicas.push(*id);
         }
@@ -44,11 +46,13 @@ pub(super) fn one_replica(context: RuleContext<'_>) -> Option<Finding> {
     if topics.is_empty() {
         return None;
     }
-    let mut replica_count: BTreeMap<i32, usize> = context.observed.brokers.iter().map(|broker| (broker.id, 0)).collect();
+    let mut replica_count: BTreeMap<i32, usize> =
+        context.observed.brokers.iter().map(|broker| (broker.id, 0)).collect();
     for id in context.observed.partitions().flat_map(|(_, partition)| &partition.replicas) {
         replica_count.entry(*id).and_modify(|replica_count| *replica_count += 1);
     }
-    let commands = topics.iter().take(MAX_COMMANDS).map(|topic| reassign(context, topic, &mut replica_count)).collect();
+    let commands =
+        topics.iter().take(MAX_COMMANDS).map(|topic| reassign(context, topic, &mut replica_count)).collect();
     Some(Finding {
         kind: "one-replica",
         severity: Severity::Warning,
@@ -115,7 +119,9 @@ pub(super) fn min_isr_too_high(context: RuleContext<'_>) -> Option<Finding> {
 }
 
 pub(super) fn min_isr_too_low(context: RuleContext<'_>) -> Option<Finding> {
-    let has_min_isr_one = |topic: &&Topic| !topic.is_internal && replicas(topic) >= RECOMMENDED_REPLICAS && topic.min_isr == Some(1);
+    let has_min_isr_one = |topic: &&Topic| {
+        !topic.is_internal && replicas(topic) >= RECOMMENDED_REPLICAS && topic.min_isr == Some(1)
+    };
     let topics: Vec<_> = context.observed.topics.iter().filter(has_min_isr_one).collect();
     if topics.is_empty() {
         return None;

@@ -1,7 +1,7 @@
 //! Findings about groups that are lagging, stalled, rebalancing repeatedly, or empty.
 
-use super::{Area, RuleContext, Finding, Severity, Subject, count};
-use crate::observed::{Group, PartitionId, GroupPosition};
+use super::{Area, Finding, RuleContext, Severity, Subject, count};
+use crate::observed::{Group, GroupPosition, PartitionId};
 use crate::shell::ToolCommand;
 
 /// Maximum number of groups for which a command is suggested.
@@ -20,7 +20,8 @@ fn tool(context: RuleContext<'_>, group: &Group) -> ToolCommand {
 }
 
 fn describe(context: RuleContext<'_>, groups: &[&Group]) -> Vec<String> {
-    let command = |group: &&Group| tool(context, group).raw_args("--describe").option("--group", &group.name).text();
+    let command =
+        |group: &&Group| tool(context, group).raw_args("--describe").option("--group", &group.name).text();
     groups.iter().take(MAX_COMMANDS).map(command).collect()
 }
 
@@ -53,7 +54,10 @@ pub(super) fn lagging(context: RuleContext<'_>) -> Option<Finding> {
         title: format!("{} with high lag", count(groups.len(), "group")),
         impact: "Records are processed late, and are missed if retention deletes them before they are consumed.",
         since: None,
-        subjects: groups.iter().map(|group| Subject::new(&group.name, describe_lag(context, group))).collect(),
+        subjects: groups
+            .iter()
+            .map(|group| Subject::new(&group.name, describe_lag(context, group)))
+            .collect(),
         advice: "Add consumers, up to one per partition, or make the consumers faster.".to_owned(),
         commands: describe(context, &groups),
         fallback: None,
@@ -62,7 +66,10 @@ pub(super) fn lagging(context: RuleContext<'_>) -> Option<Finding> {
 
 /// Returns the partitions of a non-empty group that had lag and the same committed offset in every
 /// sample.
-fn stalled_partitions<'a>(context: RuleContext<'a>, group: &'a Group) -> Vec<(&'a PartitionId, &'a GroupPosition)> {
+fn stalled_partitions<'a>(
+    context: RuleContext<'a>,
+    group: &'a Group,
+) -> Vec<(&'a PartitionId, &'a GroupPosition)> {
     let samples = &context.observed.groups;
     if samples.len() < 2 || group.members.is_empty() {
         return Vec::new();
@@ -85,7 +92,8 @@ pub(super) fn stalled(context: RuleContext<'_>) -> Option<Finding> {
     for group in context.observed.latest_groups() {
         for (partition, position) in stalled_partitions(context, group) {
             let (at, lag) = (position.committed.unwrap_or(0), position.lag.unwrap_or(0));
-            let member = position.member.as_ref().map_or_else(String::new, |member| format!(", assigned to {member}"));
+            let member =
+                position.member.as_ref().map_or_else(String::new, |member| format!(", assigned to {member}"));
             let detail = format!("stuck at offset {at} with lag {lag}{member}");
             subjects.push(Subject::new(format!("{} in {partition}", group.name), detail));
             if matches!(group.kind.as_str(), "classic" | "consumer") {
@@ -120,7 +128,8 @@ pub(super) fn stalled(context: RuleContext<'_>) -> Option<Finding> {
 /// previous sample.
 fn rebalances(context: RuleContext<'_>, name: &str) -> u64 {
     let samples = context.observed.groups.iter();
-    let history: Vec<_> = samples.filter_map(|sample| sample.groups.iter().find(|group| group.name == name)).collect();
+    let history: Vec<_> =
+        samples.filter_map(|sample| sample.groups.iter().find(|group| group.name == name)).collect();
     let rebalanced = |pair: &&[&Group]| pair[1].is_rebalancing() || pair[0].generation != pair[1].generation;
     history.windows(2).filter(rebalanced).count() as u64
 }
@@ -134,8 +143,11 @@ pub(super) fn rebalancing(context: RuleContext<'_>) -> Option<Finding> {
     }
     let samples = context.observed.groups.len() - 1;
     let subject = |group: &&Group| {
-        let detail =
-            format!("{}, rebalanced in {} of {samples} samples", group.state, rebalances(context, &group.name));
+        let detail = format!(
+            "{}, rebalanced in {} of {samples} samples",
+            group.state,
+            rebalances(context, &group.name)
+        );
         Subject::new(&group.name, detail)
     };
     Some(Finding {
@@ -156,7 +168,8 @@ pub(super) fn rebalancing(context: RuleContext<'_>) -> Option<Finding> {
 }
 
 fn delete(context: RuleContext<'_>, groups: &[&Group]) -> Vec<String> {
-    let command = |group: &&Group| tool(context, group).raw_args("--delete").option("--group", &group.name).text();
+    let command =
+        |group: &&Group| tool(context, group).raw_args("--delete").option("--group", &group.name).text();
     groups.iter().take(MAX_COMMANDS).map(command).collect()
 }
 
@@ -174,7 +187,10 @@ pub(super) fn abandoned(context: RuleContext<'_>) -> Option<Finding> {
         title: format!("{} with lag but no members", count(groups.len(), "group")),
         impact: "Nothing is consuming for these groups: a service is down, or has been retired.",
         since: None,
-        subjects: groups.iter().map(|group| Subject::new(&group.name, describe_lag(context, group))).collect(),
+        subjects: groups
+            .iter()
+            .map(|group| Subject::new(&group.name, describe_lag(context, group)))
+            .collect(),
         advice: "Start the consumers. If a group is no longer needed, delete it, which also deletes its \
              committed offsets."
             .to_owned(),

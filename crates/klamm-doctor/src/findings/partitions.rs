@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::brokers::START_BROKER;
-use super::{Area, RuleContext, Finding, Fallback, Severity, Subject, count, list};
+use super::{Area, Fallback, Finding, RuleContext, Severity, Subject, count, list};
 use crate::observed::{Partition, PartitionId, Topic};
 
 fn id(topic: &Topic, partition: &Partition) -> PartitionId {
@@ -37,7 +37,8 @@ pub(super) fn without_leader(context: RuleContext<'_>) -> Option<Finding> {
     let subject = |(topic, partition): &(&Topic, &Partition)| {
         Subject::new(id(topic, partition), format!("waiting for broker {}", either(candidates(partition))))
     };
-    let needed_brokers: BTreeSet<i32> = partitions.iter().flat_map(|(_, partition)| candidates(partition)).collect();
+    let needed_brokers: BTreeSet<i32> =
+        partitions.iter().flat_map(|(_, partition)| candidates(partition)).collect();
     // An unclean election needs a second replica.
     let other = partitions.iter().find(|(_, partition)| partition.replicas.len() > 1);
     let unclean_election = |(topic, partition): &(&Topic, &Partition)| Fallback {
@@ -58,7 +59,10 @@ pub(super) fn without_leader(context: RuleContext<'_>) -> Option<Finding> {
         impact: "These partitions are offline: clients cannot produce to them or consume from them.",
         since: None,
         subjects: partitions.iter().map(subject).collect(),
-        advice: format!("Start broker {} on its host: it has all acknowledged records.", list(needed_brokers)),
+        advice: format!(
+            "Start broker {} on its host: it has all acknowledged records.",
+            list(needed_brokers)
+        ),
         commands: vec![START_BROKER.to_owned()],
         fallback: other.map(unclean_election),
     })
@@ -81,7 +85,8 @@ fn catch_up(context: RuleContext<'_>, partitions: &[(&Topic, &Partition)]) -> (S
              its replica fetchers have stopped.",
             list(lagging)
         ));
-        commands.push(context.tool("kafka-topics").raw_args("--describe --under-replicated-partitions").text());
+        commands
+            .push(context.tool("kafka-topics").raw_args("--describe --under-replicated-partitions").text());
     }
     (advice.join(" "), commands)
 }

@@ -8,7 +8,10 @@ use crate::shell::quote;
 
 /// Returns the commands that generate and then execute a reassignment of `topics` across the live
 /// brokers.
-pub(super) fn reassignment_commands<'a>(context: RuleContext<'_>, topics: impl Iterator<Item = &'a Topic>) -> [String; 2] {
+pub(super) fn reassignment_commands<'a>(
+    context: RuleContext<'_>,
+    topics: impl Iterator<Item = &'a Topic>,
+) -> [String; 2] {
     let topics: Vec<_> = topics.map(|topic| json!({ "topic": topic.name })).collect();
     let topics = json!({ "version": 1, "topics": topics }).to_string();
     let brokers: Vec<_> = context.observed.brokers.iter().map(|broker| broker.id.to_string()).collect();

@@ -1,6 +1,6 @@
 //! Findings about log directories that have failed, are nearly full, or are unevenly used.
 
-use super::{Area, RuleContext, Finding, Severity, Subject, bytes, count, list};
+use super::{Area, Finding, RuleContext, Severity, Subject, bytes, count, list};
 use crate::observed::{Broker, Directory};
 
 fn subject(broker: &Broker, directory: &Directory, detail: String) -> Subject {
@@ -19,8 +19,11 @@ fn select<'a>(
     context: RuleContext<'a>,
     predicate: impl Fn(&Broker, &Directory) -> bool,
 ) -> (Vec<i32>, Vec<(&'a Broker, &'a Directory)>) {
-    let all =
-        context.observed.brokers.iter().flat_map(|broker| broker.directories.iter().map(move |dir| (broker, dir)));
+    let all = context
+        .observed
+        .brokers
+        .iter()
+        .flat_map(|broker| broker.directories.iter().map(move |dir| (broker, dir)));
     let found: Vec<_> = all.filter(|(broker, directory)| predicate(broker, directory)).collect();
     (found.iter().map(|(broker, _)| broker.id).collect(), found)
 }

@@ -1,6 +1,6 @@
 //! Findings about transactions that block `read_committed` consumers.
 
-use super::{Area, RuleContext, Finding, Severity, Subject, count, list};
+use super::{Area, Finding, RuleContext, Severity, Subject, count, list};
 use crate::observed::Transaction;
 
 /// Maximum number of transactions for which a command is suggested.
@@ -13,7 +13,8 @@ pub(super) fn hanging(context: RuleContext<'_>) -> Option<Finding> {
         subjects.push(Subject::new(partition, format!("producer {producer}, start offset {start_offset}")));
         first = first.into_iter().chain(*since).min();
         let abort = context.tool("kafka-transactions").raw_args("abort").option("--topic", &partition.topic);
-        commands.push(abort.option("--partition", partition.index).option("--start-offset", start_offset).text());
+        commands
+            .push(abort.option("--partition", partition.index).option("--start-offset", start_offset).text());
     }
     if subjects.is_empty() {
         return None;

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use klamm_json::Clock;
 use klamm_scenario::syntax;
 use klamm_server::Server;
-use klamm_json::Clock;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::grammar;
 use crate::error::ApiError;
+use crate::grammar;
 use crate::route::{Route, get, post};
 
 /// The length of a year, in seconds.

@@ -4,8 +4,8 @@ use klamm_json::{Cluster, Snapshot};
 
 use super::nodes::addresses;
 use crate::error::ApiError;
-use crate::route::{Route, get};
 use crate::hosted::HostedCluster;
+use crate::route::{Route, get};
 
 fn cluster(hosted: &HostedCluster) -> Result<Cluster, ApiError> {
     let server = hosted.server();

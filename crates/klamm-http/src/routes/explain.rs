@@ -1,18 +1,18 @@
 //! The endpoint that explains the cluster's state in plain sentences.
 
-use klamm_common::{EventId, NodeId, NarrativeEvent, narrate};
-use klamm_server::Server;
+use klamm_common::{EventId, NarrativeEvent, NodeId, narrate};
 use klamm_json::{About, Sentence, Why, partition};
+use klamm_server::Server;
 use klamm_wire::StrBytes;
 use klamm_world::Question;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::topics;
-use crate::request::ApiRequest;
 use crate::error::ApiError;
-use crate::route::{ResponseFormat, Route, json, query};
 use crate::hosted::HostedCluster;
+use crate::request::ApiRequest;
+use crate::route::{ResponseFormat, Route, json, query};
 
 /// The subject to explain: a partition, a group or a trace event.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -80,7 +80,8 @@ impl ExplainQuery {
             ("offset", self.offset.is_some(), About::Consume, "consume"),
             ("read_committed", self.read_committed.is_some(), About::Consume, "consume"),
         ];
-        if let Some((name, _, _, with)) = given.iter().find(|(_, is_given, with, _)| *is_given && *with != about)
+        if let Some((name, _, _, with)) =
+            given.iter().find(|(_, is_given, with, _)| *is_given && *with != about)
         {
             return Err(ApiError::invalid(format!("`{name}` requires about={with}")));
         }

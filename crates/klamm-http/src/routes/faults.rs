@@ -5,11 +5,11 @@ use klamm_world::{Command, FaultId, FaultStatus, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::steps::{Script, message, invalid_steps_error};
-use crate::request::ApiRequest;
+use super::steps::{Script, invalid_steps_error, message};
 use crate::error::ApiError;
-use crate::route::{Route, get, post};
 use crate::hosted::HostedCluster;
+use crate::request::ApiRequest;
+use crate::route::{Route, get, post};
 
 /// A step that injects a fault.
 #[derive(Debug, Deserialize, JsonSchema)]

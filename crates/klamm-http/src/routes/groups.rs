@@ -11,9 +11,13 @@ pub(super) fn routes() -> Vec<Route> {
             Ok(hosted.server().inspect(groups))
         }),
         get(("GET", "/v1/groups/{group}"), "group", "Returns a group.", |hosted, request| {
-            let found = hosted.server().inspect(groups).into_iter().find(|group| group.id == request.path_param(0));
+            let found =
+                hosted.server().inspect(groups).into_iter().find(|group| group.id == request.path_param(0));
             found.ok_or_else(|| {
-                ApiError::not_found("GROUP_ID_NOT_FOUND", format!("group {:?} does not exist", request.path_param(0)))
+                ApiError::not_found(
+                    "GROUP_ID_NOT_FOUND",
+                    format!("group {:?} does not exist", request.path_param(0)),
+                )
             })
         }),
     ]

@@ -7,11 +7,11 @@ use klamm_world::{MetricError, NodeRole, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::request::ApiRequest;
-use crate::prometheus_format::{Exposition, PROMETHEUS_CONTENT_TYPE};
 use crate::error::ApiError;
-use crate::route::{ResponseFormat, NoFields, Reply, Route, get, query};
 use crate::hosted::HostedCluster;
+use crate::prometheus_format::{Exposition, PROMETHEUS_CONTENT_TYPE};
+use crate::request::ApiRequest;
+use crate::route::{NoFields, Reply, ResponseFormat, Route, get, query};
 
 /// A scrape target in the format of Prometheus HTTP service discovery.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -171,8 +171,9 @@ pub(super) fn routes() -> Vec<Route> {
              `MessagesInPerSec,topic=orders`.",
             ResponseFormat::Json(|generator| generator.subschema_for::<Measured>()),
             |hosted, request, filter: MetricQuery| {
-                let measured =
-                    hosted.server().inspect(|world| world.metric(request.path_param(0), filter.node.map(NodeId)));
+                let measured = hosted
+                    .server()
+                    .inspect(|world| world.metric(request.path_param(0), filter.node.map(NodeId)));
                 let measured = measured.map_err(|error| to_api_error(&error))?;
                 crate::route::json(Measured::from(measured))
             },

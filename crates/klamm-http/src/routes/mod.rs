@@ -2,6 +2,7 @@
 
 mod clock;
 mod cluster;
+mod explain;
 mod faults;
 mod groups;
 mod metrics;
@@ -10,12 +11,11 @@ mod proxied;
 mod recording;
 mod records;
 mod report;
-mod timeline_entry;
-mod timeline;
 mod steps;
+mod timeline;
+mod timeline_entry;
 mod topics;
 mod trace;
-mod explain;
 
 pub(crate) use self::proxied::Proxied;
 use crate::route::Route;

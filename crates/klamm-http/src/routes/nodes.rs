@@ -1,15 +1,15 @@
 //! Endpoints to inspect brokers and controllers and to control their processes.
 
 use klamm_common::NodeId;
-use klamm_server::{NodeError, Server, block_on};
 use klamm_json::{Node, nodes};
+use klamm_server::{NodeError, Server, block_on};
 use klamm_world::Fault;
 use klamm_world::fault::NodeFault;
 
-use crate::request::ApiRequest;
 use crate::error::ApiError;
-use crate::route::{Route, get};
 use crate::hosted::HostedCluster;
+use crate::request::ApiRequest;
+use crate::route::{Route, get};
 
 /// Returns each broker's id and advertised `host:port`.
 pub(super) fn addresses(server: &Server) -> Vec<(i32, String)> {

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::route::{ResponseFormat, NoFields, Reply, Route, get, query};
+use crate::route::{NoFields, Reply, ResponseFormat, Route, get, query};
 
 /// The status of a recording.
 #[derive(Debug, Serialize, JsonSchema)]

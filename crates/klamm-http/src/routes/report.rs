@@ -1,13 +1,13 @@
 //! Endpoints for the failure report, an HTML file that replays the cluster's history.
 
-use klamm_studio_assets::StartData;
 use klamm_server::NoRecording;
+use klamm_studio_assets::StartData;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::error::ApiError;
-use crate::route::{ResponseFormat, NoFields, Reply, Route, body, query};
 use crate::hosted::HostedCluster;
+use crate::route::{NoFields, Reply, ResponseFormat, Route, body, query};
 
 /// The details to show in a report.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -45,7 +45,11 @@ pub(super) fn routes() -> Vec<Route> {
             ResponseFormat::Html,
             |hosted, _, NewReport { name, said: failure_message }| {
                 let recording = recording(hosted)?;
-                let start = StartData::Recorded { name: &name, recording: &recording, failure_message: failure_message.as_deref() };
+                let start = StartData::Recorded {
+                    name: &name,
+                    recording: &recording,
+                    failure_message: failure_message.as_deref(),
+                };
                 let page = klamm_studio_assets::page(&start)
                     .map_err(|missing| ApiError::conflict("PAGE_MISSING", missing.to_string()))?;
                 Ok(Reply::Text("text/html; charset=utf-8", page))

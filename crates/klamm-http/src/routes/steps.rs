@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 
 use hyper::StatusCode;
 use klamm_scenario::report::{self, Failure, json, text};
-use klamm_scenario::{Line, ScenarioErrors, Scenario, Session, syntax};
+use klamm_scenario::{Line, Scenario, ScenarioErrors, Session, syntax};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
 use super::timeline_entry::TimelineEntry;
-use crate::grammar;
 use crate::error::ApiError;
+use crate::grammar;
 use crate::route::{Route, get, post};
 
 /// The steps to run.
@@ -220,10 +220,14 @@ pub(super) struct SessionResult {
 impl From<Vec<Failure>> for SessionResult {
     fn from(failures: Vec<Failure>) -> Self {
         let line = |failure: &Failure| {
-            format!("{}\n    expected  {}\n    actual    {}", failure.subject, failure.expected, failure.actual)
+            format!(
+                "{}\n    expected  {}\n    actual    {}",
+                failure.subject, failure.expected, failure.actual
+            )
         };
         let lines: Vec<_> = failures.iter().map(line).collect();
-        let to_failed_check = |Failure { subject, expected, actual, .. }| FailedCheck { what: subject, expected, actual };
+        let to_failed_check =
+            |Failure { subject, expected, actual, .. }| FailedCheck { what: subject, expected, actual };
         Self {
             held: failures.is_empty(),
             message: (!failures.is_empty()).then(|| lines.join("\n")),

@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use klamm_common::Timestamp;
+use klamm_json::messages;
 use klamm_scenario::Timeline;
 use klamm_scenario::report::{self, json};
 use klamm_server::NetworkCapture;
-use klamm_json::messages;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
 
 use super::timeline_entry::TimelineEntry;
-use crate::route::{ResponseFormat, LiveLines, Reply, Route, query};
+use crate::route::{LiveLines, Reply, ResponseFormat, Route, query};
 
 /// The interval at which to check for a new timeline entry.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -65,7 +65,11 @@ pub(super) fn routes() -> Vec<Route> {
                 }
                 None
             };
-            let live = events.map(|events| LiveLines { events, line: Box::new(render_line), tick_interval: Some(POLL_INTERVAL) });
+            let live = events.map(|events| LiveLines {
+                events,
+                line: Box::new(render_line),
+                tick_interval: Some(POLL_INTERVAL),
+            });
             Ok(Reply::Lines { initial, live })
         },
     )]

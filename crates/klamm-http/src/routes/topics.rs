@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use klamm_json::{Partition, Topic, topics};
 use klamm_scenario::syntax::nearest;
 use klamm_server::{StartError, TopicSpec, block_on};
-use klamm_json::{Partition, Topic, topics};
 use klamm_wire::ErrorCode;
 use klamm_world::World;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::request::ApiRequest;
 use crate::error::ApiError;
-use crate::route::{Route, get, post};
 use crate::hosted::HostedCluster;
+use crate::request::ApiRequest;
+use crate::route::{Route, get, post};
 
 /// The timeout for creating or deleting a topic, in real time.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -45,7 +45,8 @@ pub(super) fn partition(hosted: &HostedCluster, request: &ApiRequest) -> Result<
     let index = request.int_path_param(1, "the partition index")?;
     let status = hosted.server().inspect(|world| world.partition(name, index));
     status.map(|status| Partition::new(name, index, &status)).ok_or_else(|| {
-        let message = format!("topic {name:?} has no partition {index}; its partitions are 0 to {}", count - 1);
+        let message =
+            format!("topic {name:?} has no partition {index}; its partitions are 0 to {}", count - 1);
         ApiError::not_found("UNKNOWN_TOPIC_OR_PARTITION", message)
     })
 }
@@ -97,7 +98,8 @@ pub(super) fn routes() -> Vec<Route> {
                     replication: new.replication_factor.unwrap_or(-1),
                     config: new.configs,
                 };
-                block_on(hosted.running_server()?.create_topic(&spec, TIMEOUT)).map_err(|error| to_api_error(&error))?;
+                block_on(hosted.running_server()?.create_topic(&spec, TIMEOUT))
+                    .map_err(|error| to_api_error(&error))?;
                 let request = ApiRequest { path_params: vec![new.name], ..ApiRequest::default() };
                 topic(hosted, &request)
             },

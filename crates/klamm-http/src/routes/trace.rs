@@ -7,7 +7,7 @@ use klamm_json::Event;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::route::{ResponseFormat, LiveLines, Reply, Route, query};
+use crate::route::{LiveLines, Reply, ResponseFormat, Route, query};
 
 /// The filters for trace events.
 #[derive(Debug, Deserialize, JsonSchema)]

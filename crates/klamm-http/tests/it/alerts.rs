@@ -13,7 +13,7 @@ use klamm_tests::process::{self, Running};
 use klamm_tests::{TIMEOUT, toolchain, wait_until, workspace};
 use serde_json::Value;
 
-use crate::lifecycle::{request_json, get, open_with};
+use crate::lifecycle::{get, open_with, request_json};
 
 /// The scrape interval, in cluster time.
 const INTERVAL: &str = "15s";
@@ -300,7 +300,9 @@ fn prometheus_discovers_all_nodes_and_fires_alert() {
     assert_labels("up == 1", "kubernetes_pod_name", &nodes);
     let firing = "ALERTS{alertstate=\"firing\"}";
     assert_labels(firing, "alertname", &[]);
-    api.run_steps("disk 3 full=#true path=b\nproducer p\nproduce p x to=t-0 acks=1\nproduce p y to=t-1 acks=1");
+    api.run_steps(
+        "disk 3 full=#true path=b\nproducer p\nproduce p x to=t-0 acks=1\nproduce p y to=t-1 acks=1",
+    );
     assert_labels(firing, "alertname", &["KafkaLogDirectoryFailed"]);
     api.run_steps("crash 2");
     assert_labels("up == 0", "kubernetes_pod_name", &["klamm-kafka-2"]);

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use serde_json::Value;
 
-use crate::lifecycle::{request_json, open};
+use crate::lifecycle::{open, request_json};
 
 fn sentences(at: SocketAddr, query: &str) -> Vec<String> {
     let (status, response) = request_json(at, &format!("GET /v1/why?{query}"), "");

@@ -39,7 +39,8 @@ fn request(address: SocketAddr, line: &str, body: &str) -> (String, String) {
     let mut stream = TcpStream::connect(address).unwrap();
     // No request in these tests takes this long unless something hangs.
     stream.set_read_timeout(Some(Duration::from_secs(100))).unwrap();
-    write!(stream, "{line} HTTP/1.0\r\nHost: {address}\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
+    write!(stream, "{line} HTTP/1.0\r\nHost: {address}\r\nContent-Length: {}\r\n\r\n{body}", body.len())
+        .unwrap();
     let mut response = String::new();
     stream.read_to_string(&mut response).unwrap_or_else(|error| panic!("{line} {body}: {error}"));
     let (head, body) = response.split_once("\r\n\r\n").unwrap();

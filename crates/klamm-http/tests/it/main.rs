@@ -3,11 +3,11 @@
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails its test")]
 
 mod alerts;
-mod openapi;
-mod lifecycle;
-mod sasl;
-mod metrics;
-mod reference;
-mod timeline;
 mod explain;
+mod lifecycle;
+mod metrics;
+mod openapi;
+mod reference;
+mod sasl;
+mod timeline;
 mod words;

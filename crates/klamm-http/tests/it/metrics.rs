@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use klamm_world::{METRICS, MetricFormat};
 use serde_json::Value;
 
-use crate::lifecycle::{request_json, get, open};
+use crate::lifecycle::{get, open, request_json};
 
 const MARKER: &str =
     "<!-- series: written from the table of metrics; KLAMM_WRITE_DOCS=1 writes them anew -->\n";

@@ -55,7 +55,10 @@ fn every_operation_and_parameter_has_a_description() {
     for (path, methods) in description["paths"].as_object().unwrap() {
         for (method, operation) in methods.as_object().unwrap() {
             let is_non_empty = |value: &Value| value.as_str().is_some_and(|text| !text.is_empty());
-            assert!(is_non_empty(&operation["summary"]) && is_non_empty(&operation["operationId"]), "{method} {path}");
+            assert!(
+                is_non_empty(&operation["summary"]) && is_non_empty(&operation["operationId"]),
+                "{method} {path}"
+            );
             for parameter in operation["parameters"].as_array().unwrap() {
                 assert!(is_non_empty(&parameter["description"]), "{method} {path}: {parameter}");
             }

@@ -63,7 +63,8 @@ fn requests() -> String {
         for (path, methods) in paths.iter().filter(|(path, _)| of(path) == section) {
             for (method, operation) in sorted(methods) {
                 let (method, summary) = (method.to_uppercase(), operation["summary"].as_str().unwrap());
-                let _ = writeln!(out, "| `{method} {path}` | {} | {summary} |", fields(&description, operation));
+                let _ =
+                    writeln!(out, "| `{method} {path}` | {} | {summary} |", fields(&description, operation));
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use klamm_server::{ServerSettings, TopicSpec};
 
-use crate::lifecycle::{request_json, open_with};
+use crate::lifecycle::{open_with, request_json};
 
 #[test]
 fn steps_authenticate_when_sasl_is_required() {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::lifecycle::{request_json, get, open};
+use crate::lifecycle::{get, open, request_json};
 
 #[test]
 fn timeline_streams_an_entry_for_each_change() {

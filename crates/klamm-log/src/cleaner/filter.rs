@@ -9,7 +9,7 @@ use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::record::record::Record;
 use smallvec::SmallVec;
 
-use super::offset_map::{LOOKUP_BATCH_SIZE, Key, OffsetMap};
+use super::offset_map::{Key, LOOKUP_BATCH_SIZE, OffsetMap};
 use crate::config::LogConfig;
 use crate::producer_state::ProducerEntry;
 use crate::read::check_size;

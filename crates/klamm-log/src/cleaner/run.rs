@@ -10,7 +10,7 @@ use smallvec::SmallVec;
 
 use super::filter::RecordFilter;
 use super::job::{Budget, CleaningJob, CleaningPhase};
-use super::offset_map::{LOOKUP_BATCH_SIZE, Key, OffsetMap};
+use super::offset_map::{Key, LOOKUP_BATCH_SIZE, OffsetMap};
 use super::transactions::CleanedTransactions;
 use super::{CleanReport, CleanerSettings};
 use crate::append::appended_batch;
@@ -41,7 +41,9 @@ impl Log {
     pub(crate) fn on_cleaning_flushed(&mut self, outcome: &FlushOutcome) -> bool {
         match &mut self.cleaning {
             Some(job) if outcome.result.is_ok() => job.on_flushed(outcome.id),
-            Some(job) => matches!(&job.phase, CleaningPhase::Flush { waiting, .. } if waiting.contains(&outcome.id)),
+            Some(job) => {
+                matches!(&job.phase, CleaningPhase::Flush { waiting, .. } if waiting.contains(&outcome.id))
+            }
             None => false,
         }
     }
@@ -65,7 +67,10 @@ impl Log {
             now_ms,
             map: OffsetMap::new(settings.dedupe_buffer_bytes, settings.load_factor, start - 1),
             transactions: CleanedTransactions::default(),
-            phase: CleaningPhase::BuildOffsetMap { segment_index: self.floor_segment(start).unwrap_or(0), position: u64::MAX },
+            phase: CleaningPhase::BuildOffsetMap {
+                segment_index: self.floor_segment(start).unwrap_or(0),
+                position: u64::MAX,
+            },
             report: CleanReport { start_offset: start, ..CleanReport::default() },
             kept: Vec::new(),
         }));
@@ -104,7 +109,10 @@ impl Log {
         let Some(mut job) = self.cleaning.take() else { return Ok(None) };
         let mut budget = Budget(max_bytes.max(1));
         let mut outcome = Ok(());
-        while outcome.is_ok() && !budget.is_spent() && !job.is_flushing() && !matches!(job.phase, CleaningPhase::Done)
+        while outcome.is_ok()
+            && !budget.is_spent()
+            && !job.is_flushing()
+            && !matches!(job.phase, CleaningPhase::Done)
         {
             outcome = match job.phase {
                 CleaningPhase::BuildOffsetMap { .. } => self.build_offset_map(disk, &mut job, &mut budget),
@@ -157,10 +165,16 @@ impl Log {
 
     /// Adds the keys of the dirty range to the offset map, until the map is full or the budget is
     /// spent.
-    fn build_offset_map(&self, disk: &dyn Disk, job: &mut CleaningJob, budget: &mut Budget) -> Result<(), LogError> {
+    fn build_offset_map(
+        &self,
+        disk: &dyn Disk,
+        job: &mut CleaningJob,
+        budget: &mut Budget,
+    ) -> Result<(), LogError> {
         let CleaningPhase::BuildOffsetMap { segment_index, position } = &mut job.phase else { return Ok(()) };
         let segment = &self.segments[*segment_index];
-        let next = self.segments.get(*segment_index + 1).map_or(job.limit, |next| next.base_offset.min(job.limit));
+        let next =
+            self.segments.get(*segment_index + 1).map_or(job.limit, |next| next.base_offset.min(job.limit));
         if *position == u64::MAX {
             if segment.base_offset >= job.limit {
                 job.report.end_offset = job.map.latest_offset() + 1;
@@ -204,8 +218,9 @@ impl Log {
     /// Adds the batch's keys at offsets `>= start`. Returns `false` if the map is full.
     fn add_keys(&self, map: &mut OffsetMap, batch: &RecordBatch, start: i64) -> Result<bool, LogError> {
         let base = batch.header.base_offset;
-        let records =
-            batch.records(DECOMPRESSED_LIMIT).map_err(|e| unreadable_batch_error(self, base, &e.to_string()))?;
+        let records = batch
+            .records(DECOMPRESSED_LIMIT)
+            .map_err(|e| unreadable_batch_error(self, base, &e.to_string()))?;
         let mut keys = SmallVec::<[_; LOOKUP_BATCH_SIZE]>::new();
         for record in records.iter() {
             let record = record.map_err(|e| unreadable_batch_error(self, base, &e.to_string()))?;
@@ -235,7 +250,13 @@ impl Log {
         let jitter = self.roll_jitter_ms(base);
         let cleaned = Segment::open(disk, &self.dir, base, names::CLEANED, &self.config, jitter, job.now_ms)?;
         let count = self.group_size(first, end, job.limit);
-        job.phase = CleaningPhase::CleanGroup { first, count, segment_index: first, position: 0, cleaned: Box::new(cleaned) };
+        job.phase = CleaningPhase::CleanGroup {
+            first,
+            count,
+            segment_index: first,
+            position: 0,
+            cleaned: Box::new(cleaned),
+        };
         Ok(())
     }
 
@@ -272,7 +293,10 @@ impl Log {
         job: &mut CleaningJob,
         budget: &mut Budget,
     ) -> Result<(), LogError> {
-        let CleaningPhase::CleanGroup { first, count, segment_index, position, cleaned } = &mut job.phase else { return Ok(()) };
+        let CleaningPhase::CleanGroup { first, count, segment_index, position, cleaned } = &mut job.phase
+        else {
+            return Ok(());
+        };
         let (first, count) = (*first, *count);
         let mut filter = RecordFilter {
             config: &self.config,
@@ -285,7 +309,10 @@ impl Log {
         while *segment_index < first + count {
             let source = &self.segments[*segment_index];
             if *position == 0 {
-                let next = self.segments.get(*segment_index + 1).map_or(self.log_end_offset, |next| next.base_offset);
+                let next = self
+                    .segments
+                    .get(*segment_index + 1)
+                    .map_or(self.log_end_offset, |next| next.base_offset);
                 job.transactions.add(self.aborted_transactions(disk, source.base_offset, next)?);
             }
             while let Some(batch) = read_batch(disk, source, *position)? {
@@ -305,12 +332,19 @@ impl Log {
                     cleaned.txn_index.append(disk, &format!("{file}{}", names::CLEANED), &aborted)?;
                 }
                 let base = batch.header.base_offset;
-                let kept = filter.filter(batch, discard).map_err(|e| unreadable_batch_error(self, base, &e))?;
+                let kept =
+                    filter.filter(batch, discard).map_err(|e| unreadable_batch_error(self, base, &e))?;
                 let Some(kept) = kept else { continue };
                 let appended = appended_batch(&kept.header);
                 job.report.bytes_after += kept.size() as u64;
                 let interval = self.config.index_interval_bytes;
-                cleaned.append(disk, &[kept.head, kept.body], std::iter::once(appended), interval, job.now_ms)?;
+                cleaned.append(
+                    disk,
+                    &[kept.head, kept.body],
+                    std::iter::once(appended),
+                    interval,
+                    job.now_ms,
+                )?;
             }
             *segment_index += 1;
             *position = 0;
@@ -322,7 +356,9 @@ impl Log {
                 waiting.push(id);
             }
         }
-        if let CleaningPhase::CleanGroup { cleaned, .. } = std::mem::replace(&mut job.phase, CleaningPhase::Done) {
+        if let CleaningPhase::CleanGroup { cleaned, .. } =
+            std::mem::replace(&mut job.phase, CleaningPhase::Done)
+        {
             job.phase = CleaningPhase::Flush { first, count, cleaned, waiting };
         }
         Ok(())

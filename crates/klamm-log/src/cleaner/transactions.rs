@@ -24,7 +24,8 @@ pub(super) struct CleanedTransactions {
 
 impl CleanedTransactions {
     pub(super) fn add(&mut self, aborted: Vec<AbortedTxn>) {
-        self.upcoming_aborted.extend(aborted.into_iter().map(|txn| ((txn.first_offset, txn.producer_id), txn)));
+        self.upcoming_aborted
+            .extend(aborted.into_iter().map(|txn| ((txn.first_offset, txn.producer_id), txn)));
     }
 
     fn consume_aborted_up_to(&mut self, offset: i64) {

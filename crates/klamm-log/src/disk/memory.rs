@@ -334,9 +334,8 @@ impl Disk for MemoryDisk {
 
     fn replace_file(&mut self, path: &str, contents: &[u8]) -> Result<FlushState, DiskError> {
         if let Some(deferred) = &mut self.deferred {
-            return Ok(
-                deferred.request(PendingFlush::Replacement { path: path.to_owned(), contents: contents.to_vec() })
-            );
+            return Ok(deferred
+                .request(PendingFlush::Replacement { path: path.to_owned(), contents: contents.to_vec() }));
         }
         self.write_file(path, contents)?;
         Ok(FlushState::Done)

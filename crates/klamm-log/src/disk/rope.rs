@@ -47,7 +47,8 @@ impl Rope {
 
     /// Returns the index of the chunk that contains `position`, which must be less than the length.
     fn chunk_at(&self, position: u64) -> usize {
-        let ends_after_position = |at: usize| self.chunks.get(at + 1).is_none_or(|next| next.start > position);
+        let ends_after_position =
+            |at: usize| self.chunks.get(at + 1).is_none_or(|next| next.start > position);
         let near = self.last_read.get();
         let at = match (self.chunks.last(), self.chunks.get(near)) {
             (Some(last), _) if position >= last.start => self.chunks.len() - 1,

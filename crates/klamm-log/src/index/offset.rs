@@ -118,7 +118,11 @@ impl OffsetIndex {
 
     /// Returns the first indexed offset whose batch starts at or after `position`
     /// (`OffsetIndex.fetchUpperBoundOffset`).
-    pub(crate) fn fetch_upper_bound_offset(&self, disk: &dyn Disk, position: u64) -> Result<Option<i64>, DiskError> {
+    pub(crate) fn fetch_upper_bound_offset(
+        &self,
+        disk: &dyn Disk,
+        position: u64,
+    ) -> Result<Option<i64>, DiskError> {
         let found = self.entries.first_not_where(disk, |entry| u64::from(entry.position) < position)?;
         Ok(found.map(|entry| entry.offset))
     }

@@ -58,7 +58,8 @@ impl<E: Entry> SparseIndex<E> {
         let max_entries = max_bytes as usize / E::SIZE;
         let file = disk.open(path, FileKind::Index)?;
         let entries = disk.len(file) as usize / E::SIZE;
-        let mut index = Self { location: IndexLocation::File(file), base_offset, entries, max_entries, last: None };
+        let mut index =
+            Self { location: IndexLocation::File(file), base_offset, entries, max_entries, last: None };
         index.refresh(disk)?;
         Ok(index)
     }

@@ -151,7 +151,10 @@ impl ProducerState {
             return Ok(());
         }
         self.check_stale_epoch(batch.producer_id, batch.producer_epoch)?;
-        if is_enabled && batch.marker.is_none() && !self.verifications.is_current_guard(batch.producer_id, guard) {
+        if is_enabled
+            && batch.marker.is_none()
+            && !self.verifications.is_current_guard(batch.producer_id, guard)
+        {
             let message = "Record was not part of an ongoing transaction";
             return Err(AppendError::new(ErrorCode::InvalidTxnState, message));
         }
@@ -189,7 +192,9 @@ impl ProducerState {
             entry: ProducerEntry::default(),
             started: None,
             completed: None,
-            clears_verification: batch.is_transactional.then_some((batch.producer_epoch, batch.marker.is_some())),
+            clears_verification: batch
+                .is_transactional
+                .then_some((batch.producer_epoch, batch.marker.is_some())),
         };
         match batch.marker {
             Some(None) => {}
@@ -382,7 +387,10 @@ fn check_marker_epoch(
     }
     let (marker, current) = (batch.producer_epoch, entry.producer_epoch);
     let is_retry = entry.current_txn_first_offset.is_none() || marker == i16::MAX;
-    if options.transaction_version < 2 || options.origin == AppendOrigin::Replication || marker != current || is_retry
+    if options.transaction_version < 2
+        || options.origin == AppendOrigin::Replication
+        || marker != current
+        || is_retry
     {
         return check_epoch(entry, batch, options.origin);
     }

@@ -70,7 +70,8 @@ impl Verifications {
     /// has now started or ended. A marker does not clear the verification of the next transaction,
     /// which has its own epoch.
     pub(crate) fn clear_after_append(&mut self, producer_id: i64, epoch: i16, is_marker: bool) {
-        let is_for_next_transaction = |entry: &VerificationEntry| entry.bumps_epoch && is_marker && entry.epoch == epoch;
+        let is_for_next_transaction =
+            |entry: &VerificationEntry| entry.bumps_epoch && is_marker && entry.epoch == epoch;
         if self.entries.get(&producer_id).is_some_and(|entry| !is_for_next_transaction(entry)) {
             self.entries.remove(&producer_id);
         }

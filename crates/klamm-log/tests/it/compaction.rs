@@ -1,7 +1,7 @@
 //! Compaction retains the latest value of each key.
 
 use klamm_log::disk::{DiskErrorKind, FlushOutcome};
-use klamm_log::{AppendOrigin, CleanerSettings, Disk, DiskError, FileDisk, Log, MemoryDisk, LogOpenOptions};
+use klamm_log::{AppendOrigin, CleanerSettings, Disk, DiskError, FileDisk, Log, LogOpenOptions, MemoryDisk};
 use klamm_sorted::SortedMap;
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::builder::BatchBuilder;
@@ -94,7 +94,11 @@ fn check(disk: &mut dyn Disk, batches: &[Vec<Write>], codec: Compression, memory
     }
     let before = read_records(&log, disk);
     disk.crash();
-    let log = open_with(disk, compacted(), LogOpenOptions { high_watermark: i64::MAX, ..LogOpenOptions::default() });
+    let log = open_with(
+        disk,
+        compacted(),
+        LogOpenOptions { high_watermark: i64::MAX, ..LogOpenOptions::default() },
+    );
     assert_eq!(read_records(&log, disk), before);
 }
 

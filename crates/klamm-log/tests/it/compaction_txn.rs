@@ -1,7 +1,7 @@
 //! Compaction of a log with transactions: a `read_committed` consumer sees the same latest values
 //! before and after.
 
-use klamm_log::{AppendOrigin, CleanerSettings, FetchIsolation, Log, MemoryDisk, LogOpenOptions};
+use klamm_log::{AppendOrigin, CleanerSettings, FetchIsolation, Log, LogOpenOptions, MemoryDisk};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::builder::BatchBuilder;
@@ -122,10 +122,15 @@ fn check(steps: &[Step]) {
     let sequences = |log: &Log| {
         log.active_producers().iter().map(|p| (p.producer_id, p.last_sequence)).collect::<Vec<_>>()
     };
-    let (known, stable, seen) = (sequences(&log), log.last_stable_offset(), read_committed_values(&log, &disk));
-    let options = LogOpenOptions { high_watermark: i64::MAX, cleaner_offset: Some(0), ..LogOpenOptions::default() };
+    let (known, stable, seen) =
+        (sequences(&log), log.last_stable_offset(), read_committed_values(&log, &disk));
+    let options =
+        LogOpenOptions { high_watermark: i64::MAX, cleaner_offset: Some(0), ..LogOpenOptions::default() };
     let log = open_with(&mut disk, config, options);
-    assert_eq!((sequences(&log), log.last_stable_offset(), read_committed_values(&log, &disk)), (known, stable, seen));
+    assert_eq!(
+        (sequences(&log), log.last_stable_offset(), read_committed_values(&log, &disk)),
+        (known, stable, seen)
+    );
 }
 
 proptest! {

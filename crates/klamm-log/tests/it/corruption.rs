@@ -1,8 +1,8 @@
 //! Corrupt files: recovery leaves a subset of the original records, and nothing panics.
 
 use klamm_log::{
-    Disk, FetchIsolation, FileDisk, Log, LogLimits, LogManager, LogManagerSettings, MemoryDisk, LogOpenOptions,
-    special_timestamp,
+    Disk, FetchIsolation, FileDisk, Log, LogLimits, LogManager, LogManagerSettings, LogOpenOptions,
+    MemoryDisk, special_timestamp,
 };
 use klamm_wire::record::builder::BatchBuilder;
 use proptest::prelude::*;
@@ -117,7 +117,8 @@ fn recover(disk: &mut dyn Disk, damages: &[Corruption]) {
     let producers = log.active_producers();
     disk.crash();
     let damaged: Vec<_> = damages.iter().map(|damage| apply(disk, damage)).collect();
-    let mut log = Log::open(disk, "logs/t-0", config, LogLimits::default(), LogOpenOptions::default(), NOW).unwrap();
+    let mut log =
+        Log::open(disk, "logs/t-0", config, LogLimits::default(), LogOpenOptions::default(), NOW).unwrap();
     exercise_reads(&log, disk);
     let after = all(&log, disk, 4096);
     assert_eq!(log.verify(disk).unwrap(), Vec::<String>::new());

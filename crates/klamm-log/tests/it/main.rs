@@ -2,15 +2,15 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod basics;
-mod validation;
 mod compaction;
 mod compaction_txn;
+mod corruption;
 mod fuzz_headers;
 mod manager;
 mod memory;
 mod model;
 mod producers;
 mod replication;
-mod corruption;
 mod segments;
 mod support;
+mod validation;

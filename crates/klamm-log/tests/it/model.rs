@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_log::{
-    AppendOrigin, Disk, FetchIsolation, FileDisk, Log, LogConfig, LogLimits, MemoryDisk, LogOpenOptions,
+    AppendOrigin, Disk, FetchIsolation, FileDisk, Log, LogConfig, LogLimits, LogOpenOptions, MemoryDisk,
 };
 use klamm_wire::record::builder::BatchBuilder;
 use proptest::prelude::*;

@@ -1,8 +1,8 @@
 //! Idempotence, fencing and transactions.
 
 use klamm_log::{
-    AbortedTxn, AppendOptions, AppendError, AppendOrigin, Disk, FetchIsolation, Log, LogAppendInfo, LogLimits,
-    MemoryDisk, LogOpenOptions, VerificationGuard,
+    AbortedTxn, AppendError, AppendOptions, AppendOrigin, Disk, FetchIsolation, Log, LogAppendInfo,
+    LogLimits, LogOpenOptions, MemoryDisk, VerificationGuard,
 };
 use klamm_wire::ErrorCode;
 use klamm_wire::record::batch::RecordBatch;
@@ -135,7 +135,8 @@ fn open_transaction_holds_back_last_stable_offset() {
     assert_eq!(log.aborted_transactions(&disk, 5, 6).unwrap(), []);
     // The result is the same after a crash and on a follower.
     disk.crash();
-    let recovered = open_with(&mut disk, config(&[]), LogOpenOptions { high_watermark: 6, ..LogOpenOptions::default() });
+    let recovered =
+        open_with(&mut disk, config(&[]), LogOpenOptions { high_watermark: 6, ..LogOpenOptions::default() });
     assert_eq!(recovered.aborted_transactions(&disk, 0, 6).unwrap(), [expected]);
     assert_eq!(recovered.last_stable_offset(), 6);
     let mut follower_disk = MemoryDisk::new();

@@ -235,5 +235,9 @@ fn preallocated_file_is_trimmed_to_its_contents() {
     log.close(&mut disk, NOW).unwrap();
     assert_eq!(file_len(&mut disk, 7), one);
     let log = open(&mut disk, settings());
-    assert_eq!((log.log_end_offset(), file_len(&mut disk, 7)), (8, one), "an existing file is not preallocated");
+    assert_eq!(
+        (log.log_end_offset(), file_len(&mut disk, 7)),
+        (8, one),
+        "an existing file is not preallocated"
+    );
 }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use klamm_log::{
-    AppendOrigin, CleanReport, CleanerSettings, Disk, FetchIsolation, Log, LogConfig, LogLimits, LogOpenOptions,
+    AppendOrigin, CleanReport, CleanerSettings, Disk, FetchIsolation, Log, LogConfig, LogLimits,
+    LogOpenOptions,
 };
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::builder::BatchBuilder;

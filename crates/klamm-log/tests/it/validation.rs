@@ -54,14 +54,19 @@ fn out_of_range_timestamps_are_reported_as_record_errors() {
     let error = append_and_read_back(&before, &batch(&[(NOW, "a"), (NOW - 11, "b")])).0.unwrap_err();
     assert_eq!((error.code, error.record_errors[0].batch_index), (ErrorCode::InvalidTimestamp, 1));
     let any = [("message.timestamp.type", "LogAppendTime")];
-    assert!(append_and_read_back(&any, &batch(&[(0, "a")])).0.is_ok(), "LogAppendTime ignores the producer's timestamp");
+    assert!(
+        append_and_read_back(&any, &batch(&[(0, "a")])).0.is_ok(),
+        "LogAppendTime ignores the producer's timestamp"
+    );
 }
 
 #[test]
 fn batch_with_log_append_time_attribute_is_rejected() {
     let mut builder = BatchBuilder::new().log_append_time(NOW);
     builder.push(NOW, None, Some(b"a"), &[]);
-    let error = append_and_read_back(&[("message.timestamp.type", "LogAppendTime")], &inspected(builder)).0.unwrap_err();
+    let error = append_and_read_back(&[("message.timestamp.type", "LogAppendTime")], &inspected(builder))
+        .0
+        .unwrap_err();
     assert_eq!(error.code, ErrorCode::InvalidTimestamp);
 }
 
@@ -143,7 +148,8 @@ fn oversized_batch_is_rejected() {
     assert!(append_and_read_back(&[("max.message.bytes", &size.to_string())], &sent).0.is_ok());
     let error = append_and_read_back(&[("max.message.bytes", &(size - 1).to_string())], &sent).0.unwrap_err();
     assert_eq!(error.code, ErrorCode::MessageTooLarge);
-    let error = append_and_read_back(&[("internal.segment.bytes", &(size - 1).to_string())], &sent).0.unwrap_err();
+    let error =
+        append_and_read_back(&[("internal.segment.bytes", &(size - 1).to_string())], &sent).0.unwrap_err();
     assert_eq!(error.code, ErrorCode::RecordListTooLarge);
 }
 

@@ -62,13 +62,15 @@ impl AclFilter<'_> {
     /// Whether the operation or the permission type is unknown.
     pub const fn is_entry_unknown(&self) -> bool {
         let is_known_operation = self.operation == ANY || AclOperation::from_code(self.operation).is_some();
-        !(is_known_operation && (self.permission == ANY || AclPermission::from_code(self.permission).is_some()))
+        !(is_known_operation
+            && (self.permission == ANY || AclPermission::from_code(self.permission).is_some()))
     }
 
     /// Whether an ACL matches the filter.
     pub fn matches(&self, acl: &Acl) -> bool {
         let matches_code = |expected: i8, code: i8| expected == ANY || expected == code;
-        let matches_text = |expected: Option<&StrBytes>, text: &StrBytes| expected.is_none_or(|expected| expected == text);
+        let matches_text =
+            |expected: Option<&StrBytes>, text: &StrBytes| expected.is_none_or(|expected| expected == text);
         matches_code(self.resource, acl.resource.code())
             && (self.pattern == MATCH || matches_code(self.pattern, acl.pattern.code()))
             && self.name.is_none_or(|name| self.matches_name(name, acl))

@@ -61,7 +61,14 @@ impl Authorizer {
             return Self::default();
         }
         let allow_if_no_acl = settings.allow_if_no_acl;
-        Self { context: Some(AclContext { acls: Arc::clone(acls), allow_if_no_acl, principal, host: host.clone() }) }
+        Self {
+            context: Some(AclContext {
+                acls: Arc::clone(acls),
+                allow_if_no_acl,
+                principal,
+                host: host.clone(),
+            }),
+        }
     }
 
     /// Whether ACLs apply to this sender. If not, everything is allowed, and callers can skip work
@@ -135,7 +142,8 @@ impl AclContext {
 
     /// Returns the ACLs of a pattern that match the principal and host.
     fn matching_acls<'a>(&'a self, acls: &'a PatternAcls) -> impl Iterator<Item = &'a Acl> {
-        let wildcard_acls = (self.principal != WILDCARD_PRINCIPAL).then(|| acls.get(WILDCARD_PRINCIPAL.as_bytes())).flatten();
+        let wildcard_acls =
+            (self.principal != WILDCARD_PRINCIPAL).then(|| acls.get(WILDCARD_PRINCIPAL.as_bytes())).flatten();
         let matching_acls = acls.get(self.principal.as_bytes()).into_iter().chain(wildcard_acls);
         matching_acls.flatten().map(|acl| &**acl).filter(|acl| self.matches_host(acl))
     }
@@ -164,20 +172,27 @@ impl AclContext {
         }
         // Implied operations do not count here.
         let has_permission = |acls: &PatternAcls, permission: AclPermission| {
-            let covers_operation = |acl: &Acl| acl.operation == operation || acl.operation == AclOperation::All;
+            let covers_operation =
+                |acl: &Acl| acl.operation == operation || acl.operation == AclOperation::All;
             self.matching_acls(acls).any(|acl| acl.permission == permission && covers_operation(acl))
         };
         let patterns = || self.acls.patterns(resource);
         let is_wildcard = |pattern, name: &StrBytes| pattern == PatternType::Literal && **name == *WILDCARD;
-        if patterns().any(|(pattern, name, acls)| is_wildcard(pattern, name) && has_permission(acls, AclPermission::Deny)) {
+        if patterns().any(|(pattern, name, acls)| {
+            is_wildcard(pattern, name) && has_permission(acls, AclPermission::Deny)
+        }) {
             return false;
         }
-        patterns().filter(|(_, _, acls)| has_permission(acls, AclPermission::Allow)).any(|(pattern, name, acls)| {
-            let same_is_denied = pattern == PatternType::Literal && has_permission(acls, AclPermission::Deny);
-            let prefix_acls = self.acls.matching_prefixes(resource, name);
-            is_wildcard(pattern, name)
-                || !(same_is_denied || prefix_acls.into_iter().any(|acls| has_permission(acls, AclPermission::Deny)))
-        })
+        patterns().filter(|(_, _, acls)| has_permission(acls, AclPermission::Allow)).any(
+            |(pattern, name, acls)| {
+                let same_is_denied =
+                    pattern == PatternType::Literal && has_permission(acls, AclPermission::Deny);
+                let prefix_acls = self.acls.matching_prefixes(resource, name);
+                is_wildcard(pattern, name)
+                    || !(same_is_denied
+                        || prefix_acls.into_iter().any(|acls| has_permission(acls, AclPermission::Deny)))
+            },
+        )
     }
 }
 

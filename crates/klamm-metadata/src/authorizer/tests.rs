@@ -172,7 +172,10 @@ fn authorized_operations_are_a_bit_field() {
     let all = Authorizer::default();
     assert_eq!(all.authorized_operations(Topic, "foobar"), 0b1101_1111_1000);
     assert_eq!(all.authorized_operations(Group, "g"), 0b1101_0100_1000);
-    assert_eq!(all.authorized_operations(Cluster, CLUSTER_NAME), crate::handlers::describe_cluster::CLUSTER_OPERATIONS);
+    assert_eq!(
+        all.authorized_operations(Cluster, CLUSTER_NAME),
+        crate::handlers::describe_cluster::CLUSTER_OPERATIONS
+    );
     assert_eq!(all.authorized_operations(TransactionalId, "t"), 1 << 4 | 1 << 8 | 1 << 15);
     assert!(all.allows_cluster(IdempotentWrite));
 }
@@ -193,8 +196,11 @@ fn pattern_lookup_matches_linear_scan() {
             Literal => *acl.name == *resource_name,
             Prefixed => resource_name.starts_with(&*acl.name),
         };
-        let mut found: Vec<&Acl> =
-            image.matching(Topic, &resource_name).flat_map(|acls| acls.values().flatten()).map(|acl| &**acl).collect();
+        let mut found: Vec<&Acl> = image
+            .matching(Topic, &resource_name)
+            .flat_map(|acls| acls.values().flatten())
+            .map(|acl| &**acl)
+            .collect();
         let mut expected: Vec<&Acl> = acls.iter().filter(is_match).collect();
         found.sort_unstable();
         expected.sort_unstable();

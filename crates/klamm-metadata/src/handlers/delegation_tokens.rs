@@ -20,7 +20,12 @@ const ERROR_TIMESTAMP: i64 = -1;
 ///
 /// Anonymous principals, and principals that authenticated with a token, are always rejected
 /// (`allowTokenRequests`).
-pub fn authorize_token_request(version: i16, request: &Request, requester: &Principal, authorizer: &Authorizer) -> Option<Response> {
+pub fn authorize_token_request(
+    version: i16,
+    request: &Request,
+    requester: &Principal,
+    authorizer: &Authorizer,
+) -> Option<Response> {
     let not_allowed = ErrorCode::DelegationTokenRequestNotAllowed;
     let allows_token_requests = !requester.by_token && *requester != Principal::ANONYMOUS;
     match request {
@@ -43,11 +48,16 @@ pub fn authorize_token_request(version: i16, request: &Request, requester: &Prin
         _ if allows_token_requests => None,
         Request::RenewDelegationToken(_) => {
             let response = RenewDelegationTokenResponse::default().with_error_code(not_allowed.code());
-            Some(ResponseKind::RenewDelegationToken(response.with_expiry_timestamp_ms(ERROR_TIMESTAMP)).into())
+            Some(
+                ResponseKind::RenewDelegationToken(response.with_expiry_timestamp_ms(ERROR_TIMESTAMP)).into(),
+            )
         }
         Request::ExpireDelegationToken(_) => {
             let response = ExpireDelegationTokenResponse::default().with_error_code(not_allowed.code());
-            Some(ResponseKind::ExpireDelegationToken(response.with_expiry_timestamp_ms(ERROR_TIMESTAMP)).into())
+            Some(
+                ResponseKind::ExpireDelegationToken(response.with_expiry_timestamp_ms(ERROR_TIMESTAMP))
+                    .into(),
+            )
         }
         _ => error_response(request, version, not_allowed),
     }
@@ -66,7 +76,12 @@ pub fn owner(create_request: &CreateDelegationTokenRequest, requester: &Principa
 }
 
 /// Builds a CreateDelegationToken error response.
-pub fn create_token_error_response(version: i16, error: ErrorCode, owner: &Principal, requester: &Principal) -> Response {
+pub fn create_token_error_response(
+    version: i16,
+    error: ErrorCode,
+    owner: &Principal,
+    requester: &Principal,
+) -> Response {
     let response = create_token_response(version, owner, requester)
         .with_error_code(error.code())
         .with_issue_timestamp_ms(ERROR_TIMESTAMP)
@@ -76,7 +91,11 @@ pub fn create_token_error_response(version: i16, error: ErrorCode, owner: &Princ
 }
 
 /// Builds a CreateDelegationToken response with the owner and requester set.
-pub fn create_token_response(version: i16, owner: &Principal, requester: &Principal) -> CreateDelegationTokenResponse {
+pub fn create_token_response(
+    version: i16,
+    owner: &Principal,
+    requester: &Principal,
+) -> CreateDelegationTokenResponse {
     let response = CreateDelegationTokenResponse::default()
         .with_principal_type(owner.kind.clone())
         .with_principal_name(owner.name.clone());

@@ -1,7 +1,7 @@
 //! DescribeConfigs (key 32) for brokers and controllers (`ConfigHelper.describeConfigs`).
 
 use klamm_common::NodeId;
-use klamm_common::config::{BrokerConfig, ConfigKind, ConfigEntry, describe_client_metrics, describe_group};
+use klamm_common::config::{BrokerConfig, ConfigEntry, ConfigKind, describe_client_metrics, describe_group};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::describe_configs_response::{
@@ -53,7 +53,10 @@ pub fn take_unauthorized(
 }
 
 /// Builds the DescribeConfigs response.
-pub fn describe_configs_response(source: &DescribeConfigsContext<'_>, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
+pub fn describe_configs_response(
+    source: &DescribeConfigsContext<'_>,
+    request: &DescribeConfigsRequest,
+) -> DescribeConfigsResponse {
     let results = request.resources.iter().map(|resource| {
         let result = DescribeConfigsResult::default()
             .with_resource_type(resource.resource_type)

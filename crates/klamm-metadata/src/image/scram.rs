@@ -60,7 +60,9 @@ impl ScramImage {
     /// Returns the records that recreate this image.
     pub(crate) fn records(&self) -> impl Iterator<Item = UserScramCredentialRecord> {
         self.users.iter().flat_map(|(user, stored)| {
-            stored.iter().map(|(mechanism, credential)| credential_record(user.clone(), *mechanism, credential))
+            stored
+                .iter()
+                .map(|(mechanism, credential)| credential_record(user.clone(), *mechanism, credential))
         })
     }
 }

@@ -6,11 +6,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::handle::{FaultHandle, FaultStatus, inject};
 use crate::api::Api;
-use crate::spawn_blocking::spawn_blocking;
+use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
 use crate::ids::BrokerId;
 use crate::line::{Line, named, quoted};
-use crate::cluster_handle::ClusterHandle;
+use crate::spawn_blocking::spawn_blocking;
 use crate::wait::{DEFAULT_TIMEOUT, wait_for};
 
 /// A builder for a breakpoint. It has no effect until it is armed.

@@ -5,10 +5,10 @@ use std::fmt::Display;
 use super::handle::{FaultHandle, FaultStatus, inject};
 use super::names::ApiKey;
 use super::request::RequestRule;
+use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
 use crate::ids::BrokerId;
 use crate::line::{Line, named, nodes, quoted};
-use crate::cluster_handle::ClusterHandle;
 use crate::or_panic;
 
 /// The entry point for injecting, listing and healing a cluster's faults.

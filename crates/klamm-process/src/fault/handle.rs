@@ -4,9 +4,9 @@ use std::fmt;
 
 use tinyjson::JsonValue;
 
+use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
 use crate::json::Json as _;
-use crate::cluster_handle::ClusterHandle;
 use crate::or_panic;
 
 /// The id of an injected fault.

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::handle::{FaultHandle, inject};
+use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
 use crate::ids::Peer;
 use crate::line::{Line, nodes, peer, time};
-use crate::cluster_handle::ClusterHandle;
 use crate::or_panic;
 
 /// The network between a cluster's nodes, and between nodes and clients. A peer is a node id,

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::handle::{FaultHandle, inject};
+use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
 use crate::line::{Line, time};
-use crate::cluster_handle::ClusterHandle;
 use crate::node::Broker;
 
 /// The kind of invalid TLS certificate that a broker presents.

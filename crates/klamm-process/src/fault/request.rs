@@ -3,9 +3,9 @@
 use std::fmt::Display;
 
 use super::handle::{FaultHandle, inject};
+use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
 use crate::line::Line;
-use crate::cluster_handle::ClusterHandle;
 
 /// A builder for a request fault. Add filters to select requests, then call an action method to
 /// inject the fault. A request must match every filter.

@@ -40,9 +40,12 @@ pub struct GroupView {
 
 impl GroupStatus {
     pub(crate) fn read(value: &JsonValue) -> Self {
-        let members = || value.at("members").elements().iter().map(|member| (member.at("id").string_or_empty(), member));
-        let assigned =
-            |member: &JsonValue| member.at("assigned").elements().iter().map(topic_partition).collect::<Vec<_>>();
+        let members = || {
+            value.at("members").elements().iter().map(|member| (member.at("id").string_or_empty(), member))
+        };
+        let assigned = |member: &JsonValue| {
+            member.at("assigned").elements().iter().map(topic_partition).collect::<Vec<_>>()
+        };
         let offsets = value.at("offsets").elements().iter();
         Self {
             coordinator: NodeId(value.at("coordinator").int_or_minus_one()),
@@ -51,7 +54,9 @@ impl GroupStatus {
                 state: value.at("state").string_or_empty(),
                 generation: value.at("generation").int_or_minus_one(),
                 protocol: value.at("protocol").as_text().map(str::to_owned),
-                members: collect_map(members().map(|(id, member)| (id, member.at("client_id").string_or_empty()))),
+                members: collect_map(
+                    members().map(|(id, member)| (id, member.at("client_id").string_or_empty())),
+                ),
                 assigned: collect_map(members().map(|(id, member)| (id, assigned(member)))),
                 offsets: collect_map(offsets.map(|at| (topic_partition(at), offset(at.at("offset"))))),
             },

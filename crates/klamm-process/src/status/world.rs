@@ -44,8 +44,13 @@ impl World {
 
     /// Returns a partition's status, or `None` if it does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {
-        let is_match = |topic_partition: &TopicPartition| topic_partition.topic == topic && topic_partition.partition == partition;
-        self.partitions.iter().find(|(topic_partition, _)| is_match(topic_partition)).map(|(_, status)| status.clone())
+        let is_match = |topic_partition: &TopicPartition| {
+            topic_partition.topic == topic && topic_partition.partition == partition
+        };
+        self.partitions
+            .iter()
+            .find(|(topic_partition, _)| is_match(topic_partition))
+            .map(|(_, status)| status.clone())
     }
 
     /// Returns the partition count of every topic, including Kafka's internal topics.
@@ -94,7 +99,9 @@ impl fmt::Display for World {
         for node in &self.nodes {
             writeln!(f, "{} {}  {}", node.role, node.node, node.state)?;
         }
-        for (topic_partition, partition) in self.partitions.iter().filter(|(topic_partition, _)| !topic_partition.topic.starts_with("__")) {
+        for (topic_partition, partition) in
+            self.partitions.iter().filter(|(topic_partition, _)| !topic_partition.topic.starts_with("__"))
+        {
             writeln!(f, "{topic_partition}  {partition}")?;
         }
         for (id, GroupStatus { group, .. }) in &self.groups {

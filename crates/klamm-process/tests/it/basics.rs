@@ -23,7 +23,8 @@ fn leader_crash_fails_over_and_recovers() -> Result<(), Error> {
 
 #[test]
 fn scenario_steps_and_expectations_run() -> Result<(), Error> {
-    let cluster = local_binary::cluster().topic("t", 1, 3).config("min.insync.replicas", "2").start_blocking()?;
+    let cluster =
+        local_binary::cluster().topic("t", 1, 3).config("min.insync.replicas", "2").start_blocking()?;
     cluster.run("producer p acks=all\nproduce p a b\nsettle")?;
     cluster.expect("log 1 \"a@0\" \"b@0\"\npartition t-0 isr=\"1,2,3\"")?;
     cluster.run("crash 3\nadvance 10s")?;

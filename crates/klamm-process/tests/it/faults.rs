@@ -41,7 +41,10 @@ fn unfired_fault_panics_with_faults_must_fire() -> Result<(), Error> {
     let _ = cluster.faults().on(ApiKey::Fetch).client_id("nobody").may_not_fire().drop_request()?;
     assert!(cluster.expect("partition t-0 high-watermark=7").is_err());
     let message = panic_message(|| drop(cluster));
-    assert!(message.starts_with("1 fault never fired:\n  fault 0 (Produce about t: drop the answer)"), "{message}");
+    assert!(
+        message.starts_with("1 fault never fired:\n  fault 0 (Produce about t: drop the answer)"),
+        "{message}"
+    );
     assert!(message.contains(&format!(", injected at {}:", file!())), "{message}");
     // The panic includes the last error, in case the test returned early with it.
     assert!(message.contains("high watermark"), "{message}");

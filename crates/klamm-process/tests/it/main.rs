@@ -2,12 +2,12 @@
 #![expect(clippy::unwrap_used, reason = "tests and their helpers may unwrap")]
 
 mod async_api;
-mod local_binary;
-mod faults;
 mod basics;
-mod install;
+mod errors;
+mod faults;
 mod inspect;
+mod install;
+mod local_binary;
 mod process;
 mod report;
 mod security;
-mod errors;

@@ -3,7 +3,7 @@
 use klamm_process::Error;
 
 use crate::local_binary;
-use crate::process::{test_subprocess, is_subprocess, printed};
+use crate::process::{is_subprocess, printed, test_subprocess};
 
 #[test]
 fn two_orders() -> Result<(), Error> {

@@ -1,8 +1,8 @@
 //! Plans admin steps.
 
 use super::Planner;
-use super::values::LineValues;
 use super::steps::error;
+use super::values::LineValues;
 use crate::error::ScenarioError;
 use crate::line::Line;
 use crate::step::{AdminOp, Resource, Step};
@@ -11,11 +11,19 @@ impl Planner<'_> {
     pub(super) fn alter_config(&mut self, line: &Line) -> Option<Step> {
         let resource = match (line.prop_text("group"), line.args.first()) {
             (Some(_), Some(_)) => {
-                self.report_error("cannot alter a topic and a group in one step", line.span, "specify only one");
+                self.report_error(
+                    "cannot alter a topic and a group in one step",
+                    line.span,
+                    "specify only one",
+                );
                 return None;
             }
             (Some(_), None) if line.get("broker").is_some() => {
-                self.report_error("cannot alter a broker and a group in one step", line.span, "specify only one");
+                self.report_error(
+                    "cannot alter a broker and a group in one step",
+                    line.span,
+                    "specify only one",
+                );
                 return None;
             }
             (Some(group), None) => Resource::Group(group),
@@ -78,8 +86,11 @@ impl Planner<'_> {
             "elect" => {
                 let election_type = line.text(0);
                 if !matches!(election_type.as_str(), "preferred" | "unclean") {
-                    let diagnostic =
-                        ScenarioError::new(format!("unknown election type `{election_type}`"), line.args[0].span, "unknown");
+                    let diagnostic = ScenarioError::new(
+                        format!("unknown election type `{election_type}`"),
+                        line.args[0].span,
+                        "unknown",
+                    );
                     self.diagnostics.push(diagnostic.suggest(&election_type, ["preferred", "unclean"]));
                 }
                 AdminOp::Elect { unclean: election_type == "unclean", partition: self.partition_at(line, 1)? }

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::values::LineValues;
 use super::steps::acks;
+use super::values::LineValues;
 use super::{Planner, SentRecords};
 use crate::error::ScenarioError;
 use crate::line::Line;
@@ -50,7 +50,8 @@ impl Planner<'_> {
         let isolation = line.prop_text("isolation").unwrap_or_else(|| "read_uncommitted".to_owned());
         if !matches!(isolation.as_str(), "read_uncommitted" | "read_committed") {
             let span = line.get("isolation").map_or(line.span, |value| value.span);
-            let diagnostic = ScenarioError::new(format!("unknown isolation level `{isolation}`"), span, "unknown");
+            let diagnostic =
+                ScenarioError::new(format!("unknown isolation level `{isolation}`"), span, "unknown");
             self.diagnostics.push(diagnostic.suggest(&isolation, ["read_uncommitted", "read_committed"]));
         }
         ConsumerSpec {

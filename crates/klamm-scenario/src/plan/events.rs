@@ -45,7 +45,11 @@ impl Planner<'_> {
                 }
             }
             if events.len() > 2 {
-                self.report_error("`happened-before` takes exactly two events", arg.span, "unexpected third event");
+                self.report_error(
+                    "`happened-before` takes exactly two events",
+                    arg.span,
+                    "unexpected third event",
+                );
                 return None;
             }
         }

@@ -39,7 +39,10 @@ impl Planner<'_> {
             "load" => self.load_expectation(line),
             "broker" => self.broker_expectation(line),
             "controller" => self.controller(line),
-            "topic" if line.prop_flag("exists") == Some(true) && !self.names.all_topics.contains(&line.text(0)) => {
+            "topic"
+                if line.prop_flag("exists") == Some(true)
+                    && !self.names.all_topics.contains(&line.text(0)) =>
+            {
                 self.check_topic_is_created(&line.text(0), line.args.first()?.span);
                 None
             }
@@ -278,8 +281,11 @@ impl Planner<'_> {
         if GROUP_STATES.contains(&state.as_str()) {
             return Some(state);
         }
-        let diagnostic =
-            ScenarioError::new(format!("unknown group state `{state}`"), line.get("state")?.span, "unknown state");
+        let diagnostic = ScenarioError::new(
+            format!("unknown group state `{state}`"),
+            line.get("state")?.span,
+            "unknown state",
+        );
         self.diagnostics.push(diagnostic.suggest(&state, GROUP_STATES.iter().copied()));
         None
     }

@@ -9,7 +9,7 @@ use klamm_wire::KafkaVersion;
 
 use super::portable::{self, ClusterAccess};
 use super::runs::report_unused_blocks;
-use super::{ClusterSpec, Symbols, PlannedStep, Planner, Run, validate};
+use super::{ClusterSpec, PlannedStep, Planner, Run, Symbols, validate};
 use crate::error::ScenarioErrors;
 use crate::syntax::parse;
 
@@ -64,14 +64,18 @@ impl Symbols {
             live.groups.iter().filter(|(_, joined)| **joined).map(|(name, _)| name.clone()).collect();
         self.has_coordinators = live.topics.keys().any(|topic| is_internal(topic));
         self.faults = live.faults.keys().cloned().collect();
-        self.armed =
-            live.faults.iter().filter(|(_, armed)| **armed).map(|(name, _)| name.clone()).collect();
+        self.armed = live.faults.iter().filter(|(_, armed)| **armed).map(|(name, _)| name.clone()).collect();
         self.has_active_faults = live.has_active_faults;
     }
 }
 
 /// Plans a fragment line by line. If any line is invalid, none of it may run.
-pub(crate) fn plan(name: &str, text: &str, names: &Symbols, live: &LiveState) -> Result<Vec<PlannedLine>, ScenarioErrors> {
+pub(crate) fn plan(
+    name: &str,
+    text: &str,
+    names: &Symbols,
+    live: &LiveState,
+) -> Result<Vec<PlannedLine>, ScenarioErrors> {
     let scenario = parse(name, text)?;
     if live.is_proxied {
         portable::check(name, text, &scenario, ClusterAccess::Proxied)?;
@@ -104,7 +108,10 @@ pub(crate) fn plan(name: &str, text: &str, names: &Symbols, live: &LiveState) ->
     let mut parts = Vec::new();
     for line in &scenario.lines {
         planner.steps(std::slice::from_ref(line));
-        parts.push(PlannedLine { steps: std::mem::take(&mut planner.run.steps), names: planner.names.clone() });
+        parts.push(PlannedLine {
+            steps: std::mem::take(&mut planner.run.steps),
+            names: planner.names.clone(),
+        });
     }
     report_unused_blocks(&scenario.lines, &used_blocks, &mut diagnostics);
     if diagnostics.is_empty() { Ok(parts) } else { Err(ScenarioErrors::new(name, text, diagnostics)) }

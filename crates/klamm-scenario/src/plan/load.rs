@@ -54,7 +54,8 @@ impl Planner<'_> {
             return Some(client);
         }
         let span = line.args.first()?.span;
-        let diagnostic = ScenarioError::new(format!("`{client}` has no background load"), span, "no load was started");
+        let diagnostic =
+            ScenarioError::new(format!("`{client}` has no background load"), span, "no load was started");
         self.diagnostics.push(diagnostic.help(format!("start one first with `load {client}`")));
         None
     }
@@ -62,7 +63,8 @@ impl Planner<'_> {
     /// Rejects `settle` during an unbounded load, because the replicas of a growing log never
     /// converge.
     pub(super) fn check_can_settle(&mut self, line: &Line) {
-        let running = self.names.loads.iter().find(|(_, is_running)| **is_running).map(|(client, _)| client.clone());
+        let running =
+            self.names.loads.iter().find(|(_, is_running)| **is_running).map(|(client, _)| client.clone());
         if let Some(client) = running {
             self.diagnostics.push(
                 ScenarioError::new(

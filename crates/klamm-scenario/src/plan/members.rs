@@ -19,8 +19,11 @@ impl Planner<'_> {
             Some("none") => OffsetReset::None,
             Some(other) => {
                 let span = line.get("reset").map_or(line.span, |value| value.span);
-                let diagnostic =
-                    ScenarioError::new(format!("invalid value `{other}` for `auto.offset.reset`"), span, "unknown");
+                let diagnostic = ScenarioError::new(
+                    format!("invalid value `{other}` for `auto.offset.reset`"),
+                    span,
+                    "unknown",
+                );
                 self.diagnostics.push(diagnostic.suggest(other, ["latest", "earliest", "none"]));
                 OffsetReset::Latest
             }
@@ -74,7 +77,8 @@ impl Planner<'_> {
                 GroupProtocol::Consumer
             }
             other => {
-                let diagnostic = ScenarioError::new(format!("unknown group protocol `{other}`"), span, "unknown");
+                let diagnostic =
+                    ScenarioError::new(format!("unknown group protocol `{other}`"), span, "unknown");
                 self.diagnostics.push(diagnostic.suggest(other, ["classic", "consumer"]));
                 GroupProtocol::Classic
             }

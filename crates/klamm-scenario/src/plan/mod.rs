@@ -13,8 +13,6 @@ mod load;
 mod members;
 mod nodes;
 pub(crate) mod portable;
-mod validate;
-mod values;
 mod records;
 mod runs;
 mod share;
@@ -22,17 +20,19 @@ mod steps;
 mod topics;
 mod transactions;
 mod users;
+mod validate;
+mod values;
 
 use std::time::Duration;
 
-use klamm_metadata::Acl;
 use klamm_common::{Eras, NodeId, TopicPartition};
+use klamm_metadata::Acl;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 
-use self::values::LineValues;
 use self::runs::{each_or_none, list, report_unused_blocks};
 pub(crate) use self::users::SASL_LISTENER;
+use self::values::LineValues;
 use crate::error::{ScenarioError, ScenarioErrors};
 use crate::line::{Line, Scenario, Span, Value};
 use crate::step::{AdminOp, Step, TopicSpec};
@@ -206,7 +206,11 @@ pub(crate) fn plan_until(
             if let Value::Text(text) = &version.value
                 && let Err(error) = text.parse::<KafkaVersion>()
             {
-                diagnostics.push(ScenarioError::new(error.to_string(), version.span, "unknown Kafka version"));
+                diagnostics.push(ScenarioError::new(
+                    error.to_string(),
+                    version.span,
+                    "unknown Kafka version",
+                ));
             }
         }
     }

@@ -20,7 +20,8 @@ impl Planner<'_> {
             let brokers = self.names.brokers.len();
             let message = format!("broker {id} does not exist");
             self.diagnostics.push(
-                ScenarioError::new(message, span, "unknown broker").help(format!("the brokers are 1 to {brokers}")),
+                ScenarioError::new(message, span, "unknown broker")
+                    .help(format!("the brokers are 1 to {brokers}")),
             );
         }
         node
@@ -38,8 +39,9 @@ impl Planner<'_> {
                     format!("the brokers are 1 to {brokers}, the controllers are 100 to {}", 99 + controllers)
                 }
             };
-            self.diagnostics
-                .push(ScenarioError::new(format!("node {id} does not exist"), span, "unknown node").help(help));
+            self.diagnostics.push(
+                ScenarioError::new(format!("node {id} does not exist"), span, "unknown node").help(help),
+            );
         }
         node
     }
@@ -95,7 +97,9 @@ impl Planner<'_> {
         let value = line.get(name)?;
         let ids = match &value.value {
             Value::Int(id) => vec![*id],
-            Value::Text(text) => crate::syntax::validate::parse_nodes(text)?.into_iter().map(i64::from).collect(),
+            Value::Text(text) => {
+                crate::syntax::validate::parse_nodes(text)?.into_iter().map(i64::from).collect()
+            }
             _ => return None,
         };
         let span = value.span;

@@ -62,7 +62,12 @@ pub(crate) enum ClusterAccess {
 }
 
 /// Reports every line that is not supported with the given access.
-pub(crate) fn check(name: &str, text: &str, scenario: &Scenario, access: ClusterAccess) -> Result<(), ScenarioErrors> {
+pub(crate) fn check(
+    name: &str,
+    text: &str,
+    scenario: &Scenario,
+    access: ClusterAccess,
+) -> Result<(), ScenarioErrors> {
     let mut diagnostics = Vec::new();
     check_steps(&scenario.lines, access, &mut diagnostics);
     if diagnostics.is_empty() { Ok(()) } else { Err(ScenarioErrors::new(name, text, diagnostics)) }
@@ -117,8 +122,12 @@ fn check_expectations(lines: &[Line], access: ClusterAccess, diagnostics: &mut V
         }
         if !EXPECTATIONS.contains(&line.keyword.as_str()) {
             diagnostics.push(
-                ScenarioError::new(format!("a client cannot observe `{}`", line.keyword), line.span, "not portable")
-                    .help(format!("portable expectations: {}", EXPECTATIONS.join(", "))),
+                ScenarioError::new(
+                    format!("a client cannot observe `{}`", line.keyword),
+                    line.span,
+                    "not portable",
+                )
+                .help(format!("portable expectations: {}", EXPECTATIONS.join(", "))),
             );
         } else {
             let (of, observable) = match line.keyword.as_str() {

@@ -29,7 +29,11 @@ impl Planner<'_> {
             return Vec::new();
         }
         if to - from >= MAX_RANGE {
-            self.report_error(format!("a range can have at most {MAX_RANGE} records"), span, "too many records");
+            self.report_error(
+                format!("a range can have at most {MAX_RANGE} records"),
+                span,
+                "too many records",
+            );
             return Vec::new();
         }
         (from..=to).map(|number| format!("{prefix}{number}")).collect()

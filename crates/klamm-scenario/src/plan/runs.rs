@@ -27,7 +27,11 @@ pub(super) fn each_or_none(names: &[String]) -> Vec<Option<String>> {
 }
 
 /// Reports the blocks that apply to no run, because their contents would never be checked.
-pub(super) fn report_unused_blocks(lines: &[Line], used_blocks: &SortedSet<usize>, diagnostics: &mut Vec<ScenarioError>) {
+pub(super) fn report_unused_blocks(
+    lines: &[Line],
+    used_blocks: &SortedSet<usize>,
+    diagnostics: &mut Vec<ScenarioError>,
+) {
     for line in lines {
         if matches!(line.keyword.as_str(), "profile" | "when") && !used_blocks.contains(&line.span.start) {
             diagnostics.push(
@@ -72,8 +76,12 @@ impl Planner<'_> {
         for arg in &line.args {
             let Value::Text(text) = &arg.value else { continue };
             if line.keyword == "profile" {
-                let version =
-                    self.run.version.as_deref().and_then(version_index).unwrap_or(KafkaVersion::ALL.len() - 1);
+                let version = self
+                    .run
+                    .version
+                    .as_deref()
+                    .and_then(version_index)
+                    .unwrap_or(KafkaVersion::ALL.len() - 1);
                 match matches_condition(version, text) {
                     Some(matches) => applies |= matches,
                     None => self.diagnostics.push(
@@ -88,8 +96,11 @@ impl Planner<'_> {
             } else if self.variants.contains(text) {
                 applies |= self.run.variant.as_ref() == Some(text);
             } else {
-                let diagnostic =
-                    ScenarioError::new(format!("unknown variant `{text}`"), arg.span, "not listed in `variants`");
+                let diagnostic = ScenarioError::new(
+                    format!("unknown variant `{text}`"),
+                    arg.span,
+                    "not listed in `variants`",
+                );
                 self.diagnostics.push(diagnostic.suggest(text, self.variants.iter().map(String::as_str)));
             }
         }

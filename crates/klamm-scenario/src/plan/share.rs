@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use super::Planner;
-use super::values::LineValues;
 use super::steps::error;
+use super::values::LineValues;
 use crate::error::ScenarioError;
 use crate::expect::Expectation;
 use crate::line::Line;
-use crate::step::{RENEW, ShareStep, ShareAction, Step};
+use crate::step::{RENEW, ShareAction, ShareStep, Step};
 
 /// The acknowledgement types (`AcknowledgeType`).
 const ACKNOWLEDGE_TYPES: [(&str, i8); 4] = [("accept", 1), ("release", 2), ("reject", 3), ("renew", RENEW)];
@@ -50,7 +50,8 @@ impl Planner<'_> {
                         line.args.get(1)?.span,
                         "unknown",
                     );
-                    self.diagnostics.push(diagnostic.suggest(&type_name, ACKNOWLEDGE_TYPES.map(|(name, _)| name)));
+                    self.diagnostics
+                        .push(diagnostic.suggest(&type_name, ACKNOWLEDGE_TYPES.map(|(name, _)| name)));
                     return None;
                 };
                 let records = (2..line.args.len()).map(|at| line.text(at)).collect();
@@ -74,8 +75,11 @@ impl Planner<'_> {
         if self.names.share_consumers.contains(&name) {
             return Some(name);
         }
-        let diagnostic =
-            ScenarioError::new(format!("unknown share consumer `{name}`"), line.args.first()?.span, "unknown");
+        let diagnostic = ScenarioError::new(
+            format!("unknown share consumer `{name}`"),
+            line.args.first()?.span,
+            "unknown",
+        );
         self.diagnostics.push(if self.names.share_consumers.is_empty() {
             diagnostic.help(format!("declare it first with `share-consumer {name} group=g`"))
         } else {

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_metadata::quotas::{CONSUMER_BYTE_RATE, CONTROLLER_MUTATION_RATE, PRODUCER_BYTE_RATE};
 use klamm_common::TopicPartition;
+use klamm_metadata::quotas::{CONSUMER_BYTE_RATE, CONTROLLER_MUTATION_RATE, PRODUCER_BYTE_RATE};
 
 use super::values::LineValues;
 use super::{PlannedStep, Planner};
@@ -44,7 +44,8 @@ impl Planner<'_> {
 
     /// Checks that header lines come before the first step.
     fn check_order(&mut self, line: &Line) {
-        let is_header = grammar::keyword(Scope::Step, &line.keyword).is_some_and(|keyword| keyword.scope == Scope::Head);
+        let is_header =
+            grammar::keyword(Scope::Step, &line.keyword).is_some_and(|keyword| keyword.scope == Scope::Head);
         let client = matches!(line.keyword.as_str(), "producer" | "consumer" | "share-consumer");
         if !is_header {
             self.steps_started |= !matches!(line.keyword.as_str(), "note" | "profile" | "when");
@@ -104,7 +105,8 @@ impl Planner<'_> {
             }
             "at" => {
                 if time(line) < self.elapsed {
-                    let message = format!("at least {} has already elapsed at this point", show(self.elapsed));
+                    let message =
+                        format!("at least {} has already elapsed at this point", show(self.elapsed));
                     self.report_error(message, line.args.first()?.span, "this time is in the past");
                 }
                 self.elapsed = self.elapsed.max(time(line));
@@ -155,13 +157,21 @@ impl Planner<'_> {
                 let within = line.prop_time("within").unwrap_or(Duration::from_secs(60));
                 let not_before = line.prop_time("not-before").unwrap_or_default();
                 if not_before > within {
-                    self.report_error("`not-before` is later than `within`", line.span, "this can never pass");
+                    self.report_error(
+                        "`not-before` is later than `within`",
+                        line.span,
+                        "this can never pass",
+                    );
                 }
                 Step::Expect { when: When::Eventually { within, not_before }, all: self.expectations(line) }
             }
             "expect-always" => {
                 let Some(during) = line.prop_time("during") else {
-                    self.report_error("`expect-always` requires `during`", line.span, "for example: during=10s");
+                    self.report_error(
+                        "`expect-always` requires `during`",
+                        line.span,
+                        "for example: during=10s",
+                    );
                     return None;
                 };
                 self.elapsed = self.elapsed.saturating_add(during);

@@ -5,8 +5,8 @@ use std::time::Duration;
 use klamm_wire::KafkaVersion;
 
 use super::Planner;
-use super::values::LineValues;
 use super::steps::error;
+use super::values::LineValues;
 use crate::error::ScenarioError;
 use crate::line::Line;
 use crate::step::{GroupMetadata, Transaction, TransactionStep, TransactionalSpec};
@@ -48,13 +48,19 @@ impl Planner<'_> {
 
     fn group_metadata(&mut self, line: &Line) -> Option<GroupMetadata> {
         let generation = line.prop_int("generation").and_then(|generation| i32::try_from(generation).ok());
-        let mut metadata = GroupMetadata { generation, member: line.prop_text("member"), ..GroupMetadata::default() };
+        let mut metadata =
+            GroupMetadata { generation, member: line.prop_text("member"), ..GroupMetadata::default() };
         if let Some(consumer) = line.prop_text("as") {
             let span = line.get("as").map_or(line.span, |value| value.span);
             if !self.names.group_consumers.contains(&consumer) {
-                let diagnostic =
-                    ScenarioError::new(format!("`{consumer}` is not a consumer with a group"), span, "unknown");
-                self.diagnostics.push(diagnostic.suggest(&consumer, self.names.group_consumers.iter().map(String::as_str)));
+                let diagnostic = ScenarioError::new(
+                    format!("`{consumer}` is not a consumer with a group"),
+                    span,
+                    "unknown",
+                );
+                self.diagnostics.push(
+                    diagnostic.suggest(&consumer, self.names.group_consumers.iter().map(String::as_str)),
+                );
                 return None;
             }
             metadata.consumer = Some(consumer);

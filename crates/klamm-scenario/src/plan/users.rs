@@ -1,14 +1,14 @@
 //! Plans users, client credentials and ACLs.
 
-use klamm_metadata::acl::{CLUSTER_NAME, WILDCARD};
-use klamm_metadata::{Acl, AclOperation, AclPermission, ResourceType};
 use klamm_common::Principal;
 use klamm_common::config::{STANDARD_AUTHORIZER, SUPER_USERS, broker, plain_jaas_config};
+use klamm_metadata::acl::{CLUSTER_NAME, WILDCARD};
+use klamm_metadata::{Acl, AclOperation, AclPermission, ResourceType};
 use klamm_world::login::{Credentials, Mechanism};
 
 use super::Planner;
-use super::values::LineValues;
 use super::steps::error;
+use super::values::LineValues;
 use crate::error::ScenarioError;
 use crate::line::Line;
 use crate::step::{AdminOp, Step};
@@ -75,7 +75,8 @@ impl Planner<'_> {
 
     pub(super) fn delete_user(&mut self, line: &Line) -> Step {
         let user = line.text(0);
-        if self.names.users.remove(&user).is_none() && error(line) == "NONE" && !self.names.allows_name_reuse {
+        if self.names.users.remove(&user).is_none() && error(line) == "NONE" && !self.names.allows_name_reuse
+        {
             self.unknown_user(&user, line);
         }
         Step::Admin { op: AdminOp::AlterUser { user, password: None }, error: error(line), wait: true }
@@ -105,7 +106,11 @@ impl Planner<'_> {
         let Some(user) = line.prop_text("user") else {
             for name in ["password", "mechanism", "renews"] {
                 if let Some(value) = line.get(name) {
-                    self.report_error(format!("`{name}` requires SASL authentication"), value.span, "add `user=`");
+                    self.report_error(
+                        format!("`{name}` requires SASL authentication"),
+                        value.span,
+                        "add `user=`",
+                    );
                 }
             }
             return None;
@@ -121,7 +126,11 @@ impl Planner<'_> {
         let users = if mechanism == Mechanism::Plain { &self.names.plain_users } else { &self.names.users };
         let Some(password) = line.prop_text("password").or_else(|| users.get(&user).cloned()) else {
             if self.names.allows_name_reuse {
-                self.report_error(format!("the password of `{user}` is not known"), line.span, "add `password=`");
+                self.report_error(
+                    format!("the password of `{user}` is not known"),
+                    line.span,
+                    "add `password=`",
+                );
             } else {
                 self.unknown_user(&user, line);
             }
@@ -177,8 +186,11 @@ impl Planner<'_> {
             "deny" => AclPermission::Deny,
             other => {
                 let span = line.args.first().map_or(line.span, |arg| arg.span);
-                let diagnostic =
-                    ScenarioError::new("an ACL's permission must be `allow` or `deny`", span, "unknown permission");
+                let diagnostic = ScenarioError::new(
+                    "an ACL's permission must be `allow` or `deny`",
+                    span,
+                    "unknown permission",
+                );
                 self.diagnostics.push(diagnostic.suggest(other, ["allow", "deny"]));
                 return None;
             }
@@ -198,7 +210,8 @@ impl Planner<'_> {
             };
             let known = OPERATIONS.iter().filter(|(_, operation)| applies(operation));
             let Some((_, operation)) = known.clone().find(|(name, _)| *name == given) else {
-                let message = format!("`{given}` is not an operation on a {}", resource.name().to_lowercase());
+                let message =
+                    format!("`{given}` is not an operation on a {}", resource.name().to_lowercase());
                 let diagnostic = ScenarioError::new(message.replace('_', " "), arg.span, "invalid operation");
                 self.diagnostics.push(diagnostic.suggest(&given, known.map(|(name, _)| *name)));
                 return None;

@@ -91,9 +91,8 @@ impl Planner<'_> {
             "invalid at this point",
         );
         self.diagnostics.push(match consumer {
-            Some(consumer) => {
-                diagnostic.help(format!("join it first with `subscribe {consumer} TOPIC` and `poll {consumer}`"))
-            }
+            Some(consumer) => diagnostic
+                .help(format!("join it first with `subscribe {consumer} TOPIC` and `poll {consumer}`")),
             None => diagnostic,
         });
     }
@@ -121,8 +120,10 @@ impl Planner<'_> {
     /// Checks that a topic is internal or is created somewhere in the file.
     pub(super) fn check_topic_is_created(&mut self, topic: &str, span: Span) {
         if !self.names.all_topics.contains(topic) && !topic.starts_with("__") {
-            let diagnostic = ScenarioError::new(format!("topic `{topic}` is never created"), span, "unknown topic");
-            self.diagnostics.push(diagnostic.suggest(topic, self.names.all_topics.iter().map(String::as_str)));
+            let diagnostic =
+                ScenarioError::new(format!("topic `{topic}` is never created"), span, "unknown topic");
+            self.diagnostics
+                .push(diagnostic.suggest(topic, self.names.all_topics.iter().map(String::as_str)));
         }
     }
 

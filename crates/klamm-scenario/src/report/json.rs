@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_common::{NodeId, Timestamp, TraceEvent};
 use serde_json::{Value, json};
 
-use super::{LogState, PartitionState, Report, TimelineEntry, State};
+use super::{LogState, PartitionState, Report, State, TimelineEntry};
 use crate::error::ScenarioErrors;
 
 /// Renders the runs as one JSON value.

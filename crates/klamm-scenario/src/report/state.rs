@@ -59,7 +59,8 @@ fn records(
     if max_records == 0 {
         return Vec::new();
     }
-    let first = i64::try_from(max_records).map_or(i64::MIN, |max_records| log.log_end.saturating_sub(max_records));
+    let first =
+        i64::try_from(max_records).map_or(i64::MIN, |max_records| log.log_end.saturating_sub(max_records));
     let stored = world.stored_log_from(broker, &at.topic, at.partition, first);
     let mut records: Vec<_> = stored.unwrap_or_default().records.into_iter().map(record).collect();
     if max_records < usize::MAX {

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use klamm_common::NodeId;
 
-use super::{LogState, PartitionState, Record, Report, TimelineEntry, State};
+use super::{LogState, PartitionState, Record, Report, State, TimelineEntry};
 use crate::run::time;
 
 /// The number of latest records of a log that are shown individually.

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use klamm_metadata::{BrokerRegistration, LeaderRecoveryState};
 use klamm_common::{NodeId, TopicPartition, TraceEvent, TracePattern};
+use klamm_metadata::{BrokerRegistration, LeaderRecoveryState};
 
 use super::producer::Producer;
 use super::quorum::controller_capability;
 use super::{Runner, time};
+use crate::backend::{Backend, Capability};
 use crate::expect::{BrokerFact, Expectation, PartitionFact, RecordPattern, ReplicaFact};
 use crate::report::Failure;
-use crate::backend::{Capability, Backend};
 
 /// Maximum number of near-miss trace events to show.
 const MAX_NEAR_MISSES: usize = 5;
@@ -44,10 +44,16 @@ impl<T: Backend> Runner<T> {
 
     /// Counts the expectations, or properties of them, that the backend cannot observe.
     pub(super) fn count_unobservable(&self, all: &[Expectation]) -> usize {
-        let hidden = |capability: Option<Capability>| capability.is_some_and(|capability| !self.backend.can_observe(capability));
+        let hidden = |capability: Option<Capability>| {
+            capability.is_some_and(|capability| !self.backend.can_observe(capability))
+        };
         let facts = |expectation: &Expectation| match expectation {
-            Expectation::Replica { facts, .. } => facts.iter().filter(|fact| hidden(replica_capability(fact))).count(),
-            Expectation::Controller { facts, .. } => facts.iter().filter(|fact| hidden(controller_capability(fact))).count(),
+            Expectation::Replica { facts, .. } => {
+                facts.iter().filter(|fact| hidden(replica_capability(fact))).count()
+            }
+            Expectation::Controller { facts, .. } => {
+                facts.iter().filter(|fact| hidden(controller_capability(fact))).count()
+            }
             _ => 0,
         };
         all.iter().map(|one| if hidden(required_capability(one)) { 1 } else { facts(one) }).sum()
@@ -55,7 +61,9 @@ impl<T: Backend> Runner<T> {
 
     /// Returns `true` if the backend can observe none of the expectations.
     pub(super) fn is_unobservable(&self, all: &[Expectation]) -> bool {
-        all.iter().all(|one| required_capability(one).is_some_and(|capability| !self.backend.can_observe(capability)))
+        all.iter().all(|one| {
+            required_capability(one).is_some_and(|capability| !self.backend.can_observe(capability))
+        })
     }
 
     pub(super) fn check_one(&self, expectation: &Expectation) -> Vec<Failure> {
@@ -131,7 +139,11 @@ impl<T: Backend> Runner<T> {
                 let passes = times.map_or(fired > 0, |times| u64::try_from(times) == Ok(fired));
                 let expected = times
                     .map_or_else(|| "fired at least once".to_owned(), |times| format!("fired {times} times"));
-                Check::new(format!("fault `{fault}`")).require(passes, expected, format!("fired {fired} times"))
+                Check::new(format!("fault `{fault}`")).require(
+                    passes,
+                    expected,
+                    format!("fired {fired} times"),
+                )
             }
             Expectation::Happened { event, times } => {
                 let found = self.find(event).count();
@@ -141,7 +153,11 @@ impl<T: Backend> Runner<T> {
                 };
                 let expected =
                     times.map_or_else(|| "at least once".to_owned(), |times| format!("{times} times"));
-                Check::new("the trace").require(passes, format!("{event}: {expected}"), format!("{found} times"))
+                Check::new("the trace").require(
+                    passes,
+                    format!("{event}: {expected}"),
+                    format!("{found} times"),
+                )
             }
             Expectation::Never { event } => {
                 let found = self.find(event).next().map(|(_, line)| line);
@@ -186,14 +202,20 @@ impl<T: Backend> Runner<T> {
     fn near_misses(&self, event: &TracePattern) -> String {
         let show = |found: &TraceEvent| {
             let node = found.node.map_or_else(|| "-".to_owned(), |node| node.to_string());
-            format!("+{} [{node}] {}: {}", time(found.at.since(self.started_at)), found.kind.name(), found.kind)
+            format!(
+                "+{} [{node}] {}: {}",
+                time(found.at.since(self.started_at)),
+                found.kind.name(),
+                found.kind
+            )
         };
         let near_misses = self.events(|found| event.nearly_matches(found), show);
         if near_misses.is_empty() {
             return String::new();
         }
         let more = near_misses.len().saturating_sub(MAX_NEAR_MISSES);
-        let shown: Vec<_> = near_misses.into_iter().take(MAX_NEAR_MISSES).map(|(_, line)| format!("\n{line}")).collect();
+        let shown: Vec<_> =
+            near_misses.into_iter().take(MAX_NEAR_MISSES).map(|(_, line)| format!("\n{line}")).collect();
         let more = if more > 0 { format!("\nand {more} more") } else { String::new() };
         format!("; similar events:{}{more}", shown.concat())
     }
@@ -255,7 +277,9 @@ impl<T: Backend> Runner<T> {
         let mut check = Check::new(format!("replica of {at} on broker {broker}"));
         let status = self.backend.partition(&at.topic, at.partition);
         let log = status.and_then(|status| status.logs.get(&broker).copied());
-        let is_observable = |fact: &&ReplicaFact| replica_capability(fact).is_none_or(|capability| self.backend.can_observe(capability));
+        let is_observable = |fact: &&ReplicaFact| {
+            replica_capability(fact).is_none_or(|capability| self.backend.can_observe(capability))
+        };
         for fact in facts.iter().filter(is_observable) {
             match fact {
                 ReplicaFact::Hosted(hosted) => check.flag("hosted", *hosted, log.is_some()),
@@ -423,7 +447,11 @@ impl<T: Backend> Runner<T> {
                 }
                 BrokerFact::ShuttingDown(is) => {
                     let is_shutting_down = |known: &BrokerRegistration| known.in_controlled_shutdown;
-                    ("shutting down", is, known.as_ref().map(|known| known.as_deref().is_some_and(is_shutting_down)))
+                    (
+                        "shutting down",
+                        is,
+                        known.as_ref().map(|known| known.as_deref().is_some_and(is_shutting_down)),
+                    )
                 }
             };
             match actual {

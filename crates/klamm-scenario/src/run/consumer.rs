@@ -11,8 +11,8 @@ use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::{ErrorCode, Response};
 
 use super::requests;
-use crate::step::{Consume, ConsumerSpec};
 use crate::backend::{RequestOutcome, Ticket, Transport};
+use crate::step::{Consume, ConsumerSpec};
 
 #[derive(Debug)]
 pub(crate) struct Consumer {
@@ -118,7 +118,9 @@ impl Consumer {
             State::Locating(ticket, broker_index) => {
                 let broker_index = *broker_index;
                 let Some(reply) = transport.poll_response(*ticket) else { return false };
-                let RequestOutcome::Response(response) = reply else { return self.locate(broker_index + 1, transport) };
+                let RequestOutcome::Response(response) = reply else {
+                    return self.locate(broker_index + 1, transport);
+                };
                 match requests::leader(&response, reading.step_spec.partition.partition) {
                     Ok(leader) => self.fetch(leader, transport),
                     Err(error) => self.finish(&error),
@@ -133,11 +135,18 @@ impl Consumer {
     }
 
     fn locate(&mut self, broker_index: usize, transport: &mut impl Transport) -> bool {
-        let Some(broker) = transport.brokers().get(broker_index).copied() else { return self.finish("DISCONNECTED") };
+        let Some(broker) = transport.brokers().get(broker_index).copied() else {
+            return self.finish("DISCONNECTED");
+        };
         let Some(reading) = &mut self.reading else { return false };
         let (key, version) = requests::METADATA;
-        let ticket =
-            transport.send(self.client, broker, key, version, requests::metadata(&reading.step_spec.partition.topic, false));
+        let ticket = transport.send(
+            self.client,
+            broker,
+            key,
+            version,
+            requests::metadata(&reading.step_spec.partition.topic, false),
+        );
         reading.state = State::Locating(ticket, broker_index);
         true
     }
@@ -162,7 +171,8 @@ impl Consumer {
 
     fn on_fetch_response(&mut self, response: Response, transport: &mut impl Transport) -> bool {
         let Response::Fetch(mut response) = response else {
-            return self.finish(requests::authentication_error(&response).map_or("DISCONNECTED", ErrorCode::name));
+            return self
+                .finish(requests::authentication_error(&response).map_or("DISCONNECTED", ErrorCode::name));
         };
         let partition = response.topics.pop().and_then(|mut topic| topic.partitions.pop());
         let Some(partition) = partition else {
@@ -238,7 +248,8 @@ impl Consumer {
         let position = self.partitions.entry(reading.step_spec.partition.clone()).or_default();
         position.error = Some(error.to_owned());
         let partition = &reading.step_spec.partition;
-        let from = reading.step_spec.broker.map(|broker| format!(" from broker {broker}")).unwrap_or_default();
+        let from =
+            reading.step_spec.broker.map(|broker| format!(" from broker {broker}")).unwrap_or_default();
         self.results.push(format!(
             "{} reads {partition}{from}: {error}, {} records, next offset {}",
             self.spec.name, reading.read, position.next

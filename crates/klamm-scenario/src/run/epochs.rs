@@ -7,8 +7,8 @@ use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::{Runner, requests};
+use crate::backend::{Backend, RequestOutcome};
 use crate::step::TransactionStep;
-use crate::backend::{RequestOutcome, Backend};
 
 /// The topic in which transaction coordinators store their state.
 const STATE_TOPIC: &str = "__transaction_state";

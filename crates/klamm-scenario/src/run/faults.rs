@@ -5,9 +5,9 @@ use klamm_world::fault::{ClusterFault, NodeFault};
 use klamm_world::{Command, Fault, FaultId, FaultStatus};
 
 use super::Runner;
+use crate::backend::Backend;
 use crate::report::Failure;
 use crate::step::Inject;
-use crate::backend::Backend;
 
 /// A fault that a scenario injected.
 #[derive(Debug)]

@@ -2,9 +2,9 @@
 
 use super::Runner;
 use super::check::{Check, node, or_empty};
+use crate::backend::Backend;
 use crate::expect::{GroupFact, MemberFact};
 use crate::report::Failure;
-use crate::backend::Backend;
 
 impl<T: Backend> Runner<T> {
     pub(super) fn check_member(&self, client: &str, facts: &[MemberFact]) -> Vec<Failure> {

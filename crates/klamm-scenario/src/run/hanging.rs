@@ -8,7 +8,7 @@ use klamm_wire::messages::{DescribeProducersRequest, ResponseKind, TopicName, Wr
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
 use super::{ADMIN_CLIENT, Runner, requests};
-use crate::backend::{RequestOutcome, Backend};
+use crate::backend::{Backend, RequestOutcome};
 
 impl<T: Backend> Runner<T> {
     /// Aborts the open transaction that starts at the given offset, or else the earliest one, as
@@ -30,7 +30,8 @@ impl<T: Backend> Runner<T> {
             Some(start) => producer.current_txn_start_offset == start,
             None => producer.current_txn_start_offset >= 0,
         };
-        let open = producers.iter().filter(matches_start).min_by_key(|producer| producer.current_txn_start_offset);
+        let open =
+            producers.iter().filter(matches_start).min_by_key(|producer| producer.current_txn_start_offset);
         // Kafka's tool prints a message in this case instead of an error code.
         let Some(producer) = open else { return ErrorCode::InvalidTxnState.name().to_owned() };
         let marker = WritableTxnMarker::default()

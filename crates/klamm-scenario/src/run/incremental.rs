@@ -4,11 +4,11 @@
 use std::time::Duration;
 
 use super::{Options, Runner, SimulatedBackend, setup_failure};
+use crate::backend::Transport as _;
 use crate::error::ScenarioErrors;
 use crate::plan::{self, Run};
 use crate::report::Report;
 use crate::syntax::parse;
-use crate::backend::Transport as _;
 
 /// Runs successive versions of a script, with the same reports as [`run`](crate::run()).
 #[derive(Default)]
@@ -50,18 +50,24 @@ impl IncrementalRunner {
         for run in &plan.runs {
             let (seed, link_delay) = options.seed_and_link_delay(run);
             let mut report = Report::new(name, &plan, run, seed);
-            let mut checkpoint = match old.next().filter(|(checkpoint, _)| is_extension && checkpoint.is_prefix_of(run)) {
-                Some((checkpoint, previous_report)) => {
-                    report.entries = previous_report.entries;
-                    // Drop the entries after the last step; they are generated again.
-                    report.entries.truncate(checkpoint.steps);
-                    checkpoint
-                }
-                None => {
-                    resumed = false;
-                    Checkpoint::start(run, SimulatedBackend::new(&run.cluster, seed, link_delay), text, &mut report)
-                }
-            };
+            let mut checkpoint =
+                match old.next().filter(|(checkpoint, _)| is_extension && checkpoint.is_prefix_of(run)) {
+                    Some((checkpoint, previous_report)) => {
+                        report.entries = previous_report.entries;
+                        // Drop the entries after the last step; they are generated again.
+                        report.entries.truncate(checkpoint.steps);
+                        checkpoint
+                    }
+                    None => {
+                        resumed = false;
+                        Checkpoint::start(
+                            run,
+                            SimulatedBackend::new(&run.cluster, seed, link_delay),
+                            text,
+                            &mut report,
+                        )
+                    }
+                };
             checkpoint.run_new_steps(run, text, &mut report);
             self.checkpoints.push(checkpoint);
             self.reports.push(report);
@@ -85,7 +91,10 @@ impl IncrementalRunner {
     /// elapsed since its first step. Returns `None` if `step` is not the last step, or on a
     /// repeated call. Both indexes are 0-based.
     pub fn backend_after(&mut self, run: usize, step: usize) -> Option<(&mut SimulatedBackend, Duration)> {
-        let checkpoint = self.checkpoints.get_mut(run).filter(|checkpoint| checkpoint.has_messages && checkpoint.steps == step + 1)?;
+        let checkpoint = self
+            .checkpoints
+            .get_mut(run)
+            .filter(|checkpoint| checkpoint.has_messages && checkpoint.steps == step + 1)?;
         checkpoint.has_messages = false;
         let elapsed = checkpoint.runner.backend.now().since(checkpoint.runner.started_at);
         Some((&mut checkpoint.runner.backend, elapsed))

@@ -7,16 +7,17 @@ use klamm_sorted::SortedMap;
 
 use super::Runner;
 use super::check::Check;
-use crate::report::Failure;
 use crate::backend::Backend;
+use crate::report::Failure;
 
 impl<T: Backend> Runner<T> {
     pub(super) fn end_load(&mut self, client: &str, within: Option<Duration>) -> Vec<Failure> {
         let Some(producer) = self.producers.get_mut(client) else { return Vec::new() };
         producer.end_load();
         let within = within.unwrap_or_else(|| producer.spec().delivery_timeout + Duration::from_secs(1));
-        let pending =
-            |runner: &Self| runner.producers.get(client).map_or(0, |producer| producer.pending_load_records());
+        let pending = |runner: &Self| {
+            runner.producers.get(client).map_or(0, |producer| producer.pending_load_records())
+        };
         if self.wait(within + self.backend.tolerance(), |runner| pending(runner) == 0) {
             return Vec::new();
         }

@@ -8,9 +8,9 @@ use klamm_world::scripted::{ClientSettings, ConsumerOp, OpId, OpResult, OpValue,
 use klamm_world::{ClientId, ClientSpec};
 
 use super::Runner;
+use crate::backend::Backend;
 use crate::report::Failure;
 use crate::step::ConsumerSpec;
-use crate::backend::Backend;
 
 /// The declared consumers, and the simulated client of each one that has needed it.
 #[derive(Debug, Default)]
@@ -122,7 +122,8 @@ impl<T: Backend> Runner<T> {
             Some((*client, self.backend.submit_client_op(*client, ConsumerOp::Unsubscribe.into())?))
         };
         let leaving: Vec<_> = clients.iter().filter_map(leave).collect();
-        let left = |runner: &Self| leaving.iter().all(|(client, id)| runner.op_result(*client, *id).is_some());
+        let left =
+            |runner: &Self| leaving.iter().all(|(client, id)| runner.op_result(*client, *id).is_some());
         self.wait(self.backend.tolerance(), left);
         clients.into_iter().for_each(|client| self.backend.stop_client(client));
     }

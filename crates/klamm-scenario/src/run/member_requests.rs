@@ -8,9 +8,9 @@ use klamm_world::scripted::GroupProtocol;
 
 use super::txn::find_coordinator;
 use super::{ADMIN_CLIENT, Runner, requests};
+use crate::backend::{Backend, RequestOutcome};
 use crate::report::Failure;
 use crate::step::MemberRequest;
-use crate::backend::{RequestOutcome, Backend};
 
 impl<T: Backend> Runner<T> {
     pub(super) fn member_request(&mut self, step: &MemberRequest) -> Vec<Failure> {

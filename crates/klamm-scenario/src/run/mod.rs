@@ -1,31 +1,31 @@
 //! Runs a scenario step by step on a backend.
 
-mod requests;
-mod member_requests;
+mod check;
 mod consumer;
-mod sasl;
 mod epochs;
 mod faults;
 mod groups;
 mod hanging;
-mod check;
 mod load;
-mod observe;
 mod member;
+mod member_requests;
+mod observe;
 mod offsets;
 mod open;
+mod requests;
+mod sasl;
 pub(crate) use self::observe::time;
-mod wait;
+mod explain;
+mod incremental;
 mod producer;
 mod quorum;
-mod incremental;
+mod result_lines;
 mod session;
 mod share;
 mod simulated;
-mod result_lines;
 mod txn;
 mod users;
-mod explain;
+mod wait;
 
 use std::time::Duration;
 
@@ -35,18 +35,18 @@ use klamm_wire::{ApiKey, Request};
 use klamm_world::{Command, Fault, LinkSettings};
 
 use self::consumer::Consumer;
-use self::sasl::SaslBackend;
 use self::faults::InjectedFault;
 use self::member::Members;
 use self::producer::Producer;
-use crate::backend::{RequestOutcome, Backend};
+use self::sasl::SaslBackend;
+use crate::backend::{Backend, RequestOutcome};
 
 use crate::plan::{ClusterSpec, Plan, PlannedStep, Run};
 use crate::report::{Failure, Report, TimelineEntry};
 use crate::step::{AdminOp, Step, Wait, When};
 
-pub use self::open::{OpenOptions, OpenError};
 pub use self::incremental::IncrementalRunner;
+pub use self::open::{OpenError, OpenOptions};
 pub use self::session::Session;
 pub use self::simulated::SimulatedBackend;
 
@@ -107,14 +107,18 @@ fn requirements_of(step: &Step) -> Vec<Requirement<'_>> {
         Step::Link { .. } => vec![Requirement::Link],
         Step::Advance(time)
         | Step::Expect { when: When::Always(time), .. }
-        | Step::Expect { when: When::Eventually { not_before: time, .. }, .. } => vec![Requirement::Time(*time)],
+        | Step::Expect { when: When::Eventually { not_before: time, .. }, .. } => {
+            vec![Requirement::Time(*time)]
+        }
         _ => Vec::new(),
     }
 }
 
 /// Runs every Kafka version and variant of a plan in virtual time.
 pub(crate) fn run(file: &str, text: &str, plan: &Plan, options: Options) -> Vec<Report> {
-    run_in(file, text, plan, options, |setup| Ok(SimulatedBackend::new(setup.cluster, setup.seed, setup.link_delay)))
+    run_in(file, text, plan, options, |setup| {
+        Ok(SimulatedBackend::new(setup.cluster, setup.seed, setup.link_delay))
+    })
 }
 
 /// Runs every Kafka version and variant of a plan, each on a backend created by `open`.
@@ -134,7 +138,13 @@ pub(crate) fn run_in<T: Backend>(
             requirements_of(&planned.step).into_iter().map(move |requested| (line, requested))
         });
         let variant = run.variant.as_deref();
-        match open(&RunSetup { cluster: &run.cluster, seed, link_delay, variant, requirements: requirements.collect() }) {
+        match open(&RunSetup {
+            cluster: &run.cluster,
+            seed,
+            link_delay,
+            variant,
+            requirements: requirements.collect(),
+        }) {
             Ok(backend) => execute_run(text, run, Runner::new(backend), &mut report),
             Err(message) => report.entries.push(TimelineEntry::failed(setup_failure(message))),
         }
@@ -607,12 +617,18 @@ impl<T: Backend> Runner<T> {
 
     /// Takes the client results since the last timeline entry.
     fn take_client_results(&mut self) -> Vec<String> {
-        let mut client_results: Vec<_> = self.producers.values_mut().flat_map(Producer::take_results).collect();
+        let mut client_results: Vec<_> =
+            self.producers.values_mut().flat_map(Producer::take_results).collect();
         client_results.append(&mut self.client_results);
         client_results
     }
 
-    fn create_entry(&mut self, text: &str, planned: Option<&PlannedStep>, failures: Vec<Failure>) -> TimelineEntry {
+    fn create_entry(
+        &mut self,
+        text: &str,
+        planned: Option<&PlannedStep>,
+        failures: Vec<Failure>,
+    ) -> TimelineEntry {
         let trace = self.trace_from(self.traced);
         self.traced = self.recorded();
         TimelineEntry {

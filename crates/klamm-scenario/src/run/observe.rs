@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use klamm_metadata::MetadataImage;
 use klamm_common::{NodeId, TopicPartition};
+use klamm_metadata::MetadataImage;
 use klamm_world::World;
 
 use super::Runner;
+use crate::backend::Backend;
 use crate::report::state::record;
 use crate::report::{PartitionState, State};
-use crate::backend::Backend;
 
 impl<T: Backend> Runner<T> {
     /// Returns the partitions of all non-internal topics.
@@ -41,7 +41,8 @@ impl<T: Backend> Runner<T> {
         let is_fenced = |image: &MetadataImage, id| {
             unready.contains(&id) || image.cluster.broker(id).is_none_or(|broker| broker.fenced)
         };
-        let fenced = self.backend.metadata(|image| up.into_iter().filter(|id| is_fenced(image, *id)).collect());
+        let fenced =
+            self.backend.metadata(|image| up.into_iter().filter(|id| is_fenced(image, *id)).collect());
         fenced.unwrap_or_default()
     }
 
@@ -91,7 +92,11 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Returns a replica's records as offset, leader epoch and value.
-    pub(super) fn records(&self, broker: klamm_common::NodeId, at: &TopicPartition) -> Vec<(i64, i32, String)> {
+    pub(super) fn records(
+        &self,
+        broker: klamm_common::NodeId,
+        at: &TopicPartition,
+    ) -> Vec<(i64, i32, String)> {
         let stored = self.backend.stored_log(broker, &at.topic, at.partition).unwrap_or_default();
         stored.records.into_iter().map(record).collect()
     }

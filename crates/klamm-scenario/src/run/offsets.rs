@@ -8,9 +8,9 @@ use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
 use super::{Runner, requests};
+use crate::backend::{Backend, RequestOutcome, Ticket};
 use crate::report::Failure;
 use crate::step::{ListOffsets, OffsetSpec};
-use crate::backend::{RequestOutcome, Backend, Ticket};
 
 /// The ListOffsets version that added the max-timestamp lookup (KIP-734). Later versions are not
 /// needed.
@@ -54,8 +54,9 @@ impl<T: Backend> Runner<T> {
             Some(broker) => broker,
             None => self.leader_of(client, &spec.partition, timeout)?,
         };
-        let version =
-            self.negotiate_version(client, ApiKey::ListOffsets, VERSION).map_err(|error| error.to_string())?;
+        let version = self
+            .negotiate_version(client, ApiKey::ListOffsets, VERSION)
+            .map_err(|error| error.to_string())?;
         let timestamp = match spec.offset_spec {
             OffsetSpec::Latest => -1,
             OffsetSpec::Earliest => -2,
@@ -101,7 +102,9 @@ impl<T: Backend> Runner<T> {
             let request = requests::metadata(&partition.topic, false);
             let ticket = self.backend.send(client, broker, key, version, request);
             match self.await_response_within(ticket, timeout) {
-                Some(RequestOutcome::Response(response)) => return requests::leader(&response, partition.partition),
+                Some(RequestOutcome::Response(response)) => {
+                    return requests::leader(&response, partition.partition);
+                }
                 Some(_) => {}
                 None => error = ErrorCode::RequestTimedOut.name(),
             }
@@ -140,6 +143,8 @@ fn offset(response: &Response) -> Result<i64, String> {
     match partition {
         Some(partition) if partition.error_code == 0 => Ok(partition.offset),
         Some(partition) => Err(requests::error_name(partition.error_code)),
-        None => Err(requests::error_name(requests::authentication_error(response).map_or(-1, ErrorCode::code))),
+        None => {
+            Err(requests::error_name(requests::authentication_error(response).map_or(-1, ErrorCode::code)))
+        }
     }
 }

@@ -49,14 +49,24 @@ impl Session<SimulatedBackend> {
     ///
     /// Returns an error if the scenario is invalid, the run does not exist or the cluster does not
     /// start.
-    pub fn open(name: &str, text: &str, opening: OpenOptions) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
+    pub fn open(
+        name: &str,
+        text: &str,
+        opening: OpenOptions,
+    ) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
         let mut scenario = parse(name, text)?;
-        if scenario.lines.iter().find(|line| line.keyword != "note").is_none_or(|line| line.keyword != "scenario") {
+        if scenario
+            .lines
+            .iter()
+            .find(|line| line.keyword != "note")
+            .is_none_or(|line| line.keyword != "scenario")
+        {
             scenario.lines.insert(0, Line::new("scenario").arg("play"));
         }
         let plan = plan::plan(name, text, &scenario)?;
         let available = plan.runs.len();
-        let run = plan.runs.get(opening.run).ok_or(OpenError::NoSuchRun { requested: opening.run, available })?;
+        let run =
+            plan.runs.get(opening.run).ok_or(OpenError::NoSuchRun { requested: opening.run, available })?;
         let (seed, link_delay) = opening.options.seed_and_link_delay(run);
         let mut backend = SimulatedBackend::new(&run.cluster, seed, link_delay);
         backend.capture_messages();

@@ -1,7 +1,7 @@
 //! A producer that sends records when a step requests it.
 
-mod load;
 mod discovery;
+mod load;
 
 use std::time::Duration;
 
@@ -9,13 +9,13 @@ use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 
-use self::load::Load;
 use self::discovery::DiscoveryPoll;
+use self::load::Load;
 use super::requests;
 use super::result_lines::ResultLines;
 use super::txn;
-use crate::step::{ProducerSpec, Send, TransactionalSpec};
 use crate::backend::{RequestOutcome, Ticket, Transport};
+use crate::step::{ProducerSpec, Send, TransactionalSpec};
 
 /// The result of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -250,9 +250,10 @@ impl Producer {
         let deadlines = self.batches.iter().filter_map(|batch| match &batch.state {
             State::Waiting(at) => Some((*at).min(batch.delivery_deadline)),
             State::AwaitingProduce(_, until) => Some((*until).min(batch.delivery_deadline)),
-            State::AwaitingProducerId(..) | State::AwaitingCoordinator(..) | State::AwaitingAddPartition(_) | State::AwaitingMetadata(..) => {
-                Some(Self::discovery_deadline(batch))
-            }
+            State::AwaitingProducerId(..)
+            | State::AwaitingCoordinator(..)
+            | State::AwaitingAddPartition(_)
+            | State::AwaitingMetadata(..) => Some(Self::discovery_deadline(batch)),
             State::Done(_) => None,
         });
         let expired_requests = self.expired_requests.iter().map(|(_, until)| *until);
@@ -284,7 +285,9 @@ impl Producer {
                 let (ticket, broker_index) = (*ticket, *broker_index);
                 match self.poll_discovery(at, ticket, transport) {
                     DiscoveryPoll::Pending => false,
-                    DiscoveryPoll::Ready(reply) => self.on_init_producer_id(at, broker_index, &reply, transport),
+                    DiscoveryPoll::Ready(reply) => {
+                        self.on_init_producer_id(at, broker_index, &reply, transport)
+                    }
                     DiscoveryPoll::TimedOut => self.send_init_producer_id(at, 0, transport),
                 }
             }
@@ -292,7 +295,9 @@ impl Producer {
                 let (ticket, broker_index) = (*ticket, *broker_index);
                 match self.poll_discovery(at, ticket, transport) {
                     DiscoveryPoll::Pending => false,
-                    DiscoveryPoll::Ready(reply) => self.on_find_coordinator(at, broker_index, &reply, transport),
+                    DiscoveryPoll::Ready(reply) => {
+                        self.on_find_coordinator(at, broker_index, &reply, transport)
+                    }
                     DiscoveryPoll::TimedOut => self.send_find_coordinator(at, 0, transport),
                 }
             }
@@ -301,7 +306,9 @@ impl Producer {
                 match self.poll_discovery(at, ticket, transport) {
                     DiscoveryPoll::Pending => false,
                     DiscoveryPoll::Ready(reply) => self.on_add_partition(at, &reply, transport),
-                    DiscoveryPoll::TimedOut => self.on_add_partition(at, &RequestOutcome::Disconnected, transport),
+                    DiscoveryPoll::TimedOut => {
+                        self.on_add_partition(at, &RequestOutcome::Disconnected, transport)
+                    }
                 }
             }
             State::AwaitingMetadata(ticket, broker_index) => {
@@ -449,7 +456,12 @@ impl Producer {
                 }
                 self.retry_or_fail(at, requests::error_name(code), true, now)
             }
-            error => self.retry_or_fail(at, requests::error_name(code), error.is_some_and(ErrorCode::is_retriable), now),
+            error => self.retry_or_fail(
+                at,
+                requests::error_name(code),
+                error.is_some_and(ErrorCode::is_retriable),
+                now,
+            ),
         }
     }
 

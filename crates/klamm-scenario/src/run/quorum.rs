@@ -2,9 +2,9 @@
 
 use super::Runner;
 use super::check::{Check, node};
+use crate::backend::{Backend, Capability};
 use crate::expect::ControllerFact;
 use crate::report::Failure;
-use crate::backend::{Capability, Backend};
 use klamm_common::NodeId;
 
 impl<T: Backend> Runner<T> {
@@ -12,7 +12,9 @@ impl<T: Backend> Runner<T> {
         let view = self.backend.quorum(controller);
         let active = self.backend.active_controller();
         let mut check = Check::new(format!("controller {controller}"));
-        let is_observable = |fact: &&ControllerFact| controller_capability(fact).is_none_or(|capability| self.backend.can_observe(capability));
+        let is_observable = |fact: &&ControllerFact| {
+            controller_capability(fact).is_none_or(|capability| self.backend.can_observe(capability))
+        };
         for fact in facts.iter().filter(is_observable) {
             match fact {
                 ControllerFact::Up(up) => check.flag("up", *up, self.backend.is_up(controller)),

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_metadata::Acl;
 use klamm_common::{NodeId, TopicPartition};
+use klamm_metadata::Acl;
 use klamm_wire::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
@@ -30,8 +30,8 @@ use klamm_wire::messages::{
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-use crate::step::{AdminOp, Placement, Resource, TopicSpec};
 use crate::backend::RequestOutcome;
+use crate::step::{AdminOp, Placement, Resource, TopicSpec};
 
 /// The `timeout_ms` of admin requests.
 const ADMIN_TIMEOUT_MS: i32 = 30_000;
@@ -364,9 +364,10 @@ pub(crate) fn admin_result(response: &RequestOutcome) -> (String, Option<String>
         Some(ResponseKind::CreateTopics(response)) => {
             response.topics.first().map_or((0, None), |topic| (topic.error_code, text(&topic.error_message)))
         }
-        Some(ResponseKind::DeleteTopics(response)) => {
-            response.responses.first().map_or((0, None), |topic| (topic.error_code, text(&topic.error_message)))
-        }
+        Some(ResponseKind::DeleteTopics(response)) => response
+            .responses
+            .first()
+            .map_or((0, None), |topic| (topic.error_code, text(&topic.error_message))),
         Some(ResponseKind::IncrementalAlterConfigs(response)) => response
             .responses
             .first()
@@ -422,7 +423,9 @@ pub(crate) fn admin_result(response: &RequestOutcome) -> (String, Option<String>
                 None => (0, None),
             }
         }
-        Some(ResponseKind::UnregisterBroker(response)) => (response.error_code, text(&response.error_message)),
+        Some(ResponseKind::UnregisterBroker(response)) => {
+            (response.error_code, text(&response.error_message))
+        }
         _ => (-1, None),
     };
     (error_name(code), message)

@@ -9,7 +9,7 @@ use klamm_wire::messages::{ResponseKind, SaslAuthenticateResponse};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 use klamm_world::login::{Asked, Credentials, Login, Progress, renew_after};
 
-use crate::backend::{RequestOutcome, Backend, Ticket, Transport};
+use crate::backend::{Backend, RequestOutcome, Ticket, Transport};
 
 /// The first ticket for requests of authenticating clients. They need their own tickets because a
 /// request may be queued before it reaches the backend.
@@ -116,8 +116,9 @@ impl<T: Backend> SaslBackend<T> {
                 Progress::Done(lifetime) => {
                     let renews = authenticator.renews();
                     let lifetime = lifetime.filter(|_| renews);
-                    let reauthenticate_at = lifetime
-                        .map(|lifetime| self.inner_backend.now() + renew_after(lifetime, self.rng.below(1_000)));
+                    let reauthenticate_at = lifetime.map(|lifetime| {
+                        self.inner_backend.now() + renew_after(lifetime, self.rng.below(1_000))
+                    });
                     session.reauthenticate_at = reauthenticate_at.unwrap_or(Timestamp::MAX);
                     session.connection = self.inner_backend.connection(at.0, at.1);
                     session.authenticator = None;
@@ -149,7 +150,9 @@ impl<T: Backend> SaslBackend<T> {
     fn await_close(&mut self, at: (u32, NodeId)) {
         let Some(failed_connection) = self.failed_connections.remove(&at) else { return };
         let until = self.inner_backend.now() + self.inner_backend.tolerance();
-        while self.inner_backend.connection(at.0, at.1) == Some(failed_connection) && self.inner_backend.step(until) {}
+        while self.inner_backend.connection(at.0, at.1) == Some(failed_connection)
+            && self.inner_backend.step(until)
+        {}
     }
 
     /// Starts authentication if it is needed.
@@ -164,11 +167,14 @@ impl<T: Backend> SaslBackend<T> {
             waiting: Vec::new(),
         });
         let is_authenticated = connection.is_some() && connection == session.connection;
-        if session.authenticator.is_some() || is_authenticated && self.inner_backend.now() < session.reauthenticate_at {
+        if session.authenticator.is_some()
+            || is_authenticated && self.inner_backend.now() < session.reauthenticate_at
+        {
             return;
         }
         let (authenticator, (key, version, request)) = Login::begin(credentials.clone(), &mut self.rng);
-        session.authenticator = Some((authenticator, self.inner_backend.send(at.0, at.1, key, version, request)));
+        session.authenticator =
+            Some((authenticator, self.inner_backend.send(at.0, at.1, key, version, request)));
     }
 }
 
@@ -192,7 +198,9 @@ impl<T: Backend> SaslBackend<T> {
     ) -> Ticket {
         if !self.users.contains_key(&client) {
             match self.inner_backend.default_credentials() {
-                Some(default_credentials) if self.inner_backend.use_sasl_listener(client) => drop(self.users.insert(client, default_credentials)),
+                Some(default_credentials) if self.inner_backend.use_sasl_listener(client) => {
+                    drop(self.users.insert(client, default_credentials))
+                }
                 _ => return self.inner_backend.send(client, broker, key, version, request),
             }
         }
@@ -240,7 +248,9 @@ impl<T: Backend> SaslBackend<T> {
             None => self.inner_backend.cancel(ticket),
             Some(RequestState::InFlight(inner)) => self.inner_backend.cancel(inner),
             Some(RequestState::Queued(at)) => {
-                if let Some((_, authenticator)) = self.sessions.get(&at).and_then(|session| session.authenticator.as_ref()) {
+                if let Some((_, authenticator)) =
+                    self.sessions.get(&at).and_then(|session| session.authenticator.as_ref())
+                {
                     self.inner_backend.cancel(*authenticator);
                 }
                 self.fail_queued(at, || RequestOutcome::Disconnected);

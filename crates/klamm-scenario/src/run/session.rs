@@ -8,12 +8,12 @@ use klamm_wire::KafkaVersion;
 use klamm_world::{FaultId, NodeRole, NodeState, World};
 
 use super::{Runner, line_of};
+use crate::backend::Backend;
 use crate::error::{ScenarioError, ScenarioErrors};
 use crate::plan::Symbols;
-use crate::plan::fragment::{self, PlannedLine, LiveState};
-use crate::report::{Failure, TimelineEntry, State};
+use crate::plan::fragment::{self, LiveState, PlannedLine};
+use crate::report::{Failure, State, TimelineEntry};
 use crate::step::Step;
-use crate::backend::Backend;
 
 /// Maximum number of trace events per timeline entry. The latest are kept. A live cluster can
 /// produce many between two steps.
@@ -94,7 +94,11 @@ impl<T: Backend> Session<T> {
     /// # Errors
     ///
     /// Same as [`Session::run_steps`]. Also returns an error for a step that is not a fault.
-    pub fn inject(&mut self, name: &str, text: &str) -> Result<(Vec<TimelineEntry>, Vec<FaultId>), ScenarioErrors> {
+    pub fn inject(
+        &mut self,
+        name: &str,
+        text: &str,
+    ) -> Result<(Vec<TimelineEntry>, Vec<FaultId>), ScenarioErrors> {
         let parts = fragment::plan(name, text, &self.names, &self.live_state())?;
         let non_faults = parts.iter().flat_map(|part| &part.steps).filter(|planned| {
             !matches!(planned.step, Step::Inject(_) | Step::Link { .. } | Step::Stop(_) | Step::Note(_))
@@ -161,7 +165,9 @@ impl<T: Backend> Session<T> {
         let groups = backend.groups().into_iter();
         let faults = self.runner.named_faults();
         LiveState {
-            release: backend.with_world(|world| world.settings().kafka_version).unwrap_or(KafkaVersion::NEWEST),
+            release: backend
+                .with_world(|world| world.settings().kafka_version)
+                .unwrap_or(KafkaVersion::NEWEST),
             is_proxied,
             brokers: if is_proxied { backend.brokers().into_iter().collect() } else { of(NodeRole::Broker) },
             controllers: of(NodeRole::Controller),
@@ -175,7 +181,9 @@ impl<T: Backend> Session<T> {
             groups: groups
                 .map(|(name, status)| (name.to_string(), !status.group.members.is_empty()))
                 .collect(),
-            has_active_faults: match backend.with_world(|world| world.faults().iter().any(|fault| fault.armed)) {
+            has_active_faults: match backend
+                .with_world(|world| world.faults().iter().any(|fault| fault.armed))
+            {
                 Some(has_active_faults) => has_active_faults,
                 None => self.runner.has_armed(),
             },

@@ -17,9 +17,9 @@ use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes, Uuid};
 
 use super::{Runner, requests, txn};
+use crate::backend::{Backend, RequestOutcome};
 use crate::report::Failure;
-use crate::step::{RENEW, ShareStep, ShareAction};
-use crate::backend::{RequestOutcome, Backend};
+use crate::step::{RENEW, ShareAction, ShareStep};
 
 const HEARTBEAT: (ApiKey, i16) = (ApiKey::ShareGroupHeartbeat, 1);
 const FETCH: (ApiKey, i16) = (ApiKey::ShareFetch, 1);
@@ -104,7 +104,9 @@ impl<T: Backend> Runner<T> {
                     return Err(result.err().unwrap_or_else(|| "PENDING".to_owned()));
                 }
                 Ok(false) => self.run_for(RETRY_INTERVAL),
-                Err(error) if COORDINATOR_NOT_READY.iter().any(|code| code.name() == error) => self.run_for(RETRY_INTERVAL),
+                Err(error) if COORDINATOR_NOT_READY.iter().any(|code| code.name() == error) => {
+                    self.run_for(RETRY_INTERVAL)
+                }
                 Err(error) => return Err(error),
             }
         }
@@ -153,7 +155,8 @@ impl<T: Backend> Runner<T> {
             );
         let group = member.group.clone();
         let coordinator = self.share_coordinator(client, &group)?;
-        let response = self.share_request(client, coordinator, HEARTBEAT, Request::ShareGroupHeartbeat(request))?;
+        let response =
+            self.share_request(client, coordinator, HEARTBEAT, Request::ShareGroupHeartbeat(request))?;
         let Some(ResponseKind::ShareGroupHeartbeat(response)) = kind(&response) else {
             return Err("DISCONNECTED".to_owned());
         };
@@ -248,7 +251,10 @@ impl<T: Backend> Runner<T> {
             let Some(member) = self.share.get_mut(name) else { continue };
             for (offset, value, deliveries) in acquired(data) {
                 values.push(value.clone());
-                member.acquired.insert((partition.clone(), offset), AcquiredRecord { value, deliveries, broker: leader });
+                member.acquired.insert(
+                    (partition.clone(), offset),
+                    AcquiredRecord { value, deliveries, broker: leader },
+                );
             }
         }
         let values = if values.is_empty() { "nothing".to_owned() } else { values.join(" ") };
@@ -288,7 +294,8 @@ impl<T: Backend> Runner<T> {
             let acknowledged = AcknowledgePartition::default()
                 .with_partition_index(partition.partition)
                 .with_acknowledgement_batches(batches);
-            let topic = AcknowledgeTopic::default().with_topic_id(topic_id).with_partitions(vec![acknowledged]);
+            let topic =
+                AcknowledgeTopic::default().with_topic_id(topic_id).with_partitions(vec![acknowledged]);
             let request = ShareAcknowledgeRequest::default()
                 .with_group_id(Some(GroupId(text(&member.group))))
                 .with_member_id(Some(text(name)))

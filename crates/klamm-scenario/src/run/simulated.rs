@@ -7,11 +7,11 @@ use klamm_common::{ConnectionId, NodeId, Timestamp, WallTime};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{
-    BrokerSpec, ClientRequest, Command, CapturedMessage, Input, LinkSettings, Output, World, WorldSettings,
+    BrokerSpec, CapturedMessage, ClientRequest, Command, Input, LinkSettings, Output, World, WorldSettings,
 };
 
+use crate::backend::{Backend, RequestOutcome, Ticket, Transport};
 use crate::plan::{ClusterSpec, SASL_LISTENER};
-use crate::backend::{RequestOutcome, Backend, Ticket, Transport};
 
 /// The number of trace events to retain.
 const TRACE_CAPACITY: usize = 1 << 20;
@@ -189,7 +189,10 @@ impl Transport for SimulatedBackend {
                     connection,
                     broker,
                     host: "127.0.0.1".into(),
-                    login: self.sasl_clients.contains(&client).then_some(StrBytes::from_static_str(SASL_LISTENER)),
+                    login: self
+                        .sasl_clients
+                        .contains(&client)
+                        .then_some(StrBytes::from_static_str(SASL_LISTENER)),
                 });
                 if !self.connections.contains_key(&(client, broker)) {
                     return ticket;

@@ -17,9 +17,9 @@ use klamm_wire::messages::{
 use klamm_wire::{Api, ApiKey, ErrorCode, KafkaVersion, Request, Response, StrBytes, Uuid};
 
 use super::{Runner, requests};
+use crate::backend::{Backend, RequestOutcome};
 use crate::report::Failure;
 use crate::step::{GroupMetadata, Transaction, TransactionStep, TransactionalSpec};
-use crate::backend::{RequestOutcome, Backend};
 
 /// The backoff before a coordinator request is retried
 /// (`TransactionManager.ADD_PARTITIONS_RETRY_BACKOFF_MS`).
@@ -225,7 +225,12 @@ impl<T: Backend> Runner<T> {
                         if failed && !spec.v2 && step.wait {
                             // A sequence has a gap, which requires an epoch bump.
                             let request = init(&spec, Some(id_and_epoch));
-                            return match self.send_to_coordinator(step, &spec, &CoordinatorType::Transactions, request) {
+                            return match self.send_to_coordinator(
+                                step,
+                                &spec,
+                                &CoordinatorType::Transactions,
+                                request,
+                            ) {
                                 Ok(response) => self.on_init_producer_id_response(step, &response),
                                 Err(error) => error,
                             };
@@ -239,7 +244,9 @@ impl<T: Backend> Runner<T> {
                 let Some(id_and_epoch) = id_and_epoch else { return ErrorCode::InvalidTxnState };
                 if !spec.v2 && !producer.txn.groups.contains(group) {
                     let request = add_offsets(&spec, id_and_epoch, group);
-                    if let Err(error) = self.send_to_coordinator(step, &spec, &CoordinatorType::Transactions, request) {
+                    if let Err(error) =
+                        self.send_to_coordinator(step, &spec, &CoordinatorType::Transactions, request)
+                    {
                         return error;
                     }
                     self.record_group_added(step, group);
@@ -300,7 +307,12 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Returns `max_version`, or the cluster's highest version of the API if that is lower.
-    pub(super) fn negotiate_version(&mut self, client: u32, key: ApiKey, max_version: i16) -> Result<i16, ErrorCode> {
+    pub(super) fn negotiate_version(
+        &mut self,
+        client: u32,
+        key: ApiKey,
+        max_version: i16,
+    ) -> Result<i16, ErrorCode> {
         if let Some(release) = self.backend.with_world(|world| world.settings().kafka_version) {
             return Ok(version(key, release, max_version));
         }
@@ -403,7 +415,9 @@ impl<T: Backend> Runner<T> {
                 }
                 found
             }
-            (CoordinatorType::Group(group), _) => self.coordinator_of(client, find_coordinator(group, false))?,
+            (CoordinatorType::Group(group), _) => {
+                self.coordinator_of(client, find_coordinator(group, false))?
+            }
         };
         let ticket = self.backend.send(client, coordinator, key, version, request);
         if !step.wait {
@@ -484,7 +498,11 @@ fn add_offsets(spec: &TransactionalSpec, id_and_epoch: (i64, i16), group: &str) 
 /// Builds a TxnOffsetCommit request. Since version 5, the group's offsets partition is added to the
 /// transaction implicitly. Version 6 carries the same information and has more specific error
 /// codes.
-fn commit_offset(spec: &TransactionalSpec, id_and_epoch: (i64, i16), action: &Transaction) -> VersionedRequest {
+fn commit_offset(
+    spec: &TransactionalSpec,
+    id_and_epoch: (i64, i16),
+    action: &Transaction,
+) -> VersionedRequest {
     let mut request = TxnOffsetCommitRequest::default()
         .with_transactional_id(TransactionalId(text(&spec.id)))
         .with_producer_id(ProducerId(id_and_epoch.0))

@@ -7,13 +7,17 @@ use klamm_wire::{ApiKey, ErrorCode, Request, StrBytes};
 use klamm_world::login::Credentials;
 
 use super::Runner;
-use crate::report::Failure;
 use crate::backend::Backend;
+use crate::report::Failure;
 
 impl<T: Backend> Runner<T> {
     /// Sets the name and credentials of the next client. Returns a failure if it cannot
     /// authenticate.
-    pub(super) fn register_client(&mut self, name: &str, credentials: Option<&Credentials>) -> Option<Failure> {
+    pub(super) fn register_client(
+        &mut self,
+        name: &str,
+        credentials: Option<&Credentials>,
+    ) -> Option<Failure> {
         self.backend.set_client_id(self.next_client, name);
         let registered = self.backend.set_credentials(self.next_client, credentials?.clone());
         registered.err().map(|reason| {

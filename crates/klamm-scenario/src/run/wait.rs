@@ -5,9 +5,9 @@ use std::time::Duration;
 use klamm_common::Timestamp;
 
 use super::{Runner, observe};
+use crate::backend::{Backend, RequestOutcome, Ticket};
 use crate::report::Failure;
 use crate::step::When;
-use crate::backend::{RequestOutcome, Backend, Ticket};
 
 impl<T: Backend> Runner<T> {
     pub(super) fn await_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {

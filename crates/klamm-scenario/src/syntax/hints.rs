@@ -56,8 +56,12 @@ pub(super) fn find(text: &str) -> Vec<ScenarioError> {
         if is_token_start && rest[0] == b'#' && !HASH_VALUES.contains(&&text[at..at + token]) {
             let line = end(b"\r\n");
             diagnostics.push(
-                ScenarioError::new("`#` does not start a comment", Span { start: at, len: line }, "invalid KDL")
-                    .help("comments start with //"),
+                ScenarioError::new(
+                    "`#` does not start a comment",
+                    Span { start: at, len: line },
+                    "invalid KDL",
+                )
+                .help("comments start with //"),
             );
             at += line;
             continue;

@@ -5,9 +5,9 @@ mod hints;
 pub(crate) mod nearest;
 pub(crate) mod render;
 pub(crate) mod secrets;
-pub(crate) mod validate;
 pub(crate) mod time;
 mod typed;
+pub(crate) mod validate;
 
 pub use nearest::nearest;
 pub use secrets::has_secrets;
@@ -47,7 +47,8 @@ pub fn parse(name: &str, text: &str) -> Result<Scenario, ScenarioErrors> {
         )]));
     }
     let document = KdlDocument::parse_v2(&scanned.text).map_err(|error| {
-        let parser_errors = error.diagnostics.into_iter().map(|kdl_diagnostic| kdl_error(kdl_diagnostic, text));
+        let parser_errors =
+            error.diagnostics.into_iter().map(|kdl_diagnostic| kdl_error(kdl_diagnostic, text));
         let hints = hints::find(text);
         // Parser errors from the first hinted line on may be caused by that problem.
         let first = hints.iter().map(|hint| line_start(text, hint.span.start)).min().unwrap_or(usize::MAX);
@@ -67,14 +68,19 @@ fn kdl_error(kdl_diagnostic: kdl::KdlDiagnostic, text: &str) -> ScenarioError {
     let number = found.trim_start_matches(['-', '+']);
     if number.starts_with(|c: char| c.is_ascii_digit()) && number.ends_with(|c: char| c.is_ascii_alphabetic())
     {
-        return ScenarioError::new(format!("`{found}` is not a valid number or duration"), location, "invalid value")
-            .help(
-                "a duration is a non-negative number followed by ns, us, ms, s, m, h or d, such as 30s; \
+        return ScenarioError::new(
+            format!("`{found}` is not a valid number or duration"),
+            location,
+            "invalid value",
+        )
+        .help(
+            "a duration is a non-negative number followed by ns, us, ms, s, m, h or d, such as 30s; \
              for a string, add quotes",
-            );
+        );
     }
     let message = kdl_diagnostic.message.unwrap_or_else(|| "invalid KDL".to_owned());
-    let mut diagnostic = ScenarioError::new(message, location, kdl_diagnostic.label.unwrap_or_else(|| "here".to_owned()));
+    let mut diagnostic =
+        ScenarioError::new(message, location, kdl_diagnostic.label.unwrap_or_else(|| "here".to_owned()));
     diagnostic.help = kdl_diagnostic.help;
     diagnostic
 }
@@ -167,7 +173,11 @@ impl Reader<'_> {
             KdlValue::Float(number) => Value::Real(*number),
             KdlValue::Bool(flag) => Value::Flag(*flag),
             KdlValue::Null => {
-                diagnostics.push(ScenarioError::new("#null is not supported", span, "use `none`, or omit the value"));
+                diagnostics.push(ScenarioError::new(
+                    "#null is not supported",
+                    span,
+                    "use `none`, or omit the value",
+                ));
                 return None;
             }
         };

@@ -1,6 +1,6 @@
 //! Converts lines built by a client in another language, which passes durations as strings.
 
-use super::grammar::{self, Count, Kind, Scope, Keyword};
+use super::grammar::{self, Count, Keyword, Kind, Scope};
 use super::time;
 use crate::line::{Line, Value};
 

@@ -2,7 +2,7 @@
 
 use klamm_wire::ErrorCode;
 
-use super::grammar::{self, Count, Kind, Scope, Keyword};
+use super::grammar::{self, Count, Keyword, Kind, Scope};
 use super::hints;
 use crate::error::ScenarioError;
 use crate::line::{Line, Spanned, Value};
@@ -20,16 +20,19 @@ pub(super) fn check(lines: &[Line], diagnostics: &mut Vec<ScenarioError>) {
 fn check_block(lines: &[Line], scope: Scope, diagnostics: &mut Vec<ScenarioError>) {
     for line in lines {
         let Some(keyword) = grammar::keyword(scope, &line.keyword) else {
-            let known =
-                grammar::keywords().filter(|keyword| grammar::is_allowed_in(keyword.scope, scope)).map(|keyword| keyword.name);
+            let known = grammar::keywords()
+                .filter(|keyword| grammar::is_allowed_in(keyword.scope, scope))
+                .map(|keyword| keyword.name);
             let elsewhere = grammar::keywords().find(|keyword| keyword.name == line.keyword);
             let noun = if scope == Scope::Step { "step" } else { "keyword" };
             let diagnostic =
                 ScenarioError::new(format!("unknown {noun} `{}`", line.keyword), line.span, "not valid here");
             diagnostics.push(match elsewhere {
-                Some(keyword) => {
-                    diagnostic.help(format!("`{}` is allowed only {}", keyword.name, describe_scope(keyword.scope)))
-                }
+                Some(keyword) => diagnostic.help(format!(
+                    "`{}` is allowed only {}",
+                    keyword.name,
+                    describe_scope(keyword.scope)
+                )),
                 None => match hints::hint_for(&line.keyword) {
                     Some(hint) if scope == Scope::Step => diagnostic.help(hint),
                     _ => diagnostic.suggest(&line.keyword, known),
@@ -168,8 +171,10 @@ fn check_value(kind: Kind, name: &str, value: &Spanned, diagnostics: &mut Vec<Sc
         format!("found {}", describe(&value.value)),
     );
     diagnostics.push(match (kind, text) {
-        (Kind::Error, Some(text)) => diagnostic
-            .suggest(text, ErrorCode::ALL.iter().map(|code| code.name()).chain(EXTRA_RESULTS.iter().copied())),
+        (Kind::Error, Some(text)) => diagnostic.suggest(
+            text,
+            ErrorCode::ALL.iter().map(|code| code.name()).chain(EXTRA_RESULTS.iter().copied()),
+        ),
         (Kind::Moment, Some(text)) => diagnostic.suggest(text, OFFSET_SPECS),
         _ => diagnostic,
     });

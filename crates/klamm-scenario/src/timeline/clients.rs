@@ -112,7 +112,11 @@ impl ClientActivity {
                     if let Some(in_flight) = self.open.remove(&(*connection, *correlation_id)) {
                         for ((id, name, index), records) in &in_flight.records {
                             let partition = name_of(world, name, *id, *index);
-                            self.add(world.now(), (&in_flight.client, Activity::Produced, &partition), *records);
+                            self.add(
+                                world.now(),
+                                (&in_flight.client, Activity::Produced, &partition),
+                                *records,
+                            );
                         }
                     }
                 }
@@ -125,7 +129,13 @@ impl ClientActivity {
         new_errors
     }
 
-    fn on_response(&mut self, in_flight: InFlightRequest, response: &Response, world: &World, new_errors: &mut Vec<String>) {
+    fn on_response(
+        &mut self,
+        in_flight: InFlightRequest,
+        response: &Response,
+        world: &World,
+        new_errors: &mut Vec<String>,
+    ) {
         let InFlightRequest { client, records } = in_flight;
         let now = world.now();
         let mut record_error = |clients: &mut Self, activity: &str, partition: &str, code: i16| {
@@ -143,7 +153,11 @@ impl ClientActivity {
                     for part in &topic.partitions {
                         let partition = name_of(world, &topic.topic, topic.topic_id, part.partition);
                         if part.error_code == ErrorCode::None {
-                            self.add(now, (&client, Activity::Read, &partition), count_records(&part.records));
+                            self.add(
+                                now,
+                                (&client, Activity::Read, &partition),
+                                count_records(&part.records),
+                            );
                         } else {
                             record_error(self, "reads", &partition, part.error_code.code());
                         }

@@ -17,7 +17,7 @@ use klamm_world::{ClientRequest, Output, World};
 use self::clients::ClientActivity;
 use self::importance::importance;
 pub use self::importance::importance_of;
-use crate::report::{TimelineEntry, State};
+use crate::report::{State, TimelineEntry};
 
 /// Maximum number of trace events per entry. The latest are kept.
 const MAX_EVENTS: usize = 200;

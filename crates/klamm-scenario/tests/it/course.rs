@@ -18,7 +18,10 @@ fn chapters() -> Vec<PathBuf> {
 
 fn passes(text: &str) -> bool {
     let reports = run("mine.kdl", text, Options::default());
-    reports.unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false))).iter().all(|report| report.passed())
+    reports
+        .unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)))
+        .iter()
+        .all(|report| report.passed())
 }
 
 #[test]

@@ -96,11 +96,17 @@ fn invalid_consumer_and_producer_settings_are_rejected() {
     );
     assert_eq!(error_for("assignor=uniform"), "unknown assignor `uniform`");
     let member = "topic t\nconsumer m group=g\n";
-    assert_eq!(first_error(&format!("{member}commit m t-0 generation=1")).0, "this commit requires an offset");
+    assert_eq!(
+        first_error(&format!("{member}commit m t-0 generation=1")).0,
+        "this commit requires an offset"
+    );
     let share = "topic t\nshare-consumer s group=g\n";
     assert_eq!(first_error("topic t\nshare-consumer s").0, "a share consumer requires a group");
     assert_eq!(first_error(&format!("{share}share-poll r")).0, "unknown share consumer `r`");
-    assert_eq!(first_error(&format!("{share}acknowledge s accepted")).0, "unknown acknowledgement type `accepted`");
+    assert_eq!(
+        first_error(&format!("{share}acknowledge s accepted")).0,
+        "unknown acknowledgement type `accepted`"
+    );
     assert_eq!(first_error("topic t\nproducer p\nwrite-epoch p 3").0, "`p` is not a transactional producer");
 }
 
@@ -115,7 +121,10 @@ fn past_times_and_invalid_durations_are_rejected() {
 #[test]
 fn record_range_must_be_ascending_and_bounded() {
     let head = "topic t\nproducer p\n";
-    assert_eq!(first_error(&format!("{head}send p r9..r0")), ("the range `r9..r0` is reversed".to_owned(), 4));
+    assert_eq!(
+        first_error(&format!("{head}send p r9..r0")),
+        ("the range `r9..r0` is reversed".to_owned(), 4)
+    );
     assert!(first_error(&format!("{head}send p r0..r999999999")).0.contains("at most 100000"));
     // `send` and `await` expand a range to the same records.
     check("right.kdl", &format!("scenario \"A\"\n{head}send p r0..r9\nawait p r0..r9 error=NONE\n"))

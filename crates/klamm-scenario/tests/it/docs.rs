@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use klamm_scenario::syntax::grammar::{Scope, reference, keywords};
+use klamm_scenario::syntax::grammar::{Scope, keywords, reference};
 use klamm_scenario::{Options, parse, run};
 
 const BEGIN: &str =
@@ -28,7 +28,10 @@ fn reference_matches_grammar() {
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
         crate::replace(&path, &expected);
     } else {
-        assert!(text == expected, "docs/reference/scenarios.md is out of date; run this test with KLAMM_WRITE_DOCS=1");
+        assert!(
+            text == expected,
+            "docs/reference/scenarios.md is out of date; run this test with KLAMM_WRITE_DOCS=1"
+        );
     }
 }
 

@@ -54,8 +54,8 @@ fn all_scenarios_pass() {
             Err(diagnostics) => failed.push_str(&diagnostics.render(false)),
             Ok(reports) => {
                 let events = reports.iter().flat_map(|report| &report.entries).flat_map(|entry| &entry.trace);
-                for event in
-                    events.filter(|event| event.cause.is_none() && MUST_HAVE_CAUSE.contains(&event.kind.kind()))
+                for event in events
+                    .filter(|event| event.cause.is_none() && MUST_HAVE_CAUSE.contains(&event.kind.kind()))
                 {
                     failed.push_str(&format!("{name}: event has no cause: {event:#}\n"));
                 }
@@ -101,7 +101,8 @@ fn settle_waits_for_brokers_restarted_immediately_after_crash() {
 #[test]
 fn every_scenario_round_trips_through_kdl() {
     for (name, text) in all() {
-        let scenario = parse(&name, &text).unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)));
+        let scenario =
+            parse(&name, &text).unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)));
         let written = scenario.to_kdl();
         assert_eq!(parse(&name, &written).ok(), Some(scenario), "{name}:\n{written}");
     }

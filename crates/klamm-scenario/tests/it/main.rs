@@ -8,8 +8,8 @@ mod docs;
 mod files;
 mod properties;
 mod reports;
-mod users;
 mod steps;
+mod users;
 
 /// Writes a file atomically, so that a concurrent test reads either the old or the new version.
 #[expect(

@@ -5,7 +5,8 @@ use klamm_scenario::{Options, Report, check, check_portable, run};
 
 fn reports(lines: &str) -> Vec<Report> {
     let text = format!("scenario \"A\"\n{lines}\n");
-    run("a.kdl", &text, Options::default()).unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)))
+    run("a.kdl", &text, Options::default())
+        .unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)))
 }
 
 fn assert_passes(lines: &str) -> Report {

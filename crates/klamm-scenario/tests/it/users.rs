@@ -8,7 +8,8 @@ const HEAD: &str = "cluster brokers=1\ntopic t\nuser alice password=\"open sesam
 
 fn reports(lines: &str) -> Vec<Report> {
     let text = format!("scenario \"A\"\n{HEAD}{lines}\n");
-    run("a.kdl", &text, Options::default()).unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)))
+    run("a.kdl", &text, Options::default())
+        .unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)))
 }
 
 fn assert_passes(lines: &str) {
@@ -118,7 +119,11 @@ fn invalid_users_and_acls_are_rejected_before_running() {
     ] {
         let diagnostics = check("wrong.kdl", &format!("scenario \"A\"\n{HEAD}{lines}\n")).expect_err(lines);
         let diagnostic = diagnostics.iter().next().unwrap().clone();
-        assert_eq!(format!("{}; {}", diagnostic.message, diagnostic.help.unwrap_or_default()), expected, "{lines}");
+        assert_eq!(
+            format!("{}; {}", diagnostic.message, diagnostic.help.unwrap_or_default()),
+            expected,
+            "{lines}"
+        );
     }
 }
 

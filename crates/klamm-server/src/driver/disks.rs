@@ -4,8 +4,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::mpsc as threads;
 
-use klamm_log::disk::FlushJob;
 use klamm_common::NodeId;
+use klamm_log::disk::FlushJob;
 use klamm_world::Input;
 use tokio::sync::{mpsc, oneshot};
 

@@ -38,7 +38,8 @@ impl JwksLocation {
             // The host of a file URL is ignored.
             let path =
                 rest.strip_prefix("//").map_or(Some(rest), |rest| rest.find('/').map(|at| &rest[at..]));
-            let path = path.filter(|path| path.starts_with('/')).ok_or_else(|| invalid("no absolute path"))?;
+            let path =
+                path.filter(|path| path.starts_with('/')).ok_or_else(|| invalid("no absolute path"))?;
             return Ok(Self::File(path.into()));
         }
         if scheme != "http" {

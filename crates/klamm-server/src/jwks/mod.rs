@@ -4,8 +4,8 @@
 //! A file is checked whenever a client starts to authenticate, as in Kafka. An HTTP endpoint is
 //! refreshed periodically, and when a JWT has an unknown key id (`RefreshingHttpsJwks`).
 
-mod location;
 mod http;
+mod location;
 
 use std::fs::{self, Metadata};
 use std::path::PathBuf;
@@ -192,8 +192,9 @@ impl JwksSource {
         let mut last_read = self.last_read.lock();
         let fail = |reason: String| format!("{}: {reason}", self.url);
         let now = fs::metadata(path).map_err(|error| fail(error.to_string()))?;
-        let is_same =
-            |last_read: &Metadata| last_read.modified().ok() == now.modified().ok() && last_read.len() == now.len();
+        let is_same = |last_read: &Metadata| {
+            last_read.modified().ok() == now.modified().ok() && last_read.len() == now.len()
+        };
         if last_read.as_ref().is_some_and(is_same) {
             return Ok(None);
         }

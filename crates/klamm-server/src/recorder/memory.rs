@@ -58,7 +58,10 @@ struct Memory(Vec<u8>);
 impl Write for Memory {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.0.len() + bytes.len() > MAX_BYTES {
-            return Err(io::Error::other(format!("in-memory recordings are limited to {} MiB", MAX_BYTES >> 20)));
+            return Err(io::Error::other(format!(
+                "in-memory recordings are limited to {} MiB",
+                MAX_BYTES >> 20
+            )));
         }
         self.0.extend_from_slice(bytes);
         Ok(bytes.len())

@@ -7,8 +7,8 @@ use klamm_world::{Command, Fault, FaultError, FaultId};
 use tokio::time::timeout;
 
 use super::{Core, NodeError, listen};
-use crate::driver::State;
 use crate::added_controller::UnassignedListener;
+use crate::driver::State;
 use crate::runtime;
 
 /// Timeout for a broker's controlled shutdown, in real time. After that it is killed.
@@ -126,14 +126,16 @@ impl Core {
     /// Opens a listener for a new controller, and injects the `fault` that starts it.
     pub(super) fn add_controller(&self, node: NodeId, fault: Fault) -> Result<FaultId, FaultError> {
         let failed = |error| FaultError::Senseless(format!("controller {node} cannot listen: {error}"));
-        let UnassignedListener { address, socket, reservation } = self.controller_listeners.open().map_err(failed)?;
+        let UnassignedListener { address, socket, reservation } =
+            self.controller_listeners.open().map_err(failed)?;
         let id = self.driver.with("fault", |state| {
             state.world.check_fault(&fault)?;
             state.command(Command::SetControllerAddress { node, address });
             state.inject(fault)
         })?;
         if let Some(alive) = self.controller_listeners.alive.upgrade() {
-            let listener = listen(&self.driver, vec![(node, socket, self.controller_listeners.limits)], &alive);
+            let listener =
+                listen(&self.driver, vec![(node, socket, self.controller_listeners.limits)], &alive);
             self.is_listening.lock().extend(listener);
             self.ports.lock().extend(reservation);
         }

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Once};
 use std::time::SystemTime;
 
-use klamm_tls::ca::{CertificateAuthority, CaError, IssuedCertificate, Validity};
+use klamm_tls::ca::{CaError, CertificateAuthority, IssuedCertificate, Validity};
 use klamm_tls::rustls::ServerConfig;
 use klamm_tls::rustls::server::{ClientHello, ResolvesServerCert};
 use klamm_tls::rustls::sign::CertifiedKey;
@@ -11,8 +11,8 @@ use klamm_world::fault::WrongCertificate;
 use klamm_world::{FaultId, Input};
 use parking_lot::Mutex;
 
-use super::keys::KeyMaterial;
 use super::generated::config_with_certificate;
+use super::keys::KeyMaterial;
 use crate::certificates::GeneratedCa;
 use crate::driver::Driver;
 
@@ -41,7 +41,11 @@ impl InvalidCertificates {
         Ok(Arc::new(config))
     }
 
-    fn issued(&self, generated_ca: &GeneratedCa, invalid: WrongCertificate) -> Result<IssuedCertificate, CaError> {
+    fn issued(
+        &self,
+        generated_ca: &GeneratedCa,
+        invalid: WrongCertificate,
+    ) -> Result<IssuedCertificate, CaError> {
         let mut cache = self.0.lock();
         if let Some((_, issued)) = cache.iter().find(|(kind, _)| *kind == invalid) {
             return Ok(issued.clone());
@@ -56,7 +60,9 @@ fn issue(generated_ca: &GeneratedCa, invalid: WrongCertificate) -> Result<Issued
     let now = SystemTime::now();
     let validity = Validity::days(now, generated_ca.days);
     match invalid {
-        WrongCertificate::UnknownAuthority => CertificateAuthority::new(now)?.issue_server(&generated_ca.hosts, validity),
+        WrongCertificate::UnknownAuthority => {
+            CertificateAuthority::new(now)?.issue_server(&generated_ca.hosts, validity)
+        }
         WrongCertificate::OtherHost => generated_ca.ca.issue_server(&[OTHER_HOST.to_owned()], validity),
     }
 }

@@ -17,9 +17,9 @@ use klamm_tls::rustls::time_provider::TimeProvider;
 use klamm_tls::{Stores, server_config};
 use parking_lot::Mutex;
 
-use super::keys::KeyMaterial;
 use super::fault::InvalidCertificates;
-use crate::certificates::{CERTIFICATE_CHAIN, KEYSTORE_KEY, GeneratedCa, TRUSTED_CERTIFICATES};
+use super::keys::KeyMaterial;
+use crate::certificates::{CERTIFICATE_CHAIN, GeneratedCa, KEYSTORE_KEY, TRUSTED_CERTIFICATES};
 use crate::driver::Driver;
 
 /// Certificate dates within this tolerance need no adjustment.
@@ -60,7 +60,11 @@ impl fmt::Debug for GeneratedCertificates {
 impl GeneratedCertificates {
     pub(super) fn new(ca: Arc<GeneratedCa>, brokers: impl Iterator<Item = NodeId>) -> Self {
         let first = |broker| (broker, BrokerCertificate { since: Some(Timestamp(0)), redated: None });
-        Self { ca, by_broker: Mutex::new(brokers.map(first).collect()), faulty: InvalidCertificates::default() }
+        Self {
+            ca,
+            by_broker: Mutex::new(brokers.map(first).collect()),
+            faulty: InvalidCertificates::default(),
+        }
     }
 
     /// Gives a restarted broker a new certificate.
@@ -70,7 +74,12 @@ impl GeneratedCertificates {
 
     /// Returns the TLS configuration for a client that connects now to a broker with the keys
     /// `key`.
-    pub(super) fn server_config(&self, key: &KeyMaterial, driver: &Arc<Driver>, broker: NodeId) -> Arc<ServerConfig> {
+    pub(super) fn server_config(
+        &self,
+        key: &KeyMaterial,
+        driver: &Arc<Driver>,
+        broker: NodeId,
+    ) -> Arc<ServerConfig> {
         let (now, certificate_fault) =
             driver.with("certificate", |state| (state.current_time(), state.world.wrong_certificate(broker)));
         let mut replacement = None;
@@ -93,7 +102,12 @@ impl GeneratedCertificates {
 
     /// Returns the broker's certificate with its dates adjusted to the cluster's clock, or `None`
     /// if the initial dates are still correct.
-    fn redated(&self, key: &KeyMaterial, now: Timestamp, broker: NodeId) -> Result<Option<Arc<ServerConfig>>, String> {
+    fn redated(
+        &self,
+        key: &KeyMaterial,
+        now: Timestamp,
+        broker: NodeId,
+    ) -> Result<Option<Arc<ServerConfig>>, String> {
         let mut all = self.by_broker.lock();
         let Some(certificate) = all.get_mut(&broker) else { return Ok(None) };
         let age = now.since(*certificate.since.get_or_insert(now));
@@ -119,11 +133,19 @@ impl GeneratedCertificates {
 
     /// Validates client certificates against the cluster's clock, if the generated CA is the
     /// trusted one.
-    fn with_cluster_time(&self, now: Timestamp, key: &KeyMaterial, config: Arc<ServerConfig>) -> Arc<ServerConfig> {
+    fn with_cluster_time(
+        &self,
+        now: Timestamp,
+        key: &KeyMaterial,
+        config: Arc<ServerConfig>,
+    ) -> Arc<ServerConfig> {
         let now = self.ca.issued_at + now.since(Timestamp::ZERO);
         let is_ahead = now.duration_since(SystemTime::now()).is_ok_and(|ahead| ahead > TOLERANCE);
         if !is_ahead
-            || key.properties.get(TRUSTED_CERTIFICATES).is_none_or(|trusted| trusted != self.ca.ca.certificate())
+            || key
+                .properties
+                .get(TRUSTED_CERTIFICATES)
+                .is_none_or(|trusted| trusted != self.ca.ca.certificate())
         {
             return config;
         }
@@ -135,7 +157,10 @@ impl GeneratedCertificates {
 }
 
 /// Builds a TLS configuration like that of `key`, but with a different certificate.
-pub(super) fn config_with_certificate(key: &KeyMaterial, IssuedCertificate { certificate, key: secret }: IssuedCertificate) -> Result<ServerConfig, String> {
+pub(super) fn config_with_certificate(
+    key: &KeyMaterial,
+    IssuedCertificate { certificate, key: secret }: IssuedCertificate,
+) -> Result<ServerConfig, String> {
     let mut properties = key.properties.clone();
     properties.insert(CERTIFICATE_CHAIN.to_owned(), certificate);
     properties.insert(KEYSTORE_KEY.to_owned(), secret);

@@ -45,9 +45,14 @@ impl Keyring {
 
     /// Makes the certificates issued by `ca` expire according to the cluster's clock.
     #[cfg(feature = "authority")]
-    pub(crate) fn follow_cluster_clock(&mut self, ca: &Arc<crate::certificates::GeneratedCa>, brokers: &[NodeId]) {
+    pub(crate) fn follow_cluster_clock(
+        &mut self,
+        ca: &Arc<crate::certificates::GeneratedCa>,
+        brokers: &[NodeId],
+    ) {
         for keys in &mut self.0 {
-            keys.generated = Some(super::generated::GeneratedCertificates::new(ca.clone(), brokers.iter().copied()));
+            keys.generated =
+                Some(super::generated::GeneratedCertificates::new(ca.clone(), brokers.iter().copied()));
         }
     }
 
@@ -90,7 +95,12 @@ impl Keyring {
     /// Validates the keystores that a request sets for a broker, as a Kafka broker does before
     /// forwarding it. Invalid changes are removed from the request and returned as errors for the
     /// response. Reads files.
-    pub(crate) fn validate_configs(&self, driver: &Driver, broker: NodeId, request: &mut ClientRequest) -> Vec<ReloadError> {
+    pub(crate) fn validate_configs(
+        &self,
+        driver: &Driver,
+        broker: NodeId,
+        request: &mut ClientRequest,
+    ) -> Vec<ReloadError> {
         let (correlation_id, name) = (request.correlation_id, StrBytes::from(broker.0.to_string()));
         let is_this_broker = |kind: i8, resource: &StrBytes| kind == BROKER_RESOURCE && *resource == name;
         let mut errors = Vec::new();
@@ -105,7 +115,8 @@ impl Keyring {
                     };
                     let changes = resource.configs.iter().map(|config| (config.name.clone(), value(config)));
                     if is_this_broker(resource.resource_type, &resource.resource_name)
-                        && let Err(reason) = self.validate(driver, broker, &changes.collect::<Vec<_>>(), false)
+                        && let Err(reason) =
+                            self.validate(driver, broker, &changes.collect::<Vec<_>>(), false)
                     {
                         resource.configs.clear();
                         reject(index, reason);

@@ -12,8 +12,8 @@ use klamm_tls::{Error, Stores, Subject, listener_settings, server_config};
 use parking_lot::Mutex;
 
 use crate::driver::Driver;
-use crate::sasl_config::listener_requires_sasl;
 use crate::properties::is_reference;
+use crate::sasl_config::listener_requires_sasl;
 
 const CLIENT_AUTH: &str = "ssl.client.auth";
 
@@ -174,7 +174,8 @@ impl KeyMaterial {
     pub(super) fn reloaded(&self, properties: Properties) -> Result<Self, String> {
         let is_allowed =
             |key: &str| properties.get(key).is_some_and(|value| value.eq_ignore_ascii_case("true"));
-        let [allow_dn_changes, allow_san_changes] = ["ssl.allow.dn.changes", "ssl.allow.san.changes"].map(is_allowed);
+        let [allow_dn_changes, allow_san_changes] =
+            ["ssl.allow.dn.changes", "ssl.allow.san.changes"].map(is_allowed);
         let had_trust = self.has_truststore();
         let key = Self::read(properties).map_err(|error| error.to_string())?;
         if !had_trust && key.has_truststore() {

@@ -36,8 +36,7 @@ pub(crate) fn start(keys: SortedMap<String, String>, more: &[(&str, &str)]) -> S
 
 /// Returns a client TLS configuration that trusts `ca`, optionally with a client certificate.
 pub(crate) fn trusting(ca: &Authority, identity: Option<&Signed>) -> Arc<ClientConfig> {
-    let anonymous =
-        settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &ca.pem)]);
+    let anonymous = settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &ca.pem)]);
     let properties = identity.map_or(anonymous, |identity| identity.settings(&ca.pem));
     Arc::new(client_config(&properties, &Stores::read(&properties).unwrap()).unwrap())
 }

@@ -26,7 +26,9 @@ fn secured(users: &[&str]) -> (Server, ClientCertificates) {
 }
 
 /// Returns a client TLS configuration with these certificates.
-fn config_with(ClientCertificates { ca_certificate, certificate, key }: &ClientCertificates) -> Arc<ClientConfig> {
+fn config_with(
+    ClientCertificates { ca_certificate, certificate, key }: &ClientCertificates,
+) -> Arc<ClientConfig> {
     let properties = settings(&[
         ("ssl.truststore.type", "PEM"),
         ("ssl.truststore.certificates", ca_certificate),

@@ -27,8 +27,9 @@ fn principal_is_derived_from_the_client_certificate() {
     let response = client.send(ApiKey::Metadata, 12, MetadataRequest::default()).unwrap();
     let ResponseKind::Metadata(response) = response else { panic!("{response:?}") };
     assert_eq!(response.brokers[0].port, i32::from(port));
-    let trace =
-        || server.inspect(|world| world.trace().events().map(|event| format!("{event}\n")).collect::<String>());
+    let trace = || {
+        server.inspect(|world| world.trace().events().map(|event| format!("{event}\n")).collect::<String>())
+    };
     assert!(trace().contains("client logged in as User:alice@test with a certificate"), "{}", trace());
 
     // A client certificate is optional here.

@@ -104,7 +104,12 @@ impl Consumer {
         }
     }
 
-    pub(crate) fn on_response(&mut self, ctx: &ClientCtx<'_>, correlation_id: i32, response: Option<Response>) {
+    pub(crate) fn on_response(
+        &mut self,
+        ctx: &ClientCtx<'_>,
+        correlation_id: i32,
+        response: Option<Response>,
+    ) {
         if self.leaders.on_response(ctx, correlation_id, response.as_ref()) {
             return;
         }

@@ -51,7 +51,8 @@ impl Leaders {
         let Some(broker) = ctx.random_broker() else { return };
         let topic = MetadataRequestTopic::default().with_name(Some(TopicName(self.topic.clone())));
         let request = MetadataRequest::default().with_topics(Some(vec![topic]));
-        self.in_flight = Some(ctx.send_request(broker, ApiKey::Metadata, VERSION, Request::Metadata(request)));
+        self.in_flight =
+            Some(ctx.send_request(broker, ApiKey::Metadata, VERSION, Request::Metadata(request)));
         self.refresh_at = None;
     }
 

@@ -2,16 +2,16 @@
 
 mod consumer;
 mod leaders;
+mod offset_poller;
 mod producer;
 mod transactional;
-mod offset_poller;
 
 pub(crate) use self::consumer::Consumer;
 pub use self::consumer::{ConsumerReport, ConsumerSpec, SeenRecord};
+pub(crate) use self::offset_poller::OffsetPoller;
+pub use self::offset_poller::WatcherSpec;
 pub(crate) use self::producer::Producer;
 pub use self::producer::{Acknowledged, ProducerReport, ProducerSpec};
 pub(crate) use self::transactional::Transactional;
 pub use self::transactional::read_key;
 pub use self::transactional::{TransactionOutcome, TransactionalReport, TransactionalSpec};
-pub(crate) use self::offset_poller::OffsetPoller;
-pub use self::offset_poller::WatcherSpec;

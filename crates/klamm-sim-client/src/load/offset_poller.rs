@@ -75,11 +75,17 @@ impl OffsetPoller {
             .with_name(TopicName(self.spec.topic.clone()))
             .with_partitions(partitions);
         let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
-        let correlation_id = ctx.send_request(broker, ApiKey::ListOffsets, VERSION, Request::ListOffsets(request));
+        let correlation_id =
+            ctx.send_request(broker, ApiKey::ListOffsets, VERSION, Request::ListOffsets(request));
         self.in_flight.insert(correlation_id, broker);
     }
 
-    pub(crate) fn on_response(&mut self, ctx: &ClientCtx<'_>, correlation_id: i32, response: Option<Response>) {
+    pub(crate) fn on_response(
+        &mut self,
+        ctx: &ClientCtx<'_>,
+        correlation_id: i32,
+        response: Option<Response>,
+    ) {
         if self.leaders.on_response(ctx, correlation_id, response.as_ref()) {
             return;
         }

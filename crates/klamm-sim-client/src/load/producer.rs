@@ -234,7 +234,12 @@ impl Producer {
         }
     }
 
-    pub(crate) fn on_response(&mut self, ctx: &ClientCtx<'_>, correlation_id: i32, response: Option<Response>) {
+    pub(crate) fn on_response(
+        &mut self,
+        ctx: &ClientCtx<'_>,
+        correlation_id: i32,
+        response: Option<Response>,
+    ) {
         if self.leaders.on_response(ctx, correlation_id, response.as_ref()) {
             return;
         }
@@ -266,8 +271,12 @@ impl Producer {
             .with_transactional_id(None)
             .with_producer_id(ProducerId(-1))
             .with_producer_epoch(-1);
-        self.init_in_flight =
-            Some(ctx.send_request(broker, ApiKey::InitProducerId, INIT_VERSION, Request::InitProducerId(request)));
+        self.init_in_flight = Some(ctx.send_request(
+            broker,
+            ApiKey::InitProducerId,
+            INIT_VERSION,
+            Request::InitProducerId(request),
+        ));
     }
 
     /// Expires the batches that are older than `delivery.timeout.ms`.
@@ -348,7 +357,9 @@ impl Producer {
                 let has_sequenced_batches = partition.has_sequenced_batches();
                 match partition.unacked[at].sequence {
                     Some(_) if at > 0 => return,
-                    Some(_) if partition.id_and_epoch.is_none() => partition.restart_sequences(self.id_and_epoch),
+                    Some(_) if partition.id_and_epoch.is_none() => {
+                        partition.restart_sequences(self.id_and_epoch)
+                    }
                     Some(_) => {}
                     None if partition.unresolved.is_some() || (stale && has_sequenced_batches) => return,
                     None => {

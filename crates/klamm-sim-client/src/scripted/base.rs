@@ -4,10 +4,10 @@ use klamm_common::{NodeId, Timestamp};
 use klamm_wire::{ApiKey, Request};
 
 use super::backoff::Backoff;
-use super::network_client::NetworkClient;
 use super::metadata::Metadata;
+use super::network_client::NetworkClient;
 use super::settings::ClientSettings;
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 
 #[derive(Debug, Clone)]
 pub(super) struct ClientBase {

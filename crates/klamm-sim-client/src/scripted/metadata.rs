@@ -11,7 +11,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes, Uuid};
 use super::backoff::Backoff;
 use super::network_client::NetworkClient;
 use super::settings::ClientSettings;
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 
 const VERSION: i16 = 13;
 
@@ -119,7 +119,12 @@ impl Metadata {
 
     /// Applies a leader hint (KIP-951) if it is newer than the cached leader
     /// (`Metadata.updatePartitionLeadership`).
-    pub(super) fn apply_leader_hint(&mut self, partition: &TopicPartition, leader: NodeId, epoch: i32) -> bool {
+    pub(super) fn apply_leader_hint(
+        &mut self,
+        partition: &TopicPartition,
+        leader: NodeId,
+        epoch: i32,
+    ) -> bool {
         if self.frozen || leader.0 < 0 || epoch < 0 {
             return false;
         }
@@ -157,7 +162,8 @@ impl Metadata {
             .with_topics(Some(self.requested_topics.iter().map(topic).collect()));
         let version = network.version(broker, ApiKey::Metadata, VERSION);
         let request = Request::Metadata(request);
-        self.in_flight = Some(ctx.send_with_timeout(broker, ApiKey::Metadata, version, request, self.request_timeout));
+        self.in_flight =
+            Some(ctx.send_with_timeout(broker, ApiKey::Metadata, version, request, self.request_timeout));
         self.needs_update = false;
     }
 

@@ -11,12 +11,12 @@
 
 mod backoff;
 mod base;
-mod network_client;
 mod consumer;
 mod error;
 mod group;
 mod history;
 mod metadata;
+mod network_client;
 mod op;
 mod producer;
 mod requests;
@@ -44,7 +44,7 @@ pub use self::settings::{
     AdminSpec, ClientSettings, GroupProtocol, GroupSettings, OffsetReset, ScriptedConsumerSpec,
     ScriptedProducerSpec,
 };
-use super::ctx::{ClientResponse, ClientCtx};
+use super::ctx::{ClientCtx, ClientResponse};
 
 #[derive(Debug, Clone)]
 pub(crate) struct ScriptedClient {
@@ -131,7 +131,12 @@ impl ScriptedClient {
         }
     }
 
-    pub(crate) fn on_response(&mut self, ctx: &mut ClientCtx<'_>, correlation_id: i32, response: ClientResponse) {
+    pub(crate) fn on_response(
+        &mut self,
+        ctx: &mut ClientCtx<'_>,
+        correlation_id: i32,
+        response: ClientResponse,
+    ) {
         if self.base.on_response(ctx, correlation_id, &response) {
             return;
         }

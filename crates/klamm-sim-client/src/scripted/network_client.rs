@@ -10,7 +10,7 @@ use klamm_wire::messages::{ApiVersionsRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use super::backoff::Backoff;
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::login::{Credentials, Login, Progress, renew_after};
 
 /// `socket.connection.setup.timeout.ms`.
@@ -70,7 +70,8 @@ impl Channel {
     ) -> Option<ErrorCode> {
         match self.authenticator.as_mut()?.take(response) {
             Progress::Ask((key, version, request)) => {
-                self.state = State::Authenticating(ctx.send_with_timeout(broker, key, version, request, timeout));
+                self.state =
+                    State::Authenticating(ctx.send_with_timeout(broker, key, version, request, timeout));
             }
             Progress::Done(lifetime) => {
                 let renews = self.authenticator.take().is_some_and(|authenticator| authenticator.renews());
@@ -180,8 +181,9 @@ impl NetworkClient {
             }
             return true;
         }
-        let opening =
-            |(_, channel): &(&NodeId, &mut Channel)| channel.state == State::CheckingApiVersions(correlation_id);
+        let opening = |(_, channel): &(&NodeId, &mut Channel)| {
+            channel.state == State::CheckingApiVersions(correlation_id)
+        };
         let Some((broker, channel)) = self.by_broker.iter_mut().find(opening) else { return false };
         // A failed ApiVersions request means a lost connection, which `on_disconnect` handles.
         let ClientResponse::Response(Response::Other(response)) = client_response else { return true };
@@ -197,7 +199,8 @@ impl NetworkClient {
     /// Handles a connection that was lost or timed out.
     pub(super) fn on_disconnect(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
         if let Some(channel) = self.by_broker.get_mut(&broker) {
-            let wait = Backoff::new(RECONNECT_BACKOFF.0, RECONNECT_BACKOFF.1).delay(ctx.rng, channel.failures);
+            let wait =
+                Backoff::new(RECONNECT_BACKOFF.0, RECONNECT_BACKOFF.1).delay(ctx.rng, channel.failures);
             channel.failures += 1;
             channel.state = State::Disconnected(ctx.now + wait);
         }

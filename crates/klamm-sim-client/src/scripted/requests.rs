@@ -7,7 +7,7 @@ use klamm_wire::Api;
 use super::base::ClientBase;
 use super::error::ClientError;
 use super::op::{OpId, OpValue, RequestOp, Target};
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 
 /// The raw requests that are waiting for a connection or for a response.
 #[derive(Debug, Clone, Default)]

@@ -6,7 +6,7 @@ mod sensitivity;
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp};
-use klamm_sim::{PlannedFault, FaultKind, Plan, Profile, PlanParams, Action, run, run_until_recovered};
+use klamm_sim::{Action, FaultKind, Plan, PlanParams, PlannedFault, Profile, run, run_until_recovered};
 
 #[test]
 fn same_seed_gives_identical_runs() {
@@ -36,7 +36,8 @@ fn voters_profile_has_no_violations() {
     let mut changes = 0;
     // With the first seed, a voter change times out before it commits, in the second minute.
     for (seed, minutes) in [(1, 2), (2, 1), (3, 1), (4, 1)] {
-        let plan = Plan::from_seed(seed, &PlanParams { profile: Profile::Voters, minutes, ..PlanParams::default() });
+        let plan =
+            Plan::from_seed(seed, &PlanParams { profile: Profile::Voters, minutes, ..PlanParams::default() });
         changes += plan.faults.iter().filter(|planned| matches!(planned.action, Action::Voter(_))).count();
         let outcome = run(&plan);
         assert!(outcome.violations.is_empty(), "seed {seed}: {}", outcome.violations[0]);
@@ -46,7 +47,8 @@ fn voters_profile_has_no_violations() {
 
 #[test]
 fn run_without_committed_records_is_vacuous() {
-    let mut plan = Plan::from_seed(1, &PlanParams { profile: Profile::Calm, minutes: 1, ..PlanParams::default() });
+    let mut plan =
+        Plan::from_seed(1, &PlanParams { profile: Profile::Calm, minutes: 1, ..PlanParams::default() });
     plan.options.producers.clear();
     let outcome = run(&plan);
     assert!(outcome.is_vacuous(), "{} committed, {:?}", outcome.committed, outcome.violations);
@@ -79,7 +81,8 @@ fn leader_restarting_with_lost_data_does_not_truncate_followers() {
 
 #[test]
 fn brief_run_ends_once_cluster_has_recovered() {
-    let plan = Plan::from_seed(1, &PlanParams { profile: Profile::Small, minutes: 1, ..PlanParams::default() });
+    let plan =
+        Plan::from_seed(1, &PlanParams { profile: Profile::Small, minutes: 1, ..PlanParams::default() });
     let (brief, full) = (run_until_recovered(&plan), run(&plan));
     assert!(brief.violations.is_empty(), "{}", brief.violations[0]);
     assert!((plan.options.duration..full.simulated / 3).contains(&brief.simulated), "{:?}", brief.simulated);

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp};
-use klamm_sim::{PlannedFault, Plan, Profile, PlanParams, Action, run};
+use klamm_sim::{Action, Plan, PlanParams, PlannedFault, Profile, run};
 use proptest::prelude::*;
 
 fn action() -> impl Strategy<Value = Action> {

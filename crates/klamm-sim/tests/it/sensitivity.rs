@@ -2,7 +2,10 @@
 //! were found by `klamm sim --sensitivity`, which prints them as a table.
 
 use klamm_common::era::Era;
-use klamm_sim::{PlanFile, SeedRange, first_violation, first_violation_without, run_with_invariants, sensitivity, sensitivity_in, first_violation_at_version};
+use klamm_sim::{
+    PlanFile, SeedRange, first_violation, first_violation_at_version, first_violation_without,
+    run_with_invariants, sensitivity, sensitivity_in,
+};
 
 fn assert_detected(era: Era, seed: u64, invariant: &str) {
     assert_eq!(first_violation(era, seed), Some(invariant), "{era} with seed {seed}");
@@ -36,7 +39,11 @@ fn detects_truncation_to_high_watermark() {
 #[test]
 fn detects_log_divergence_after_consecutive_elections() {
     assert_detected(Era::Kip101Only, 3, "S1");
-    assert_eq!(first_violation_without(Era::Kip101Only, 3), None, "the current behavior passes under the same faults");
+    assert_eq!(
+        first_violation_without(Era::Kip101Only, 3),
+        None,
+        "the current behavior passes under the same faults"
+    );
 }
 
 #[test]

@@ -131,7 +131,8 @@ impl CertificateAuthority {
             let reason = format!("{reason}; remove {KEY_FILE} and {CERTIFICATE_FILE} to generate a new CA");
             CaError::File { path: path.to_owned(), source: io::Error::other(reason) }
         };
-        let pair = KeyPair::from_pem(&text).map_err(|_| to_error(&key, "not a supported PKCS#8 signing key"))?;
+        let pair =
+            KeyPair::from_pem(&text).map_err(|_| to_error(&key, "not a supported PKCS#8 signing key"))?;
         let text = fs::read_to_string(&certificate)
             .map_err(|source| CaError::File { path: certificate.clone(), source })?;
         let der = pem_certificate(&text).ok_or_else(|| to_error(&certificate, "not a PEM certificate"))?;

@@ -41,8 +41,7 @@ fn with(mut settings: Settings, pairs: &[(&str, &str)]) -> Settings {
 fn negotiated_version_and_suite_follow_the_settings() {
     let ca = Authority::new();
     let server = ca.sign("broker", &["localhost"]).settings(&ca.pem);
-    let trusting =
-        settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &ca.pem)]);
+    let trusting = settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &ca.pem)]);
     let negotiated = |pairs: &[(&str, &str)]| handshake(&with(server.clone(), pairs), &trusting, "localhost");
 
     assert!(negotiated(&[]).unwrap().starts_with("TLSv1_3"));
@@ -68,7 +67,9 @@ fn negotiated_version_and_suite_follow_the_settings() {
         assert!(error.starts_with(&format!("{key}: {expected}")), "{error}");
     }
     let pairs = [("ssl.cipher.suites", "TLS_AES_128_GCM_SHA256"), ("ssl.enabled.protocols", "TLSv1.2")];
-    assert!(negotiated(&pairs).unwrap_err().contains("no cipher suite is compatible with ssl.enabled.protocols"));
+    assert!(
+        negotiated(&pairs).unwrap_err().contains("no cipher suite is compatible with ssl.enabled.protocols")
+    );
 }
 
 #[test]

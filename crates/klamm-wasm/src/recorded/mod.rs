@@ -134,7 +134,8 @@ impl RecordedRun {
         let to = self.entries.get(entry).copied().ok_or_else(|| {
             format!("the step is out of range: the recording has {entries} timeline entries, numbered from 0")
         })?;
-        let before = entry.checked_sub(1).and_then(|before| self.entries.get(before)).copied().unwrap_or_default();
+        let before =
+            entry.checked_sub(1).and_then(|before| self.entries.get(before)).copied().unwrap_or_default();
         let from = if capture { before } else { to };
         let checkpoint = self.checkpoints.iter().rfind(|checkpoint| checkpoint.instants <= from);
         let checkpoint = checkpoint.ok_or("the recording has no initial checkpoint")?;

@@ -1,13 +1,13 @@
 //! Tests the engine through its JSON API, as the web UI uses it.
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
+mod errors;
 mod messages;
-mod step_details;
-mod session;
 mod recorded;
 mod recorder;
 mod scripts;
-mod errors;
+mod session;
+mod step_details;
 
 use klamm_wasm::Engine;
 use serde_json::{Value, json};

@@ -42,7 +42,8 @@ fn recording_is_summarized_in_short_timeline() {
     let run = replay(&mut Engine::default(), &failover().recording());
     assert_eq!(run["notes"], json!([]));
     assert_eq!(run["clients"], json!(["payments-app"]));
-    let entries = ["The cluster is up", "created topic orders", "payments-app produced 12 records to orders-0"];
+    let entries =
+        ["The cluster is up", "created topic orders", "payments-app produced 12 records to orders-0"];
     let entries = [&entries[..], &["was killed", "named broker 2 the leader", "End of recording"]].concat();
     let positions: Vec<_> = entries.iter().map(|text| at(&run, text)).collect();
     assert!(positions.is_sorted(), "{positions:?}");
@@ -135,5 +136,8 @@ fn invalid_recording_is_rejected() {
     assert_eq!(error_of(file(b"scenario a")), "this is not a klamm recording");
     assert!(error_of(file(b"\x1f\x8bnonsense")).starts_with("cannot decompress the recording"));
     assert!(error_of(json!({ "op": "replay", "name": "a", "recording": "%" })).contains("not valid base64"));
-    assert_eq!(error_of(json!({ "op": "fork", "step": 0 })), "no recording is loaded; load one with `replay`");
+    assert_eq!(
+        error_of(json!({ "op": "fork", "step": 0 })),
+        "no recording is loaded; load one with `replay`"
+    );
 }

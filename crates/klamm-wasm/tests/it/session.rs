@@ -131,7 +131,10 @@ fn why_explains_partition_state() {
     };
     let explanation = why(json!({ "partition": "t-0", "about": "high-watermark" }));
     let first = explanation["sentences"][0]["text"].as_str().unwrap();
-    assert!(first.contains("replica 2, which is in the ISR, has no record from offset 1 on"), "{explanation}");
+    assert!(
+        first.contains("replica 2, which is in the ISR, has no record from offset 1 on"),
+        "{explanation}"
+    );
     assert_eq!(why(json!({ "partition": "t-0" })), explanation);
     for (question, expected) in [
         (json!({ "partition": "t-7" }), "has no partition or group \"t-7\"; use `look`"),

@@ -103,7 +103,8 @@ pub fn rewrite(
         return Ok(None);
     }
     let out = BytesMut::new();
-    let mut scanner = Scanner { response, position: 0, copied: 0, out, node: -1, host: None, changed: false, change };
+    let mut scanner =
+        Scanner { response, position: 0, copied: 0, out, node: -1, host: None, changed: false, change };
     scanner
         .run(program)
         .ok_or(FrameError::Header("the response is truncated, or a length exceeds its size"))?;

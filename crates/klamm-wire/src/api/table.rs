@@ -59,7 +59,8 @@ impl Api {
     /// that clients can use, and UpdateRaftVoter, which reports a voter's listeners. Other
     /// inter-node APIs are internal to klamm.
     pub const fn is_advertised_by_controller(&self) -> bool {
-        self.served && (matches!(self.listeners, ListenerType::Both) || matches!(self.key, ApiKey::UpdateRaftVoter))
+        self.served
+            && (matches!(self.listeners, ListenerType::Both) || matches!(self.key, ApiKey::UpdateRaftVoter))
     }
 
     /// Returns the oldest version to advertise. Produce is advertised from version 0, as in Kafka

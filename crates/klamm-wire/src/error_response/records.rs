@@ -110,9 +110,7 @@ pub(super) fn build(request: &Request, version: i16, error: &ResponseError) -> O
             use describe_producers_response::{PartitionResponse, TopicResponse};
             let topics = request.topics.iter().map(|topic| {
                 let partitions = topic.partition_indexes.iter().map(|partition| {
-                    PartitionResponse::default()
-                        .with_partition_index(*partition)
-                        .with_error_code(error.code)
+                    PartitionResponse::default().with_partition_index(*partition).with_error_code(error.code)
                 });
                 TopicResponse::default().with_name(topic.name.clone()).with_partitions(partitions.collect())
             });

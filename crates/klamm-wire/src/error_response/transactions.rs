@@ -18,9 +18,11 @@ const FIRST_BATCHED_VERSION: i16 = 4;
 
 pub(super) fn build(request: &Request, version: i16, error: &ResponseError) -> Option<ResponseKind> {
     Some(match request {
-        Request::AddPartitionsToTxn(_) if version >= FIRST_BATCHED_VERSION => ResponseKind::AddPartitionsToTxn(
-            AddPartitionsToTxnResponse::default().with_error_code(error.code),
-        ),
+        Request::AddPartitionsToTxn(_) if version >= FIRST_BATCHED_VERSION => {
+            ResponseKind::AddPartitionsToTxn(
+                AddPartitionsToTxnResponse::default().with_error_code(error.code),
+            )
+        }
         Request::AddPartitionsToTxn(request) => {
             let topics = request.v3_and_below_topics.iter().map(|topic| {
                 let partitions = topic.partitions.iter().map(|index| {

@@ -15,7 +15,9 @@ impl Explainer<'_> {
         offset: Option<i64>,
         read_committed: bool,
     ) -> Option<()> {
-        let Some((_, facts)) = self.leader_state(at, &format!("Consumers cannot read {at}"))? else { return Some(()) };
+        let Some((_, facts)) = self.leader_state(at, &format!("Consumers cannot read {at}"))? else {
+            return Some(());
+        };
         let LeaderReasons { log_start, log_end, high_watermark, last_stable_offset, .. } = facts;
         let is_beyond = |end: i64| offset.is_none_or(|offset| offset >= end);
         let predicate = match offset {

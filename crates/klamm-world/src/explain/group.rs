@@ -12,7 +12,8 @@ const OFFSETS: &str = "__consumer_offsets";
 impl<'a> Explainer<'a> {
     pub(super) fn group(&mut self, id: &StrBytes) -> Option<()> {
         let partitions = *self.world.topics().get(OFFSETS.as_bytes())?;
-        let offsets_partition = TopicPartition::new(OFFSETS, klamm_broker::partition_for_group(id, partitions));
+        let offsets_partition =
+            TopicPartition::new(OFFSETS, klamm_broker::partition_for_group(id, partitions));
         let status = self.world.groups().remove(id);
         let leader = self.world.partition(OFFSETS, offsets_partition.partition)?.leader;
         let coordinator = leader.filter(|leader| self.is_alive(*leader));
@@ -85,9 +86,16 @@ impl<'a> Explainer<'a> {
 
     /// Lists the members that have not sent the request that the group is waiting for, and the
     /// remaining wait time.
-    fn wait_for(&mut self, coordinator: NodeId, missing_members: &[&StrBytes], api: &str, until: Option<Timestamp>) {
+    fn wait_for(
+        &mut self,
+        coordinator: NodeId,
+        missing_members: &[&StrBytes],
+        api: &str,
+        until: Option<Timestamp>,
+    ) {
         if !missing_members.is_empty() {
-            let (noun, verb) = if missing_members.len() == 1 { ("Member", "has") } else { ("Members", "have") };
+            let (noun, verb) =
+                if missing_members.len() == 1 { ("Member", "has") } else { ("Members", "have") };
             self.add(format!("{noun} {} {verb} not sent {api} yet.", List(missing_members)));
         }
         if let Some(until) = until {
@@ -101,7 +109,8 @@ impl<'a> Explainer<'a> {
         let id = &member.id;
         if !member.revoking.is_empty() {
             let revoking = self.named(member.revoking.keys());
-            let left = reasons.revocation_deadlines.get(id).map(|until| seconds(self.until(coordinator, *until)));
+            let left =
+                reasons.revocation_deadlines.get(id).map(|until| seconds(self.until(coordinator, *until)));
             let left = left.map_or_else(String::new, |left| format!(" It has {left} left to do so."));
             return self.add(format!("Member {id} must first revoke {}.{left}", List(&revoking)));
         }

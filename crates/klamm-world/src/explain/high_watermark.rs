@@ -40,7 +40,8 @@ impl Explainer<'_> {
     /// Explains which replicas of the maximal ISR are furthest behind.
     fn explain_slowest_followers(&mut self, at: &TopicPartition, leader: NodeId, facts: &LeaderReasons) {
         let LeaderReasons { high_watermark, log_end, .. } = *facts;
-        let counts = |follower: &&FollowerReasons| follower.limits_high_watermark && follower.log_end < log_end;
+        let counts =
+            |follower: &&FollowerReasons| follower.limits_high_watermark && follower.log_end < log_end;
         let behind = facts.followers.iter().filter(counts);
         let least = behind.clone().map(|follower| follower.log_end).min();
         let slowest: Vec<_> = behind.filter(|follower| Some(follower.log_end) == least).collect();

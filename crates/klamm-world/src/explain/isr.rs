@@ -38,7 +38,12 @@ impl<'a> Explainer<'a> {
     }
 
     /// Explains each replica that is missing from the leader's ISR.
-    pub(super) fn explain_missing_replicas(&mut self, at: &TopicPartition, leader: NodeId, facts: &LeaderReasons) {
+    pub(super) fn explain_missing_replicas(
+        &mut self,
+        at: &TopicPartition,
+        leader: NodeId,
+        facts: &LeaderReasons,
+    ) {
         let missing = facts.followers.iter().filter(|follower| !facts.isr.contains(&follower.id));
         for follower in missing {
             self.add_event(self.removal_event(at, follower.id));

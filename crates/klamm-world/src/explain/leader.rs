@@ -32,7 +32,11 @@ impl Explainer<'_> {
     ///
     /// The inner `None` means that no leader is available. In that case, adds a sentence that
     /// starts with `prefix` and gives the reason.
-    pub(super) fn leader_state(&mut self, at: &TopicPartition, prefix: &str) -> Option<Option<(NodeId, LeaderReasons)>> {
+    pub(super) fn leader_state(
+        &mut self,
+        at: &TopicPartition,
+        prefix: &str,
+    ) -> Option<Option<(NodeId, LeaderReasons)>> {
         let Some(leader) = self.world.partition(&at.topic, at.partition)?.leader else {
             self.add_with_event(
                 format!("{prefix}, because the partition has no leader."),
@@ -42,7 +46,9 @@ impl Explainer<'_> {
             return Some(None);
         };
         if !self.is_alive(leader) {
-            self.add(format!("{prefix}, because the partition's leader (broker {leader}) is not responding."));
+            self.add(format!(
+                "{prefix}, because the partition's leader (broker {leader}) is not responding."
+            ));
             self.explain_broker(leader);
             self.explain_fencing(leader);
             return Some(None);

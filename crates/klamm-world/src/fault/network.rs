@@ -3,8 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_sim_client::ClientId;
 use klamm_common::NodeId;
+use klamm_sim_client::ClientId;
 
 /// One end of a link.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

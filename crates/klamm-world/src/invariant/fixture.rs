@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use klamm_broker::{FollowerView, LeaderView, ReplicaView};
+use klamm_common::{NodeId, TopicPartition};
 use klamm_log::EpochEntry;
 use klamm_metadata::{LeaderRecoveryState, PartitionRegistration};
-use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_wire::Uuid;
 

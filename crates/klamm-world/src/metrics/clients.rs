@@ -36,7 +36,8 @@ impl World {
                 ("client_software_name", &client.software_name),
                 ("client_software_version", &client.software_version),
             ];
-            let client_labels = client_labels.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
+            let client_labels =
+                client_labels.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
             all.extend(client.series.iter().map(|((name, labels), (value, is_counter))| ClientSeries {
                 name: name.clone(),
                 whose: client_labels.clone(),

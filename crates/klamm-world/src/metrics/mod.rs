@@ -1,19 +1,19 @@
 //! A world's metrics, under Kafka's names. Nodes keep their own counters, and all other metrics are
 //! computed from the current state.
 
-mod query;
 mod broker;
 mod clients;
 mod controller;
 mod exporter;
+mod query;
 mod requests;
 mod table;
 
-use klamm_metadata::MetadataImage;
 use klamm_common::NodeId;
+use klamm_metadata::MetadataImage;
 
-pub use self::query::{MetricResult, MetricError};
 pub use self::clients::ClientSeries;
+pub use self::query::{MetricError, MetricResult};
 pub use self::table::{METRICS, Metric, MetricFormat};
 use crate::node::Node;
 use crate::world::World;

@@ -71,7 +71,8 @@ impl World {
             .map(|part| part.split_once('=').ok_or_else(|| MetricError::NoTag { part: part.to_owned() }))
             .collect::<Result<_, _>>()?;
         let metric = find(name, &mut tags)?;
-        let mut all = if metric.shape == MetricFormat::Exporter { self.exported() } else { self.collect_series(node) };
+        let mut all =
+            if metric.shape == MetricFormat::Exporter { self.exported() } else { self.collect_series(node) };
         all.retain(|(_, series)| series.metric == metric);
         self.prefer_active_controller(metric, &mut all);
         MetricResult::new(metric, &tags, all)
@@ -143,7 +144,11 @@ impl MetricResult {
                 known.into_iter().take(20).map(|(tag, value)| format!("{tag}={value}")).collect();
             let requested: Vec<_> = tags.iter().map(|(tag, value)| format!("{tag}={value}")).collect();
             let requested = if requested.is_empty() { "any node".to_owned() } else { requested.join(",") };
-            return Err(MetricError::NoSuchTags { name: metric.name, asked: requested, known: known.join(", ") });
+            return Err(MetricError::NoSuchTags {
+                name: metric.name,
+                asked: requested,
+                known: known.join(", "),
+            });
         }
         Ok(Self { value: value(metric, &series)?, series })
     }

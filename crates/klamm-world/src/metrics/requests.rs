@@ -6,7 +6,7 @@ use klamm_wire::api::Api;
 use super::table::*;
 use super::{Collector, MetricValue, Series};
 use crate::requests::histogram::Histogram;
-use crate::requests::{RequestStats, RequestMetrics};
+use crate::requests::{RequestMetrics, RequestStats};
 
 /// The quantiles of Kafka's histograms.
 const QUANTILES: [(&str, f64); 6] =

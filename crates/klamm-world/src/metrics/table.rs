@@ -209,7 +209,8 @@ metrics! {
 }
 
 /// The types of newer metrics whose names Strimzi's rules write without hyphens.
-const TYPES_WITH_STRIMZI_RULE: [&str; 3] = ["raft-metrics", "raft-channel-metrics", "broker-metadata-metrics"];
+const TYPES_WITH_STRIMZI_RULE: [&str; 3] =
+    ["raft-metrics", "raft-channel-metrics", "broker-metadata-metrics"];
 
 /// The function that combines the nodes' values into one value for the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -250,10 +251,14 @@ impl Metric {
             MetricFormat::Ratio => (kind.to_owned(), name.replace("Percent", "_percent")),
             MetricFormat::Gauge | MetricFormat::Times => (kind.to_owned(), name.to_owned()),
             // These types each have their own rule. The others get the exporter's default name.
-            MetricFormat::Attribute | MetricFormat::Total | MetricFormat::Text if TYPES_WITH_STRIMZI_RULE.contains(&kind) => {
+            MetricFormat::Attribute | MetricFormat::Total | MetricFormat::Text
+                if TYPES_WITH_STRIMZI_RULE.contains(&kind) =>
+            {
                 (kind.replace('-', ""), name.to_owned())
             }
-            MetricFormat::Attribute | MetricFormat::Total | MetricFormat::Text => (kind.to_owned(), name.to_owned()),
+            MetricFormat::Attribute | MetricFormat::Total | MetricFormat::Text => {
+                (kind.to_owned(), name.to_owned())
+            }
         };
         format!("{}_{kind}_{name}", self.domain).replace(['.', '-'], "_").to_ascii_lowercase()
     }

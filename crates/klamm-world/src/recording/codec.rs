@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use klamm_sim_client::{ClientId, ClientSpec, ConsumerSpec, ProducerSpec, WatcherSpec};
+use klamm_common::{Address, ClientAddress, ConnectionId, Eras, NodeId, Timestamp, WallTime};
 use klamm_log::disk::{DiskError, DiskErrorKind, FlushId, FlushOutcome};
-use klamm_common::{Address, ConnectionId, Eras, NodeId, ClientAddress, Timestamp, WallTime};
+use klamm_sim_client::{ClientId, ClientSpec, ConsumerSpec, ProducerSpec, WatcherSpec};
 use klamm_sorted::SortedMap;
 use klamm_wire::release::UnknownRelease;
 use klamm_wire::{ApiKey, Request, StrBytes};

@@ -119,7 +119,11 @@ impl<W: Write> RecordingWriter<W> {
         Self::start_with_origin(Some(RecordingOrigin::current()), out, settings)
     }
 
-    fn start_with_origin(origin: Option<RecordingOrigin>, mut out: W, settings: &WorldSettings) -> io::Result<Self> {
+    fn start_with_origin(
+        origin: Option<RecordingOrigin>,
+        mut out: W,
+        settings: &WorldSettings,
+    ) -> io::Result<Self> {
         let (format, sum) = if origin.is_some() { (DIGESTED, Some(0)) } else { (PLAIN, None) };
         out.write_all(MAGIC)?;
         out.write_all(&format.to_le_bytes())?;

@@ -6,7 +6,7 @@ use std::io::Read;
 use klamm_common::Timestamp;
 use klamm_sorted::SortedMap;
 
-use super::{RecordingOrigin, Recorded, RecordingError, RecordingReader};
+use super::{Recorded, RecordingError, RecordingOrigin, RecordingReader};
 use crate::input::{Input, Output};
 use crate::world::{CannotFork, World};
 

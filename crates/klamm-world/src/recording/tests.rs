@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use klamm_common::{Address, ClientAddress, ConnectionId, Era, Eras, NodeId, TopicPartition, WallTime};
+use klamm_log::disk::{DiskError, DiskErrorKind, FlushId, FlushOutcome};
 use klamm_sim_client::login::{Credentials, Mechanism};
 use klamm_sim_client::scripted::{
     AdminSpec, Assignor, ClientOp, ClientSettings, ConsumerOp, GroupProtocol, GroupSettings, NewRecord,
     RequestOp, ScriptedConsumerSpec, ScriptedProducerSpec, SeekTo, SendOp, Target,
 };
 use klamm_sim_client::{ClientId, ClientSpec, ConsumerSpec, ProducerSpec, TransactionalSpec, WatcherSpec};
-use klamm_log::disk::{DiskError, DiskErrorKind, FlushId, FlushOutcome};
-use klamm_common::{Address, ConnectionId, Era, Eras, NodeId, ClientAddress, TopicPartition, WallTime};
 use klamm_wire::messages::MetadataRequest;
 use klamm_wire::{ApiKey, KafkaVersion, Request};
 
@@ -292,7 +292,12 @@ fn inputs() -> Vec<(Timestamp, Input)> {
 
 fn connect(sasl_listener: Option<&'static str>, port: Option<u16>) -> Input {
     let host = ClientAddress { host: "::1".into(), port };
-    Input::Connect { connection: ConnectionId(8), broker: NodeId(1), host, login: sasl_listener.map(Into::into) }
+    Input::Connect {
+        connection: ConnectionId(8),
+        broker: NodeId(1),
+        host,
+        login: sasl_listener.map(Into::into),
+    }
 }
 
 fn recorded() -> Vec<u8> {

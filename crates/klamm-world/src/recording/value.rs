@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_sim_client::ClientId;
 use klamm_common::breakpoint::PausePoint;
 use klamm_common::{ConnectionId, NodeId, TopicPartition};
+use klamm_sim_client::ClientId;
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use super::codec::{Decoded, Decoder, Encoder, invalid};

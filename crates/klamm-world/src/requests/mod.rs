@@ -150,7 +150,14 @@ impl RequestMetrics {
     }
 
     /// Records `times` requests that were skipped as idle traffic, each of which waited for `rest`.
-    pub(crate) fn record_skipped(&mut self, until: Timestamp, key: ApiKey, version: i16, rest: Duration, times: u64) {
+    pub(crate) fn record_skipped(
+        &mut self,
+        until: Timestamp,
+        key: ApiKey,
+        version: i16,
+        rest: Duration,
+        times: u64,
+    ) {
         let stats = self.stats_mut(key, true);
         count(&mut stats.versions, version, times);
         for zero_time in [&mut stats.queue, &mut stats.local, &mut stats.throttle] {
@@ -167,7 +174,9 @@ impl RequestMetrics {
 
     /// Iterates over the statistics by API key, for clients and for nodes.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (i16, [Option<&RequestStats>; 2])> {
-        (0..).zip(&self.completed).map(|(key, [clients, nodes])| (key, [clients.as_deref(), nodes.as_deref()]))
+        (0..)
+            .zip(&self.completed)
+            .map(|(key, [clients, nodes])| (key, [clients.as_deref(), nodes.as_deref()]))
     }
 }
 

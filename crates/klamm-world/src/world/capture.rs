@@ -3,9 +3,9 @@
 use klamm_common::{NodeId, Timestamp};
 
 use super::World;
+use crate::capture::CapturedMessage;
 use crate::event::Event;
 use crate::fault::Fate;
-use crate::capture::CapturedMessage;
 
 impl World {
     /// Starts capturing network messages. Traffic in skipped idle time ([`World::skip_idle`]) is
@@ -25,7 +25,13 @@ impl World {
         self.capture.as_mut().map(|capture| std::mem::take(&mut capture.messages).into()).unwrap_or_default()
     }
 
-    pub(crate) fn capture_message(&mut self, from: NodeId, to: NodeId, event: &Event, arrives: Result<Timestamp, Fate>) {
+    pub(crate) fn capture_message(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        event: &Event,
+        arrives: Result<Timestamp, Fate>,
+    ) {
         let now = self.now();
         if let Some(capture) = &mut self.capture {
             capture.capture(now, arrives, (from, to), event);

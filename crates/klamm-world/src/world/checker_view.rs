@@ -1,7 +1,7 @@
 //! Read-only views of a world that only the invariant checker uses.
 
-use klamm_sim_client::Client;
 use klamm_common::{ConnectionId, NodeId};
+use klamm_sim_client::Client;
 
 use super::World;
 
@@ -13,7 +13,8 @@ impl World {
 
     /// Returns the total number of process starts and exits.
     pub(crate) fn lifecycle_changes(&self) -> u64 {
-        let lifecycle_changes = |(_, starts, runs): (NodeId, u32, bool)| 2 * u64::from(starts) - u64::from(runs);
+        let lifecycle_changes =
+            |(_, starts, runs): (NodeId, u32, bool)| 2 * u64::from(starts) - u64::from(runs);
         self.incarnations().map(lifecycle_changes).sum()
     }
 

@@ -12,10 +12,10 @@
 use std::time::Duration;
 
 use klamm_broker::SaslState;
-use klamm_sim_client::{self as client, ClientEvent};
+use klamm_common::{ClientAddress, ConnectionId, Incoming, NodeId, Origin, Principal, ReplyTo, TraceKind};
 use klamm_metadata::Admission;
 use klamm_metadata::quotas::CONNECTION_CREATION_RATE;
-use klamm_common::{ConnectionId, Incoming, NodeId, Origin, Principal, ReplyTo, ClientAddress, TraceKind};
+use klamm_sim_client::{self as client, ClientEvent};
 use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{Request, Response, StrBytes};
 
@@ -178,7 +178,9 @@ impl World {
     ) {
         let Some(slot) = self.slot(broker) else { return };
         if self.slots[slot].inbox.is_blocked(self.now) {
-            self.slots[slot].inbox.enqueue(Event::ConnectionClosed { broker, connection }, self.trace.effect());
+            self.slots[slot]
+                .inbox
+                .enqueue(Event::ConnectionClosed { broker, connection }, self.trace.effect());
         } else {
             self.run_step(slot, out, |node, ctx| node.on_disconnect(ctx, connection));
         }
@@ -276,7 +278,8 @@ impl World {
         }
         let (broker, correlation_id) = (open.broker, request.correlation_id);
         if let Some(slot) = self.slot(broker) {
-            let completed = ActiveRequest { key: request.api_key, version: request.api_version, timing: request.timing };
+            let completed =
+                ActiveRequest { key: request.api_key, version: request.api_version, timing: request.timing };
             self.slots[slot].requests.completed(self.now, &completed, false);
         }
         if let Some(Damage::Truncate { .. }) = damage {

@@ -1,8 +1,8 @@
 //! Forking: an independent copy of a world at the current instant.
 
-use klamm_sim_client::Actions;
-use klamm_log::Disk;
 use klamm_common::NodeId;
+use klamm_log::Disk;
+use klamm_sim_client::Actions;
 
 use super::World;
 use super::replication_fast_path::FastPath;

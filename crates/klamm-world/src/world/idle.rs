@@ -8,9 +8,9 @@
 
 use std::time::Duration;
 
-use klamm_sim_client::Client;
 use klamm_common::idle::{IdleHeartbeat, IdlePeers, IdleTraffic, next_occurrence};
 use klamm_common::{CallId, NodeId, Timestamp, TraceKind};
+use klamm_sim_client::Client;
 use klamm_sorted::SortedMap;
 use klamm_wire::ApiKey;
 
@@ -78,7 +78,8 @@ impl World {
     /// trace. Returns `true` if time advanced. Events due at the new time have not been processed
     /// yet.
     pub fn skip_idle(&mut self, end: Timestamp) -> bool {
-        let Some((until, cycles)) = self.find_idle(end).filter(|(until, _)| *until >= self.now + MIN_SKIP) else {
+        let Some((until, cycles)) = self.find_idle(end).filter(|(until, _)| *until >= self.now + MIN_SKIP)
+        else {
             return false;
         };
         self.trace.begin(None);
@@ -122,7 +123,10 @@ impl World {
     fn find_idle(&self, end: Timestamp) -> Option<(Timestamp, Vec<Cycle>)> {
         let undisturbed = self.stall.is_none()
             && self.faults.registry.armed().next().is_none()
-            && self.slots.iter().all(|slot| slot.clocks.matches_world_time() && !slot.inbox.is_blocked(self.now));
+            && self
+                .slots
+                .iter()
+                .all(|slot| slot.clocks.matches_world_time() && !slot.inbox.is_blocked(self.now));
         let clients = self.clients.iter().map(Client::deadline).min();
         let next_other_event = self.schedule.next().min(clients.unwrap_or(Timestamp::MAX)).min(end);
         if !undisturbed || next_other_event <= self.now {
@@ -234,11 +238,19 @@ impl World {
                     }
                     let Some(slot) = self.slot(to) else { continue };
                     if let Some(version) = version {
-                        self.slots[slot].requests.record_skipped(arrived, ApiKey::Fetch, version, cycle.wait, cycles);
+                        self.slots[slot].requests.record_skipped(
+                            arrived,
+                            ApiKey::Fetch,
+                            version,
+                            cycle.wait,
+                            cycles,
+                        );
                     }
                     let clock = self.slots[slot].idle_clock(self.now);
                     match &mut self.slots[slot].node {
-                        Some(Node::Broker(node)) => node.skip_parked(clock, from, call, next, arrived, cycles),
+                        Some(Node::Broker(node)) => {
+                            node.skip_parked(clock, from, call, next, arrived, cycles)
+                        }
                         Some(Node::Controller(node)) => node.skip_parked(clock, from, call, next, arrived),
                         _ => {}
                     }
@@ -255,7 +267,13 @@ impl World {
                     if let Some(slot) = self.slot(heartbeat.controller) {
                         let requests = &mut self.slots[slot].requests;
                         if let Some(version) = requests.version(ApiKey::BrokerHeartbeat) {
-                            requests.record_skipped(last, ApiKey::BrokerHeartbeat, version, Duration::ZERO, cycles);
+                            requests.record_skipped(
+                                last,
+                                ApiKey::BrokerHeartbeat,
+                                version,
+                                Duration::ZERO,
+                                cycles,
+                            );
                         }
                     }
                     if let Some(slot) = self.slot(heartbeat.controller)

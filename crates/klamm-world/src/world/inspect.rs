@@ -1,8 +1,8 @@
 //! Read-only access to a world's nodes for the rest of the crate.
 
 use klamm_broker::Broker;
-use klamm_controller::Controller;
 use klamm_common::{NodeId, WallTime};
+use klamm_controller::Controller;
 
 use super::World;
 use crate::node::Node;

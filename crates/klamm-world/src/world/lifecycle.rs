@@ -1,8 +1,8 @@
 //! Starting and stopping node processes.
 
 use klamm_broker::{Broker, BrokerSettings};
-use klamm_controller::{Controller, ControllerSettings};
 use klamm_common::{Address, NodeId, Rng, SendError, TraceKind};
+use klamm_controller::{Controller, ControllerSettings};
 use klamm_wire::StrBytes;
 
 use super::{World, empty_disk};

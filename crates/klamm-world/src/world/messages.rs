@@ -68,7 +68,8 @@ impl World {
                     && let Some(received) = self.slots[caller].calls.received(call)
                 {
                     let key = api_of(&request).key;
-                    *received = Some(ActiveRequest { key, version: api_version, timing: Timing::new(self.now) });
+                    *received =
+                        Some(ActiveRequest { key, version: api_version, timing: Timing::new(self.now) });
                     if self.settings.controllers.contains(&to)
                         && let Some(size) = quorum_request_size(&request, api_version, client_id.as_ref())
                     {
@@ -142,7 +143,8 @@ impl World {
         });
         // Steps take time only while a fault slows them down.
         if self.faults.inboxes && matches!(incoming.origin, Origin::Client { .. }) {
-            self.current_client_request = Some((incoming.reply_to, incoming.client_id.clone().unwrap_or_default()));
+            self.current_client_request =
+                Some((incoming.reply_to, incoming.client_id.clone().unwrap_or_default()));
         }
         self.handling = Some(incoming.reply_to);
         self.run_step(slot, out, |node, ctx| node.on_request(ctx, incoming));
@@ -171,7 +173,13 @@ impl World {
     }
 
     /// Records a node's response to another node in the request metrics.
-    pub(super) fn record_response_metrics(&mut self, node: NodeId, caller: NodeId, call: CallId, response: &Response) {
+    pub(super) fn record_response_metrics(
+        &mut self,
+        node: NodeId,
+        caller: NodeId,
+        call: CallId,
+        response: &Response,
+    ) {
         let (Some(slot), Some(caller)) = (self.slot(node), self.slot(caller)) else { return };
         let Some(Some(received)) = self.slots[caller].calls.received(call).copied() else { return };
         self.slots[slot].requests.completed(self.now, &received, true);
@@ -208,7 +216,8 @@ impl World {
                 self.send(node, caller, Body::Failure { call, error: SendError::Disconnected });
             }
             ReplyTo::Client { connection, ordinal } => {
-                if self.connections.get(connection).is_some_and(|open| open.finish_request(ordinal).is_some()) {
+                if self.connections.get(connection).is_some_and(|open| open.finish_request(ordinal).is_some())
+                {
                     self.close_from_broker(node, connection);
                     self.send_to_client(node, Output::Close { connection }, out);
                 }

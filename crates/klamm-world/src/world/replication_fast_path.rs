@@ -227,7 +227,8 @@ impl World {
     fn send_fetches(&mut self) {
         let mut fetches = std::mem::take(&mut self.fast_path.fetches);
         for (from, next, cause) in fetches.drain(..) {
-            let Effect::Send { to, call, api_version, request, client: identity, .. } = next.into_effect() else {
+            let Effect::Send { to, call, api_version, request, client: identity, .. } = next.into_effect()
+            else {
                 continue;
             };
             let incarnation = self.incarnation(to);

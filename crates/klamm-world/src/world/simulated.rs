@@ -3,11 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use klamm_sim_client::scripted::{ClientOp, History, HistoryEvent, KnownLeader, MemberStatus, OpId, OpRecord};
-use klamm_sim_client::{
-    Client, ClientEvent, ClientId, ClientSpec, ConsumerReport, ProducerReport, OutgoingRequest, TransactionalReport,
-};
 use klamm_common::{ClientDid, ConnectionId, NodeId, TopicPartition, WallTime};
+use klamm_sim_client::scripted::{
+    ClientOp, History, HistoryEvent, KnownLeader, MemberStatus, OpId, OpRecord,
+};
+use klamm_sim_client::{
+    Client, ClientEvent, ClientId, ClientSpec, ConsumerReport, OutgoingRequest, ProducerReport,
+    TransactionalReport,
+};
 
 use super::World;
 use crate::event::Event;

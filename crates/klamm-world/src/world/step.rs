@@ -6,9 +6,9 @@
 
 use std::time::Duration;
 
+use klamm_common::{CallId, Ctx, Effect, EventId, NodeId, ReplyTo, Timestamp, TraceKind};
 use klamm_log::disk::FlushOutcome;
 use klamm_metadata::quotas::REQUEST_PERCENTAGE;
-use klamm_common::{CallId, Ctx, Effect, EventId, NodeId, ReplyTo, Timestamp, TraceKind};
 use klamm_wire::api::api_of;
 use klamm_wire::throttle::{set_throttle_time, throttle_time};
 
@@ -145,7 +145,9 @@ impl World {
                     self.report_authentication_failure(to, Some(cause), out);
                     out.extend(unknown_key.map(|(url, key)| Output::KeyMissing { url, key }));
                 }
-                Effect::BreakpointReached { fault, at, partition } => self.on_breakpoint_reached(node, fault, at, &partition),
+                Effect::BreakpointReached { fault, at, partition } => {
+                    self.on_breakpoint_reached(node, fault, at, &partition)
+                }
                 Effect::Halt => self.end(node, ExitKind::Shutdown, out),
             }
         }

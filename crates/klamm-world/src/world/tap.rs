@@ -43,7 +43,9 @@ impl World {
             Effect::Reply { to: to @ ReplyTo::Node { .. }, response: Response::Fetch(_) } => {
                 self.tap_message(node, *to, || Traffic::Response(FetchResponse::default().into()));
             }
-            Effect::Reply { to, response } => self.tap_message(node, *to, || Traffic::Response(response.clone())),
+            Effect::Reply { to, response } => {
+                self.tap_message(node, *to, || Traffic::Response(response.clone()))
+            }
             Effect::NoReply { to } => self.tap_message(node, *to, || Traffic::NoResponse),
             Effect::FailAuthentication { to, response: Some(response), .. } => {
                 self.tap_message(node, *to, || Traffic::Response(response.clone()));

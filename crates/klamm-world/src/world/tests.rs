@@ -88,7 +88,8 @@ fn request(correlation_id: i32) -> Input {
 
 #[test]
 fn chain_of_calls_completes_in_one_handle_at_zero_latency() {
-    let mut harness = Harness::new(0, &[Behavior::Call(NodeId(2)), Behavior::Call(NodeId(3)), Behavior::Respond]);
+    let mut harness =
+        Harness::new(0, &[Behavior::Call(NodeId(2)), Behavior::Call(NodeId(3)), Behavior::Respond]);
     harness.send_request(0, 7);
     assert!(matches!(harness.out[..], [Output::Response { correlation_id: 7, .. }]));
     assert_eq!(
@@ -101,7 +102,8 @@ fn chain_of_calls_completes_in_one_handle_at_zero_latency() {
 
 #[test]
 fn each_hop_takes_the_link_latency() {
-    let mut harness = Harness::new(5, &[Behavior::Call(NodeId(2)), Behavior::Call(NodeId(3)), Behavior::Respond]);
+    let mut harness =
+        Harness::new(5, &[Behavior::Call(NodeId(2)), Behavior::Call(NodeId(3)), Behavior::Respond]);
     harness.send_request(0, 7);
     assert_eq!(harness.run(), [(7, 20)]);
 }

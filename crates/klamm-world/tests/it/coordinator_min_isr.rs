@@ -124,7 +124,10 @@ fn produce_fails_when_isr_shrinks_after_append() {
 #[test]
 fn group_coordinator_waits_only_for_high_watermark() {
     let api = (ApiKey::OffsetCommit, 8);
-    assert_eq!(send_without_follower(false, |cluster| coordinator(cluster, 0), api, commit).2, ErrorCode::None);
+    assert_eq!(
+        send_without_follower(false, |cluster| coordinator(cluster, 0), api, commit).2,
+        ErrorCode::None
+    );
     let timed_out = send_without_follower(true, |cluster| coordinator(cluster, 0), api, commit).2;
     assert_eq!(timed_out, ErrorCode::CoordinatorNotAvailable);
 }
@@ -133,7 +136,8 @@ fn group_coordinator_waits_only_for_high_watermark() {
 fn transaction_coordinator_fails_append_when_isr_shrinks() {
     for strict in [false, true] {
         let api = (ApiKey::InitProducerId, 4);
-        let (mut cluster, leader, reply) = send_without_follower(strict, |cluster| coordinator(cluster, 1), api, init);
+        let (mut cluster, leader, reply) =
+            send_without_follower(strict, |cluster| coordinator(cluster, 1), api, init);
         assert_eq!(reply, ErrorCode::CoordinatorNotAvailable, "strict: {strict}");
         // The failed transition was not applied, so it does not block the next one.
         assert_eq!(code(cluster.send(leader, ApiKey::InitProducerId, 4, init())), ErrorCode::None);

@@ -154,7 +154,8 @@ impl Cluster {
         let find = || FindCoordinatorRequest::default().with_coordinator_keys(vec![group.to_owned().into()]);
         let mut coordinator = None;
         for _ in 0..10 {
-            let Some(Response::Other(found)) = self.send(NodeId(1), ApiKey::FindCoordinator, 4, find().into())
+            let Some(Response::Other(found)) =
+                self.send(NodeId(1), ApiKey::FindCoordinator, 4, find().into())
             else {
                 panic!("no response")
             };
@@ -361,7 +362,10 @@ fn skipping_idle_time_matches_processing_every_event() {
         }
         compare(seed, &stepped, &short, from);
     }
-    assert!(2 * skipping_clusters >= seeds.len(), "only {skipping_clusters} clusters skipped more than a minute");
+    assert!(
+        2 * skipping_clusters >= seeds.len(),
+        "only {skipping_clusters} clusters skipped more than a minute"
+    );
 }
 
 fn idle_week_cluster() -> Cluster {

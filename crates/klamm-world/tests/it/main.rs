@@ -1,7 +1,6 @@
 //! Integration tests of whole clusters in virtual time.
 #![expect(clippy::unwrap_used, reason = "tests and their helpers may unwrap")]
 
-mod replication_fast_path;
 mod coordinator_min_isr;
 mod determinism;
 mod durability;
@@ -12,6 +11,7 @@ mod metrics;
 mod quorum;
 mod quorum_property;
 mod registrations;
+mod replication_fast_path;
 mod scripted;
 mod simulation;
 mod topic_configs;

@@ -57,8 +57,10 @@ fn record_and_request_counts_match_client_activity() {
 
     harness.crash(2);
     harness.crash(3);
-    harness.run_until("an ISR with only the leader", |world| metric(world, "UnderMinIsrPartitionCount") == 1.0);
-    let no_retries = ScriptedProducerSpec { retries: 0, idempotent: false, ..ScriptedProducerSpec::default() };
+    harness
+        .run_until("an ISR with only the leader", |world| metric(world, "UnderMinIsrPartitionCount") == 1.0);
+    let no_retries =
+        ScriptedProducerSpec { retries: 0, idempotent: false, ..ScriptedProducerSpec::default() };
     let producer = harness.producer(no_retries);
     assert_eq!(harness.send_error(producer, "f"), "NOT_ENOUGH_REPLICAS");
     let world = &harness.world;
@@ -198,7 +200,8 @@ fn quota_metrics_are_reported_per_client() {
     let op = OpData::default().with_key("producer_byte_rate".into()).with_value(5.0);
     let entry = EntryData::default().with_entity(vec![entity]).with_ops(vec![op]);
     let request = AlterClientQuotasRequest::default().with_entries(vec![entry]);
-    let ResponseKind::AlterClientQuotas(response) = harness.request(ApiKey::AlterClientQuotas, request.into())
+    let ResponseKind::AlterClientQuotas(response) =
+        harness.request(ApiKey::AlterClientQuotas, request.into())
     else {
         panic!("unexpected response")
     };

@@ -79,7 +79,12 @@ impl Cluster {
     }
 
     /// Runs until a condition is true, and returns the elapsed time.
-    pub(crate) fn wait_for(&mut self, seconds: u64, description: &str, condition: impl Fn(&World) -> bool) -> Duration {
+    pub(crate) fn wait_for(
+        &mut self,
+        seconds: u64,
+        description: &str,
+        condition: impl Fn(&World) -> bool,
+    ) -> Duration {
         let start = self.world.now();
         while !condition(&self.world) {
             assert!(
@@ -120,7 +125,13 @@ impl Cluster {
     }
 
     /// Sends a CreateTopics request to a broker. Returns an id for `create_topic_result`.
-    pub(crate) fn send_create_topic(&mut self, broker: i32, name: &str, replicas: i16, timeout_ms: i32) -> u64 {
+    pub(crate) fn send_create_topic(
+        &mut self,
+        broker: i32,
+        name: &str,
+        replicas: i16,
+        timeout_ms: i32,
+    ) -> u64 {
         let topic = CreatableTopic::default()
             .with_name(TopicName(StrBytes::from_string(name.to_owned())))
             .with_num_partitions(1)
@@ -159,7 +170,9 @@ impl Cluster {
     /// Returns the response to a request, or `None` if it has not arrived yet.
     pub(crate) fn response(&self, request_id: u64) -> Option<&ResponseKind> {
         self.out.iter().find_map(|output| match output {
-            Output::Response { connection, response: Response::Other(kind), .. } if connection.0 == request_id => {
+            Output::Response { connection, response: Response::Other(kind), .. }
+                if connection.0 == request_id =>
+            {
                 Some(&**kind)
             }
             _ => None,
@@ -176,7 +189,11 @@ impl Cluster {
         let request_id = self.send_create_topic(broker, name, replicas, 30_000);
         let start = self.world.now();
         while self.create_topic_result(request_id).is_none() {
-            assert!(self.world.now() < start + Duration::from_secs(30), "no response:\n{}", self.trace_text());
+            assert!(
+                self.world.now() < start + Duration::from_secs(30),
+                "no response:\n{}",
+                self.trace_text()
+            );
             self.run_for(Duration::from_millis(1));
         }
         assert_eq!(self.create_topic_result(request_id), Some(ErrorCode::None), "{}", self.trace_text());

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use klamm_log::disk::FlushOutcome;
 use klamm_common::{NodeId, Rng, TraceKind};
+use klamm_log::disk::FlushOutcome;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::record::batch::BatchIter;
@@ -188,7 +188,8 @@ impl Run {
             }
             _ => {
                 let name = format!("t{}", self.topic_requests.len());
-                let request_id = self.cluster.send_create_topic(1 + self.rng.below(2) as i32, &name, 1, 30_000);
+                let request_id =
+                    self.cluster.send_create_topic(1 + self.rng.below(2) as i32, &name, 1, 30_000);
                 self.topic_requests.insert(name, request_id);
             }
         }
@@ -210,7 +211,11 @@ impl Run {
                 return;
             }
         }
-        panic!("seed {seed}: no convergence:\n{:#?}\n{}", self.cluster.world.quorum(), self.cluster.trace_text());
+        panic!(
+            "seed {seed}: no convergence:\n{:#?}\n{}",
+            self.cluster.world.quorum(),
+            self.cluster.trace_text()
+        );
     }
 }
 

@@ -9,7 +9,7 @@ use klamm_world::fault::ClusterFault;
 use klamm_world::{Command, WorldSettings};
 
 use crate::quorum::{CONTROLLERS, Cluster, settings};
-use crate::voters::{Outcome, success, outcome};
+use crate::voters::{Outcome, outcome, success};
 
 impl Cluster {
     fn unregister(&mut self, node: NodeId) -> Outcome {
@@ -77,7 +77,11 @@ fn running_controller_registers_again() {
     assert_eq!(cluster.registered(), CONTROLLERS, "{}", cluster.trace_text());
     let is_unregistration = |kind: &TraceKind| matches!(kind, TraceKind::ControllerUnregistered { controller } if *controller == follower);
     assert_eq!(cluster.unregister(follower), success());
-    assert!(cluster.world.trace().events().any(|event| is_unregistration(&event.kind)), "{}", cluster.trace_text());
+    assert!(
+        cluster.world.trace().events().any(|event| is_unregistration(&event.kind)),
+        "{}",
+        cluster.trace_text()
+    );
     cluster.run_for(Duration::from_secs(1));
     assert_eq!(cluster.registered(), CONTROLLERS, "{}", cluster.trace_text());
     // The active controller can be unregistered only once another one leads.

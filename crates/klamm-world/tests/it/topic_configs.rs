@@ -33,7 +33,11 @@ struct Case {
     size: usize,
 }
 
-const fn case(key: &'static str, value: &'static str, others: &'static [(&'static str, &'static str)]) -> Case {
+const fn case(
+    key: &'static str,
+    value: &'static str,
+    others: &'static [(&'static str, &'static str)],
+) -> Case {
     Case { key, value, others, size: 300 }
 }
 
@@ -316,7 +320,8 @@ fn dynamic_replication_config_has_same_effect_as_initial_config() {
 #[test]
 fn every_key_is_tested_or_documented_as_having_no_effect() {
     let differences = include_str!("../../../../docs/reference/differences.md");
-    let undocumented: Vec<_> = NO_EFFECT.iter().filter(|key| !differences.contains(&format!("`{key}`"))).collect();
+    let undocumented: Vec<_> =
+        NO_EFFECT.iter().filter(|key| !differences.contains(&format!("`{key}`"))).collect();
     assert!(undocumented.is_empty(), "{undocumented:?}");
     let tested = LOG_CASES.iter().chain(REPLICATION_CASES).map(|case| case.key);
     let known: Vec<&str> = tested.chain(ELSEWHERE.iter().chain(NO_EFFECT).copied()).collect();

@@ -22,11 +22,20 @@ pub(crate) type Outcome = (ErrorCode, String);
 const NEW: NodeId = NodeId(103);
 
 impl Cluster {
-    pub(crate) fn call(&mut self, api_key: ApiKey, version: i16, request: impl Into<Request>) -> ResponseKind {
+    pub(crate) fn call(
+        &mut self,
+        api_key: ApiKey,
+        version: i16,
+        request: impl Into<Request>,
+    ) -> ResponseKind {
         let request_id = self.send(1, api_key, version, request);
         let start = self.world.now();
         while self.response(request_id).is_none() {
-            assert!(self.world.now() < start + Duration::from_secs(40), "no response:\n{}", self.trace_text());
+            assert!(
+                self.world.now() < start + Duration::from_secs(40),
+                "no response:\n{}",
+                self.trace_text()
+            );
             self.run_for(Duration::from_millis(1));
         }
         self.response(request_id).unwrap().clone()
@@ -70,14 +79,18 @@ impl Cluster {
         let request =
             UpdateFeaturesRequest::default().with_feature_updates(vec![update]).with_timeout_ms(10_000);
         match self.call(ApiKey::UpdateFeatures, 2, request) {
-            ResponseKind::UpdateFeatures(response) => outcome(response.error_code, response.error_message.as_deref()),
+            ResponseKind::UpdateFeatures(response) => {
+                outcome(response.error_code, response.error_message.as_deref())
+            }
             other => panic!("{other:?}"),
         }
     }
 
     fn add(&mut self, node: NodeId, directory: Uuid) -> Outcome {
         match self.call(ApiKey::AddRaftVoter, 1, add_request(node, directory)) {
-            ResponseKind::AddRaftVoter(response) => outcome(response.error_code, response.error_message.as_deref()),
+            ResponseKind::AddRaftVoter(response) => {
+                outcome(response.error_code, response.error_message.as_deref())
+            }
             other => panic!("{other:?}"),
         }
     }
@@ -87,7 +100,9 @@ impl Cluster {
             RemoveRaftVoterRequest::default().with_voter_id(node.0).with_voter_directory_id(directory);
         let request = request.with_cluster_id(None);
         match self.call(ApiKey::RemoveRaftVoter, 0, request) {
-            ResponseKind::RemoveRaftVoter(response) => outcome(response.error_code, response.error_message.as_deref()),
+            ResponseKind::RemoveRaftVoter(response) => {
+                outcome(response.error_code, response.error_message.as_deref())
+            }
             other => panic!("{other:?}"),
         }
     }
@@ -132,7 +147,8 @@ pub(crate) fn success() -> Outcome {
 fn voters_are_static_until_kraft_version_is_upgraded() {
     let mut cluster = Cluster::ready(settings(1, 1));
     let unsupported = |action: &str| {
-        let message = format!("Cluster doesn't support {action} voter because the kraft.version feature is 0");
+        let message =
+            format!("Cluster doesn't support {action} voter because the kraft.version feature is 0");
         (ErrorCode::UnsupportedVersion, message)
     };
     assert_eq!(cluster.add(NEW, Uuid::from_u128(7)), unsupported("adding"));
@@ -211,7 +227,10 @@ fn invalid_voter_changes_are_rejected() {
     assert_eq!(code, ErrorCode::DuplicateVoter);
     assert!(message.starts_with("The voter id for ReplicaKey(id=100, directoryId="), "{message}");
     let (code, message) = cluster.add(NEW, Uuid::nil());
-    assert_eq!((code, &*message), (ErrorCode::InvalidRequest, "Add voter request didn't include a valid voter"));
+    assert_eq!(
+        (code, &*message),
+        (ErrorCode::InvalidRequest, "Add voter request didn't include a valid voter")
+    );
     let (code, message) = cluster.add(NEW, Uuid::from_u128(7));
     assert_eq!(code, ErrorCode::RequestTimedOut, "no replica fetches with that directory id");
     assert!(message.ends_with("since it is lagging behind"), "{message}");

@@ -33,7 +33,11 @@ fn with_good_client(bad: impl FnOnce(&str)) {
 }
 
 /// Like [`with_good_client`], for an existing cluster with a topic `t`.
-pub(crate) fn check_good_client_unaffected(cluster: &klamm::blocking::Cluster, mut good: Client, bad: impl FnOnce()) {
+pub(crate) fn check_good_client_unaffected(
+    cluster: &klamm::blocking::Cluster,
+    mut good: Client,
+    bad: impl FnOnce(),
+) {
     let mut round_trip = |value: &str| {
         let offset = good.produce("t", 0, &[value], -1).unwrap();
         assert_eq!(good.fetch("t", 0, offset), [value]);
@@ -360,8 +364,7 @@ fn invalid_controller_count_and_unknown_controller_id_are_rejected() {
 fn earlier_response_is_delivered_before_connection_closes() {
     with_good_client(|address| {
         let mut client = Client::connect(address);
-        let sent =
-            client.frame(ApiKey::ApiVersions, 0, &Request::ApiVersions(ApiVersionsRequest::default()));
+        let sent = client.frame(ApiKey::ApiVersions, 0, &Request::ApiVersions(ApiVersionsRequest::default()));
         // With acks=0, the broker reports an error by closing the connection. Both requests arrive
         // in one read.
         let invalid = client.frame(ApiKey::Produce, 9, &produce("t", 99, batch(&["x"]), 0));

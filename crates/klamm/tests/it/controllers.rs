@@ -49,7 +49,8 @@ fn every_controller_describes_all_controller_endpoints() {
     assert_eq!(cluster.bootstrap_controllers(), addresses.join(","));
     for address in &addresses {
         let response = describe(&mut Client::connect(address));
-        let found: Vec<_> = response.brokers.iter().map(|node| format!("{}:{}", node.host, node.port)).collect();
+        let found: Vec<_> =
+            response.brokers.iter().map(|node| format!("{}:{}", node.host, node.port)).collect();
         assert_eq!((found.as_slice(), response.controller_id.0), (&addresses[..], leader.0));
     }
 }

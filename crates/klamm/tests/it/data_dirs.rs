@@ -171,8 +171,11 @@ fn set_share_version(cluster: &Cluster, level: i16) {
         .with_max_version_level(level)
         .with_upgrade_type(upgrade_type);
     let request = UpdateFeaturesRequest::default().with_feature_updates(vec![update]);
-    let response =
-        Client::connect(cluster.broker(1).unwrap().address()).call(ApiKey::UpdateFeatures, 1, &request.into());
+    let response = Client::connect(cluster.broker(1).unwrap().address()).call(
+        ApiKey::UpdateFeatures,
+        1,
+        &request.into(),
+    );
     let ResponseKind::UpdateFeatures(response) = response else { panic!("{response:?}") };
     assert_eq!(response.error_code, 0, "{:?}", response.error_message);
     let deadline = Instant::now() + Duration::from_secs(20);

@@ -11,7 +11,7 @@ use klamm_wire::messages::{CreateTopicsRequest, IncrementalAlterConfigsRequest, 
 use klamm_world::fault::Place;
 
 use crate::client::Client;
-use crate::cluster::{speed_up_clock, leader};
+use crate::cluster::{leader, speed_up_clock};
 
 fn partition_scope(partition: &str) -> DiskScope {
     let (topic, index) = partition.rsplit_once('-').unwrap();
@@ -22,7 +22,8 @@ fn partition_scope(partition: &str) -> DiskScope {
 fn segment(data: &Path, node: NodeId, partition: &str) -> PathBuf {
     let dirs = std::fs::read_dir(data.join(format!("node-{node}"))).unwrap();
     let partition_dirs = dirs.map(|log_dir| log_dir.unwrap().path().join(partition));
-    let found = partition_dirs.map(|log_dir| log_dir.join("00000000000000000000.log")).find(|file| file.exists());
+    let found =
+        partition_dirs.map(|log_dir| log_dir.join("00000000000000000000.log")).find(|file| file.exists());
     found.unwrap_or_else(|| data.join(format!("node-{node}/{partition}/00000000000000000000.log")))
 }
 
@@ -104,8 +105,11 @@ fn failed_log_directory_does_not_affect_other_directories() {
     let mut client = Client::connect(cluster.broker(1).unwrap().address());
     assert_eq!(client.produce("t", lost, &["a"], -1), Ok(0));
 
-    let broken =
-        DiskFault::Error { scope: partition_scope(&format!("t-{lost}")), on: DiskOperation::Write, times: None };
+    let broken = DiskFault::Error {
+        scope: partition_scope(&format!("t-{lost}")),
+        on: DiskOperation::Write,
+        times: None,
+    };
     let fault = cluster.broker(1).unwrap().disk(broken).unwrap();
     assert_eq!(client.produce("t", lost, &["b"], 1), Err(ErrorCode::KafkaStorageError.code()));
     assert!(fault.fired() > 0);

@@ -100,7 +100,8 @@ impl JwksEndpoint {
     fn open(address: &str, keys: &str) -> Self {
         let listener = TcpListener::bind(address).unwrap();
         let address = listener.local_addr().unwrap();
-        let (response, request_count) = (Arc::new(Mutex::new(keys.to_owned())), Arc::new(AtomicUsize::new(0)));
+        let (response, request_count) =
+            (Arc::new(Mutex::new(keys.to_owned())), Arc::new(AtomicUsize::new(0)));
         let (served_body, count) = (response.clone(), request_count.clone());
         std::thread::spawn(move || {
             for stream in listener.incoming() {
@@ -145,7 +146,10 @@ fn unknown_key_id_triggers_jwks_refresh() {
     assert!(authenticate(&cluster, &old.sign()));
     assert_eq!(endpoint.request_count.load(Ordering::Relaxed), 1);
     *endpoint.body.lock().unwrap() = new.jwks();
-    assert!(!authenticate(&cluster, &new.sign()), "the refresh starts, but authentication does not wait for it");
+    assert!(
+        !authenticate(&cluster, &new.sign()),
+        "the refresh starts, but authentication does not wait for it"
+    );
     wait_for("the new key", || authenticate(&cluster, &new.sign()));
     assert_eq!(endpoint.request_count.load(Ordering::Relaxed), 2);
 
@@ -226,6 +230,7 @@ fn replay_does_not_need_jwks_source() {
     std::fs::remove_file(&file).unwrap();
     let replayed = klamm_server::replay_world(&run).unwrap();
     assert_eq!((replayed.status(), replayed.trace().hash(), replayed.trace().recorded()), live);
-    let is_authentication = |event: &klamm_common::TraceEvent| event.to_string().contains("logged in as User:alice");
+    let is_authentication =
+        |event: &klamm_common::TraceEvent| event.to_string().contains("logged in as User:alice");
     assert!(replayed.trace().events().any(is_authentication));
 }

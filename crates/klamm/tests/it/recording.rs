@@ -4,7 +4,7 @@ use klamm::Cluster;
 use klamm_server::replay_world;
 
 use crate::client::Client;
-use crate::cluster::{speed_up_clock, leader};
+use crate::cluster::{leader, speed_up_clock};
 
 #[test]
 fn replay_reaches_same_final_state() {

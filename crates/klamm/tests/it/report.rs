@@ -58,7 +58,8 @@ fn html_report_is_written_for_each_cluster() {
     let home = tempfile::tempdir().unwrap();
     let page = home.path().join("page.html");
     std::fs::write(&page, format!("<title>a page</title>{START}")).unwrap();
-    let (work_dir, printed) = run_failing_test("two_orders", &[("CI", "true".as_ref()), ("KLAMM_PAGE", page.as_ref())]);
+    let (work_dir, printed) =
+        run_failing_test("two_orders", &[("CI", "true".as_ref()), ("KLAMM_PAGE", page.as_ref())]);
     let dir = work_dir.path().join("klamm-report");
     assert_eq!(files(&dir), ["report-two_orders-2.html", "report-two_orders.html"]);
     for file in files(&dir) {
@@ -95,8 +96,10 @@ fn recording_is_written_if_web_ui_is_missing() {
 #[test]
 fn report_write_error_does_not_hide_test_failure() {
     let file = tempfile::NamedTempFile::new().unwrap();
-    let (_, printed) =
-        run_failing_test("two_orders", &[("KLAMM_REPORT", "1".as_ref()), ("KLAMM_REPORT_DIR", file.path().as_os_str())]);
+    let (_, printed) = run_failing_test(
+        "two_orders",
+        &[("KLAMM_REPORT", "1".as_ref()), ("KLAMM_REPORT_DIR", file.path().as_os_str())],
+    );
     assert!(printed.contains("an order </script> is lost"), "{printed}");
     let expected = format!("failed to write the cluster report: cannot write {}", file.path().display());
     assert!(printed.contains(&expected), "{printed}");

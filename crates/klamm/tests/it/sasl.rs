@@ -7,7 +7,7 @@ use klamm::Cluster;
 use klamm_wire::messages::{ResponseKind, SaslAuthenticateRequest, SaslHandshakeRequest};
 use klamm_wire::{ApiKey, ErrorCode, Request};
 
-use crate::bad_input::{check_good_client_unaffected, assert_closes_connection};
+use crate::bad_input::{assert_closes_connection, check_good_client_unaffected};
 use crate::client::Client;
 use crate::cluster::leader;
 

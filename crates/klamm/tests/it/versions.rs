@@ -54,7 +54,8 @@ fn wait_for_coordinator(client: &mut Client) {
 fn kafka_3_6_serves_list_offsets_v0() {
     let (_cluster, mut client) = start_release("3.6");
     let mut offsets = |topic: &'static str, timestamp: i64, max_num_offsets: i32| {
-        let partition = ListOffsetsPartition::default().with_timestamp(timestamp).with_max_num_offsets(max_num_offsets);
+        let partition =
+            ListOffsetsPartition::default().with_timestamp(timestamp).with_max_num_offsets(max_num_offsets);
         let topic =
             ListOffsetsTopic::default().with_name(TopicName(topic.into())).with_partitions(vec![partition]);
         let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);

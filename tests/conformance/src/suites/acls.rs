@@ -82,7 +82,9 @@ fn describe(s: &mut Session) -> anyhow::Result<()> {
     let mut record = |label: &str, request: DescribeAclsRequest| {
         // Kafka's order is unspecified.
         s.call_redacted(label, 3, &request, |response| {
-            response.resources.sort_by_key(|resource| (resource.pattern_type, resource.resource_name.clone()));
+            response
+                .resources
+                .sort_by_key(|resource| (resource.pattern_type, resource.resource_name.clone()));
         })
     };
     record("describe those of topics", named(ANY, None))?;

@@ -60,7 +60,9 @@ fn wait_for_subscription(s: &mut Session, name: &str, exists: bool) -> anyhow::R
 
 fn no_subscriptions(s: &mut Session) -> anyhow::Result<()> {
     // The subscription id is derived from the client instance id, which is newly generated.
-    s.call_redacted("a new client, and no subscription", 0, &get(0), |response| response.subscription_id = 0)?;
+    s.call_redacted("a new client, and no subscription", 0, &get(0), |response| {
+        response.subscription_id = 0
+    })?;
     s.at("no subscription", 0, get(100))?;
     s.at("no subscription: asked again at once", 0, get(100))?;
     s.at("a reserved id", 0, get(1))?;

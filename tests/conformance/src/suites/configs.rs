@@ -79,7 +79,8 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     // klamm supports a subset of Kafka's configs. Those in the subset must be described
     // identically.
     for (label, synonyms) in [("a broker's keys", false), ("a broker's keys, with synonyms", true)] {
-        let mut response = s.call_unrecorded(4, &of(BROKER, "1", Some(BROKER_KEYS)).with_include_synonyms(synonyms))?;
+        let mut response =
+            s.call_unrecorded(4, &of(BROKER, "1", Some(BROKER_KEYS)).with_include_synonyms(synonyms))?;
         response.results.iter_mut().for_each(|result| result.configs.sort_by(|a, b| a.name.cmp(&b.name)));
         s.note(label, &response);
     }
@@ -195,7 +196,13 @@ fn topics(s: &mut Session) -> anyhow::Result<()> {
             ],
         ),
     )?;
-    record_topic_configs(s, "what was set", "configs-a", &["segment.ms", "retention.ms", "cleanup.policy"], "7000")?;
+    record_topic_configs(
+        s,
+        "what was set",
+        "configs-a",
+        &["segment.ms", "retention.ms", "cleanup.policy"],
+        "7000",
+    )?;
     s.newest(
         "subtract in earnest",
         change(
@@ -208,7 +215,13 @@ fn topics(s: &mut Session) -> anyhow::Result<()> {
 }
 
 /// Waits until `segment.ms` equals `until`, then records the given configs.
-fn record_topic_configs(s: &mut Session, label: &str, name: &str, keys: &[&str], until: &str) -> anyhow::Result<()> {
+fn record_topic_configs(
+    s: &mut Session,
+    label: &str,
+    name: &str,
+    keys: &[&str],
+    until: &str,
+) -> anyhow::Result<()> {
     let request = of(TOPIC, name, Some(keys)).with_include_synonyms(true);
     klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let response = s.call_unrecorded(4, &request).ok()?;

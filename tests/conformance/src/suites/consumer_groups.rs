@@ -44,7 +44,8 @@ fn described(s: &mut Session, label: &str) -> anyhow::Result<()> {
 
 fn commit(member: &str, epoch: i32) -> OffsetCommitRequest {
     let partition = OffsetCommitRequestPartition::default().with_committed_offset(3);
-    let requested = OffsetCommitRequestTopic::default().with_name(topic(TOPIC)).with_partitions(vec![partition]);
+    let requested =
+        OffsetCommitRequestTopic::default().with_name(topic(TOPIC)).with_partitions(vec![partition]);
     OffsetCommitRequest::default()
         .with_group_id(group(NAME))
         .with_generation_id_or_member_epoch(epoch)
@@ -53,7 +54,8 @@ fn commit(member: &str, epoch: i32) -> OffsetCommitRequest {
 }
 
 fn fetch(member: &str, epoch: i32) -> OffsetFetchRequest {
-    let requested = OffsetFetchRequestTopics::default().with_name(topic(TOPIC)).with_partition_indexes(vec![0]);
+    let requested =
+        OffsetFetchRequestTopics::default().with_name(topic(TOPIC)).with_partition_indexes(vec![0]);
     let requested = OffsetFetchRequestGroup::default()
         .with_group_id(group(NAME))
         .with_member_id(Some(text(member)))
@@ -110,7 +112,9 @@ fn invalid_joins(s: &mut Session, id: Uuid) -> anyhow::Result<()> {
         join_request().with_subscribed_topic_regex(Some(text("(")))
     })?;
     for epoch in [1, i32::MAX, -1, -2, -3, i32::MIN] {
-        s.all(&format!("epoch {epoch} of a group that is not there"), |_| heartbeat_request(NAME, "m-1", epoch))?;
+        s.all(&format!("epoch {epoch} of a group that is not there"), |_| {
+            heartbeat_request(NAME, "m-1", epoch)
+        })?;
     }
     Ok(())
 }
@@ -147,7 +151,9 @@ fn members(s: &mut Session, id: Uuid) -> anyhow::Result<()> {
     s.each("beat: a regular expression that is none", [1], |_| {
         heartbeat_request(NAME, "m-1", epoch).with_subscribed_topic_regex(Some(text("(")))
     })?;
-    s.all("beat: an empty assignor", |_| heartbeat_request(NAME, "m-1", epoch).with_server_assignor(Some(text(""))))?;
+    s.all("beat: an empty assignor", |_| {
+        heartbeat_request(NAME, "m-1", epoch).with_server_assignor(Some(text("")))
+    })?;
     s.all("beat: owning what nobody gave it", |_| {
         heartbeat_request(NAME, "m-1", epoch).with_topic_partitions(owning(Uuid::from_u128(77), &[0]))
     })?;

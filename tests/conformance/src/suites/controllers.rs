@@ -68,7 +68,8 @@ fn described(s: &mut Session, leader: i32) -> anyhow::Result<()> {
 
     let requested =
         TopicData::default().with_topic_name(topic(METADATA)).with_partitions(vec![PartitionData::default()]);
-    let mut response = s.call_unrecorded(2, &DescribeQuorumRequest::default().with_topics(vec![requested]))?;
+    let mut response =
+        s.call_unrecorded(2, &DescribeQuorumRequest::default().with_topics(vec![requested]))?;
     response.topics.clear();
     response.nodes.retain(|node| node.node_id.0 == leader);
     for node in &mut response.nodes {
@@ -96,8 +97,10 @@ fn described(s: &mut Session, leader: i32) -> anyhow::Result<()> {
     })?;
     s.all("configs of no number", |_| describe(resource(4, "x", &["min.insync.replicas"])))?;
     s.all("configs of a group", |_| describe(resource(32, "g", &["consumer.session.timeout.ms"])))?;
-    let mut response =
-        s.call_unrecorded(4, &describe(resource(4, &leader.to_string(), &["log.retention.hours", "num.partitions"])))?;
+    let mut response = s.call_unrecorded(
+        4,
+        &describe(resource(4, &leader.to_string(), &["log.retention.hours", "num.partitions"])),
+    )?;
     for result in &mut response.results {
         result.resource_name = text("1");
     }

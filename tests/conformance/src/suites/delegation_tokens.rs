@@ -112,7 +112,8 @@ fn described(s: &mut Session) -> anyhow::Result<()> {
     };
     s.set_credentials(user("node"));
     // Eight tokens of alice, and two that `node` created for other users.
-    let all = wait_until(TIMEOUT, || (s.call_unrecorded(3, &of(None)).ok()?.tokens.len() == 10).then_some(()));
+    let all =
+        wait_until(TIMEOUT, || (s.call_unrecorded(3, &of(None)).ok()?.tokens.len() == 10).then_some(()));
     all.context("timed out waiting for the broker to list all tokens")?;
     let mut describe = |label: &str, version: i16, request: DescribeDelegationTokenRequest| {
         s.call_redacted(label, version, &request, |response| {
@@ -177,7 +178,9 @@ fn expire(s: &mut Session, label: &str, version: i16, hmac: &Bytes, period_ms: i
 fn wait_for_renew_error(s: &mut Session, hmac: &Bytes, expected: ErrorCode) -> anyhow::Result<()> {
     s.set_credentials(user("node"));
     let request = RenewDelegationTokenRequest::default().with_hmac(hmac.clone()).with_renew_period_ms(-1);
-    let found = wait_until(TIMEOUT, || (s.call_unrecorded(2, &request).ok()?.error_code == expected.code()).then_some(()));
+    let found = wait_until(TIMEOUT, || {
+        (s.call_unrecorded(2, &request).ok()?.error_code == expected.code()).then_some(())
+    });
     found.with_context(|| format!("timed out waiting for the controller to return {expected:?}"))
 }
 
@@ -212,14 +215,20 @@ fn wait_for_token(
     let all = DescribeDelegationTokenRequest::default().with_owners(None);
     let found = wait_until(TIMEOUT, || {
         let tokens = s.call_unrecorded(3, &all).ok()?.tokens;
-        tokens.iter().any(|wait_for_token| wait_for_token.hmac == token.hmac && predicate(wait_for_token)).then_some(())
+        tokens
+            .iter()
+            .any(|wait_for_token| wait_for_token.hmac == token.hmac && predicate(wait_for_token))
+            .then_some(())
     });
     found.context("timed out waiting for the broker to apply the token change")
 }
 
 fn used(s: &mut Session, alices: &CreateDelegationTokenResponse) -> anyhow::Result<()> {
     wait_for_token(s, alices, |token| token.expiry_timestamp == token.max_timestamp)?;
-    s.try_authenticate("log in with what is no token", Credentials::Token { id: "guess".to_owned(), hmac: vec![1] })?;
+    s.try_authenticate(
+        "log in with what is no token",
+        Credentials::Token { id: "guess".to_owned(), hmac: vec![1] },
+    )?;
     let id = alices.token_id.to_string();
     s.try_authenticate("log in with a wrong password", Credentials::Token { id, hmac: vec![1] })?;
     s.try_authenticate("log in with a token", token(alices))?;

@@ -40,8 +40,10 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.each("a fetch from the start", [4, 12, 18], |v| request(v, a, vec![partition(0, 3)]))?;
     for timestamp in [-1, -2, 0] {
         let requested = ListOffsetsPartition::default().with_partition_index(0).with_timestamp(timestamp);
-        let requested = ListOffsetsTopic::default().with_name(topic("drop-a")).with_partitions(vec![requested]);
-        let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![requested]);
+        let requested =
+            ListOffsetsTopic::default().with_name(topic("drop-a")).with_partitions(vec![requested]);
+        let request =
+            ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![requested]);
         s.at(&format!("the offset at {timestamp}"), 5, request)?;
     }
     s.all("everything", |_| delete_request("drop-a", 0, -1))?;

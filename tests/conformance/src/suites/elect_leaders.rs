@@ -56,7 +56,10 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.at("cut off in the middle", 2, elect(PREFERRED, Some(&[("elect-a", &[i32::MAX, i32::MIN])])))?;
 
     // Reordering the same replicas completes immediately and keeps the leader.
-    s.call_unrecorded(0, &reassign_request(&[("elect-a", 0, Some(&[2, 1, 3])), ("elect-a", 1, Some(&[3, 1, 2]))]))?;
+    s.call_unrecorded(
+        0,
+        &reassign_request(&[("elect-a", 0, Some(&[2, 1, 3])), ("elect-a", 1, Some(&[3, 1, 2]))]),
+    )?;
     wait_for_state(s, "elect-a", 0, "leader 1 epoch 0 replicas [2, 1, 3] isr [1, 2, 3]")?;
     s.at("unclean, where there is a leader", 2, elect(UNCLEAN, Some(&[("elect-a", &[0, 1])])))?;
     s.at("in earnest", 2, elect(PREFERRED, Some(&[("elect-a", &[0])])))?;

@@ -8,7 +8,7 @@ use klamm_wire::messages::{
 };
 
 use super::fetch::{partition, request};
-use super::groups::{join_alone, join};
+use super::groups::{join, join_alone};
 use super::offsets::{commit, fetch};
 use super::records::{TopicRef, batch, build};
 use crate::Session;
@@ -78,7 +78,8 @@ fn offset_requests(s: &mut Session) -> anyhow::Result<()> {
     let list = |timestamp: i64, epoch: i32| {
         let offset_requests =
             ListOffsetsPartition::default().with_timestamp(timestamp).with_current_leader_epoch(epoch);
-        let offset_requests = ListOffsetsTopic::default().with_name(topic(TOPIC)).with_partitions(vec![offset_requests]);
+        let offset_requests =
+            ListOffsetsTopic::default().with_name(topic(TOPIC)).with_partitions(vec![offset_requests]);
         ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![offset_requests])
     };
     s.at("list: the last of all times", 10, list(i64::MAX, -1))?;
@@ -90,7 +91,8 @@ fn offset_requests(s: &mut Session) -> anyhow::Result<()> {
     }
     let delete = |offset: i64| {
         let offset_requests = DeleteRecordsPartition::default().with_offset(offset);
-        let offset_requests = DeleteRecordsTopic::default().with_name(topic(TOPIC)).with_partitions(vec![offset_requests]);
+        let offset_requests =
+            DeleteRecordsTopic::default().with_name(topic(TOPIC)).with_partitions(vec![offset_requests]);
         DeleteRecordsRequest::default().with_topics(vec![offset_requests]).with_timeout_ms(10_000)
     };
     for offset in [i64::MAX, i64::MIN] {

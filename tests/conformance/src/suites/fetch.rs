@@ -22,7 +22,8 @@ pub(crate) fn partition(index: i32, offset: i64) -> FetchPartition {
 /// Builds a consumer's Fetch request that does not wait.
 pub(crate) fn request(version: i16, to: TopicRef<'_>, partitions: Vec<FetchPartition>) -> FetchRequest {
     let requested = FetchTopic::default().with_partitions(partitions);
-    let requested = if version < 13 { requested.with_topic(topic(to.0)) } else { requested.with_topic_id(to.1) };
+    let requested =
+        if version < 13 { requested.with_topic(topic(to.0)) } else { requested.with_topic_id(to.1) };
     let request = FetchRequest::default()
         .with_max_wait_ms(0)
         .with_min_bytes(0)
@@ -34,7 +35,9 @@ pub(crate) fn request(version: i16, to: TopicRef<'_>, partitions: Vec<FetchParti
     if version < 15 {
         request.with_replica_id(consumer_replica_id)
     } else {
-        request.with_replica_state(ReplicaState::default().with_replica_id(consumer_replica_id).with_replica_epoch(-1))
+        request.with_replica_state(
+            ReplicaState::default().with_replica_id(consumer_replica_id).with_replica_epoch(-1),
+        )
     }
 }
 

@@ -77,7 +77,8 @@ fn partition_rotation(s: &mut Session, a: TopicRef<'_>) -> anyhow::Result<()> {
                 request.topics.iter().filter(|topic| !topic.partitions.is_empty()).cloned().collect();
             request.with_topics(topics).with_max_bytes(1)
         };
-        let ends = s.call_unrecorded(version, &request(version, a, (0..4).map(|at| partition(at, 0)).collect()))?;
+        let ends =
+            s.call_unrecorded(version, &request(version, a, (0..4).map(|at| partition(at, 0)).collect()))?;
         let mut ends: Vec<i64> = (0..4)
             .map(|at| {
                 let mut partitions = ends.responses.iter().flat_map(|topic| &topic.partitions);

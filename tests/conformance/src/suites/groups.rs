@@ -358,7 +358,8 @@ fn removed_while_pending(s: &mut Session) -> anyhow::Result<()> {
 fn another_member(s: &mut Session, name: &str, first: &str) -> anyhow::Result<String> {
     let describe = DescribeGroupsRequest::default().with_groups(vec![group(name)]);
     let other = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
-        let members = s.call_unrecorded(5, &describe).ok()?.groups.into_iter().flat_map(|group| group.members);
+        let members =
+            s.call_unrecorded(5, &describe).ok()?.groups.into_iter().flat_map(|group| group.members);
         members.map(|member| member.member_id.to_string()).find(|id| id != first)
     });
     anyhow::Context::context(other, "no second member comes")

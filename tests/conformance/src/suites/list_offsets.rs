@@ -29,7 +29,9 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     a.fill(s, 0, batch(2).to_bytes())?;
     for timestamp in [-1, -2, -3, -4, -5, -6, -7, i64::MIN] {
         s.all(&format!("timestamp {timestamp}"), |_| list_request("offsets-a", 0, timestamp))?;
-        s.all(&format!("timestamp {timestamp} of an empty partition"), |_| list_request("offsets-a", 1, timestamp))?;
+        s.all(&format!("timestamp {timestamp} of an empty partition"), |_| {
+            list_request("offsets-a", 1, timestamp)
+        })?;
     }
     for (label, timestamp) in [
         ("0", 0),
@@ -48,7 +50,9 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         s.each(&format!("a leader epoch of {epoch}"), 4..=11, |_| with_epoch("offsets-a", 0, -1, epoch))?;
     }
     s.each("read committed", 2..=11, |_| list_request("offsets-a", 0, -1).with_isolation_level(1))?;
-    s.each("read committed, the first", 2..=11, |_| list_request("offsets-a", 0, BASE_TIMESTAMP).with_isolation_level(1))?;
+    s.each("read committed, the first", 2..=11, |_| {
+        list_request("offsets-a", 0, BASE_TIMESTAMP).with_isolation_level(1)
+    })?;
     s.all("a partition twice", |_| {
         let mut request = list_request("offsets-a", 0, -1);
         if let Some(requested) = request.topics.first_mut() {
@@ -68,7 +72,8 @@ fn epochs(s: &mut Session) -> anyhow::Result<()> {
             .with_partition(partition)
             .with_current_leader_epoch(current)
             .with_leader_epoch(epoch);
-        let requested = OffsetForLeaderTopic::default().with_topic(topic(name)).with_partitions(vec![requested]);
+        let requested =
+            OffsetForLeaderTopic::default().with_topic(topic(name)).with_partitions(vec![requested]);
         let request = OffsetForLeaderEpochRequest::default().with_topics(vec![requested]);
         if version < 3 { request } else { request.with_replica_id(BrokerId(-1)) }
     };

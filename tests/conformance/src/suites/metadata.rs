@@ -74,7 +74,9 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     let request = MetadataRequest::default().with_topics(None);
     for version in [1, 8, 13] {
         let mut response = s.call_unrecorded(version, &request)?;
-        response.topics.retain(|found| found.name.as_ref().is_some_and(|name| name.0.starts_with("metadata-")));
+        response
+            .topics
+            .retain(|found| found.name.as_ref().is_some_and(|name| name.0.starts_with("metadata-")));
         s.note(&format!("every topic, v{version}"), &response);
     }
     let mut response = s.call_unrecorded(0, &about(&[]))?;

@@ -2,6 +2,7 @@
 
 mod acls;
 mod api_versions;
+mod authorization;
 mod client_metrics;
 mod cluster;
 mod config_resources;
@@ -35,7 +36,6 @@ mod quotas;
 mod reassignments;
 mod records;
 pub(crate) mod requests;
-mod authorization;
 mod security;
 mod share_dead_letters;
 mod share_groups;
@@ -117,11 +117,7 @@ pub const SUITES: &[Suite] = &[
     Suite { name: "share_records", properties: share_groups::PROPERTIES, run: share_records::run },
     Suite { name: "share_renewals", properties: share_groups::PROPERTIES, run: share_renewals::run },
     Suite { name: "share_limits", properties: share_groups::PROPERTIES, run: share_limits::run },
-    Suite {
-        name: "share_dead_letters",
-        properties: share_groups::PROPERTIES,
-        run: share_dead_letters::run,
-    },
+    Suite { name: "share_dead_letters", properties: share_groups::PROPERTIES, run: share_dead_letters::run },
     Suite { name: "streams_groups", properties: streams_groups::PROPERTIES, run: streams_groups::run },
     Suite { name: "fetch_slots", properties: fetch_slots::PROPERTIES, run: fetch_slots::run },
     Suite { name: "acls", properties: acls::PROPERTIES, run: acls::run },

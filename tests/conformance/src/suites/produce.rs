@@ -115,8 +115,10 @@ fn codecs(s: &mut Session, a: TopicRef<'_>) -> anyhow::Result<()> {
 
 /// Tests topics with non-default configs.
 fn kinds(s: &mut Session) -> anyhow::Result<()> {
-    let compacted =
-        TopicRef("produce-compacted", s.create("produce-compacted", &[&[1, 2]], &[("cleanup.policy", "compact")])?);
+    let compacted = TopicRef(
+        "produce-compacted",
+        s.create("produce-compacted", &[&[1, 2]], &[("cleanup.policy", "compact")])?,
+    );
     let keyless = |codec| {
         let mut builder = BatchBuilder::new().compression(codec, None);
         builder.push(BASE_TIMESTAMP, Some(b"k"), Some(b"v"), &[]);
@@ -158,7 +160,8 @@ fn kinds(s: &mut Session) -> anyhow::Result<()> {
     negative.push(-5, Some(b"k"), Some(b"v"), &[]);
     bounded.send(s, "a negative timestamp", negative.build()?.to_bytes())?;
 
-    let small = TopicRef("produce-small", s.create("produce-small", &[&[1]], &[("max.message.bytes", "100")])?);
+    let small =
+        TopicRef("produce-small", s.create("produce-small", &[&[1]], &[("max.message.bytes", "100")])?);
     s.all("a batch too large", |v| small.produce(v, -1, 0, Some(batch(9).to_bytes())))?;
     small.send(s, "a batch small enough", batch(1).to_bytes())?;
 

@@ -66,7 +66,8 @@ fn lowered(s: &mut Session) -> anyhow::Result<()> {
     for timestamp in [BASE_TIMESTAMP, BASE_TIMESTAMP + 1, -3] {
         let requested = ListOffsetsPartition::default().with_partition_index(0).with_timestamp(timestamp);
         let requested = ListOffsetsTopic::default().with_name(topic(NAME)).with_partitions(vec![requested]);
-        let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![requested]);
+        let request =
+            ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![requested]);
         s.at(&format!("the offset of timestamp {timestamp} among larger ones"), 7, request)?;
     }
     Ok(())

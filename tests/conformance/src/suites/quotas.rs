@@ -151,7 +151,8 @@ fn counted(s: &mut Session) -> anyhow::Result<()> {
     )?;
     let id = s.create("quota-produced", &[&[1]], &[])?;
     s.on(1);
-    let produced = s.call_unrecorded(13, &TopicRef("quota-produced", id).produce(13, -1, 0, Some(records)))?;
+    let produced =
+        s.call_unrecorded(13, &TopicRef("quota-produced", id).produce(13, -1, 0, Some(records)))?;
     s.note("the throttle of a Produce", &produced.throttle_time_ms);
     let partition = FetchPartition::default()
         .with_current_leader_epoch(-1)

@@ -102,7 +102,11 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     for timeout in [0, -1] {
         let request = reassign_request(&[("move-a", 0, Some(&[2, 1]))]).with_timeout_ms(timeout);
         s.at(&format!("a timeout of {timeout}"), 1, request)?;
-        s.at(&format!("a timeout of {timeout}, for nothing"), 1, reassign_request(&[]).with_timeout_ms(timeout))?;
+        s.at(
+            &format!("a timeout of {timeout}, for nothing"),
+            1,
+            reassign_request(&[]).with_timeout_ms(timeout),
+        )?;
         s.at(&format!("a list with a timeout of {timeout}"), 0, list(None).with_timeout_ms(timeout))?;
     }
     moved(s)?;
@@ -165,7 +169,11 @@ fn moved(s: &mut Session) -> anyhow::Result<()> {
         s.at(&format!("to {replicas:?}"), 1, reassign_request(&[("move-a", 0, Some(replicas))]))?;
         wait_for_state(s, "move-a", 0, after)?;
     }
-    s.at("one good, one bad", 1, reassign_request(&[("move-a", 1, Some(&[3, 2])), ("move-a", 0, Some(&[9]))]))?;
+    s.at(
+        "one good, one bad",
+        1,
+        reassign_request(&[("move-a", 1, Some(&[3, 2])), ("move-a", 0, Some(&[9]))]),
+    )?;
     wait_for_state(s, "move-a", 1, "leader 2 epoch 0 replicas [3, 2] isr [2, 3]")?;
     Ok(())
 }

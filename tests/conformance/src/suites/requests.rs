@@ -11,9 +11,10 @@ pub(crate) use super::list_offsets::with_epoch as list_offsets;
 pub(crate) use super::offsets::{commit, delete as delete_offsets, fetch as committed};
 pub(crate) use super::records::{BASE_TIMESTAMP, TopicRef};
 pub(crate) use super::share_groups::{
-    altered as alter_share_offsets, describe_offsets_request as share_offsets, beat as share_beat,
-    deleted as delete_share_offsets,
+    altered as alter_share_offsets, beat as share_beat, deleted as delete_share_offsets,
+    describe_offsets_request as share_offsets,
 };
 pub(crate) use super::transactional::{
-    Producer, use_txn_coordinator, described as transactions, init, producers, wait_for_completion, transactional_id,
+    Producer, described as transactions, init, producers, transactional_id, use_txn_coordinator,
+    wait_for_completion,
 };

@@ -13,7 +13,7 @@ use super::configs::{BROKER, Change, DELETE, GROUP, SET, TOPIC as TOPIC_RESOURCE
 use super::fetch::{partition, request};
 use super::records::{BASE_TIMESTAMP, TopicRef, batch};
 use super::share_groups::joined;
-use super::share_member::{ACCEPT, GAP, Member, REJECT, RELEASE, AckBatch};
+use super::share_member::{ACCEPT, AckBatch, GAP, Member, REJECT, RELEASE};
 use crate::Session;
 use crate::mask::is_now;
 use crate::session::{group, topic};

@@ -144,7 +144,11 @@ fn members(s: &mut Session) -> anyhow::Result<()> {
     odd.extend((0..2_000).map(|n| format!("{MISSING_TOPIC}-{n}")));
     let odd: Vec<&str> = odd.iter().map(String::as_str).collect();
     s.at("enter: odd names", 1, join_request(NAME, "m-2", &odd))?;
-    s.at("enter: a member id that no string may have", 1, join_request(NAME, &"m".repeat(40_000), &[MISSING_TOPIC]))?;
+    s.at(
+        "enter: a member id that no string may have",
+        1,
+        join_request(NAME, &"m".repeat(40_000), &[MISSING_TOPIC]),
+    )?;
     let member = "m".repeat(30_000);
     s.at("enter: an oversized member id", 1, join_request(NAME, &member, &[MISSING_TOPIC]))?;
     s.at("enter: one more than there is room for", 1, join_request(NAME, "m-3", &[MISSING_TOPIC]))?;
@@ -185,7 +189,10 @@ fn other_protocols(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(crate) fn describe_offsets_request(name: &str, topics: Option<&[(&str, &[i32])]>) -> DescribeShareGroupOffsetsRequest {
+pub(crate) fn describe_offsets_request(
+    name: &str,
+    topics: Option<&[(&str, &[i32])]>,
+) -> DescribeShareGroupOffsetsRequest {
     let topics = topics.map(|topics| {
         topics
             .iter()
@@ -240,7 +247,9 @@ fn offsets(s: &mut Session) -> anyhow::Result<()> {
     s.all("offsets: untouched", |_| describe_offsets_request(GROUP, Some(&[(TOPIC, &[0, 1])])))?;
     s.call_unrecorded(1, &beat(GROUP, "m-1", -1))?;
 
-    s.all("offsets: of an unknown topic", |_| describe_offsets_request(GROUP, Some(&[(MISSING_TOPIC, &[0])])))?;
+    s.all("offsets: of an unknown topic", |_| {
+        describe_offsets_request(GROUP, Some(&[(MISSING_TOPIC, &[0])]))
+    })?;
     s.all("offsets: of nothing", |_| describe_offsets_request(GROUP, Some(&[])))?;
     s.all("offsets: every one", |_| describe_offsets_request(GROUP, None))?;
     s.at("alter: nothing", 0, altered(GROUP, &[]))?;
@@ -252,7 +261,9 @@ fn offsets(s: &mut Session) -> anyhow::Result<()> {
     s.at("delete: offsets of an unknown topic", 0, deleted(GROUP, &[MISSING_TOPIC]))?;
     s.at("delete: offsets", 0, deleted(GROUP, &[TOPIC]))?;
     s.at("delete: offsets that are gone", 0, deleted(GROUP, &[TOPIC]))?;
-    s.all("offsets: of a topic that was deleted", |_| describe_offsets_request(GROUP, Some(&[(TOPIC, &[0, 1])])))?;
+    s.all("offsets: of a topic that was deleted", |_| {
+        describe_offsets_request(GROUP, Some(&[(TOPIC, &[0, 1])]))
+    })?;
     s.all("offsets: every one that is left", |_| describe_offsets_request(GROUP, None))?;
 
     let consumers = "shared-consumers";

@@ -93,7 +93,12 @@ impl Member {
         Ok(())
     }
 
-    pub(super) fn acknowledge_request(&self, topic: Uuid, partition: i32, acks: &[AckBatch<'_>]) -> ShareAcknowledgeRequest {
+    pub(super) fn acknowledge_request(
+        &self,
+        topic: Uuid,
+        partition: i32,
+        acks: &[AckBatch<'_>],
+    ) -> ShareAcknowledgeRequest {
         let batches = acks.iter().map(|(first, last, types)| {
             acknowledge::AcknowledgementBatch::default()
                 .with_first_offset(*first)
@@ -112,7 +117,12 @@ impl Member {
     }
 
     /// Acknowledges records of partition 0.
-    pub(super) fn acknowledge(&mut self, s: &mut Session, label: &str, acks: &[AckBatch<'_>]) -> anyhow::Result<()> {
+    pub(super) fn acknowledge(
+        &mut self,
+        s: &mut Session,
+        label: &str,
+        acks: &[AckBatch<'_>],
+    ) -> anyhow::Result<()> {
         let request = self.acknowledge_request(self.topic, 0, acks);
         self.send(s, label, request)
     }

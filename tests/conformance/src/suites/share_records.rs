@@ -12,7 +12,7 @@ use klamm_wire::messages::{DescribeShareGroupOffsetsRequest, IncrementalAlterCon
 
 use super::records::{TopicRef, batch};
 use super::share_groups::joined;
-use super::share_member::{ACCEPT, GAP, Member, REJECT, RELEASE, AckBatch};
+use super::share_member::{ACCEPT, AckBatch, GAP, Member, REJECT, RELEASE};
 use crate::Session;
 use crate::session::{group, text, topic};
 
@@ -198,7 +198,11 @@ fn dispositions(s: &mut Session, one: &mut Member, two: &mut Member) -> anyhow::
     one.acknowledge(s, "accepted, with a gap", &[(0, 3, &[ACCEPT, ACCEPT, GAP, ACCEPT])])?;
     one.acknowledge(s, "accepted twice", &[(0, 3, &[ACCEPT])])?;
     one.acknowledge(s, "released after it was accepted", &[(0, 0, &[RELEASE])])?;
-    one.acknowledge(s, "released and rejected", &[(4, 9, &[RELEASE, RELEASE, RELEASE, REJECT, REJECT, RELEASE])])?;
+    one.acknowledge(
+        s,
+        "released and rejected",
+        &[(4, 9, &[RELEASE, RELEASE, RELEASE, REJECT, REJECT, RELEASE])],
+    )?;
     one.acknowledge(s, "accepted after they were released", &[(4, 6, &[ACCEPT])])?;
     two.fetch(s, "the other member gets what was released", &[])?;
     one.acknowledge(s, "accepted after another got them", &[(4, 6, &[ACCEPT])])?;

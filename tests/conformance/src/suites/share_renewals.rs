@@ -5,7 +5,7 @@ use klamm_wire::messages::ShareFetchRequest;
 
 use super::records::{TopicRef, batch};
 use super::share_groups::joined;
-use super::share_member::{ACCEPT, GAP, Member, REJECT, RELEASE, RENEW, AckBatch};
+use super::share_member::{ACCEPT, AckBatch, GAP, Member, REJECT, RELEASE, RENEW};
 use super::share_records::configure;
 use crate::Session;
 
@@ -145,8 +145,9 @@ fn renewals_disabled(s: &mut Session, one: &mut Member) -> anyhow::Result<()> {
             let request = one.acknowledge_request(one.topic, 0, acks).with_is_renew_ack(true);
             one.send(s, &format!("{label}: {what}"), request)?;
         }
-        let request =
-            one.acknowledge_request(one.topic, 0, &[(4, 4, &[ACCEPT]), (5, 9, &[RENEW])]).with_is_renew_ack(true);
+        let request = one
+            .acknowledge_request(one.topic, 0, &[(4, 4, &[ACCEPT]), (5, 9, &[RENEW])])
+            .with_is_renew_ack(true);
         one.send(s, &format!("{label}: beside what is accepted"), request)?;
         one.nothing_renewed(s, &format!("{label}: with a fetch"), &[(0, renewal)])?;
     }

@@ -28,7 +28,11 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         let requested = MetadataRequestTopic::default().with_name(Some(topic("strict-none")));
         MetadataRequest::default().with_topics(Some(vec![requested])).with_allow_auto_topic_creation(true)
     })?;
-    s.at("produce to it", 12, TopicRef("strict-none", Uuid::nil()).produce(12, 1, 0, Some(batch(1).to_bytes())))?;
+    s.at(
+        "produce to it",
+        12,
+        TopicRef("strict-none", Uuid::nil()).produce(12, 1, 0, Some(batch(1).to_bytes())),
+    )?;
     let plain = CreatableTopic::default()
         .with_name(topic("strict-a"))
         .with_num_partitions(-1)

@@ -2,7 +2,7 @@
 
 use klamm_wire::messages::{ListTransactionsRequest, ListTransactionsResponse, ProducerId};
 
-use super::transactional::{Producer, use_txn_coordinator, described};
+use super::transactional::{Producer, described, use_txn_coordinator};
 use crate::Session;
 use crate::session::text;
 

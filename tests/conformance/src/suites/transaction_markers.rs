@@ -7,7 +7,7 @@ use klamm_wire::messages::{
 };
 
 use super::records::{TopicRef, build};
-use super::transactional::{Producer, use_txn_coordinator, producers, transactional_id};
+use super::transactional::{Producer, producers, transactional_id, use_txn_coordinator};
 use crate::Session;
 use crate::session::topic;
 

@@ -7,7 +7,7 @@ use klamm_wire::messages::txn_offset_commit_request::{
 use klamm_wire::messages::{OffsetFetchRequest, ProducerId, TxnOffsetCommitRequest};
 
 use super::groups::join_alone;
-use super::transactional::{Producer, use_txn_coordinator, described, transactional_id};
+use super::transactional::{Producer, described, transactional_id, use_txn_coordinator};
 use crate::Session;
 use crate::session::{group, text, topic};
 
@@ -39,7 +39,8 @@ fn with_metadata(mut request: TxnOffsetCommitRequest, metadata: Option<&str>) ->
 fn fetch(name: &str, stable: bool) -> OffsetFetchRequest {
     let requested =
         OffsetFetchRequestTopics::default().with_name(topic(TOPIC)).with_partition_indexes(vec![0, 1]);
-    let requested = OffsetFetchRequestGroup::default().with_group_id(group(name)).with_topics(Some(vec![requested]));
+    let requested =
+        OffsetFetchRequestGroup::default().with_group_id(group(name)).with_topics(Some(vec![requested]));
     OffsetFetchRequest::default().with_groups(vec![requested]).with_require_stable(stable)
 }
 

@@ -39,7 +39,8 @@ pub(crate) fn described(names: &[&str]) -> DescribeTransactionsRequest {
 
 /// Builds a DescribeProducers request.
 pub(crate) fn producers(name: &str, partitions: &[i32]) -> DescribeProducersRequest {
-    let requested = TopicRequest::default().with_name(topic(name)).with_partition_indexes(partitions.to_vec());
+    let requested =
+        TopicRequest::default().with_name(topic(name)).with_partition_indexes(partitions.to_vec());
     DescribeProducersRequest::default().with_topics(vec![requested])
 }
 

@@ -6,7 +6,8 @@ use klamm_wire::messages::{BrokerId, ListOffsetsRequest};
 
 use super::records::{TopicRef, batch};
 use super::transactional::{
-    MAX_CLIENT_VERSION, Producer, use_txn_coordinator, described, init, is_coordinator, producers, transactional_id,
+    MAX_CLIENT_VERSION, Producer, described, init, is_coordinator, producers, transactional_id,
+    use_txn_coordinator,
 };
 use crate::Session;
 use crate::session::topic;
@@ -167,7 +168,8 @@ fn ends(s: &mut Session) -> anyhow::Result<()> {
             s.at(&label(&format!("{outcome} again")), version, then.end(committed))?;
             let then = then.wait_for_completion(s, &label(&format!("{outcome} again: described after")))?;
             s.at(&label(&format!("the opposite of {outcome}")), version, then.end(!committed))?;
-            p = then.wait_for_completion(s, &label(&format!("the opposite of {outcome}: described after")))?;
+            p =
+                then.wait_for_completion(s, &label(&format!("the opposite of {outcome}: described after")))?;
         }
     }
     let name = "txn-end-none";

@@ -12,7 +12,10 @@ use klamm_tests::workspace;
 
 use super::coverage::{Candidate, best};
 use super::shrink::shrink;
-use super::{GRACE, KnownWalkDifference, WALK_PROPERTIES, Plan, WalkResult, first_unexpected, klamm_arguments, read, recorded, walk};
+use super::{
+    GRACE, KnownWalkDifference, Plan, WALK_PROPERTIES, WalkResult, first_unexpected, klamm_arguments, read,
+    recorded, walk,
+};
 use crate::transcript::MISSING_STEP;
 use crate::{Difference, PROPERTIES, Transcript};
 
@@ -109,7 +112,9 @@ pub fn command(arguments: &WalkArgs, record: bool, from_files: bool) -> anyhow::
         }
         match (&both.first, seed) {
             (Some(_), _) => found += usize::from(walker.explain(&name, &plan, &both, arguments.steps)?),
-            (None, Some(seed)) if record => candidates.push(Candidate::new(seed, &plan, both.kafka.responses)),
+            (None, Some(seed)) if record => {
+                candidates.push(Candidate::new(seed, &plan, both.kafka.responses))
+            }
             (None, _) => {}
         }
     }
@@ -187,7 +192,8 @@ impl Walker<'_> {
         let stops = |walked: &WalkResult, side: &str| walked.stopped.is_some() && side == MISSING_STEP;
         let ends = |first: &Difference| stops(&kafka, &first.kafka) || stops(&klamm, &first.klamm);
         if first.as_ref().is_none_or(ends) && (kafka.stopped.is_some() || klamm.stopped.is_some()) {
-            let why = |walked: &WalkResult| walked.stopped.clone().unwrap_or_else(|| "(continued)".to_owned());
+            let why =
+                |walked: &WalkResult| walked.stopped.clone().unwrap_or_else(|| "(continued)".to_owned());
             let label = "the walk stopped early".to_owned();
             let (kafka, klamm) = (why(&kafka), why(&klamm));
             first = Some(Difference { label, request: String::new(), kafka, klamm });

@@ -172,7 +172,10 @@ impl PartialEq for KnownWalkDifference {
 }
 
 /// Returns the first unexpected difference, and the known differences before it.
-pub fn first_unexpected(kafka: &Transcript, klamm: &Transcript) -> (Option<Difference>, Vec<&'static KnownWalkDifference>) {
+pub fn first_unexpected(
+    kafka: &Transcript,
+    klamm: &Transcript,
+) -> (Option<Difference>, Vec<&'static KnownWalkDifference>) {
     let mut meant = Vec::new();
     // Groups whose assignments have diverged. Later differences in these groups are ignored, unless
     // the error codes differ.

@@ -216,7 +216,9 @@ impl Plan {
                 (kind, kind.weight * share[area])
             })
             .collect();
-        Self { steps: (1..=steps).map(|number| (number, one_of(&mut rng, &kinds).sample(&mut rng))).collect() }
+        Self {
+            steps: (1..=steps).map(|number| (number, one_of(&mut rng, &kinds).sample(&mut rng))).collect(),
+        }
     }
 
     /// Parses a plan from a transcript's labels.
@@ -301,7 +303,8 @@ mod tests {
         assert!(error_of("1: produce v99").contains("versions 3 to 13, not 99"));
         assert!(error_of("1: produce colour=red").contains("produce has no field \"colour\"; it has topic"));
         assert!(
-            error_of("1: produce topic=red").contains("topic of produce cannot be \"red\"; expected one of a")
+            error_of("1: produce topic=red")
+                .contains("topic of produce cannot be \"red\"; expected one of a")
         );
         assert!(error_of("produce").contains("has no number"));
     }

@@ -12,7 +12,7 @@ use super::plan::{Plan, Step};
 use super::steps::{classic, consumer, fetch, produce, share};
 use crate::session::{Pending, Session};
 use crate::suites::requests::{
-    Change, GROUP, SET, TOPIC as TOPICS_CONFIG, change, configs, use_txn_coordinator, delete_topics,
+    Change, GROUP, SET, TOPIC as TOPICS_CONFIG, change, configs, delete_topics, use_txn_coordinator,
 };
 
 /// A topic's name, the replicas of each partition, and its configuration.
@@ -196,7 +196,9 @@ impl Walk {
         let (mark, _) = self.topic("mark")?;
         self.marks += 1;
         let value = self.marks.to_string();
-        self.s.on(1).call_unrecorded(1, &change(TOPICS_CONFIG, &mark, &[(SET, "flush.messages", Some(&value))]))?;
+        self.s
+            .on(1)
+            .call_unrecorded(1, &change(TOPICS_CONFIG, &mark, &[(SET, "flush.messages", Some(&value))]))?;
         for broker in [1, 2, 3] {
             let here = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
                 let response = self

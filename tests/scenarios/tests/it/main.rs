@@ -88,7 +88,8 @@ fn check_reports_unsupported_faults_without_starting_kafka() {
 
 #[test]
 fn invalid_or_missing_scenario_file_fails() {
-    let Some((output, stdout)) = run(&[Path::new("--check"), Path::new("README.md"), Path::new("no-such.kdl")])
+    let Some((output, stdout)) =
+        run(&[Path::new("--check"), Path::new("README.md"), Path::new("no-such.kdl")])
     else {
         return;
     };

@@ -217,7 +217,12 @@ fn detects_poll_skip() {
 fn gaps_of_invisible_records_are_not_poll_skips() {
     // An aborted record, followed by its marker.
     let mut events = vec![producer("p"), consumer("c"), send("p", 1, LOG, None), acked(1, 0)];
-    events.extend([send("p", 2, LOG, Some("t")), acked(2, 1), end_requested("t", false), ended("t", End::Aborted)]);
+    events.extend([
+        send("p", 2, LOG, Some("t")),
+        acked(2, 1),
+        end_requested("t", false),
+        ended("t", End::Aborted),
+    ]);
     events.extend([send("p", 3, LOG, None), acked(3, 3)]);
     assert_eq!(found(events, [polled("c", LOG, &[(0, 1), (3, 3)]), read_all("c", &[(LOG, 4)])]), []);
 }

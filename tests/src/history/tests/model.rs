@@ -53,7 +53,11 @@ struct Model {
 pub(super) fn play(steps: &[Step]) -> History {
     let mut model = Model::default();
     for producer in 0..PRODUCERS {
-        model.events.push(Event::Producer { client: format!("p{producer}"), acks_all: true, idempotent: true });
+        model.events.push(Event::Producer {
+            client: format!("p{producer}"),
+            acks_all: true,
+            idempotent: true,
+        });
     }
     for consumer in 0..=CONSUMERS {
         model.events.push(Event::Consumer { client: format!("c{consumer}"), read_committed: consumer > 0 });

@@ -40,7 +40,8 @@ fn corrupt(history: &mut History, what: Kind, at: Index) -> Option<()> {
         Kind::AbortedRead => {
             // The send is reported as failed, although the value was read.
             let seen = seen(history);
-            let is_result = |event: &Event| matches!(event, Event::Sent { value, .. } if seen.contains(value));
+            let is_result =
+                |event: &Event| matches!(event, Event::Sent { value, .. } if seen.contains(value));
             let Event::Sent { outcome, .. } = pick(history, at, is_result)? else { return None };
             *outcome = Outcome::Failed;
             Some(())

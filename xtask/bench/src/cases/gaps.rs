@@ -11,11 +11,11 @@ use super::{
     BUSY, COORDINATED, Case, GROUP, LARGE_BATCHES, LATENCY, LATENCY_RATE, Scale, TOPICS, done, millis, ready,
     warm,
 };
-use crate::latency_probe;
 use crate::coordinators::{consumer_protocol, transactions};
+use crate::cpu_time::CpuTime;
+use crate::latency_probe;
 use crate::load::{self, Shape};
 use crate::report::Samples;
-use crate::cpu_time::CpuTime;
 use crate::target::{Peers, Running, Target, Topic};
 
 pub(crate) const TARGETS: [Target; 4] = [Target::Klamm, Target::KlammOneCopy, Target::Kfake, Target::Mock];

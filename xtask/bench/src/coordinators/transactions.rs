@@ -28,7 +28,8 @@ pub(crate) fn commit(bootstrap: &str, leaders: &Leaders, topic: &str, count: usi
         .collect();
     let mut producers = Vec::new();
     for i in 0..PRODUCERS {
-        let (address, partition) = partition_leaders.get(i % partition_leaders.len()).context("a topic without partitions")?;
+        let (address, partition) =
+            partition_leaders.get(i % partition_leaders.len()).context("a topic without partitions")?;
         let mut producer = Producer::new(bootstrap, &format!("bench-txn-{i}"), address, topic, *partition)?;
         producer.transaction()?;
         producers.push(producer);

@@ -4,8 +4,8 @@
 //! Differences from Kafka: a negative partition index is reported as unknown. Kafka sends it to the
 //! share coordinator and returns the resulting error.
 
-use klamm_metadata::{AclOperation, Authorizer};
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::{AclOperation, Authorizer};
 use klamm_wire::messages::alter_share_group_offsets_request::AlterShareGroupOffsetsRequestTopic;
 use klamm_wire::messages::alter_share_group_offsets_response::{
     AlterShareGroupOffsetsResponsePartition, AlterShareGroupOffsetsResponseTopic,
@@ -13,12 +13,12 @@ use klamm_wire::messages::alter_share_group_offsets_response::{
 use klamm_wire::messages::{AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::services::BrokerServices;
-use crate::handlers::authorization_filter::UnauthorizedResults;
-use crate::handlers::share::enabled;
-use crate::handlers::pending_requests::PendingRequests;
-use crate::components::BrokerComponents;
 use crate::auth_helper::{allows_topic, take_unauthorized};
+use crate::components::BrokerComponents;
+use crate::handlers::authorization_filter::UnauthorizedResults;
+use crate::handlers::pending_requests::PendingRequests;
+use crate::handlers::share::enabled;
+use crate::services::BrokerServices;
 
 /// Responds once the share coordinators have reinitialized the partitions.
 pub(crate) fn handle(
@@ -35,8 +35,11 @@ pub(crate) fn handle(
         };
         let unauthorized = take_unauthorized(&authorizer, &mut request.topics, may_read);
         if !unauthorized.is_empty() {
-            let unauthorized = unauthorized.into_iter().map(|topic| unauthorized_topic(&broker.services, topic));
-            pending_requests.authorization_filter.insert(rc.reply_to, UnauthorizedResults::AlterShareGroupOffsets(unauthorized.collect()));
+            let unauthorized =
+                unauthorized.into_iter().map(|topic| unauthorized_topic(&broker.services, topic));
+            pending_requests
+                .authorization_filter
+                .insert(rc.reply_to, UnauthorizedResults::AlterShareGroupOffsets(unauthorized.collect()));
         }
         let (groups, host) = &mut broker.groups();
         return groups.alter_share_offsets(host, ctx, rc, request);
@@ -47,7 +50,10 @@ pub(crate) fn handle(
 }
 
 /// Builds the result for a topic that the principal may not read. It still includes the topic ID.
-fn unauthorized_topic(services: &BrokerServices, topic: AlterShareGroupOffsetsRequestTopic) -> AlterShareGroupOffsetsResponseTopic {
+fn unauthorized_topic(
+    services: &BrokerServices,
+    topic: AlterShareGroupOffsetsRequestTopic,
+) -> AlterShareGroupOffsetsResponseTopic {
     let error = ErrorCode::TopicAuthorizationFailed;
     let partitions = topic.partitions.iter().map(|partition| {
         AlterShareGroupOffsetsResponsePartition::default()

@@ -6,8 +6,8 @@
 //! Differences from Kafka: the response has the latest state, even if its records are not committed
 //! yet; Kafka returns the committed state. A group that is requested twice is described once.
 
-use klamm_metadata::ResourceType;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::ResourceType;
 use klamm_wire::messages::consumer_group_describe_response::DescribedGroup;
 use klamm_wire::messages::{
     ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, GroupId, ResponseKind,
@@ -16,8 +16,8 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use super::consumer_group_heartbeat::is_enabled;
 use super::describe_groups::{GROUP_AUTHORIZATION_FAILED, distinct};
-use crate::components::BrokerComponents;
 use crate::auth_helper::{can_describe_group, can_describe_topic};
+use crate::components::BrokerComponents;
 
 /// The error message for a group with topics that the principal may not describe.
 pub(super) const UNAUTHORIZED_TOPICS_MESSAGE: &str =
@@ -58,7 +58,8 @@ pub(crate) fn handle(
         for group in &mut groups {
             let assignments = group.members.iter().flat_map(|m| [&m.assignment, &m.target_assignment]);
             let mut topics = assignments.flat_map(|assignment| &assignment.topic_partitions);
-            let has_unauthorized_topics = topics.any(|topic| !can_describe_topic(&authorizer, &topic.topic_name));
+            let has_unauthorized_topics =
+                topics.any(|topic| !can_describe_topic(&authorizer, &topic.topic_name));
             drop(topics);
             if has_unauthorized_topics {
                 *group = DescribedGroup::default()

@@ -6,14 +6,14 @@
 //! Differences from Kafka: regular expressions use the `regex` crate, which differs from RE2J in
 //! rare syntax.
 
-use klamm_metadata::GROUP_VERSION;
 use klamm_common::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::GROUP_VERSION;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, ResponseKind};
 
-use crate::services::BrokerServices;
 use crate::components::BrokerComponents;
+use crate::services::BrokerServices;
 
 /// Responds once the heartbeat's changes are committed.
 pub(crate) fn handle(

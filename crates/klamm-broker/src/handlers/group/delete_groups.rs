@@ -5,17 +5,17 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
 use klamm_wire::messages::{DeleteGroupsRequest, GroupId};
 
 use super::describe_groups::distinct;
+use crate::auth_helper::take_unauthorized;
+use crate::components::BrokerComponents;
 use crate::handlers::authorization_filter::UnauthorizedResults;
 use crate::handlers::pending_requests::PendingRequests;
-use crate::components::BrokerComponents;
-use crate::auth_helper::take_unauthorized;
 
 /// Responds once every group's tombstones are committed.
 pub(crate) fn handle(
@@ -26,8 +26,9 @@ pub(crate) fn handle(
     mut request: DeleteGroupsRequest,
 ) {
     let authorizer = broker.services.authorizer(rc);
-    let may_delete =
-        |authorizer: &Authorizer, id: &GroupId| authorizer.allows(AclOperation::Delete, ResourceType::Group, id);
+    let may_delete = |authorizer: &Authorizer, id: &GroupId| {
+        authorizer.allows(AclOperation::Delete, ResourceType::Group, id)
+    };
     let unauthorized = take_unauthorized(&authorizer, &mut request.groups_names, may_delete);
     if !unauthorized.is_empty() {
         // As with authorized groups, each group appears once in the response.
@@ -36,7 +37,9 @@ pub(crate) fn handle(
                 .with_group_id(id.clone())
                 .with_error_code(ErrorCode::GroupAuthorizationFailed.code())
         });
-        pending_requests.authorization_filter.insert(rc.reply_to, UnauthorizedResults::DeleteGroups(unauthorized.collect()));
+        pending_requests
+            .authorization_filter
+            .insert(rc.reply_to, UnauthorizedResults::DeleteGroups(unauthorized.collect()));
     }
     let (groups, host) = &mut broker.groups();
     groups.delete_groups(host, ctx, rc, request.groups_names);

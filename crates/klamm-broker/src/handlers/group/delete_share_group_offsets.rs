@@ -4,18 +4,18 @@
 //! Differences from Kafka: for a group that has never consumed anything, the topics are reported as
 //! unknown. Kafka omits them from the response.
 
-use klamm_metadata::{AclOperation, Authorizer};
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::{AclOperation, Authorizer};
 use klamm_wire::messages::delete_share_group_offsets_request::DeleteShareGroupOffsetsRequestTopic;
 use klamm_wire::messages::delete_share_group_offsets_response::DeleteShareGroupOffsetsResponseTopic;
 use klamm_wire::messages::{DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::handlers::authorization_filter::UnauthorizedResults;
-use crate::handlers::share::enabled;
-use crate::handlers::pending_requests::PendingRequests;
-use crate::components::BrokerComponents;
 use crate::auth_helper::{allows_topic, take_unauthorized};
+use crate::components::BrokerComponents;
+use crate::handlers::authorization_filter::UnauthorizedResults;
+use crate::handlers::pending_requests::PendingRequests;
+use crate::handlers::share::enabled;
 
 /// Responds once the share coordinators have deleted the topics' state and the change is committed.
 pub(crate) fn handle(
@@ -39,7 +39,9 @@ pub(crate) fn handle(
                     .with_error_code(error.code())
                     .with_error_message(error.message().map(StrBytes::from_static_str))
             });
-            pending_requests.authorization_filter.insert(rc.reply_to, UnauthorizedResults::DeleteShareGroupOffsets(unauthorized.collect()));
+            pending_requests
+                .authorization_filter
+                .insert(rc.reply_to, UnauthorizedResults::DeleteShareGroupOffsets(unauthorized.collect()));
         }
         let (groups, host) = &mut broker.groups();
         return groups.delete_share_offsets(host, ctx, rc, request);

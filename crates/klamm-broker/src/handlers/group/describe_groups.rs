@@ -5,15 +5,15 @@
 //!
 //! Differences from Kafka: a group that is requested twice is described once.
 
-use klamm_metadata::ResourceType;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::ResourceType;
 use klamm_sorted::SortedSet;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_groups_response::DescribedGroup;
 use klamm_wire::messages::{DescribeGroupsRequest, DescribeGroupsResponse, GroupId, ResponseKind};
 
-use crate::components::BrokerComponents;
 use crate::auth_helper::can_describe_group;
+use crate::components::BrokerComponents;
 
 /// The error code for groups that the principal may not describe. Kafka lists these groups first.
 pub(super) const GROUP_AUTHORIZATION_FAILED: i16 = ErrorCode::GroupAuthorizationFailed.code();
@@ -36,7 +36,9 @@ pub(crate) fn handle(
     let authorizer = broker.services.authorizer(rc);
     let groups = distinct(&request.groups).map(|id| {
         if !can_describe_group(&authorizer, id) {
-            return DescribedGroup::default().with_group_id(id.clone()).with_error_code(GROUP_AUTHORIZATION_FAILED);
+            return DescribedGroup::default()
+                .with_group_id(id.clone())
+                .with_error_code(GROUP_AUTHORIZATION_FAILED);
         }
         let group = broker.coordinators.groups.describe(id, rc.api_version);
         if with_operations && group.error_code == 0 {

@@ -5,8 +5,8 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::Authorizer;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::Authorizer;
 use klamm_wire::messages::describe_share_group_offsets_request::{
     DescribeShareGroupOffsetsRequestGroup, DescribeShareGroupOffsetsRequestTopic,
 };
@@ -19,11 +19,11 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::handlers::authorization_filter::UnauthorizedResults;
-use crate::handlers::share::enabled;
-use crate::handlers::pending_requests::PendingRequests;
-use crate::components::BrokerComponents;
 use crate::auth_helper::{can_describe_group, can_describe_topic, take_unauthorized};
+use crate::components::BrokerComponents;
+use crate::handlers::authorization_filter::UnauthorizedResults;
+use crate::handlers::pending_requests::PendingRequests;
+use crate::handlers::share::enabled;
 
 /// Responds once the share coordinators have returned the state of every group.
 pub(crate) fn handle(
@@ -36,7 +36,9 @@ pub(crate) fn handle(
     if enabled(&broker.services) {
         let authorizer = broker.services.authorizer(rc);
         if authorizer.is_enforced() {
-            pending_requests.authorization_filter.insert(rc.reply_to, split_unauthorized(authorizer, &mut request.groups));
+            pending_requests
+                .authorization_filter
+                .insert(rc.reply_to, split_unauthorized(authorizer, &mut request.groups));
         }
         let (groups, host) = &mut broker.groups();
         return groups.describe_share_offsets(host, ctx, rc, request.groups);
@@ -52,7 +54,10 @@ pub(crate) fn handle(
 
 /// Removes the groups and topics that the principal may not describe from the request, and returns
 /// their error results.
-fn split_unauthorized(authorizer: Authorizer, groups: &mut Vec<DescribeShareGroupOffsetsRequestGroup>) -> UnauthorizedResults {
+fn split_unauthorized(
+    authorizer: Authorizer,
+    groups: &mut Vec<DescribeShareGroupOffsetsRequestGroup>,
+) -> UnauthorizedResults {
     let (mut topics, mut failed_groups, mut position) = (Vec::new(), Vec::new(), 0..);
     groups.retain_mut(|group| {
         let position = position.next().unwrap_or_default();
@@ -64,7 +69,9 @@ fn split_unauthorized(authorizer: Authorizer, groups: &mut Vec<DescribeShareGrou
             return false;
         }
         let denied_topics = group.topics.as_mut().map(|topics| {
-            let denied_topics = take_unauthorized(&authorizer, topics, |authorizer, topic| can_describe_topic(authorizer, &topic.topic_name));
+            let denied_topics = take_unauthorized(&authorizer, topics, |authorizer, topic| {
+                can_describe_topic(authorizer, &topic.topic_name)
+            });
             denied_topics.into_iter().map(unauthorized_topic).collect()
         });
         topics.push(denied_topics);
@@ -73,7 +80,9 @@ fn split_unauthorized(authorizer: Authorizer, groups: &mut Vec<DescribeShareGrou
     UnauthorizedResults::DescribeShareGroupOffsets { authorizer, topics, unauthorized: failed_groups }
 }
 
-fn unauthorized_topic(topic: DescribeShareGroupOffsetsRequestTopic) -> DescribeShareGroupOffsetsResponseTopic {
+fn unauthorized_topic(
+    topic: DescribeShareGroupOffsetsRequestTopic,
+) -> DescribeShareGroupOffsetsResponseTopic {
     let error = ErrorCode::TopicAuthorizationFailed;
     let partitions = topic.partitions.iter().map(|partition| {
         DescribeShareGroupOffsetsResponsePartition::default()

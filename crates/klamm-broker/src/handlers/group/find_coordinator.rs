@@ -11,16 +11,16 @@
 
 use std::time::Duration;
 
-use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_common::{Ctx, RequestContext, Timestamp};
+use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_wire::messages::find_coordinator_response::Coordinator;
 use klamm_wire::messages::{BrokerId, FindCoordinatorRequest, FindCoordinatorResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::services::BrokerServices;
-use crate::handlers::error_text::INVALID_REQUEST;
-use crate::handlers::pending_requests::{Timer, PendingRequests};
 use crate::components::BrokerComponents;
+use crate::handlers::error_text::INVALID_REQUEST;
+use crate::handlers::pending_requests::{PendingRequests, Timer};
+use crate::services::BrokerServices;
 use klamm_coordinator::host::{GROUP_METADATA_TOPIC, SHARE_GROUP_STATE_TOPIC, TRANSACTION_STATE_TOPIC};
 use klamm_coordinator::partition_for;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
@@ -111,7 +111,12 @@ impl PendingRequests {
     }
 }
 
-fn respond(services: &BrokerServices, ctx: &mut Ctx<'_>, rc: &RequestContext, request: FindCoordinatorRequest) {
+fn respond(
+    services: &BrokerServices,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
+    request: FindCoordinatorRequest,
+) {
     let (key_type, authorizer) = (request.key_type, &services.authorizer(rc));
     let response = if rc.api_version < 4 {
         unbatched_response(find(services, rc, authorizer, key_type, &request.key))
@@ -160,7 +165,13 @@ const fn topic_of(key_type: i8, version: i16) -> Option<&'static str> {
     }
 }
 
-fn find(services: &BrokerServices, rc: &RequestContext, authorizer: &Authorizer, key_type: i8, key: &str) -> Lookup {
+fn find(
+    services: &BrokerServices,
+    rc: &RequestContext,
+    authorizer: &Authorizer,
+    key_type: i8,
+    key: &str,
+) -> Lookup {
     if let Some(error) = authorization_error(authorizer, key_type, key) {
         return Lookup::Failed(error, error.message().unwrap_or_default());
     }
@@ -196,7 +207,9 @@ fn unbatched_response(found: Lookup) -> FindCoordinatorResponse {
             .with_port(-1)
             .with_error_code(error.code())
             .with_error_message(Some(StrBytes::from_static_str(message))),
-        Lookup::UnsupportedKeyType(message) => unbatched_response(Lookup::Failed(ErrorCode::InvalidRequest, message)),
+        Lookup::UnsupportedKeyType(message) => {
+            unbatched_response(Lookup::Failed(ErrorCode::InvalidRequest, message))
+        }
     }
 }
 

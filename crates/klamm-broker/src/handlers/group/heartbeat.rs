@@ -10,7 +10,12 @@ use klamm_wire::messages::HeartbeatRequest;
 use crate::components::BrokerComponents;
 
 /// Responds immediately, or once the writes that the response depends on are committed.
-pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext, request: &HeartbeatRequest) {
+pub(crate) fn handle(
+    broker: &mut BrokerComponents,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
+    request: &HeartbeatRequest,
+) {
     let (groups, host) = &mut broker.groups();
     groups.heartbeat(host, ctx, rc, request);
 }

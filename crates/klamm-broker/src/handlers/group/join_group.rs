@@ -14,7 +14,12 @@ use klamm_wire::messages::JoinGroupRequest;
 use crate::components::BrokerComponents;
 
 /// Responds once the group's next generation starts.
-pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext, request: JoinGroupRequest) {
+pub(crate) fn handle(
+    broker: &mut BrokerComponents,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
+    request: JoinGroupRequest,
+) {
     let (groups, host) = &mut broker.groups();
     groups.join(host, ctx, rc, request);
 }

@@ -11,7 +11,12 @@ use klamm_wire::messages::LeaveGroupRequest;
 use crate::components::BrokerComponents;
 
 /// Responds once the changes are committed.
-pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext, request: LeaveGroupRequest) {
+pub(crate) fn handle(
+    broker: &mut BrokerComponents,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
+    request: LeaveGroupRequest,
+) {
     let (groups, host) = &mut broker.groups();
     groups.leave(host, ctx, rc, request);
 }

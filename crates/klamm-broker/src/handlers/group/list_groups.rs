@@ -5,15 +5,20 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::AclOperation;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::AclOperation;
 use klamm_wire::messages::{ListGroupsRequest, ListGroupsResponse, ResponseKind};
 
-use crate::components::BrokerComponents;
 use crate::auth_helper::can_describe_group;
+use crate::components::BrokerComponents;
 
 /// Responds with the groups that this broker coordinates.
-pub(crate) fn handle(broker: &BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext, request: &ListGroupsRequest) {
+pub(crate) fn handle(
+    broker: &BrokerComponents,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
+    request: &ListGroupsRequest,
+) {
     let response = match broker.coordinators.groups.list(&request.states_filter, &request.types_filter) {
         Ok(mut groups) => {
             // `Describe` permission on the cluster allows listing all groups.

@@ -38,7 +38,9 @@ pub(crate) fn handle(
     request: Request,
 ) {
     match request {
-        Request::FindCoordinator(request) => find_coordinator::handle(broker, pending_requests, ctx, rc, request),
+        Request::FindCoordinator(request) => {
+            find_coordinator::handle(broker, pending_requests, ctx, rc, request)
+        }
         Request::JoinGroup(request) => join_group::handle(broker, ctx, &rc, request),
         Request::SyncGroup(request) => sync_group::handle(broker, ctx, &rc, request),
         Request::Heartbeat(request) => heartbeat::handle(broker, ctx, &rc, &request),

@@ -5,16 +5,16 @@
 //! * v9 `GROUP_ID_NOT_FOUND` and the new protocol's errors · v10 topic ids instead of names
 //!   (KIP-848)
 
-use klamm_metadata::AclOperation;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::AclOperation;
 use klamm_wire::messages::offset_commit_response::{
     OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };
 use klamm_wire::messages::{OffsetCommitRequest, TopicName};
 use klamm_wire::{ErrorCode, Uuid};
 
-use crate::components::BrokerComponents;
 use crate::auth_helper::allows_topic;
+use crate::components::BrokerComponents;
 
 /// Responds once the offsets are committed. Unknown partitions are rejected here.
 pub(crate) fn handle(
@@ -31,7 +31,8 @@ pub(crate) fn handle(
         let known = id.and_then(|id| broker.services.metadata().topic_name(id).map(|name| (name, id)));
         let mut topic_response = OffsetCommitResponseTopic::default();
         let name = known.as_ref().map_or(&topic.name.0, |(name, _)| name);
-        let is_unauthorized = (known.is_some() || !by_id) && !allows_topic(&authorizer, AclOperation::Read, name);
+        let is_unauthorized =
+            (known.is_some() || !by_id) && !allows_topic(&authorizer, AclOperation::Read, name);
         let is_rejected = is_unauthorized || known.is_none();
         if is_unauthorized {
             let error = ErrorCode::TopicAuthorizationFailed;

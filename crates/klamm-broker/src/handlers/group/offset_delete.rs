@@ -2,16 +2,16 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_metadata::AclOperation;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::AclOperation;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::offset_delete_response::{
     OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
 };
 use klamm_wire::messages::{OffsetDeleteRequest, OffsetDeleteResponse};
 
-use crate::components::BrokerComponents;
 use crate::auth_helper::allows_topic;
+use crate::components::BrokerComponents;
 
 /// Responds once the tombstones are committed. Unknown partitions are rejected here.
 pub(crate) fn handle(

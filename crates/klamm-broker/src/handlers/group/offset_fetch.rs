@@ -7,8 +7,8 @@
 //!
 //! Differences from Kafka: if a group is requested twice, only the first entry gets a result.
 
-use klamm_metadata::Authorizer;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::Authorizer;
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestTopics;
 use klamm_wire::messages::offset_fetch_response::{
@@ -17,11 +17,11 @@ use klamm_wire::messages::offset_fetch_response::{
 use klamm_wire::messages::{GroupId, OffsetFetchRequest, TopicName};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::services::BrokerServices;
+use crate::auth_helper::{can_describe_group, can_describe_topic, take_unauthorized};
+use crate::components::BrokerComponents;
 use crate::handlers::authorization_filter::UnauthorizedResults;
 use crate::handlers::pending_requests::PendingRequests;
-use crate::components::BrokerComponents;
-use crate::auth_helper::{can_describe_group, can_describe_topic, take_unauthorized};
+use crate::services::BrokerServices;
 use klamm_coordinator::group::GroupFetch;
 
 /// Responds immediately or, if stable offsets are required, once the appended records are
@@ -61,7 +61,9 @@ pub(crate) fn handle(
         vec![group_fetch(&broker.services, &authorizer, version, request.group_id.0, topics)]
     };
     if authorizer.is_enforced() {
-        pending_requests.authorization_filter.insert(rc.reply_to, split_unauthorized(authorizer, &mut groups));
+        pending_requests
+            .authorization_filter
+            .insert(rc.reply_to, split_unauthorized(authorizer, &mut groups));
     }
     let (coordinator, host) = &mut broker.groups();
     coordinator.fetch(host, ctx, rc, request.require_stable, groups);
@@ -110,8 +112,11 @@ fn group_fetch(
                 }
             });
         }
-        let unauthorized = take_unauthorized(authorizer, &mut topics, |authorizer, topic| can_describe_topic(authorizer, &topic.name));
-        rejected.extend(unauthorized.iter().map(|topic| topic_error(topic, ErrorCode::TopicAuthorizationFailed)));
+        let unauthorized = take_unauthorized(authorizer, &mut topics, |authorizer, topic| {
+            can_describe_topic(authorizer, &topic.name)
+        });
+        rejected
+            .extend(unauthorized.iter().map(|topic| topic_error(topic, ErrorCode::TopicAuthorizationFailed)));
         topics
     });
     GroupFetch { group, member: None, member_epoch: -1, topics, rejected }

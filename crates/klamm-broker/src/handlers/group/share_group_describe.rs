@@ -4,17 +4,17 @@
 //! Differences from Kafka: the response has the latest state, even if its records are not committed
 //! yet; Kafka returns the committed state. A group that is requested twice is described once.
 
-use klamm_metadata::ResourceType;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::ResourceType;
 use klamm_wire::messages::share_group_describe_response::DescribedGroup;
 use klamm_wire::messages::{GroupId, ResponseKind, ShareGroupDescribeRequest, ShareGroupDescribeResponse};
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::consumer_group_describe::UNAUTHORIZED_TOPICS_MESSAGE;
 use super::describe_groups::{GROUP_AUTHORIZATION_FAILED, distinct};
-use crate::handlers::share::enabled;
-use crate::components::BrokerComponents;
 use crate::auth_helper::{can_describe_group, can_describe_topic};
+use crate::components::BrokerComponents;
+use crate::handlers::share::enabled;
 
 /// Describes each requested group.
 pub(crate) fn handle(
@@ -49,7 +49,8 @@ pub(crate) fn handle(
         groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
         for group in &mut groups {
             let mut topics = group.members.iter().flat_map(|member| &member.assignment.topic_partitions);
-            let has_unauthorized_topics = topics.any(|topic| !can_describe_topic(&authorizer, &topic.topic_name));
+            let has_unauthorized_topics =
+                topics.any(|topic| !can_describe_topic(&authorizer, &topic.topic_name));
             drop(topics);
             if has_unauthorized_topics {
                 *group = DescribedGroup::default()

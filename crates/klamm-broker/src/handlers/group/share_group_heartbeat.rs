@@ -7,8 +7,8 @@ use klamm_common::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{ResponseKind, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 
-use crate::handlers::share::{enabled, is_member_id_valid};
 use crate::components::BrokerComponents;
+use crate::handlers::share::{enabled, is_member_id_valid};
 
 /// Responds once the heartbeat's changes are committed.
 pub(crate) fn handle(

@@ -6,8 +6,8 @@
 //! Differences from Kafka: the response has the latest state, even if its records are not committed
 //! yet; Kafka returns the committed state. A group that is requested twice is described once.
 
-use klamm_metadata::ResourceType;
 use klamm_common::{Ctx, RequestContext};
+use klamm_metadata::ResourceType;
 use klamm_wire::messages::streams_group_describe_response::{DescribedGroup, Subtopology};
 use klamm_wire::messages::{
     GroupId, ResponseKind, StreamsGroupDescribeRequest, StreamsGroupDescribeResponse, TopicName,
@@ -16,14 +16,15 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use super::describe_groups::{GROUP_AUTHORIZATION_FAILED, distinct};
 use super::streams_group_heartbeat::is_enabled;
-use crate::components::BrokerComponents;
 use crate::auth_helper::{can_describe_group, can_describe_topic};
+use crate::components::BrokerComponents;
 
 /// `TopologyDescriptionStatus`: no description is stored.
 const NOT_STORED: i8 = 1;
 
 /// The error message for a group with topics that the principal may not describe.
-const UNAUTHORIZED_TOPICS_MESSAGE: &str = "The described group uses topics that the client is not authorized to describe.";
+const UNAUTHORIZED_TOPICS_MESSAGE: &str =
+    "The described group uses topics that the client is not authorized to describe.";
 
 /// Describes each requested group.
 pub(crate) fn handle(
@@ -47,7 +48,8 @@ pub(crate) fn handle(
     };
     let complete = |mut group: DescribedGroup| {
         if group.error_code == 0 && request.include_authorized_operations {
-            group.authorized_operations = authorizer.authorized_operations(ResourceType::Group, &group.group_id);
+            group.authorized_operations =
+                authorizer.authorized_operations(ResourceType::Group, &group.group_id);
         }
         if group.error_code == 0 && request.include_topology_description {
             group.topology_description_status = NOT_STORED;

@@ -3,19 +3,19 @@
 //!
 //! * v1 members' changelog offsets, missing client tags, topology descriptions
 
+use klamm_common::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
+use klamm_common::{Ctx, RequestContext};
 use klamm_coordinator::host::is_internal;
 use klamm_metadata::features::STREAMS_VERSION;
 use klamm_metadata::{Authorizer, topic_name};
-use klamm_common::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
-use klamm_common::{Ctx, RequestContext};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::streams_group_heartbeat_request::Topology;
 use klamm_wire::messages::{ResponseKind, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::services::BrokerServices;
-use crate::components::BrokerComponents;
 use crate::auth_helper::can_describe_topic;
+use crate::components::BrokerComponents;
+use crate::services::BrokerServices;
 
 /// Responds once the heartbeat's changes are committed.
 pub(crate) fn handle(

@@ -12,7 +12,12 @@ use klamm_wire::messages::SyncGroupRequest;
 use crate::components::BrokerComponents;
 
 /// Responds once the leader's assignment is committed.
-pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext, request: SyncGroupRequest) {
+pub(crate) fn handle(
+    broker: &mut BrokerComponents,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
+    request: SyncGroupRequest,
+) {
     let (groups, host) = &mut broker.groups();
     groups.sync(host, ctx, rc, request);
 }

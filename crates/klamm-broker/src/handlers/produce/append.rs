@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_coordinator::host::is_internal;
-use klamm_log::{AppendOptions, AppendError, AppendOrigin, LogAppendInfo};
-use klamm_metadata::AclOperation;
 use klamm_common::{Ctx, Effect, RequestContext, TopicPartition};
+use klamm_coordinator::host::is_internal;
+use klamm_log::{AppendError, AppendOptions, AppendOrigin, LogAppendInfo};
+use klamm_metadata::AclOperation;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::produce_request::PartitionProduceData;
 use klamm_wire::messages::produce_response::{
@@ -21,14 +21,14 @@ use klamm_wire::record::legacy;
 use klamm_wire::size::produce_request_size;
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::services::BrokerServices;
-use crate::handlers::add_partitions_to_txn_manager::VerificationResults;
+use crate::auth_helper::allows_topic;
 use crate::components::BrokerComponents;
+use crate::handlers::add_partitions_to_txn_manager::VerificationResults;
 use crate::quota::{QuotaCharge, has_produce_quota};
 use crate::replication::metrics::is_unexpected_append_error;
 use crate::replication::partition::Slot;
-use crate::replication::purgatory::produce::{ProduceCompletion, PendingPartition, DelayedProduce};
-use crate::auth_helper::allows_topic;
+use crate::replication::purgatory::produce::{DelayedProduce, PendingPartition, ProduceCompletion};
+use crate::services::BrokerServices;
 
 /// The client ID that Kafka allows to write to internal topics.
 const ADMIN_CLIENT: &str = "__admin_client";
@@ -116,7 +116,12 @@ pub(super) fn append_all(
                     });
                     let mut entry = rejection.into_response();
                     if let Some(partition) = hint {
-                        add_leader_hint(&broker.services, &mut response.node_endpoints, &mut entry, &partition);
+                        add_leader_hint(
+                            &broker.services,
+                            &mut response.node_endpoints,
+                            &mut entry,
+                            &partition,
+                        );
                     }
                     entry
                 }
@@ -149,7 +154,12 @@ pub(super) fn append_all(
     } else {
         let completion = ProduceCompletion::Produce { reply_to: rc.reply_to, response, charge };
         let timeout = Duration::from_millis(request.timeout_ms.max(0).unsigned_abs().into());
-        broker.replica_manager.await_replication(&mut broker.services, ctx, DelayedProduce { completion, pending }, timeout);
+        broker.replica_manager.await_replication(
+            &mut broker.services,
+            ctx,
+            DelayedProduce { completion, pending },
+            timeout,
+        );
     }
 }
 

@@ -3,21 +3,22 @@
 
 use std::time::Duration;
 
+use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_log::AppendError;
 use klamm_metadata::AclOperation;
-use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{ErrorCode, KafkaVersion};
 
 use super::append::{ProduceError, append_all};
-use crate::handlers::add_partitions_to_txn_manager::{
-    PartitionErrors, ProduceWaiter, TransactionData, TransactionSupportedOperation, VerificationResults, Waiter,
-};
-use crate::handlers::pending_requests::{Timer, PendingRequests};
-use crate::components::BrokerComponents;
 use crate::auth_helper::allows_topic;
+use crate::components::BrokerComponents;
+use crate::handlers::add_partitions_to_txn_manager::{
+    PartitionErrors, ProduceWaiter, TransactionData, TransactionSupportedOperation, VerificationResults,
+    Waiter,
+};
+use crate::handlers::pending_requests::{PendingRequests, Timer};
 
 impl VerificationResults {
     /// Returns the error for a partition that failed verification.
@@ -31,9 +32,10 @@ impl VerificationResults {
             with_message(ErrorCode::NotEnoughReplicas, message)
         };
         Some(match error {
-            ErrorCode::InvalidTxnState => {
-                with_message(ErrorCode::InvalidTxnState, "Partition was not added to the transaction".to_owned())
-            }
+            ErrorCode::InvalidTxnState => with_message(
+                ErrorCode::InvalidTxnState,
+                "Partition was not added to the transaction".to_owned(),
+            ),
             ErrorCode::NetworkException if self.returns_network_exception => ProduceError::of(error),
             ErrorCode::NetworkException
             | ErrorCode::CoordinatorLoadInProgress
@@ -83,7 +85,8 @@ fn transactional(
                 continue;
             }
             let headers = batches.iter().map(|inspected| &inspected.batch.header);
-            let transactional_headers: Vec<_> = headers.filter(|h| h.has_producer_id() && h.is_transactional()).collect();
+            let transactional_headers: Vec<_> =
+                headers.filter(|h| h.has_producer_id() && h.is_transactional()).collect();
             if let Some(first) = transactional_headers.first() {
                 producers.extend(transactional_headers.iter().map(|h| (h.producer_id, h.producer_epoch)));
                 partitions.insert(topic_partition, first.base_sequence);
@@ -113,14 +116,17 @@ pub(super) fn verify_and_append(
         return Err(Box::new((rc, request, ErrorCode::InvalidProducerIdMapping)));
     }
     let bumps_epoch = TransactionSupportedOperation::of_produce(rc.api_version).bumps_epoch();
-    let Some(producer) =
-        producers.first().copied().filter(|_| bumps_epoch || broker.services.config.hot.transaction_verification)
+    let Some(producer) = producers
+        .first()
+        .copied()
+        .filter(|_| bumps_epoch || broker.services.config.hot.transaction_verification)
     else {
         append_all(broker, ctx, &rc, request, inspected, &VerificationResults::default());
         return Ok(());
     };
     let returns_network_exception = broker.services.config.settings.kafka_version < KafkaVersion::V3_7;
-    let verification = VerificationResults { bumps_epoch, returns_network_exception, ..VerificationResults::default() };
+    let verification =
+        VerificationResults { bumps_epoch, returns_network_exception, ..VerificationResults::default() };
     let started_at = ctx.now;
     let waiter = ProduceWaiter { rc, request, inspected, producer, partitions, started_at, verification };
     send_verification(broker, pending_requests, ctx, Box::new(waiter));
@@ -167,7 +173,11 @@ fn send_verification(
         partitions,
         operation,
     };
-    pending_requests.verification.add_or_verify(broker.services.metadata(), txn_data, Waiter::Produce(waiter));
+    pending_requests.verification.add_or_verify(
+        broker.services.metadata(),
+        txn_data,
+        Waiter::Produce(waiter),
+    );
 }
 
 /// Handles the coordinator's verification result. If the producer's previous transaction is still
@@ -196,7 +206,12 @@ pub(crate) fn on_verified(
 }
 
 /// Retries a verification after its backoff.
-pub(crate) fn retry_verification(broker: &mut BrokerComponents, pending_requests: &mut PendingRequests, ctx: &mut Ctx<'_>, id: u64) {
+pub(crate) fn retry_verification(
+    broker: &mut BrokerComponents,
+    pending_requests: &mut PendingRequests,
+    ctx: &mut Ctx<'_>,
+    id: u64,
+) {
     if let Some(Waiter::Produce(waiter)) = pending_requests.verification.retries.remove(&id) {
         send_verification(broker, pending_requests, ctx, waiter);
     }

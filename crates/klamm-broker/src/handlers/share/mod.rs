@@ -11,11 +11,11 @@ use klamm_metadata::{AclOperation, Authorizer};
 use klamm_wire::{ErrorCode, StrBytes};
 use rustc_hash::FxHasher;
 
-use crate::services::BrokerServices;
 use crate::auth_helper::allows_topic;
+use crate::services::BrokerServices;
 use crate::share::acknowledge::{Acknowledgement, RENEW};
-use crate::share::session::{SessionKey, TopicPartitionId};
 use crate::share::purgatory::PartitionAcknowledgements;
+use crate::share::session::{SessionKey, TopicPartitionId};
 
 /// The maximum length of a member ID, in UTF-16 code units.
 const MAX_MEMBER_ID: usize = 36;

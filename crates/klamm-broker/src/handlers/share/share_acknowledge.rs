@@ -7,11 +7,11 @@ use klamm_common::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{ResponseKind, ShareAcknowledgeRequest, ShareAcknowledgeResponse};
 
-use super::{validate_acknowledgements, renews, session_key};
+use super::{renews, session_key, validate_acknowledgements};
 use crate::components::BrokerComponents;
 use crate::share::acknowledge::Acknowledgement;
-use crate::share::session::{FINAL_EPOCH, INITIAL_EPOCH};
 use crate::share::purgatory::RequestKind;
+use crate::share::session::{FINAL_EPOCH, INITIAL_EPOCH};
 
 /// Applies the acknowledgements, and responds once the share coordinator has persisted them.
 pub(crate) fn handle(
@@ -52,7 +52,12 @@ pub(crate) fn handle(
             ((topic_id, p.partition_index), batches.collect::<Vec<_>>())
         })
     });
-    let acks = validate_acknowledgements(services, &services.authorizer(rc), renews(rc.api_version, request.is_renew_ack), acks);
+    let acks = validate_acknowledgements(
+        services,
+        &services.authorizer(rc),
+        renews(rc.api_version, request.is_renew_ack),
+        acks,
+    );
     share.acknowledge(services, ctx, pending, acks);
     share.maybe_respond(services, ctx, pending);
 }

@@ -3,21 +3,21 @@
 //!
 //! * v2 lock renewal (KIP-1222), a strict record limit (KIP-1206)
 
-use klamm_metadata::{AclOperation, Authorizer};
 use klamm_common::{Ctx, ReplyTo, RequestContext};
+use klamm_metadata::{AclOperation, Authorizer};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::share_fetch_response::PartitionData;
 use klamm_wire::messages::{ResponseKind, ShareFetchRequest, ShareFetchResponse};
 
-use super::{validate_acknowledgements, renews, session_key};
-use crate::services::BrokerServices;
-use crate::components::BrokerComponents;
+use super::{renews, session_key, validate_acknowledgements};
 use crate::auth_helper::allows_topic;
+use crate::components::BrokerComponents;
+use crate::services::BrokerServices;
 use crate::share::acknowledge::Acknowledgement;
 use crate::share::config::isolation;
-use crate::share::session::{FINAL_EPOCH, INITIAL_EPOCH, TopicPartitionId};
 use crate::share::purgatory::{Fetched, RequestKind, ShareFetch};
+use crate::share::session::{FINAL_EPOCH, INITIAL_EPOCH, TopicPartitionId};
 
 /// `ShareAcquireMode.BATCH_OPTIMIZED`: acquire whole batches, even if that exceeds `MaxRecords`.
 const BATCH_OPTIMIZED: i8 = 0;
@@ -25,7 +25,12 @@ const BATCH_OPTIMIZED: i8 = 0;
 const RECORD_LIMIT: i8 = 1;
 
 /// Applies the acknowledgements and acquires records.
-pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext, request: ShareFetchRequest) {
+pub(crate) fn handle(
+    broker: &mut BrokerComponents,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
+    request: ShareFetchRequest,
+) {
     let BrokerComponents { services, share, replica_manager, .. } = broker;
     let reject = |ctx: &mut Ctx<'_>, error: ErrorCode| {
         let response = ShareFetchResponse::default().with_error_code(error.code());

@@ -18,7 +18,8 @@ macro_rules! state_handler {
         ) {
             if !broker.services.authorizer(rc).allows_cluster(klamm_metadata::AclOperation::ClusterAction) {
                 let unauthorized = request.topics.iter().map(|topic| {
-                    let partitions = topic.partitions.iter().map(|p| super::unauthorized_partition(p.partition));
+                    let partitions =
+                        topic.partitions.iter().map(|p| super::unauthorized_partition(p.partition));
                     (topic.topic_id, partitions.collect())
                 });
                 return ctx.reply(rc.reply_to, respond(unauthorized.collect()));
@@ -57,14 +58,19 @@ mod read;
 mod summary;
 mod write;
 
-use klamm_coordinator::share_coordinator::request::ShareStateResult;
 use klamm_common::{Ctx, RequestContext};
+use klamm_coordinator::share_coordinator::request::ShareStateResult;
 use klamm_wire::{ErrorCode, Request};
 
 use crate::components::BrokerComponents;
 
 /// Dispatches a share coordinator request to its handler.
-pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext, request: Request) {
+pub(crate) fn handle(
+    broker: &mut BrokerComponents,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
+    request: Request,
+) {
     match request {
         Request::InitializeShareGroupState(request) => initialize::handle(broker, ctx, rc, &request),
         Request::ReadShareGroupState(request) => read::handle(broker, ctx, rc, &request),

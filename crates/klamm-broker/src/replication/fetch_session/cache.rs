@@ -170,7 +170,9 @@ impl FetchSessionCache {
         }
         let key = session.evictable_key(id);
         let is_old_enough = now_ms - session.created_ms > self.eviction_ms;
-        if session.eviction_entry.replace((session.cached_size, is_old_enough)) == Some((session.cached_size, is_old_enough)) {
+        if session.eviction_entry.replace((session.cached_size, is_old_enough))
+            == Some((session.cached_size, is_old_enough))
+        {
             return;
         }
         self.evictable_by_all.remove(&old);

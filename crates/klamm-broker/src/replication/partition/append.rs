@@ -2,8 +2,8 @@
 //! records.
 
 use bytes::Bytes;
-use klamm_log::{AppendOptions, AppendError, Disk, LogAppendInfo};
 use klamm_common::{Era, NodeId};
+use klamm_log::{AppendError, AppendOptions, Disk, LogAppendInfo};
 use klamm_wire::ErrorCode;
 use klamm_wire::record::inspect::InspectedBatch;
 

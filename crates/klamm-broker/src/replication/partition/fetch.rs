@@ -1,8 +1,8 @@
 //! Reads from a partition, subject to epoch checks: up to the high watermark for consumers, and up
 //! to the log end offset for followers.
 
-use klamm_log::{Disk, EpochEndOffset, FetchData, FetchIsolation, LogError, ReadError};
 use klamm_common::NodeId;
+use klamm_log::{Disk, EpochEndOffset, FetchData, FetchIsolation, LogError, ReadError};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use crate::replication::partition::proposal::IsrProposal;

@@ -1,7 +1,7 @@
 //! The high watermark on leaders and followers, and the low watermark that DeleteRecords waits for.
 
-use klamm_metadata::ClusterImage;
 use klamm_common::Era;
+use klamm_metadata::ClusterImage;
 
 use crate::replication::partition::isr::is_eligible;
 use crate::replication::partition::replica::Replica;
@@ -46,7 +46,12 @@ impl Partition {
 
     /// Whether the high watermark must wait for this follower. `log_end` is the leader's log end
     /// offset.
-    pub(crate) fn should_wait_for_replica(&self, replica: &Replica, log_end: i64, env: LeaderEnv<'_>) -> bool {
+    pub(crate) fn should_wait_for_replica(
+        &self,
+        replica: &Replica,
+        log_end: i64,
+        env: LeaderEnv<'_>,
+    ) -> bool {
         self.in_maximal_isr(replica.id)
             || (replica.is_caught_up(log_end, env.now_ms, env.max_lag_ms)
                 && is_eligible(env.cluster, replica, self.eras))

@@ -1,8 +1,8 @@
 //! ISR expansion and shrinking, and the handling of AlterPartition results (KIP-497, KIP-841,
 //! KIP-903).
 
-use klamm_metadata::{ClusterImage, LeaderRecoveryState};
 use klamm_common::{Era, Eras, NodeId};
+use klamm_metadata::{ClusterImage, LeaderRecoveryState};
 use klamm_wire::ErrorCode;
 
 use crate::replication::partition::proposal::{IsrProposal, IsrState};
@@ -67,7 +67,8 @@ impl Partition {
         let mut isr = self.isr.clone();
         isr.push(follower);
         let sent = self.proposal(&isr, env);
-        self.leader_state.as_mut()?.isr_state = IsrState::PendingExpand { replica: follower, sent: sent.clone() };
+        self.leader_state.as_mut()?.isr_state =
+            IsrState::PendingExpand { replica: follower, sent: sent.clone() };
         Some(sent)
     }
 
@@ -156,7 +157,9 @@ impl Partition {
         recovery: LeaderRecoveryState,
         env: LeaderEnv<'_>,
     ) {
-        let Some(state) = self.leader_state.as_mut().filter(|l| l.isr_state.sent() == Some(sent)) else { return };
+        let Some(state) = self.leader_state.as_mut().filter(|l| l.isr_state.sent() == Some(sent)) else {
+            return;
+        };
         if leader_epoch != self.leader_epoch || partition_epoch < self.partition_epoch {
             self.metrics.failed_isr_updates += 1;
             return;

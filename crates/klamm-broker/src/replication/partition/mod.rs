@@ -11,9 +11,9 @@ pub(crate) mod isr;
 pub(crate) mod proposal;
 pub(crate) mod replica;
 
+use klamm_common::{Ctx, Era, Eras, NodeId, TopicPartition};
 use klamm_log::{Disk, Log, LogError};
 use klamm_metadata::{ClusterImage, LeaderRecoveryState, PartitionRegistration};
-use klamm_common::{Ctx, Era, Eras, NodeId, TopicPartition};
 use klamm_wire::{ErrorCode, Uuid};
 use smallvec::SmallVec;
 

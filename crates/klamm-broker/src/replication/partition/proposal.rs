@@ -1,7 +1,7 @@
 //! ISR change proposals sent to the controller.
 
-use klamm_metadata::LeaderRecoveryState;
 use klamm_common::NodeId;
+use klamm_metadata::LeaderRecoveryState;
 
 /// A proposed ISR, with each member's broker epoch (-1 if the leader does not know it).
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Fetches that wait for enough bytes (`DelayedFetch`).
 
-use klamm_metadata::Authorizer;
 use klamm_common::ReplyTo;
+use klamm_metadata::Authorizer;
 use klamm_wire::StrBytes;
 
 use crate::replication::partition::Slot;

@@ -1,7 +1,7 @@
 //! WriteTxnMarkers requests that wait until all of their markers are committed.
 
-use klamm_coordinator::marker::{MarkerOutcome, MarkersId};
 use klamm_common::{Ctx, ReplyTo, TopicPartition};
+use klamm_coordinator::marker::{MarkerOutcome, MarkersId};
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::write_txn_markers_response::{

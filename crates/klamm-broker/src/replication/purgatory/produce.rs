@@ -2,8 +2,8 @@
 //! replication. An operation completes when the high watermark of every partition has passed its
 //! records.
 
-use klamm_coordinator::marker::{MarkerOutcome, MarkersId};
 use klamm_common::ReplyTo;
+use klamm_coordinator::marker::{MarkerOutcome, MarkersId};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::produce_response::ProduceResponse;
 

@@ -15,7 +15,9 @@ pub(super) struct InitialResponse {
 impl InitialResponse {
     pub(super) fn parse(message: &[u8]) -> Result<Self, AuthenticationError> {
         let text = String::from_utf8_lossy(message);
-        let malformed = |reason: &str| AuthenticationError::Private(format!("Invalid OAUTHBEARER client first message{reason}"));
+        let malformed = |reason: &str| {
+            AuthenticationError::Private(format!("Invalid OAUTHBEARER client first message{reason}"))
+        };
         let (authorization_id, pairs) = split_message(&text).ok_or_else(|| malformed(""))?;
         let mut auth = None;
         for pair in pairs.split_terminator('\x01') {
@@ -35,7 +37,10 @@ impl InitialResponse {
         }
         if !scheme.eq_ignore_ascii_case("bearer") {
             // Kafka throws an exception while building this error message.
-            return Err(AuthenticationError::Fatal(format!("it has no Bearer token, but a {}", quote_for_log(scheme))));
+            return Err(AuthenticationError::Fatal(format!(
+                "it has no Bearer token, but a {}",
+                quote_for_log(scheme)
+            )));
         }
         Ok(Self { authorization_id: authorization_id.to_owned(), token: token.to_owned() })
     }
@@ -80,7 +85,9 @@ mod tests {
     fn parses_client_initial_response() {
         let read = |text: &str| match InitialResponse::parse(text.as_bytes()) {
             Ok(InitialResponse { authorization_id, token }) => format!("{authorization_id}|{token}"),
-            Err(AuthenticationError::Private(reason)) => reason.replace("Invalid OAUTHBEARER client first message", "?"),
+            Err(AuthenticationError::Private(reason)) => {
+                reason.replace("Invalid OAUTHBEARER client first message", "?")
+            }
             Err(other) => format!("{other:?}"),
         };
         for (text, read_as) in [

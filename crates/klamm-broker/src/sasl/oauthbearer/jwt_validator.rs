@@ -5,7 +5,7 @@ use klamm_common::config::SignedJwtConfig;
 use serde_json::{Map, Value};
 
 use super::jwks::{Algorithm, Key};
-use super::{Token, JwtValidationError, json, jwks, quote_for_log};
+use super::{JwtValidationError, Token, json, jwks, quote_for_log};
 
 /// Verifies a JWT's signature and validates its claims. `jwks` is the issuer's key set, or `None`
 /// if it has not been fetched yet.
@@ -21,7 +21,10 @@ pub(super) fn validate(
     let header = json::object(head).ok_or_else(|| invalid("its header is no JSON in base64"))?;
     let algorithm = match header.get("alg") {
         Some(Value::String(name)) => Algorithm::of(name).ok_or_else(|| {
-            JwtValidationError::Invalid(format!("it is signed with {}, which is not taken", quote_for_log(name)))
+            JwtValidationError::Invalid(format!(
+                "it is signed with {}, which is not taken",
+                quote_for_log(name)
+            ))
         })?,
         _ => return Err(invalid("it names no algorithm")),
     };
@@ -35,8 +38,8 @@ pub(super) fn validate(
     };
     let jwks = jwks.ok_or_else(|| invalid("the authority's keys could not be read yet"))?;
     let jwks = jwks::parse(jwks).unwrap_or_default();
-    let key =
-        Key::select(&jwks, algorithm, id).ok_or_else(|| JwtValidationError::UnknownKey { key: id.map(str::to_owned) })?;
+    let key = Key::select(&jwks, algorithm, id)
+        .ok_or_else(|| JwtValidationError::UnknownKey { key: id.map(str::to_owned) })?;
     let signature = json::decode(signature).unwrap_or_default();
     let signed = &token.as_bytes()[..head.len() + 1 + payload.len()];
     if !key.verify(algorithm, signed, &signature) {
@@ -57,7 +60,9 @@ impl Claims {
             && issuer != Some(&**expected)
         {
             let issuer = issuer.map_or_else(|| "nobody".to_owned(), quote_for_log);
-            return Err(JwtValidationError::Invalid(format!("it is issued by {issuer} (iss), not by {expected}")));
+            return Err(JwtValidationError::Invalid(format!(
+                "it is issued by {issuer} (iss), not by {expected}"
+            )));
         }
         self.string("sub")?;
         self.string("jti")?;
@@ -99,8 +104,12 @@ impl Claims {
         if found {
             return Ok(());
         }
-        let audience = self.0.get("aud").map_or_else(|| "nobody".to_owned(), |aud| quote_for_log(&aud.to_string()));
-        Err(JwtValidationError::Invalid(format!("it is for {audience} (aud), not for {}", rules.audiences.join(" or "))))
+        let audience =
+            self.0.get("aud").map_or_else(|| "nobody".to_owned(), |aud| quote_for_log(&aud.to_string()));
+        Err(JwtValidationError::Invalid(format!(
+            "it is for {audience} (aud), not for {}",
+            rules.audiences.join(" or ")
+        )))
     }
 
     /// Checks that the scopes are well-formed. They are not otherwise used.

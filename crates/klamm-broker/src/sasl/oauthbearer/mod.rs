@@ -13,7 +13,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
 use self::initial_response::InitialResponse;
-use super::mechanism::{AuthenticatedUser, Progress, AuthenticationError};
+use super::mechanism::{AuthenticatedUser, AuthenticationError, Progress};
 use crate::services::BrokerServices;
 
 /// The message with which a client acknowledges an error challenge.
@@ -73,7 +73,8 @@ impl Exchange {
         };
         let (reason, challenge, missing_key) = match checked {
             Ok(Token { user, expires }) if authorization_id.is_empty() || authorization_id == user => {
-                let authenticated = AuthenticatedUser { expires_at: Some(expires), ..AuthenticatedUser::user(&user) };
+                let authenticated =
+                    AuthenticatedUser { expires_at: Some(expires), ..AuthenticatedUser::user(&user) };
                 return Ok(Progress::Done { user: authenticated, final_message: Vec::new() });
             }
             Ok(Token { user, .. }) => {
@@ -83,7 +84,9 @@ impl Exchange {
                 )));
             }
             Err(JwtValidationError::Fatal(reason)) => return Err(AuthenticationError::Fatal(reason)),
-            Err(JwtValidationError::Invalid(reason)) => (reason, r#"{"status":"invalid_token"}"#.to_owned(), None),
+            Err(JwtValidationError::Invalid(reason)) => {
+                (reason, r#"{"status":"invalid_token"}"#.to_owned(), None)
+            }
             Err(JwtValidationError::UnknownKey { key }) => {
                 let named = key.as_deref().map_or_else(String::new, |key| format!(" {}", quote_for_log(key)));
                 let reason = format!("there is no key{named} that it could be signed with");
@@ -94,7 +97,11 @@ impl Exchange {
             }
         };
         self.error_challenge = Some(challenge.clone());
-        Ok(Progress::Rejected { message: challenge, cause: format!("its token is refused: {reason}"), missing_key })
+        Ok(Progress::Rejected {
+            message: challenge,
+            cause: format!("its token is refused: {reason}"),
+            missing_key,
+        })
     }
 }
 

@@ -5,7 +5,7 @@ use klamm_common::WallTime;
 use klamm_common::config::UnsecuredJwtConfig;
 use serde_json::Value;
 
-use super::{Token, JwtValidationError, json};
+use super::{JwtValidationError, Token, json};
 
 /// A claim as Kafka reads it: array elements become strings, and an object becomes an empty string.
 #[derive(Debug, PartialEq)]
@@ -16,7 +16,11 @@ enum Claim {
 }
 
 /// Validates an unsecured token's claims.
-pub(super) fn validate(rules: &UnsecuredJwtConfig, now: WallTime, token: &str) -> Result<Token, JwtValidationError> {
+pub(super) fn validate(
+    rules: &UnsecuredJwtConfig,
+    now: WallTime,
+    token: &str,
+) -> Result<Token, JwtValidationError> {
     let invalid = |reason: &str| JwtValidationError::Invalid(reason.to_owned());
     let parts: Vec<&str> = token.split('.').take(4).collect();
     let [header, payload, signature] = parts[..] else { return Err(invalid("it does not have three parts")) };
@@ -54,7 +58,12 @@ pub(super) fn validate(rules: &UnsecuredJwtConfig, now: WallTime, token: &str) -
     let expires = seconds("exp")?.ok_or_else(|| invalid("it does not say when it expires (exp)"))?;
     let user = match claim(&rules.principal_claim) {
         Some(Claim::Text(user)) if !user.trim().is_empty() => user,
-        _ => return Err(JwtValidationError::Invalid(format!("its claim {} names nobody", rules.principal_claim))),
+        _ => {
+            return Err(JwtValidationError::Invalid(format!(
+                "its claim {} names nobody",
+                rules.principal_claim
+            )));
+        }
     };
     let (now, skew) = (now.millis() as f64, f64::from(rules.clock_skew_ms));
     if let Some(issued) = seconds("iat")? {
@@ -70,7 +79,10 @@ pub(super) fn validate(rules: &UnsecuredJwtConfig, now: WallTime, token: &str) -
     }
     if let Some(missing) = rules.required_scope.iter().find(|scope| !scopes.contains(&&***scope)) {
         let required = format!("[{}]", rules.required_scope.join(", "));
-        return Err(JwtValidationError::InsufficientScope { reason: format!("it lacks the scope {missing}"), required });
+        return Err(JwtValidationError::InsufficientScope {
+            reason: format!("it lacks the scope {missing}"),
+            required,
+        });
     }
     // The conversion saturates on overflow, as in Java.
     Ok(Token { user, expires: WallTime((1000.0 * expires).round() as i64) })

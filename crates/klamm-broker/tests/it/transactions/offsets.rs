@@ -52,7 +52,9 @@ fn committed(c: &mut Cluster, at: i32) -> i64 {
     let group =
         OffsetFetchRequestGroup::default().with_group_id(GroupId(s("g"))).with_topics(Some(vec![topic]));
     let request = OffsetFetchRequest::default().with_groups(vec![group]);
-    let ResponseKind::OffsetFetch(response) = c.call(at, 9, request) else { panic!("unexpected response type") };
+    let ResponseKind::OffsetFetch(response) = c.call(at, 9, request) else {
+        panic!("unexpected response type")
+    };
     response.groups[0].topics[0].partitions[0].committed_offset
 }
 

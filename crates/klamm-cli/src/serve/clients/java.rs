@@ -19,7 +19,8 @@ pub(super) fn properties(files: &ClientFiles<'_>, client: &ClientSettings, boots
         {
             jaas_config = format!("{SCRAM} {options}");
         }
-        properties.extend([("sasl.mechanism", client.mechanism.to_owned()), ("sasl.jaas.config", jaas_config)]);
+        properties
+            .extend([("sasl.mechanism", client.mechanism.to_owned()), ("sasl.jaas.config", jaas_config)]);
     }
     if client.certificates.is_some() {
         let path = |path: std::path::PathBuf| path.display().to_string();

@@ -5,16 +5,16 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use klamm_server::{ClientSettings, SecurityProtocol, ServerSettings};
-use klamm_tls::ca::{CaError, CERTIFICATE_FILE, Readers, key_store, trust_store, write};
+use klamm_tls::ca::{CERTIFICATE_FILE, CaError, Readers, key_store, trust_store, write};
 use tempfile::TempDir;
 
 use crate::errors::UsageError;
 
+mod file_names;
 mod go;
 mod java;
 mod json;
 mod kcat;
-mod file_names;
 
 /// The password of the clients' keystores and truststore. It is not a secret: it is written to the
 /// same directory.
@@ -64,7 +64,8 @@ impl ClientConfigs {
         })?;
         // Clients have their own working directories, so they need absolute paths.
         let directory = directory.canonicalize().map_err(|error| io_error(&directory, error))?;
-        let clients = settings.secure(protocol, Some(&directory)).map_err(|error| UsageError(error.to_string()))?;
+        let clients =
+            settings.secure(protocol, Some(&directory)).map_err(|error| UsageError(error.to_string()))?;
         Ok(Self { protocol, clients, directory, _temporary: temporary })
     }
 

@@ -2,7 +2,7 @@
 //! can follow a connective.
 
 use super::super::TraceKind;
-use super::phrases::{List, because, node_name, count, offsets, replicas};
+use super::phrases::{List, because, count, node_name, offsets, replicas};
 use super::{clients, groups, share, transactions};
 use crate::ids::{NodeId, TopicPartition};
 

@@ -6,9 +6,9 @@
 mod clients;
 mod groups;
 mod kinds;
+pub mod phrases;
 mod share;
 mod transactions;
-pub mod phrases;
 
 use std::time::Duration;
 

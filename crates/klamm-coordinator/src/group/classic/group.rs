@@ -416,7 +416,10 @@ impl ClassicGroup {
         let member_count = self.members.len();
         let mut votes: SortedMap<&StrBytes, usize> = SortedMap::new();
         for member in self.members.values() {
-            let vote = member.protocols.iter().find(|p| self.supported_protocols.get(&p.name) == Some(&member_count));
+            let vote = member
+                .protocols
+                .iter()
+                .find(|p| self.supported_protocols.get(&p.name) == Some(&member_count));
             if let Some(protocol) = vote {
                 *votes.entry(&protocol.name).or_default() += 1;
             }

@@ -9,7 +9,6 @@ use super::group::ClassicGroup;
 use super::member::{Member, ParkedRequest, Protocol};
 use super::state::ClassicState;
 use super::trace::trace_state;
-use crate::owned::{to_owned_str, to_owned_bytes};
 use crate::group::config::NEW_MEMBER_JOIN_TIMEOUT_MS;
 use crate::group::deferred::{DeferredEvent, StaticJoin};
 use crate::group::env::Env;
@@ -18,6 +17,7 @@ use crate::group::records::{GroupValue, Record};
 use crate::group::reply;
 use crate::group::shard::Shard;
 use crate::group::write::{WriteFailure, WriteOutcome};
+use crate::owned::{to_owned_bytes, to_owned_str};
 
 /// A JoinGroup request in the coordinator's internal form.
 #[derive(Debug, Clone)]
@@ -43,8 +43,10 @@ impl JoinParams {
         for protocol in request.protocols {
             // Skip duplicate names, which would be counted twice in protocol selection.
             if names.insert(protocol.name.clone()) {
-                protocols
-                    .push(Protocol { name: to_owned_str(&protocol.name), metadata: to_owned_bytes(&protocol.metadata) });
+                protocols.push(Protocol {
+                    name: to_owned_str(&protocol.name),
+                    metadata: to_owned_bytes(&protocol.metadata),
+                });
             }
         }
         let rebalance_timeout_ms =
@@ -259,7 +261,12 @@ impl Shard {
         self.maybe_prepare_rebalance_or_complete_join(env, &join.group, "new member")
     }
 
-    fn update_member(&mut self, env: &mut Env<'_, '_>, join: JoinParams, cause: &'static str) -> WriteOutcome {
+    fn update_member(
+        &mut self,
+        env: &mut Env<'_, '_>,
+        join: JoinParams,
+        cause: &'static str,
+    ) -> WriteOutcome {
         let Some(group) = self.groups.classic_mut(&join.group) else { return WriteOutcome::Nothing };
         let superseded = group.update_member(
             &join.member,

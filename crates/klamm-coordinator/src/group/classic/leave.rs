@@ -58,7 +58,9 @@ impl Shard {
             WriteOutcome::Failed(error) => {
                 reply::leave(env.ctx, requester, LeaveGroupResponse::default().with_error_code(error.code()));
             }
-            WriteOutcome::Nothing | WriteOutcome::Appended => self.after_writes(env, DeferredEvent::Leave { requester, response }),
+            WriteOutcome::Nothing | WriteOutcome::Appended => {
+                self.after_writes(env, DeferredEvent::Leave { requester, response })
+            }
         }
     }
 

@@ -62,8 +62,11 @@ mod tests {
         let table: Vec<String> = ClassicState::ALL
             .iter()
             .map(|from| {
-                let next: Vec<&str> =
-                    ClassicState::ALL.iter().filter(|to| from.can_transition_to(**to)).map(|to| to.name()).collect();
+                let next: Vec<&str> = ClassicState::ALL
+                    .iter()
+                    .filter(|to| from.can_transition_to(**to))
+                    .map(|to| to.name())
+                    .collect();
                 format!("{} -> {}", from.name(), next.join(", "))
             })
             .collect();

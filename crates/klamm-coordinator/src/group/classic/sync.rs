@@ -11,13 +11,13 @@ use super::group::ClassicGroup;
 use super::member::ParkedRequest;
 use super::state::ClassicState;
 use super::trace::trace_state;
-use crate::owned::to_owned_bytes;
 use crate::group::GroupTimer;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::records::{GroupValue, Record};
 use crate::group::reply;
 use crate::group::shard::Shard;
+use crate::owned::to_owned_bytes;
 
 impl Shard {
     /// Handles a SyncGroup. The leader's request carries the assignments of all members.
@@ -41,7 +41,8 @@ impl Shard {
         match group.state() {
             ClassicState::CompletingRebalance => {
                 let is_leader = group.is_leader(&request.member_id);
-                let superseded = group.member_mut(&request.member_id).and_then(|m| m.syncing.replace(requester));
+                let superseded =
+                    group.member_mut(&request.member_id).and_then(|m| m.syncing.replace(requester));
                 if let Some(parked) = superseded {
                     let cause = "another one followed";
                     reply::drop_request(env.ctx, parked, "SyncGroup", &id, &request.member_id, cause);

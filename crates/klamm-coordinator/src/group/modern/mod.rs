@@ -12,8 +12,8 @@
 pub(crate) mod assignor;
 pub(crate) mod base;
 pub(crate) mod consumer;
-pub(crate) mod hash;
 pub(crate) mod error;
+pub(crate) mod hash;
 pub(crate) mod share;
 pub(crate) mod streams;
 pub(crate) mod subscriptions;

@@ -15,15 +15,15 @@ use klamm_wire::messages::{GroupId, OffsetCommitRequest, OffsetDeleteRequest, Of
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::store::{OffsetAndMetadata, View};
-use crate::owned::to_owned_str;
 use crate::group::GroupTimer;
+use crate::group::aggregate::ResponseId;
 use crate::group::classic::state::ClassicState;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
-use crate::group::aggregate::ResponseId;
 use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
+use crate::owned::to_owned_str;
 
 /// The maximum number of tombstones per batch, which keeps batches below `max.message.bytes`.
 const TOMBSTONES_PER_BATCH: usize = 2_000;

@@ -9,9 +9,9 @@ use klamm_wire::messages::offset_fetch_response::{
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::store::{OffsetAndMetadata, View};
+use crate::group::aggregate::ResponseId;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
-use crate::group::aggregate::ResponseId;
 use crate::group::shard::Shard;
 
 /// One group's entry in an OffsetFetch request.

@@ -71,7 +71,8 @@ impl PendingOffsets {
 
     /// Whether an open transaction has a pending offset for the key.
     pub(crate) fn contains(&self, group: &StrBytes, topic: &StrBytes, partition: i32) -> bool {
-        !self.producers_by_key.is_empty() && self.producers_by_key.contains_key(&(group.clone(), topic.clone(), partition))
+        !self.producers_by_key.is_empty()
+            && self.producers_by_key.contains_key(&(group.clone(), topic.clone(), partition))
     }
 
     /// Returns the topics and partitions for which a group has pending offsets.

@@ -1,8 +1,8 @@
 //! TxnOffsetCommit and transaction markers in `__consumer_offsets` (Kafka's
 //! `OffsetMetadataManager`, KIP-98, KIP-447).
 
-use klamm_log::{AppendOptions, AppendOrigin, VerificationGuard};
 use klamm_common::{Ctx, ReplyTo, RequestContext};
+use klamm_log::{AppendOptions, AppendOrigin, VerificationGuard};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::txn_offset_commit_request::TxnOffsetCommitRequestPartition;
 use klamm_wire::messages::txn_offset_commit_response::{
@@ -14,7 +14,6 @@ use klamm_wire::{ErrorCode, RecordBatch, StrBytes, Uuid};
 
 use super::commit::exceeds_length;
 use super::store::OffsetAndMetadata;
-use crate::owned::to_owned_str;
 use crate::group::classic::group::ClassicGroup;
 use crate::group::classic::state::ClassicState;
 use crate::group::deferred::DeferredEvent;
@@ -26,6 +25,7 @@ use crate::group::write::WriteFailure;
 use crate::group::{GroupCoordinator, offsets_partition};
 use crate::host::Host;
 use crate::marker::{MarkerOutcome, MarkersId, TxnEnd};
+use crate::owned::to_owned_str;
 use crate::runtime::coordinator_error;
 
 /// A TxnOffsetCommit request whose topics have been resolved.
@@ -116,7 +116,11 @@ impl Shard {
                         group: group.clone(),
                         topic: topic.name.0.clone(),
                         partition: partition.partition_index,
-                        value: Some(offset_and_metadata(partition, wall_ms, env.config.stored_topic_id(topic_id))),
+                        value: Some(offset_and_metadata(
+                            partition,
+                            wall_ms,
+                            env.config.stored_topic_id(topic_id),
+                        )),
                     });
                 }
             }

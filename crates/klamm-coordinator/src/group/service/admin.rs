@@ -27,7 +27,9 @@ impl GroupCoordinator {
     /// Handles one group of a ConsumerGroupDescribe request.
     pub fn describe_consumer(&self, host: &dyn Host, id: &GroupId) -> ConsumerDescribed {
         match self.shards.serving(self.partition_for(id)) {
-            Ok(owned) => owned.state.describe_consumer(host, id, self.config.consumer.default_assignor().name()),
+            Ok(owned) => {
+                owned.state.describe_consumer(host, id, self.config.consumer.default_assignor().name())
+            }
             Err(error) => {
                 ConsumerDescribed::default().with_group_id(id.clone()).with_error_code(error.code())
             }

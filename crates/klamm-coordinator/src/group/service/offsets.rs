@@ -43,7 +43,12 @@ impl GroupCoordinator {
                     shard.fetch_offsets(&mut env, response_id, slot, rc.api_version, require_stable, fetch)
                 }
                 Err(error) => {
-                    self.aggregator.set_fetch_result(ctx, response_id, slot, fetch.error(rc.api_version, error));
+                    self.aggregator.set_fetch_result(
+                        ctx,
+                        response_id,
+                        slot,
+                        fetch.error(rc.api_version, error),
+                    );
                 }
             }
         }

@@ -5,8 +5,10 @@ use klamm_wire::messages::describe_share_group_offsets_request::DescribeShareGro
 use klamm_wire::messages::describe_share_group_offsets_response::DescribeShareGroupOffsetsResponseGroup as ShareOffsets;
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::group::modern::share::pending::{PersisterResults, PersisterOperation, PendingDescribeOffsets, PersisterCallback};
 use crate::group::modern::share::offsets as share_offsets;
+use crate::group::modern::share::pending::{
+    PendingDescribeOffsets, PersisterCallback, PersisterOperation, PersisterResults,
+};
 use crate::group::{GroupCoordinator, parked};
 use crate::host::EndOffsets;
 use crate::host::Host;
@@ -40,7 +42,9 @@ impl GroupCoordinator {
             (PersisterOperation::DeleteOffsets(deletion), Some((shard, mut env))) => {
                 shard.on_share_offsets_deleted(&mut env, deletion, &results);
             }
-            (PersisterOperation::DeleteOffsets(deletion), None) => deletion.complete_after_resignation(ctx, &results),
+            (PersisterOperation::DeleteOffsets(deletion), None) => {
+                deletion.complete_after_resignation(ctx, &results)
+            }
             (pending @ (PersisterOperation::Initialize(_) | PersisterOperation::Delete(_)), None) => {
                 pending.fail(&mut self.aggregator, ctx, ErrorCode::NotCoordinator);
             }
@@ -83,7 +87,11 @@ impl GroupCoordinator {
                 // If `requests` is empty, the callback runs at the end of the step.
                 Ok((requests, unknown)) => {
                     let pending = PendingDescribeOffsets { group: group_id.0, response_id, slot, unknown };
-                    host.call_share_coordinator(ctx, requests, PersisterCallback(PersisterOperation::DescribeOffsets(pending)));
+                    host.call_share_coordinator(
+                        ctx,
+                        requests,
+                        PersisterCallback(PersisterOperation::DescribeOffsets(pending)),
+                    );
                 }
                 Err(error) => {
                     let group = ShareOffsets::default()

@@ -148,8 +148,12 @@ fn missing_internal_topics_are_created_before_tasks_are_assigned() {
         "Internal topics are missing: {REPARTITION}, {CHANGELOG}; Creation failed: {CHANGELOG} (there is no room)."
     );
     assert_eq!(thread.statuses, [(3, text)]);
-    let wanted: Vec<(String, i32)> =
-        h.broker.requested_topics.iter().map(|topic| (topic.name.0.to_string(), topic.num_partitions)).collect();
+    let wanted: Vec<(String, i32)> = h
+        .broker
+        .requested_topics
+        .iter()
+        .map(|topic| (topic.name.0.to_string(), topic.num_partitions))
+        .collect();
     assert_eq!(wanted, [(REPARTITION.to_owned(), 4), (CHANGELOG.to_owned(), 4)]);
     assert_eq!(thread.active, [""; 0]);
     for (topic, partitions) in wanted {

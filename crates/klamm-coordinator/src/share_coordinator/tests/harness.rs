@@ -9,10 +9,10 @@ use klamm_wire::messages::{ReadShareGroupStateResponse, ReadShareGroupStateSumma
 use klamm_wire::{ErrorCode, KafkaVersion, RecordBatch};
 
 use crate::host::{CoordinatorEvent, CoordinatorTimer, SHARE_GROUP_STATE_TOPIC};
-use crate::share_coordinator::request::{ShareStateRequest, TopicResults};
 use crate::share_coordinator::records::{self, Change};
+use crate::share_coordinator::request::{ShareStateRequest, TopicResults};
 use crate::share_coordinator::state::StateBatch;
-use crate::share_coordinator::{TopicRequests, ShareCoordinator};
+use crate::share_coordinator::{ShareCoordinator, TopicRequests};
 use crate::testing::{Driver, FakeBroker, Token, broker_config, error, s, topic_id};
 
 /// A coordinator for one partition of `__share_group_state`, in a cluster with a two-partition
@@ -49,7 +49,13 @@ pub(super) const fn available(first: i64, last: i64) -> StateBatch {
 /// records.
 pub(super) fn write(state_epoch: i32, start_offset: i64) -> ShareStateRequest {
     let batches = vec![available(start_offset, start_offset + 1)];
-    ShareStateRequest::Write { state_epoch, leader_epoch: 0, start_offset, delivery_complete_count: 0, batches }
+    ShareStateRequest::Write {
+        state_epoch,
+        leader_epoch: 0,
+        start_offset,
+        delivery_complete_count: 0,
+        batches,
+    }
 }
 
 impl Harness {
@@ -114,9 +120,15 @@ impl Harness {
         self.send_as(vec![(topic_id("t"), requests)], summary_response)
     }
 
-    fn send_as(&mut self, requests: TopicRequests, build_response: fn(Vec<TopicResults>) -> ResponseKind) -> Token {
+    fn send_as(
+        &mut self,
+        requests: TopicRequests,
+        build_response: fn(Vec<TopicResults>) -> ResponseKind,
+    ) -> Token {
         let to = self.rc(0).reply_to;
-        self.step(|coordinator, broker, ctx| coordinator.handle(broker, ctx, to, "g", requests, build_response));
+        self.step(|coordinator, broker, ctx| {
+            coordinator.handle(broker, ctx, to, "g", requests, build_response)
+        });
         self.last()
     }
 
@@ -141,7 +153,10 @@ impl Harness {
 
     /// Initializes partition 0 of `t` at offset 0 with this state epoch.
     pub(super) fn initialize(&mut self, state_epoch: i32) {
-        assert_eq!(self.call(ShareStateRequest::Initialize { state_epoch, start_offset: 0 }), ErrorCode::None);
+        assert_eq!(
+            self.call(ShareStateRequest::Initialize { state_epoch, start_offset: 0 }),
+            ErrorCode::None
+        );
     }
 
     pub(super) fn summary(&mut self) -> Result<Summary, ErrorCode> {

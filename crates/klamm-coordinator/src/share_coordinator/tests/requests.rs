@@ -55,7 +55,8 @@ fn response_waits_until_all_writes_are_committed() {
     h.initialize(1);
     h.broker.auto_commit = false;
     let initialize = ShareStateRequest::Initialize { state_epoch: 1, start_offset: 7 };
-    let token = h.send(vec![(0, ShareStateRequest::Summary), (1, initialize), (2, ShareStateRequest::Summary)]);
+    let token =
+        h.send(vec![(0, ShareStateRequest::Summary), (1, initialize), (2, ShareStateRequest::Summary)]);
     assert!(!h.has_response(token));
     let later = h.send(vec![(0, ShareStateRequest::Summary)]);
     assert!(!h.has_response(later), "the response could expose uncommitted state");

@@ -40,7 +40,11 @@ fn response_waits_until_transition_is_committed() {
     assert_eq!(h.add("id", producer, &[0]), ErrorCode::None);
     h.broker.auto_commit = false;
     let token = h.send_end("id", producer, true);
-    assert_eq!((h.has_response(token), h.markers_in_flight().len()), (false, 0), "the decision is not committed yet");
+    assert_eq!(
+        (h.has_response(token), h.markers_in_flight().len()),
+        (false, 0),
+        "the decision is not committed yet"
+    );
     h.commit_log();
     assert_eq!((h.has_response(token), h.markers_in_flight().len()), (true, 1));
 }

@@ -1,9 +1,9 @@
 //! Tests of the transaction coordinator without a broker, using an in-memory log, a manual clock
 //! and scripted partition leaders.
 
-mod timeouts;
 mod failover;
 mod harness;
 mod lifecycle;
 mod markers;
 mod metadata;
+mod timeouts;

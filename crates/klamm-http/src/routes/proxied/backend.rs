@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use klamm_common::{NodeId, Timestamp};
 use klamm_proxy::Proxy;
-use klamm_scenario::backend::{RequestOutcome, Capability, Backend, Ticket, Transport};
+use klamm_scenario::backend::{Backend, Capability, RequestOutcome, Ticket, Transport};
 use klamm_scenario_live::{RemoteBackend, Sockets};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{Command, Fault, FaultId, FaultStatus, PartitionStatus, World};

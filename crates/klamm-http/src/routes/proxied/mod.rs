@@ -21,11 +21,11 @@ use parking_lot::Mutex;
 use serde_json::Value;
 
 use self::backend::ProxyBackend;
-use crate::request::ApiRequest;
 use crate::error::ApiError;
+use crate::request::ApiRequest;
 use crate::route::{Reply, Route, json};
 use crate::routes::faults::{Fault, NewFault};
-use crate::routes::steps::{SessionResult, Outcome, Steps, message, invalid_steps_error};
+use crate::routes::steps::{Outcome, SessionResult, Steps, invalid_steps_error, message};
 use crate::routes::topics::NewTopic;
 use crate::step_queue::StepQueue;
 
@@ -64,7 +64,9 @@ const HANDLERS: &[(&str, Handler)] = &[
         let result = proxied.run_steps(api_request, |session| session.run_steps("steps", &steps.text()))?;
         json(Outcome::from_entries(&result.map_err(|errors| invalid_steps_error(&errors))?))
     }),
-    ("endSteps", |proxied, api_request| json(SessionResult::from(proxied.run_steps(api_request, Session::end)?))),
+    ("endSteps", |proxied, api_request| {
+        json(SessionResult::from(proxied.run_steps(api_request, Session::end)?))
+    }),
     ("faults", |proxied, _| json(proxied.faults())),
     ("fault", |proxied, api_request| json(Fault::from(proxied.fault(api_request)?))),
     ("injectFault", |proxied, api_request| {
@@ -115,7 +117,11 @@ impl Proxied {
     }
 
     /// Runs steps in the shared session, one request at a time.
-    fn run_steps<T>(&self, api_request: &ApiRequest, take: impl FnOnce(&mut Session<ProxyBackend>) -> T) -> Result<T, ApiError> {
+    fn run_steps<T>(
+        &self,
+        api_request: &ApiRequest,
+        take: impl FnOnce(&mut Session<ProxyBackend>) -> T,
+    ) -> Result<T, ApiError> {
         let result = self.step_queue.run(api_request, take);
         result.ok_or_else(|| ApiError::invalid("the steps were cancelled because the client disconnected"))
     }
@@ -153,9 +159,11 @@ impl Proxied {
     }
 
     fn partition(&self, api_request: &ApiRequest) -> Result<Value, ApiError> {
-        let (mut topic, index) = (self.topic(api_request.path_param(0))?, api_request.int_path_param(1, "the partition index")?);
+        let (mut topic, index) =
+            (self.topic(api_request.path_param(0))?, api_request.int_path_param(1, "the partition index")?);
         let partitions = topic["partitions"].as_array_mut();
-        let found = partitions.and_then(|all| all.iter_mut().find(|partition| partition["partition"] == index));
+        let found =
+            partitions.and_then(|all| all.iter_mut().find(|partition| partition["partition"] == index));
         found.map(Value::take).ok_or_else(|| {
             let message = format!("topic {:?} has no partition {index}", api_request.path_param(0));
             ApiError::not_found("UNKNOWN_TOPIC_OR_PARTITION", message)
@@ -163,7 +171,11 @@ impl Proxied {
     }
 
     /// Sends a request to any broker, which forwards it to the controller.
-    fn send_to_any_broker(&self, api: (ApiKey, i16), request: impl Into<Request>) -> Result<ResponseKind, ApiError> {
+    fn send_to_any_broker(
+        &self,
+        api: (ApiKey, i16),
+        request: impl Into<Request>,
+    ) -> Result<ResponseKind, ApiError> {
         let response = self.cluster.lock().send_to_broker(None, api, &request.into());
         match response {
             Some(Response::Other(kind)) => Ok(*kind),

@@ -88,7 +88,11 @@ pub(super) fn topic(cluster: &RemoteBackend, topic: &MetadataResponseTopic) -> V
 }
 
 /// Fetches each partition's high watermark from its leader.
-fn high_watermarks(cluster: &RemoteBackend, name: &StrBytes, partitions: &[&MetadataResponsePartition]) -> BTreeMap<i32, i64> {
+fn high_watermarks(
+    cluster: &RemoteBackend,
+    name: &StrBytes,
+    partitions: &[&MetadataResponsePartition],
+) -> BTreeMap<i32, i64> {
     let mut by_leader: BTreeMap<i32, Vec<_>> = BTreeMap::new();
     for partition in partitions.iter().filter(|partition| partition.leader_id.0 >= 0) {
         let partition_request = ListOffsetsPartition::default()
@@ -101,7 +105,8 @@ fn high_watermarks(cluster: &RemoteBackend, name: &StrBytes, partitions: &[&Meta
         let topic =
             ListOffsetsTopic::default().with_name(TopicName(name.clone())).with_partitions(partitions);
         let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
-        let response = cluster.send_to_broker(Some(NodeId(leader)), LIST_OFFSETS, &Request::ListOffsets(request));
+        let response =
+            cluster.send_to_broker(Some(NodeId(leader)), LIST_OFFSETS, &Request::ListOffsets(request));
         let Some(Response::Other(kind)) = response else { continue };
         let ResponseKind::ListOffsets(response) = *kind else { continue };
         let found = response.topics.into_iter().flat_map(|topic| topic.partitions);

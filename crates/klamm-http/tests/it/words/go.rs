@@ -3,9 +3,11 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Scope, Prop, Keyword};
+use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope};
 
-use super::shared::{self, DO_ACTIONS, assert_up_to_date, fault, is_action, is_variadic, keywords_in, wrapped};
+use super::shared::{
+    self, DO_ACTIONS, assert_up_to_date, fault, is_action, is_variadic, keywords_in, wrapped,
+};
 
 /// The maximum width of a comment line.
 const WIDTH: usize = 130;
@@ -210,8 +212,9 @@ fn write_keyword(keyword: &Keyword, scope: Scope, out: &mut String) {
 
 /// Generates the `On` builder, with the filters and actions of a request fault.
 fn request_fault_builder() -> String {
-    let mut out =
-        format!("{HEADER}package klamm\n\nimport (\n\t\"fmt\"\n\t\"time\"\n\n\t\"klamm/internal/line\"\n)\n\n");
+    let mut out = format!(
+        "{HEADER}package klamm\n\nimport (\n\t\"fmt\"\n\t\"time\"\n\n\t\"klamm/internal/line\"\n)\n\n"
+    );
     let doc =
         "On builds a request fault. Add filters, then call an action, which injects the fault immediately.";
     comment(doc, &mut out);

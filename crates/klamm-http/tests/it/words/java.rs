@@ -3,9 +3,11 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Scope, Keyword};
+use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Scope};
 
-use super::shared::{DO_ACTIONS, assert_up_to_date, capitalize, fault, is_action, is_variadic, pascal, keywords_in, wrapped};
+use super::shared::{
+    DO_ACTIONS, assert_up_to_date, capitalize, fault, is_action, is_variadic, keywords_in, pascal, wrapped,
+};
 
 /// The maximum width of a comment line.
 const WIDTH: usize = 118;
@@ -81,7 +83,8 @@ struct Parameter {
 /// Returns the parameter list of each overload of a keyword's method.
 fn overloads(keyword: &Keyword) -> Vec<Vec<Parameter>> {
     let last = keyword.args.len().saturating_sub(1);
-    let choices = |at: usize, arg: &Arg| if is_variadic(arg) && at < last { 2 } else { types(arg.kind).len() };
+    let choices =
+        |at: usize, arg: &Arg| if is_variadic(arg) && at < last { 2 } else { types(arg.kind).len() };
     let count = keyword.args.iter().enumerate().map(|(at, arg)| choices(at, arg)).max().unwrap_or(1);
     let overload = |choice: usize| {
         let parameter = |(at, arg): (usize, &Arg)| {
@@ -135,7 +138,9 @@ fn javadoc(text: &str, tags: &[String], indent: &str, out: &mut String) {
 fn factory(scope: Scope, class: &str, line: &str, doc: &str) -> String {
     let mut body = String::new();
     keywords_in(scope).for_each(|keyword| write_factory_methods(keyword, line, &mut body));
-    keywords_in(scope).filter(|keyword| has_class(keyword)).for_each(|keyword| write_builder_class(keyword, line, &mut body));
+    keywords_in(scope)
+        .filter(|keyword| has_class(keyword))
+        .for_each(|keyword| write_builder_class(keyword, line, &mut body));
     let mut out = HEAD.to_owned();
     for import in ["java.time.Duration", "java.util.List"] {
         let class = import.rsplit('.').next().unwrap();

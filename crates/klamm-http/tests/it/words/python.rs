@@ -2,9 +2,9 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Scope, Prop, Keyword, keywords};
+use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
 
-use super::shared::{DO_ACTIONS, assert_up_to_date, fault, is_action, sentence, keywords_in, wrapped};
+use super::shared::{DO_ACTIONS, assert_up_to_date, fault, is_action, keywords_in, sentence, wrapped};
 
 const FILE: &str = "packages/python/src/klamm/_words.py";
 
@@ -77,7 +77,9 @@ fn module() -> String {
         (Scope::Topic, "Placed", "The lines to pass to `create_topic`, which specify the replica placement."),
     ] {
         let _ = write!(out, "\n\nclass {name}:\n    \"\"\"{doc}\"\"\"\n");
-        keywords().filter(|keyword| keyword.scope == scope).for_each(|keyword| method(keyword, false, &mut out));
+        keywords()
+            .filter(|keyword| keyword.scope == scope)
+            .for_each(|keyword| method(keyword, false, &mut out));
     }
     out.push_str(FAULT);
     fault().props.iter().for_each(|prop| write_builder_method(prop, &mut out));
@@ -87,7 +89,8 @@ fn module() -> String {
 /// Converts a keyword or property name to a Python identifier.
 fn name(keyword: &str) -> String {
     let name = keyword.replace(['-', '.'], "_");
-    let reserved = ["as", "from", "await", "with", "for", "in", "is", "not", "or", "and", "if", "pass", "def"];
+    let reserved =
+        ["as", "from", "await", "with", "for", "in", "is", "not", "or", "and", "if", "pass", "def"];
     if reserved.contains(&&*name) { name + "_" } else { name }
 }
 
@@ -138,8 +141,12 @@ fn argument(arg: &Arg, last: bool) -> (String, String) {
 }
 
 fn method(keyword: &Keyword, is_step: bool, out: &mut String) {
-    let args: Vec<_> =
-        keyword.args.iter().enumerate().map(|(at, arg)| argument(arg, at + 1 == keyword.args.len())).collect();
+    let args: Vec<_> = keyword
+        .args
+        .iter()
+        .enumerate()
+        .map(|(at, arg)| argument(arg, at + 1 == keyword.args.len()))
+        .collect();
     let mut parameters: Vec<_> = args.iter().map(|(parameter, _)| parameter.clone()).collect();
     let takes_many = parameters.iter().any(|parameter| parameter.starts_with('*'));
     let block = keyword.block.is_some();

@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Scope, Prop, Keyword, keywords};
+use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Prop, Scope, keywords};
 
 /// The values of the `do` property of `fault`, each of which becomes a method, with their doc
 /// comments.

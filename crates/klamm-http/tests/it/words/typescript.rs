@@ -2,10 +2,12 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Scope, Prop, Keyword, keywords};
+use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
 
 use super::python::WIDTH;
-use super::shared::{DO_ACTIONS, assert_up_to_date, capitalize, fault, is_action, sentence, keywords_in, wrapped};
+use super::shared::{
+    DO_ACTIONS, assert_up_to_date, capitalize, fault, is_action, keywords_in, sentence, wrapped,
+};
 
 const FILE: &str = "packages/javascript/src/words.ts";
 
@@ -110,7 +112,8 @@ impl Class {
             values.push(value);
         }
         if keyword.block.is_some() {
-            let or = if has_options(keyword) { format!(" | {}", self.options_of(keyword)) } else { String::new() };
+            let or =
+                if has_options(keyword) { format!(" | {}", self.options_of(keyword)) } else { String::new() };
             parameters.push(format!("block?: Many<Line>{or}"));
             values.push("block".to_owned());
         }

@@ -8,11 +8,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use bytes::{Bytes, BytesMut};
 use klamm_sorted::SortedMap;
 
-use super::executor::{Append, HandleSlot, FileOp};
-use super::tree::FileEntry;
+use super::executor::{Append, FileOp, HandleSlot};
 use super::open::{FileData, OpenFile};
 use super::os::{error, read_full, replace};
-use super::{FileDisk, PendingFlush, DIRS_PER_JOB, MAX_QUEUED_BYTES, readable_len};
+use super::tree::FileEntry;
+use super::{DIRS_PER_JOB, FileDisk, MAX_QUEUED_BYTES, PendingFlush, readable_len};
 use crate::disk::{
     DirEntry, Disk, DiskError, DiskErrorKind, FileId, FileKind, FlushId, FlushJob, FlushOutcome, FlushState,
 };
@@ -218,13 +218,16 @@ impl Disk for FileDisk {
         let status = self.write_behind.status();
         if status.pushed > self.last_dispatched_op || status.failed {
             self.last_dispatched_op = status.pushed;
-            let (write_behind, added) = (self.write_behind.clone(), std::mem::take(&mut self.undispatched_bytes));
+            let (write_behind, added) =
+                (self.write_behind.clone(), std::mem::take(&mut self.undispatched_bytes));
             jobs.push(FlushJob::writing(added, move || write_behind.execute_and_take_error(status.pushed)));
         }
         if status.needs_dir_job {
             self.write_behind.set_creating_dirs(true);
             let write_behind = self.write_behind.clone();
-            jobs.push(FlushJob::new(FlushId::WRITE_BEHIND, move || write_behind.create_pending_dirs(DIRS_PER_JOB)));
+            jobs.push(FlushJob::new(FlushId::WRITE_BEHIND, move || {
+                write_behind.create_pending_dirs(DIRS_PER_JOB)
+            }));
         }
         jobs.append(&mut self.jobs);
         jobs
@@ -269,7 +272,8 @@ impl Disk for FileDisk {
 
     fn create_dir(&mut self, dir: &str) -> Result<bool, DiskError> {
         let mut names = self.names();
-        let parents = std::iter::successors(Some(dir), |dir| dir.rsplit_once('/').map(|(parents, _)| parents));
+        let parents =
+            std::iter::successors(Some(dir), |dir| dir.rsplit_once('/').map(|(parents, _)| parents));
         let new: Vec<&str> = parents.take_while(|dir| !names.paths.has_dir(dir)).collect();
         if !names.paths.create_dir(dir) {
             return Ok(false);
@@ -363,7 +367,9 @@ impl Disk for FileDisk {
             true => 0,
             false => self.push(path, FileOp::Replace { path: path.to_owned(), contents: contents.to_vec() }),
         };
-        self.names().paths.insert(path, FileEntry { slot: None, len: Some(contents.len() as u64), last_op: op });
+        self.names()
+            .paths
+            .insert(path, FileEntry { slot: None, len: Some(contents.len() as u64), last_op: op });
         Ok(())
     }
 
@@ -415,7 +421,8 @@ impl Disk for FileDisk {
         self.write_behind.finish();
         self.release_written_buffers();
         let flip = || {
-            let mut file = OpenOptions::new().read(true).write(true).open(self.write_behind.root().join(path))?;
+            let mut file =
+                OpenOptions::new().read(true).write(true).open(self.write_behind.root().join(path))?;
             let mut byte = [0];
             file.seek(SeekFrom::Start(position))?;
             file.read_exact(&mut byte)?;

@@ -163,7 +163,9 @@ impl FileOpExecutor {
         let root = &self.root;
         let (result, path) = match op {
             FileOp::Append(append) => return self.append(&append),
-            FileOp::SetLen { file, path, len } => return self.with_file(file, &path, |handle| handle.set_len(len)),
+            FileOp::SetLen { file, path, len } => {
+                return self.with_file(file, &path, |handle| handle.set_len(len));
+            }
             FileOp::Sync { file, path } => return self.with_file(file, &path, File::sync_data),
             FileOp::ShareHandle { file, path, to } => {
                 let handle_result = match self.broken.contains(&file) {

@@ -16,25 +16,25 @@ use std::sync::{Arc, Mutex};
 use bytes::Bytes;
 use klamm_sorted::SortedMap;
 
-use self::write_behind::WriteBehindQueue;
-use self::fd_cache::FdCache;
 use self::executor::{Append, FileOp};
-use self::tree::{FileEntry, LOCK_FILE, FileTree};
+use self::fd_cache::FdCache;
 use self::open::{FileData, OpenFile};
 use self::os::error;
 use self::table::OpenFiles;
+use self::tree::{FileEntry, FileTree, LOCK_FILE};
+use self::write_behind::WriteBehindQueue;
 use super::{DiskError, DiskErrorKind, FileId, FlushId, FlushJob};
 
-mod write_behind;
 mod disk_impl;
-mod fd_cache;
 mod executor;
-mod tree;
+mod fd_cache;
 mod open;
 mod os;
+mod pending_dirs;
 mod table;
 mod tail;
-mod pending_dirs;
+mod tree;
+mod write_behind;
 
 /// The number of directories that one background job creates. An fsync may be queued after the job.
 const DIRS_PER_JOB: usize = 32;
@@ -193,7 +193,9 @@ impl FileDisk {
     fn reader(&self, file: &OpenFile) -> Result<Arc<File>, DiskError> {
         self.readers.get(file.number, || {
             self.write_behind.execute_through(file.rename_op);
-            File::open(self.write_behind.root().join(&*file.path)).map(Arc::new).map_err(|e| error(&file.path, &e))
+            File::open(self.write_behind.root().join(&*file.path))
+                .map(Arc::new)
+                .map_err(|e| error(&file.path, &e))
         })
     }
 

@@ -54,7 +54,9 @@ impl FileData {
     /// Loads an existing file.
     pub(super) fn load(path: &Path, kind: FileKind) -> io::Result<Self> {
         match kind {
-            FileKind::Log => Ok(Self::Log { tail: Tail::new(fs::metadata(path)?.len()), preallocated: false }),
+            FileKind::Log => {
+                Ok(Self::Log { tail: Tail::new(fs::metadata(path)?.len()), preallocated: false })
+            }
             FileKind::Index if fs::metadata(path)?.len() > 0 => map(path).map(Self::Mapped),
             FileKind::Index => Ok(Self::buffered(Vec::new())),
             FileKind::Plain => fs::read(path).map(Self::buffered),

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::executor::{FileOpExecutor, FileOp};
+use super::executor::{FileOp, FileOpExecutor};
 use super::pending_dirs::PendingDirs;
 use crate::disk::DiskError;
 

@@ -45,7 +45,8 @@ impl Planner<'_> {
                 line.args.get(1)?.span,
                 "unknown breakpoint",
             );
-            self.diagnostics.push(diagnostic.suggest(&point, PausePoint::ALL.iter().map(|point| point.name())));
+            self.diagnostics
+                .push(diagnostic.suggest(&point, PausePoint::ALL.iter().map(|point| point.name())));
             return None;
         };
         let mut breakpoint = Breakpoint::at(at);

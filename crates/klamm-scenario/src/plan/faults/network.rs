@@ -48,7 +48,8 @@ impl Planner<'_> {
             Some("answers") => Messages::Answers,
             Some(other) => {
                 let span = line.get("messages")?.span;
-                let diagnostic = ScenarioError::new(format!("unknown message kind `{other}`"), span, "unknown");
+                let diagnostic =
+                    ScenarioError::new(format!("unknown message kind `{other}`"), span, "unknown");
                 self.diagnostics.push(diagnostic.suggest(other, ["all", "requests", "answers"]));
                 return None;
             }
@@ -86,7 +87,11 @@ impl Planner<'_> {
             groups.push(group);
         }
         if groups.iter().filter(|group| !group.is_empty()).count() < 2 {
-            self.report_error("a network partition requires at least two groups", line.span, "add another group");
+            self.report_error(
+                "a network partition requires at least two groups",
+                line.span,
+                "add another group",
+            );
         }
         self.inject_one(line, NetworkFault::Partition { groups, fate: cut_mode(line) }.into())
     }

@@ -99,7 +99,8 @@ impl Planner<'_> {
             Some("everything") => Some(Keep::Everything),
             Some(other) => {
                 let span = line.get("keeps")?.span;
-                let diagnostic = ScenarioError::new(format!("invalid value `{other}` for `keeps`"), span, "unknown");
+                let diagnostic =
+                    ScenarioError::new(format!("invalid value `{other}` for `keeps`"), span, "unknown");
                 self.diagnostics.push(
                     diagnostic
                         .help("use `nothing` or `everything`, or a block that lists the surviving records"),
@@ -129,13 +130,20 @@ impl Planner<'_> {
                  --http 0`",
             ));
         }
-        let Some(certificate_fault) = WrongCertificate::ALL.into_iter().find(|certificate_fault| certificate_fault.name() == kind) else {
+        let Some(certificate_fault) =
+            WrongCertificate::ALL.into_iter().find(|certificate_fault| certificate_fault.name() == kind)
+        else {
             let span = line.args.get(1)?.span;
-            let diagnostic = ScenarioError::new(format!("unknown certificate fault `{kind}`"), span, "unknown");
-            self.diagnostics.push(diagnostic.suggest(&kind, WrongCertificate::ALL.map(WrongCertificate::name)));
+            let diagnostic =
+                ScenarioError::new(format!("unknown certificate fault `{kind}`"), span, "unknown");
+            self.diagnostics
+                .push(diagnostic.suggest(&kind, WrongCertificate::ALL.map(WrongCertificate::name)));
             return None;
         };
-        self.inject_one(line, Fault::Node { node, fault: NodeFault::Certificate { wrong: certificate_fault } })
+        self.inject_one(
+            line,
+            Fault::Node { node, fault: NodeFault::Certificate { wrong: certificate_fault } },
+        )
     }
 
     pub(super) fn clock_fault(&mut self, line: &Line) -> Option<Step> {
@@ -160,7 +168,11 @@ impl Planner<'_> {
                 "skew" => "either `ahead` or `behind`",
                 _ => "`by`",
             };
-            self.report_error(format!("`{}` requires {needs}", line.keyword), line.span, "missing or invalid amount");
+            self.report_error(
+                format!("`{}` requires {needs}", line.keyword),
+                line.span,
+                "missing or invalid amount",
+            );
             return None;
         };
         self.inject_one(line, Fault::Node { node, fault })

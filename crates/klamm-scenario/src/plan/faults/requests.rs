@@ -16,12 +16,17 @@ impl Planner<'_> {
         if let Some(arg) = line.args.first() {
             let name = line.text(0);
             let Some(api) = APIS.iter().find(|api| api.name == name) else {
-                let diagnostic = ScenarioError::new(format!("unknown Kafka API `{name}`"), arg.span, "unknown API");
+                let diagnostic =
+                    ScenarioError::new(format!("unknown Kafka API `{name}`"), arg.span, "unknown API");
                 self.diagnostics.push(diagnostic.suggest(&name, APIS.iter().map(|api| api.name)));
                 return None;
             };
             if !api.served {
-                self.report_error(format!("klamm does not support `{name}`"), arg.span, "no request would match");
+                self.report_error(
+                    format!("klamm does not support `{name}`"),
+                    arg.span,
+                    "no request would match",
+                );
                 return None;
             }
             on.api = Some(api.key);
@@ -33,7 +38,8 @@ impl Planner<'_> {
                 ("nodes", _) => RequestOrigin::Nodes,
                 (_, Ok(id)) => RequestOrigin::Node(self.resolve_node(id, span)?),
                 _ => {
-                    let diagnostic = ScenarioError::new(format!("unknown request origin `{from}`"), span, "unknown");
+                    let diagnostic =
+                        ScenarioError::new(format!("unknown request origin `{from}`"), span, "unknown");
                     self.diagnostics.push(
                         diagnostic
                             .help("use `clients`, `nodes` or a node id; to match one client, use `client=`"),
@@ -69,7 +75,11 @@ impl Planner<'_> {
         on.skip = count("skip").unwrap_or(on.skip);
         on.count = count("first").or(on.count);
         if on.count == Some(0) || count("nth") == Some(0) {
-            self.report_error("`first` and `nth` must be at least 1", line.span, "requests are counted from 1");
+            self.report_error(
+                "`first` and `nth` must be at least 1",
+                line.span,
+                "requests are counted from 1",
+            );
         }
         on.chance = match line.get("chance").map(|value| &value.value) {
             Some(Value::Real(share)) => Some(Chance::millionths((share * 1e6) as u32)),

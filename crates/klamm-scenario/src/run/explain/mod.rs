@@ -4,9 +4,9 @@ use klamm_common::TopicPartition;
 use klamm_world::Question;
 
 use super::Runner;
+use crate::backend::Backend;
 use crate::expect::{Expectation, PartitionFact, ReplicaFact};
 use crate::report::Failure;
-use crate::backend::Backend;
 
 impl<T: Backend> Runner<T> {
     /// Returns the failures of an expectation, with an explanation for those about a leader, an ISR
@@ -32,7 +32,10 @@ impl<T: Backend> Runner<T> {
             Expectation::Partition { partition, facts } => {
                 let part = |fact: &PartitionFact| {
                     let facts = vec![fact.clone()];
-                    (Expectation::Partition { partition: partition.clone(), facts }, query_for(partition, fact))
+                    (
+                        Expectation::Partition { partition: partition.clone(), facts },
+                        query_for(partition, fact),
+                    )
                 };
                 facts.iter().map(part).collect()
             }

@@ -3,10 +3,10 @@
 use klamm_common::{NodeId, TopicPartition};
 use klamm_world::{LinkSettings, Question};
 
+use crate::backend::Backend as _;
 use crate::plan::ClusterSpec;
 use crate::run::Session;
 use crate::run::simulated::SimulatedBackend;
-use crate::backend::Backend as _;
 
 /// Returns a session on three brokers after running the steps, which must pass.
 fn session_after(steps: &str) -> Session<SimulatedBackend> {
@@ -20,7 +20,9 @@ fn session_after(steps: &str) -> Session<SimulatedBackend> {
 }
 
 fn run_steps(session: &mut Session<SimulatedBackend>, steps: &str) {
-    let entries = session.run_steps("steps", steps).unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)));
+    let entries = session
+        .run_steps("steps", steps)
+        .unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)));
     let failures: Vec<_> = entries.iter().flat_map(|entry| &entry.failures).collect();
     assert!(failures.is_empty(), "{failures:#?}");
 }
@@ -58,7 +60,10 @@ If replica 3 does not catch up, it leaves the ISR in 34.4 s: the leader finds th
     assert_eq!(explanation_of(&mut session, &Question::Produce(t0())), format!("{waits}\n{held_back}"));
     let unseen = "A consumer does not see offset 2 of t-0 yet, because it reads only below the high watermark, which is 2.";
     assert_eq!(explanation_of(&mut session, &consume(2, false)), format!("{unseen}\n{held_back}"));
-    assert_eq!(explanation_of(&mut session, &Question::Isr(t0(), None)), "Every replica of t-0 is in its ISR.");
+    assert_eq!(
+        explanation_of(&mut session, &Question::Isr(t0(), None)),
+        "Every replica of t-0 is in its ISR."
+    );
 
     // The prediction comes true.
     run_steps(&mut session, "expect-always during=34.3s { partition isr=\"1,2,3\" high-watermark=2; }");
@@ -124,7 +129,10 @@ Only replica 1 is known to have every committed record.
 20 s ago, broker 1 was killed.
 Replica 2 is up, but may miss records, and unclean.leader.election.enable is false.
 The partition has a leader again as soon as broker 1 is back.";
-    assert_eq!(explanation_of(&mut session, &Question::Leader(t0())), format!("t-0 has no leader.\n{no_leader}"));
+    assert_eq!(
+        explanation_of(&mut session, &Question::Leader(t0())),
+        format!("t-0 has no leader.\n{no_leader}")
+    );
     let write = "Nobody can write to t-0, because the partition has no leader.";
     assert_eq!(explanation_of(&mut session, &Question::Produce(t0())), format!("{write}\n{no_leader}"));
     run_steps(&mut session, "start 1\nadvance 10s");
@@ -136,7 +144,10 @@ Broker 1 leads t-0, in leader epoch 2.
     );
     let isr = |replica| Question::Isr(t0(), Some(NodeId(replica)));
     assert_eq!(explanation_of(&mut session, &isr(2)), "Replica 2 is in the ISR of t-0.");
-    assert_eq!(explanation_of(&mut session, &isr(3)), "Broker 3 has no replica of t-0. Those are replicas 1 and 2.");
+    assert_eq!(
+        explanation_of(&mut session, &isr(3)),
+        "Broker 3 has no replica of t-0. Those are replicas 1 and 2."
+    );
 }
 
 #[test]
@@ -153,7 +164,10 @@ The transaction of T holds it back. It began 5.5 s ago, and its state is Ongoing
 If its producer does not end it, the coordinator, broker 3, aborts it once it has been open for longer than transaction.timeout.ms (60 s)."
     );
     assert_eq!(explanation_of(&mut session, &consume(2, false)), "A consumer sees offset 2 of t-0.");
-    assert_eq!(explanation_of(&mut session, &consume(7, true)), "There is no offset 7 in t-0 yet: the log ends at 3.");
+    assert_eq!(
+        explanation_of(&mut session, &consume(7, true)),
+        "There is no offset 7 in t-0 yet: the log ends at 3."
+    );
     run_steps(&mut session, "transaction q commit\nsettle");
     let sees = "A consumer sees offset 2 of t-0, unless its transaction was aborted.";
     assert_eq!(explanation_of(&mut session, &consume(2, true)), sees);
@@ -239,7 +253,8 @@ fn failed_expectation_includes_explanation() {
     let mut session = session_after(
         "create-topic t replicas=\"1,2\"\nproducer p acks=1\nproduce p a\nsettle\npause 2\nadvance 1s\nproduce p b",
     );
-    let entries = session.run_steps("steps", "expect { partition leader=1 log-end=3 high-watermark=2; }").unwrap();
+    let entries =
+        session.run_steps("steps", "expect { partition leader=1 log-end=3 high-watermark=2; }").unwrap();
     let failures = &entries.last().unwrap().failures;
     let [log_end, high_watermark] = &failures[..] else { panic!("{failures:#?}") };
     assert_eq!((log_end.actual.as_str(), &log_end.explanation), ("log end 2", &None));

@@ -5,8 +5,8 @@ use klamm_common::{NodeId, Timestamp};
 use klamm_wire::{ApiKey, ErrorCode, Request};
 
 use super::{Batch, Producer, State};
-use crate::run::{requests, txn};
 use crate::backend::{RequestOutcome, Ticket, Transport};
+use crate::run::{requests, txn};
 
 /// The state of a discovery request.
 #[derive(Debug)]
@@ -33,10 +33,17 @@ impl Producer {
     }
 
     /// Polls a discovery request.
-    pub(super) fn poll_discovery(&mut self, at: usize, ticket: Ticket, transport: &mut impl Transport) -> DiscoveryPoll {
+    pub(super) fn poll_discovery(
+        &mut self,
+        at: usize,
+        ticket: Ticket,
+        transport: &mut impl Transport,
+    ) -> DiscoveryPoll {
         let Batch { last_broker, request_deadline, .. } = self.batches[at];
         match transport.poll_response(ticket) {
-            Some(RequestOutcome::Response(response)) if requests::authentication_error(&response).is_some() => {
+            Some(RequestOutcome::Response(response))
+                if requests::authentication_error(&response).is_some() =>
+            {
                 let error = requests::authentication_error(&response).map_or("", ErrorCode::name);
                 // Kafka's producer does not retry after an authentication failure.
                 self.retry_or_fail(at, error.to_owned(), false, transport.now());
@@ -70,7 +77,12 @@ impl Producer {
         batch.request_deadline.min(batch.delivery_deadline)
     }
 
-    pub(super) fn send_init_producer_id(&mut self, at: usize, broker_index: usize, transport: &mut impl Transport) -> bool {
+    pub(super) fn send_init_producer_id(
+        &mut self,
+        at: usize,
+        broker_index: usize,
+        transport: &mut impl Transport,
+    ) -> bool {
         let Some(broker) = self.broker_at(broker_index, transport) else {
             return self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, transport.now());
         };
@@ -87,7 +99,9 @@ impl Producer {
         reply: &RequestOutcome,
         transport: &mut impl Transport,
     ) -> bool {
-        let RequestOutcome::Response(response) = reply else { return self.send_init_producer_id(at, broker_index + 1, transport) };
+        let RequestOutcome::Response(response) = reply else {
+            return self.send_init_producer_id(at, broker_index + 1, transport);
+        };
         match requests::producer_id_and_epoch(response) {
             Ok(identity) => {
                 self.id_and_epoch = Some(identity);
@@ -108,7 +122,12 @@ impl Producer {
         self.spec.transactional.as_ref().is_some_and(|transactional| transactional.v2)
     }
 
-    pub(super) fn send_find_coordinator(&mut self, at: usize, broker_index: usize, transport: &mut impl Transport) -> bool {
+    pub(super) fn send_find_coordinator(
+        &mut self,
+        at: usize,
+        broker_index: usize,
+        transport: &mut impl Transport,
+    ) -> bool {
         let Some(broker) = self.broker_at(broker_index, transport) else {
             return self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, transport.now());
         };
@@ -118,8 +137,16 @@ impl Producer {
         true
     }
 
-    pub(super) fn on_find_coordinator(&mut self, at: usize, broker_index: usize, reply: &RequestOutcome, transport: &mut impl Transport) -> bool {
-        let RequestOutcome::Response(response) = reply else { return self.send_find_coordinator(at, broker_index + 1, transport) };
+    pub(super) fn on_find_coordinator(
+        &mut self,
+        at: usize,
+        broker_index: usize,
+        reply: &RequestOutcome,
+        transport: &mut impl Transport,
+    ) -> bool {
+        let RequestOutcome::Response(response) = reply else {
+            return self.send_find_coordinator(at, broker_index + 1, transport);
+        };
         match txn::coordinator(response) {
             Ok(coordinator) => {
                 self.txn.coordinator = Some(coordinator);
@@ -129,7 +156,12 @@ impl Producer {
         }
     }
 
-    pub(super) fn send_add_partition(&mut self, at: usize, coordinator: NodeId, transport: &mut impl Transport) -> bool {
+    pub(super) fn send_add_partition(
+        &mut self,
+        at: usize,
+        coordinator: NodeId,
+        transport: &mut impl Transport,
+    ) -> bool {
         let Some((transactional, identity)) = self.spec.transactional.as_ref().zip(self.id_and_epoch) else {
             return false;
         };
@@ -141,7 +173,12 @@ impl Producer {
         true
     }
 
-    pub(super) fn on_add_partition(&mut self, at: usize, reply: &RequestOutcome, transport: &mut impl Transport) -> bool {
+    pub(super) fn on_add_partition(
+        &mut self,
+        at: usize,
+        reply: &RequestOutcome,
+        transport: &mut impl Transport,
+    ) -> bool {
         let error = match reply {
             RequestOutcome::Response(response) => txn::error(response),
             _ => ErrorCode::NetworkException,
@@ -168,7 +205,12 @@ impl Producer {
         false
     }
 
-    pub(super) fn send_metadata(&mut self, at: usize, broker_index: usize, transport: &mut impl Transport) -> bool {
+    pub(super) fn send_metadata(
+        &mut self,
+        at: usize,
+        broker_index: usize,
+        transport: &mut impl Transport,
+    ) -> bool {
         let Some(broker) = self.broker_at(broker_index, transport) else {
             return self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, transport.now());
         };
@@ -179,8 +221,16 @@ impl Producer {
         true
     }
 
-    pub(super) fn on_metadata(&mut self, at: usize, broker_index: usize, reply: &RequestOutcome, transport: &mut impl Transport) -> bool {
-        let RequestOutcome::Response(response) = reply else { return self.send_metadata(at, broker_index + 1, transport) };
+    pub(super) fn on_metadata(
+        &mut self,
+        at: usize,
+        broker_index: usize,
+        reply: &RequestOutcome,
+        transport: &mut impl Transport,
+    ) -> bool {
+        let RequestOutcome::Response(response) = reply else {
+            return self.send_metadata(at, broker_index + 1, transport);
+        };
         match requests::leader(response, self.batches[at].to.partition) {
             Ok(leader) => self.produce(at, leader, transport),
             Err(error) => self.retry_or_fail(at, error, true, transport.now()),

@@ -54,7 +54,13 @@ impl Load {
     }
 
     /// Records the result of a batch.
-    pub(super) fn record_result(&mut self, to: &TopicPartition, records: &[String], error: &str, offset: i64) {
+    pub(super) fn record_result(
+        &mut self,
+        to: &TopicPartition,
+        records: &[String],
+        error: &str,
+        offset: i64,
+    ) {
         *self.results.entry(error.to_owned()).or_default() += records.len() as u64;
         if error != ErrorCode::None.name() {
             self.failed += records.len() as u64;

@@ -1,6 +1,6 @@
 //! The keywords for expectations.
 
-use super::{Kind, Scope, DEFAULTS, Keyword, any, arg, optional, prop, some};
+use super::{DEFAULTS, Keyword, Kind, Scope, any, arg, optional, prop, some};
 
 pub(super) const KEYWORDS: &[Keyword] = &[
     Keyword {

@@ -1,6 +1,6 @@
 //! The keywords for fault injection.
 
-use super::{Kind, Scope, Prop, DEFAULTS, Keyword, any, arg, optional, prop, some};
+use super::{DEFAULTS, Keyword, Kind, Prop, Scope, any, arg, optional, prop, some};
 
 const AS: Prop = prop("as", Kind::Name, "a name for the fault, for use with `heal` and `fired`");
 const MAY_NOT_FIRE: Prop =

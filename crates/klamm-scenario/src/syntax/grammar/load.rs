@@ -1,6 +1,6 @@
 //! The keywords for background loads.
 
-use super::{Kind, Scope, DEFAULTS, Keyword, arg, prop};
+use super::{DEFAULTS, Keyword, Kind, Scope, arg, prop};
 
 pub(super) const KEYWORDS: &[Keyword] = &[
     Keyword {

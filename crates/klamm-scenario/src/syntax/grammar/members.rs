@@ -1,7 +1,7 @@
 //! The keywords for consumers that behave like Kafka's own, with positions, position validation and
 //! groups.
 
-use super::{Kind, Scope, DEFAULTS, Keyword, arg, optional, prop, some};
+use super::{DEFAULTS, Keyword, Kind, Scope, arg, optional, prop, some};
 
 pub(super) const KEYWORDS: &[Keyword] = &[
     Keyword {

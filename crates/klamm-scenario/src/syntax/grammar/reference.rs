@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::{Arg, Count, Scope, Keyword, keywords};
+use super::{Arg, Count, Keyword, Scope, keywords};
 
 /// Returns the reference of all keywords, as Markdown.
 pub fn reference() -> String {

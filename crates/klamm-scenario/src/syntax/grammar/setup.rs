@@ -1,7 +1,7 @@
 //! The header keywords, which define the cluster and its clients.
 
 use super::users::{MECHANISM, PASSWORD, RENEWS, USER};
-use super::{Kind, Scope, DEFAULTS, Keyword, any, arg, prop, some};
+use super::{DEFAULTS, Keyword, Kind, Scope, any, arg, prop, some};
 
 pub(super) const KEYWORDS: &[Keyword] = &[
     Keyword {

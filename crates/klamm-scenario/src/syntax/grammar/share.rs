@@ -1,7 +1,7 @@
 //! The keywords for share consumers.
 
 use super::users::{MECHANISM, PASSWORD, RENEWS, USER};
-use super::{Kind, Scope, DEFAULTS, Keyword, any, arg, optional, prop, some};
+use super::{DEFAULTS, Keyword, Kind, Scope, any, arg, optional, prop, some};
 
 pub(super) const KEYWORDS: &[Keyword] = &[
     Keyword {

@@ -1,6 +1,6 @@
 //! The keywords for client operations, admin operations and control flow.
 
-use super::{Kind, Scope, Prop, DEFAULTS, Keyword, any, arg, optional, prop, some};
+use super::{DEFAULTS, Keyword, Kind, Prop, Scope, any, arg, optional, prop, some};
 
 const SEND_PROPS: &[Prop] = &[
     prop("to", Kind::Partition, "the partition; optional if the scenario has only one"),

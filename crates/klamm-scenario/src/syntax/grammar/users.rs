@@ -1,6 +1,6 @@
 //! The keywords for users and ACLs.
 
-use super::{Kind, Scope, Prop, DEFAULTS, Keyword, arg, prop, some};
+use super::{DEFAULTS, Keyword, Kind, Prop, Scope, arg, prop, some};
 
 /// The SASL properties of a client.
 pub(super) const USER: Prop =

@@ -151,7 +151,8 @@ impl Transactional {
                 continue;
             }
             let added = self.spec.v2 || transaction.added.contains(&batch.partition);
-            let leader = usize::try_from(batch.partition).ok().and_then(|index| self.output_leaders.of(index));
+            let leader =
+                usize::try_from(batch.partition).ok().and_then(|index| self.output_leaders.of(index));
             let (true, Some(leader), Some(identity)) = (added, leader, self.id_and_epoch) else { continue };
             let next = self.sequences.entry(batch.partition).or_default();
             let sequence = *batch.sequence.get_or_insert_with(|| {
@@ -181,12 +182,18 @@ impl Transactional {
                 .with_topic_data(vec![topic]);
             // Since version 12, the leader adds its partition to the transaction.
             let version = if self.spec.v2 { 12 } else { 11 };
-            batch.in_flight = Some(ctx.send_request(leader, ApiKey::Produce, version, Request::Produce(request)));
+            batch.in_flight =
+                Some(ctx.send_request(leader, ApiKey::Produce, version, Request::Produce(request)));
         }
         self.transaction = Some(transaction);
     }
 
-    pub(super) fn on_produce_response(&mut self, now: Timestamp, correlation_id: i32, response: Option<&Response>) {
+    pub(super) fn on_produce_response(
+        &mut self,
+        now: Timestamp,
+        correlation_id: i32,
+        response: Option<&Response>,
+    ) {
         let Some(transaction) = &mut self.transaction else { return };
         let batch = transaction.batches.iter_mut().find(|batch| batch.in_flight == Some(correlation_id));
         let Some(batch) = batch else { return };

@@ -6,9 +6,9 @@
 //! fenced producer pauses, then restarts like a new instance: with InitProducerId and no previous
 //! state.
 
-mod responses;
 mod batches;
 mod requests;
+mod responses;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -21,7 +21,7 @@ pub use self::batches::read_key;
 use self::requests::PendingRequest;
 use super::leaders::Leaders;
 use crate::address::ClientId;
-use crate::ctx::{ClientResponse, ClientCtx, DELIVERY_TIMEOUT, RETRY_BACKOFF};
+use crate::ctx::{ClientCtx, ClientResponse, DELIVERY_TIMEOUT, RETRY_BACKOFF};
 
 /// The configuration of a transactional load producer.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -50,7 +50,14 @@ impl Transactional {
                 FindCoordinatorRequest::default().with_key_type(kind).with_coordinator_keys(vec![key]);
             let broker = ctx.random_broker()?;
             let request = Request::FindCoordinator(request);
-            self.send_request(ctx, broker, ApiKey::FindCoordinator, 4, request, PendingRequest::Coordinator(for_transaction));
+            self.send_request(
+                ctx,
+                broker,
+                ApiKey::FindCoordinator,
+                4,
+                request,
+                PendingRequest::Coordinator(for_transaction),
+            );
         }
         known
     }
@@ -90,7 +97,14 @@ impl Transactional {
             .with_producer_id(ProducerId(id))
             .with_producer_epoch(epoch);
         let version = if self.spec.v2 { 5 } else { 4 };
-        self.send_request(ctx, to, ApiKey::InitProducerId, version, Request::InitProducerId(request), PendingRequest::Init);
+        self.send_request(
+            ctx,
+            to,
+            ApiKey::InitProducerId,
+            version,
+            Request::InitProducerId(request),
+            PendingRequest::Init,
+        );
     }
 
     fn send_offset_fetch(&mut self, ctx: &mut ClientCtx<'_>) {
@@ -105,7 +119,14 @@ impl Transactional {
             .with_member_epoch(-1)
             .with_topics(Some(vec![topic]));
         let request = OffsetFetchRequest::default().with_groups(vec![group]).with_require_stable(true);
-        self.send_request(ctx, to, ApiKey::OffsetFetch, 8, Request::OffsetFetch(request), PendingRequest::Positions);
+        self.send_request(
+            ctx,
+            to,
+            ApiKey::OffsetFetch,
+            8,
+            Request::OffsetFetch(request),
+            PendingRequest::Positions,
+        );
     }
 
     fn send_fetch(&mut self, ctx: &mut ClientCtx<'_>) {
@@ -134,7 +155,14 @@ impl Transactional {
             .with_session_id(0)
             .with_session_epoch(-1)
             .with_topics(vec![topic]);
-        self.send_request(ctx, leader, ApiKey::Fetch, 12, Request::Fetch(request), PendingRequest::Read(index));
+        self.send_request(
+            ctx,
+            leader,
+            ApiKey::Fetch,
+            12,
+            Request::Fetch(request),
+            PendingRequest::Read(index),
+        );
     }
 
     fn send_add_partitions_to_txn(&mut self, ctx: &mut ClientCtx<'_>) {
@@ -150,7 +178,14 @@ impl Transactional {
             .with_v3_and_below_producer_epoch(identity.1)
             .with_v3_and_below_topics(vec![topic]);
         let request = Request::AddPartitionsToTxn(request);
-        self.send_request(ctx, to, ApiKey::AddPartitionsToTxn, 3, request, PendingRequest::AddPartitions(new));
+        self.send_request(
+            ctx,
+            to,
+            ApiKey::AddPartitionsToTxn,
+            3,
+            request,
+            PendingRequest::AddPartitions(new),
+        );
     }
 
     fn send_txn_offset_commit(&mut self, ctx: &mut ClientCtx<'_>) {
@@ -164,7 +199,14 @@ impl Transactional {
                 .with_producer_epoch(identity.1)
                 .with_group_id(GroupId(self.group()));
             let request = Request::AddOffsetsToTxn(request);
-            return self.send_request(ctx, to, ApiKey::AddOffsetsToTxn, 4, request, PendingRequest::AddOffsets);
+            return self.send_request(
+                ctx,
+                to,
+                ApiKey::AddOffsetsToTxn,
+                4,
+                request,
+                PendingRequest::AddOffsets,
+            );
         }
         let Some(to) = self.coordinator(ctx, false) else { return };
         let position = TxnOffsetCommitRequestPartition::default()
@@ -210,6 +252,13 @@ impl Transactional {
             .with_committed(commit);
         // Since version 5, the response carries the epoch for the next transaction.
         let version = if self.spec.v2 { 5 } else { 4 };
-        self.send_request(ctx, to, ApiKey::EndTxn, version, Request::EndTxn(request), PendingRequest::End { commit });
+        self.send_request(
+            ctx,
+            to,
+            ApiKey::EndTxn,
+            version,
+            Request::EndTxn(request),
+            PendingRequest::End { commit },
+        );
     }
 }

@@ -13,7 +13,12 @@ use crate::ctx::ClientCtx;
 impl Transactional {
     /// Handles the response to a pending request. `response` is `None` after a disconnect or a
     /// timeout.
-    pub(super) fn on_pending_response(&mut self, ctx: &ClientCtx<'_>, pending: PendingRequest, response: Option<Response>) {
+    pub(super) fn on_pending_response(
+        &mut self,
+        ctx: &ClientCtx<'_>,
+        pending: PendingRequest,
+        response: Option<Response>,
+    ) {
         let now = ctx.now;
         if let (PendingRequest::Read(index), Some(Response::Fetch(body))) = (&pending, &response) {
             let mut partitions = body.topics.iter().flat_map(|topic| &topic.partitions);
@@ -44,8 +49,9 @@ impl Transactional {
             (PendingRequest::Positions, ResponseKind::OffsetFetch(body)) if error == ErrorCode::None => {
                 let topics = body.groups.iter().flat_map(|group| &group.topics);
                 let fetched = topics.flat_map(|topic| &topic.partitions);
-                self.positions =
-                    fetched.map(|fetched| (fetched.partition_index, fetched.committed_offset.max(0))).collect();
+                self.positions = fetched
+                    .map(|fetched| (fetched.partition_index, fetched.committed_offset.max(0)))
+                    .collect();
                 self.enter(now, Phase::Read);
             }
             (PendingRequest::AddPartitions(new), _) if error == ErrorCode::None => {
@@ -102,7 +108,9 @@ impl Transactional {
         let retriable = error.is_retriable() || error == ErrorCode::NetworkException;
         if retriable {
             self.schedule_retry(now);
-        } else if is_fencing_error(error) || matches!(pending, PendingRequest::Init | PendingRequest::End { .. }) {
+        } else if is_fencing_error(error)
+            || matches!(pending, PendingRequest::Init | PendingRequest::End { .. })
+        {
             self.on_fenced(now);
         } else if self.transaction.is_some() {
             self.abort(now);

@@ -5,9 +5,9 @@ use klamm_wire::messages::fetch_request::{FetchPartition as Requested, FetchTopi
 use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, FetchPartition, FetchResponse, Request, Response, StrBytes, Uuid};
 
-use super::subscription_state::{Position, FetchState};
+use super::subscription_state::{FetchState, Position};
 use super::{Consumer, records};
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::Member;
@@ -61,7 +61,8 @@ impl Consumer {
         partitions: Vec<(TopicPartition, Uuid, Position)>,
     ) {
         let by_id = partitions.iter().all(|(_, id, _)| !id.is_nil());
-        let version = base.network.version(to, ApiKey::Fetch, if by_id { VERSION } else { TOPIC_NAME_VERSION });
+        let version =
+            base.network.version(to, ApiKey::Fetch, if by_id { VERSION } else { TOPIC_NAME_VERSION });
         let mut topics: Vec<FetchTopic> = Vec::new();
         for (name, id, position) in &partitions {
             let requested = Requested::default()
@@ -100,7 +101,8 @@ impl Consumer {
             .with_topics(topics)
             .with_rack_id(self.spec.rack.clone().unwrap_or_default());
         let timeout = base.settings.request_timeout;
-        let correlation_id = ctx.send_with_timeout(to, ApiKey::Fetch, version, Request::Fetch(request), timeout);
+        let correlation_id =
+            ctx.send_with_timeout(to, ApiKey::Fetch, version, Request::Fetch(request), timeout);
         self.fetches.insert(correlation_id, Fetch { to, partitions });
     }
 
@@ -181,13 +183,17 @@ impl Consumer {
                     let replica = NodeId(response.preferred_read_replica.0);
                     assigned.preferred = Some((replica, ctx.now + self.spec.client.metadata_max_age));
                 }
-                let visible =
-                    if self.spec.read_committed { response.last_stable_offset } else { response.high_watermark };
+                let visible = if self.spec.read_committed {
+                    response.last_stable_offset
+                } else {
+                    response.high_watermark
+                };
                 match records::read(name, response, position, self.spec.read_committed) {
                     Ok((records, next_position)) => {
                         assigned.fetched_from = (from, visible);
                         assigned.fetched = records;
-                        assigned.position_after_fetched = (next_position != position).then_some(next_position);
+                        assigned.position_after_fetched =
+                            (next_position != position).then_some(next_position);
                     }
                     Err(what) => self.fail_poll(ClientError::Corrupt { partition: name.clone(), what }),
                 }

@@ -3,12 +3,12 @@
 use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::SortedSet;
 
-use super::subscription_state::{TopicPartitionState, Position, FetchState};
+use super::subscription_state::{FetchState, Position, TopicPartitionState};
 use super::{API_TIMEOUT, Consumer};
 use crate::ctx::ClientCtx;
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
-use crate::scripted::group::{PendingOffsetFetch, Member, JoinPrepare};
+use crate::scripted::group::{JoinPrepare, Member, PendingOffsetFetch};
 use crate::scripted::history::HistoryEvent;
 use crate::scripted::op::CommittedOffset;
 
@@ -143,7 +143,9 @@ impl Consumer {
             Err(error) => return self.fail_poll(error),
         };
         for (name, committed) in offsets {
-            let Some(assigned) = self.assigned.get_mut(&name).filter(|it| it.state == FetchState::Initializing) else {
+            let Some(assigned) =
+                self.assigned.get_mut(&name).filter(|it| it.state == FetchState::Initializing)
+            else {
                 continue;
             };
             match (committed, self.spec.auto_offset_reset.timestamp()) {
@@ -165,7 +167,9 @@ impl Consumer {
 
     /// Returns the current positions, for a commit without explicit offsets.
     pub(super) fn offsets_to_commit(&self) -> klamm_sorted::SortedMap<TopicPartition, CommittedOffset> {
-        let valid = |assigned: &&TopicPartitionState| matches!(assigned.state, FetchState::Fetching | FetchState::AwaitValidation);
+        let valid = |assigned: &&TopicPartitionState| {
+            matches!(assigned.state, FetchState::Fetching | FetchState::AwaitValidation)
+        };
         let position = |assigned: &TopicPartitionState| {
             let position = Some(assigned).filter(valid)?.position?;
             Some(CommittedOffset { offset: position.offset, leader_epoch: position.epoch.unwrap_or(-1) })

@@ -5,11 +5,11 @@
 //! poll. Unlike the Java consumer, it uses no fetch session, does not prefetch between polls, and
 //! waits `retry.backoff.ms` after a failed fetch unless a new leader is known.
 
-mod subscription_state;
 mod fetch;
 mod membership;
 mod offsets;
 mod records;
+mod subscription_state;
 mod validate;
 
 use std::collections::VecDeque;
@@ -19,16 +19,16 @@ use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
-use self::subscription_state::{TopicPartitionState, Position, FetchState};
 use self::fetch::Fetch;
 use self::offsets::OffsetQuery;
+use self::subscription_state::{FetchState, Position, TopicPartitionState};
 use super::base::ClientBase;
 use super::error::ClientError;
-use super::group::{PendingCommit, PendingOffsetFetch, Member, MemberStatus, OffsetsProgress};
+use super::group::{Member, MemberStatus, OffsetsProgress, PendingCommit, PendingOffsetFetch};
 use super::history::HistoryEvent;
 use super::op::{ConsumedRecord, ConsumerOp, Offsets, OpId, OpResult, OpValue, SeekTo};
 use super::settings::ScriptedConsumerSpec;
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 
 /// The special timestamps for the earliest and latest offsets (`ListOffsetsRequest`).
 const EARLIEST: i64 = -2;
@@ -95,7 +95,9 @@ impl Consumer {
     pub(super) fn positions(&self) -> impl Iterator<Item = (&TopicPartition, Option<i64>)> {
         let offset = |assigned: &TopicPartitionState| match assigned.state {
             FetchState::Initializing | FetchState::AwaitReset(_) => None,
-            FetchState::AwaitValidation | FetchState::Fetching => assigned.position.map(|position| position.offset),
+            FetchState::AwaitValidation | FetchState::Fetching => {
+                assigned.position.map(|position| position.offset)
+            }
         };
         self.assigned.iter().map(move |(name, assigned)| (name, offset(assigned)))
     }
@@ -218,7 +220,13 @@ impl Consumer {
             ConsumerOp::ListOffsets { partition, timestamp } => {
                 base.metadata.add_topic(&partition.topic);
                 let deadline = ctx.now + API_TIMEOUT;
-                let query = OffsetQuery { partition, timestamp, deadline, in_flight: None, retry_at: Timestamp::ZERO };
+                let query = OffsetQuery {
+                    partition,
+                    timestamp,
+                    deadline,
+                    in_flight: None,
+                    retry_at: Timestamp::ZERO,
+                };
                 self.current = Some((id, Job::Query(query)));
                 return;
             }

@@ -7,8 +7,8 @@ use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
 use super::Consumer;
-use super::subscription_state::{Position, FetchState};
-use crate::ctx::{ClientResponse, ClientCtx};
+use super::subscription_state::{FetchState, Position};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::history::HistoryEvent;
 use crate::scripted::metadata::KnownLeader;

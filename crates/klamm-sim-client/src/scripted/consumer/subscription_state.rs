@@ -84,7 +84,9 @@ impl TopicPartitionState {
     /// Requires validation of the position if the leader in the metadata differs from the one that
     /// it was validated against (`maybeValidatePosition`).
     pub(super) fn maybe_validate_position(&mut self, leader: KnownLeader) {
-        if !matches!(self.state, FetchState::Fetching | FetchState::AwaitValidation) || leader.leader.is_none() {
+        if !matches!(self.state, FetchState::Fetching | FetchState::AwaitValidation)
+            || leader.leader.is_none()
+        {
             return;
         }
         let Some(position) = &mut self.position else { return };

@@ -9,8 +9,8 @@ use klamm_wire::messages::{BrokerId, OffsetForLeaderEpochRequest, ResponseKind, 
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
 use super::Consumer;
-use super::subscription_state::{Position, FetchState};
-use crate::ctx::{ClientResponse, ClientCtx};
+use super::subscription_state::{FetchState, Position};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::history::HistoryEvent;
@@ -32,7 +32,10 @@ impl Consumer {
     /// Sends OffsetForLeaderEpoch for the positions that await validation.
     pub(super) fn send_validation_requests(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         for (name, assigned) in &mut self.assigned {
-            if assigned.state != FetchState::AwaitValidation || assigned.in_flight || assigned.retry_at > ctx.now {
+            if assigned.state != FetchState::AwaitValidation
+                || assigned.in_flight
+                || assigned.retry_at > ctx.now
+            {
                 continue;
             }
             let Some(position) = assigned.position else { continue };
@@ -71,7 +74,8 @@ impl Consumer {
             return;
         }
         assigned.in_flight = false;
-        let Some(end) = outcome(client_response).filter(|end| end.error_code == ErrorCode::None.code()) else {
+        let Some(end) = outcome(client_response).filter(|end| end.error_code == ErrorCode::None.code())
+        else {
             assigned.retry_at = ctx.now + self.spec.client.retry_backoff;
             base.metadata.request_update();
             return;

@@ -5,7 +5,7 @@ use klamm_wire::messages::{FindCoordinatorRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use crate::address::second_connection;
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 

@@ -17,11 +17,11 @@ pub use self::classic::Assignor;
 pub(super) use self::classic::ClassicMember;
 use self::coordinator::Coordinator;
 pub(super) use self::modern::ModernMember;
-pub(super) use self::offsets::{PendingCommit, PendingOffsetFetch, OffsetsProgress};
+pub(super) use self::offsets::{OffsetsProgress, PendingCommit, PendingOffsetFetch};
 use super::base::ClientBase;
 use super::error::ClientError;
 use super::settings::{GroupProtocol, GroupSettings};
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 
 /// The state of a group member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -10,7 +10,7 @@ use klamm_wire::messages::{OffsetCommitRequest, OffsetFetchRequest, ResponseKind
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use super::{CommitIdentity, Member, group_id};
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::op::{CommittedOffset, Offsets};
@@ -54,7 +54,13 @@ impl PendingCommit {
         offsets: SortedMap<TopicPartition, CommittedOffset>,
         deadline: Timestamp,
     ) -> Self {
-        Self { offsets, deadline, retry_at: Timestamp::ZERO, in_flight: None, sent: CommitIdentity::default() }
+        Self {
+            offsets,
+            deadline,
+            retry_at: Timestamp::ZERO,
+            in_flight: None,
+            sent: CommitIdentity::default(),
+        }
     }
 
     /// Sends the request when possible. Returns an error if the member's state does not allow a
@@ -149,7 +155,12 @@ impl PendingOffsetFetch {
         Self { partitions, deadline, retry_at: Timestamp::ZERO, in_flight: None }
     }
 
-    pub(in super::super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase, member: &mut Member) {
+    pub(in super::super) fn poll(
+        &mut self,
+        ctx: &mut ClientCtx<'_>,
+        base: &mut ClientBase,
+        member: &mut Member,
+    ) {
         if self.in_flight.is_some() || self.retry_at > ctx.now {
             return;
         }

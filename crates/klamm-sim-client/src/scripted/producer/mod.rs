@@ -8,9 +8,9 @@
 //! batch.
 
 mod batch;
-mod producer_id;
 mod order;
 mod outcome;
+mod producer_id;
 mod sequences;
 
 use std::collections::VecDeque;
@@ -20,15 +20,15 @@ use klamm_sorted::SortedMap;
 use klamm_wire::{ApiKey, ErrorCode};
 
 use self::batch::Batch;
-use self::producer_id::ProducerIdState;
 use self::order::{has_sequenced, must_wait};
+use self::producer_id::ProducerIdState;
 use self::sequences::Sequences;
 use super::base::ClientBase;
 use super::error::ClientError;
 use super::history::HistoryEvent;
 use super::op::{OpId, OpValue, Produced, SendOp};
 use super::settings::ScriptedProducerSpec;
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 
 const VERSION: i16 = 13;
 
@@ -262,7 +262,13 @@ impl Producer {
         (on_connection < self.spec.max_in_flight).then_some(to)
     }
 
-    fn send_first(&mut self, ctx: &mut ClientCtx<'_>, base: &ClientBase, partition: &TopicPartition, to: NodeId) {
+    fn send_first(
+        &mut self,
+        ctx: &mut ClientCtx<'_>,
+        base: &ClientBase,
+        partition: &TopicPartition,
+        to: NodeId,
+    ) {
         let Some(queue) = self.queues.get_mut(partition) else { return };
         let Some(mut batch) = queue.waiting.pop_front() else { return };
         if let Some(identity) = self.producer_id.current.filter(|_| self.spec.idempotent) {

@@ -7,7 +7,7 @@ use klamm_wire::{ErrorCode, Response};
 
 use super::sequences::Sequences;
 use super::{InFlight, Producer, fail, succeed};
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 

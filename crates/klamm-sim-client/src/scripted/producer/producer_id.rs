@@ -7,7 +7,7 @@ use klamm_wire::messages::{InitProducerIdRequest, ProducerId, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
 use super::batch::ProducerIdAndEpoch;
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 
@@ -39,7 +39,9 @@ impl ProducerIdState {
             return SortedSet::new();
         }
         self.current = match self.current {
-            Some(ProducerIdAndEpoch { id, epoch }) if epoch < i16::MAX => Some(ProducerIdAndEpoch { id, epoch: epoch + 1 }),
+            Some(ProducerIdAndEpoch { id, epoch }) if epoch < i16::MAX => {
+                Some(ProducerIdAndEpoch { id, epoch: epoch + 1 })
+            }
             // The epoch is exhausted: request a new producer id.
             _ => None,
         };

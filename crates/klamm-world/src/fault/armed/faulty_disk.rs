@@ -6,11 +6,11 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 use bytes::Bytes;
+use klamm_common::TopicPartition;
 use klamm_log::Disk;
 use klamm_log::disk::{
     DirEntry, DiskError, DiskErrorKind, FileId, FileKind, FlushJob, FlushOutcome, FlushState,
 };
-use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 
 use super::batches;
@@ -80,7 +80,8 @@ impl Armed {
         bytes: u64,
         fired_faults: &mut FiredFaults,
     ) -> Result<(), DiskError> {
-        let failed = |kind, reason: &str| Err(DiskError::new(kind, path, format!("{reason} (fault {})", self.id)));
+        let failed =
+            |kind, reason: &str| Err(DiskError::new(kind, path, format!("{reason} (fault {})", self.id)));
         let result = match &self.fault {
             DiskFault::Full { scope, .. } if bytes > 0 && scope.covers(path) => {
                 if let Some(remaining) = self.remaining.checked_sub(bytes) {
@@ -206,7 +207,12 @@ impl FaultyDisk {
             .try_for_each(|armed| armed.apply_faults(path, operation, bytes, &mut fired_faults))
     }
 
-    fn apply_faults_to_file(&self, file: FileId, operation: DiskOperation, bytes: u64) -> Result<(), DiskError> {
+    fn apply_faults_to_file(
+        &self,
+        file: FileId,
+        operation: DiskOperation,
+        bytes: u64,
+    ) -> Result<(), DiskError> {
         if self.faults.borrow().is_empty() {
             return Ok(());
         }

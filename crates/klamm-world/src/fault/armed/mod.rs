@@ -4,9 +4,9 @@
 mod batches;
 mod faulty_disk;
 mod network;
-mod throttled;
 mod registry;
 mod request;
+mod throttled;
 
 use klamm_common::ReplyTo;
 use klamm_sorted::SortedMap;
@@ -14,10 +14,10 @@ use klamm_sorted::SortedMap;
 pub(crate) use self::faulty_disk::FaultyDisk;
 pub(crate) use self::network::{HeldMessage, NetworkFaults};
 pub use self::network::{NetworkRules, Passage};
-use self::throttled::ThrottledLinks;
 use self::registry::Registry;
 pub use self::request::Aim;
-pub(crate) use self::request::{Held, ExtraFilter, RequestRule, PendingResponseFault};
+pub(crate) use self::request::{ExtraFilter, Held, PendingResponseFault, RequestRule};
+use self::throttled::ThrottledLinks;
 
 /// All fault state of a world.
 #[derive(Debug, Clone, Default)]

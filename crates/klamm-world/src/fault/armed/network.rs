@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use klamm_sim_client::{is_client, node_of};
 use klamm_common::{NodeId, Rng, Timestamp};
+use klamm_sim_client::{is_client, node_of};
 use klamm_sorted::SortedMap;
 
 use crate::event::Event;
@@ -164,7 +164,8 @@ impl NetworkRules {
                 (matches_kind && link.carries(from, to)).then_some((rule.id, *fate))
             }
             NetworkFault::Partition { groups, fate } => {
-                let group = |node| groups.iter().position(|group| group.iter().any(|peer| peer.matches(node)));
+                let group =
+                    |node| groups.iter().position(|group| group.iter().any(|peer| peer.matches(node)));
                 let partitioned = group(from).zip(group(to)).is_some_and(|(a, b)| a != b);
                 partitioned.then_some((rule.id, *fate))
             }

@@ -60,7 +60,13 @@ pub(crate) struct PendingResponseFault {
 }
 
 impl RequestRule {
-    pub(crate) fn new(seed: u64, id: FaultId, on: RequestMatch, extra_filter: ExtraFilter, action: RequestAction) -> Self {
+    pub(crate) fn new(
+        seed: u64,
+        id: FaultId,
+        on: RequestMatch,
+        extra_filter: ExtraFilter,
+        action: RequestAction,
+    ) -> Self {
         Self { id, on, extra_filter, action, selector: Aim::new(seed, id), held: VecDeque::new() }
     }
 

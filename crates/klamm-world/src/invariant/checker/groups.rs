@@ -2,8 +2,8 @@
 //! that group.
 
 use klamm_broker::{GroupInspection, TransactionView, partition_for_group};
-use klamm_sim_client::scripted::HistoryEvent;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
+use klamm_sim_client::scripted::HistoryEvent;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{OffsetCommitRequest, OffsetCommitResponse};
 use klamm_wire::{Request, StrBytes};

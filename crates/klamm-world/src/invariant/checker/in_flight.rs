@@ -150,15 +150,27 @@ impl InFlightTransactionRequest {
                 let fence = transactions.fences.entry(response.producer_id.0).or_default();
                 *fence = (*fence).max(response.producer_epoch);
             }
-            (Self::End { id, commit }, ResponseKind::EndTxn(response)) if response.error_code == 0 && current => {
+            (Self::End { id, commit }, ResponseKind::EndTxn(response))
+                if response.error_code == 0 && current =>
+            {
                 transactions.states.on_end_txn(&id, commit, report);
             }
             (Self::Offsets(request), ResponseKind::OffsetFetch(response)) if current => {
                 let groups = response.groups.iter().filter(|group| group.error_code == 0);
                 for topic in groups.flat_map(|group| &group.topics) {
-                    for partition_response in topic.partitions.iter().filter(|partition_response| partition_response.error_code == 0) {
-                        let partition = TopicPartition::new(topic.name.0.clone(), partition_response.partition_index);
-                        transactions.offsets.check_fetched(&request, &partition, partition_response.committed_offset, report);
+                    for partition_response in topic
+                        .partitions
+                        .iter()
+                        .filter(|partition_response| partition_response.error_code == 0)
+                    {
+                        let partition =
+                            TopicPartition::new(topic.name.0.clone(), partition_response.partition_index);
+                        transactions.offsets.check_fetched(
+                            &request,
+                            &partition,
+                            partition_response.committed_offset,
+                            report,
+                        );
                     }
                 }
             }

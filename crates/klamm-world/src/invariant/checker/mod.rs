@@ -4,27 +4,27 @@
 //! node that stepped, the rules for the changed partitions, and the step's responses. This is the
 //! only layer that accesses the world, through `world/checker_view.rs` and the public API.
 
-mod in_flight;
-mod previous_views;
 mod coordinators;
-mod requests;
 mod groups;
+mod in_flight;
 mod nodes;
+mod previous_views;
+mod requests;
 mod transaction_requests;
 mod transactions;
 
 use klamm_broker::Broker;
-use klamm_sim_client::DELIVERY_TIMEOUT;
-use klamm_metadata::MetadataPublisher;
 use klamm_common::config::BrokerConfig;
 use klamm_common::era::{Era, Eras};
 use klamm_common::{NodeId, Timestamp};
+use klamm_metadata::MetadataPublisher;
+use klamm_sim_client::DELIVERY_TIMEOUT;
 use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 
+use self::coordinators::Coordinators;
 use self::in_flight::InFlightRequests;
 use self::previous_views::PreviousViews;
-use self::coordinators::Coordinators;
 use self::transactions::Transactions;
 use super::model::{OFFSETS_TOPIC, Partition};
 use super::report::{ExpectedLoss, Report, Violation};
@@ -231,7 +231,11 @@ impl Checker {
     pub fn has_recovered(&self, world: &World, healed: Timestamp) -> bool {
         let needs_idle_cluster = [l01_liveness::L3.id, l01_liveness::L7.id, l01_liveness::L10.id];
         self.undecided(world, healed) == 0
-            && self.liveness_report(world).violations.iter().all(|found| needs_idle_cluster.contains(&found.invariant.id))
+            && self
+                .liveness_report(world)
+                .violations
+                .iter()
+                .all(|found| needs_idle_cluster.contains(&found.invariant.id))
     }
 
     fn liveness_report(&self, world: &World) -> Report {
@@ -248,7 +252,8 @@ impl Checker {
         for spec in world.settings().brokers.iter().filter(|spec| !world.is_up(spec.node)) {
             l01_liveness::down(spec.node, &mut report);
         }
-        let has_leader = world.controllers().any(|(_, controller)| controller.quorum_view().state == "Leader");
+        let has_leader =
+            world.controllers().any(|(_, controller)| controller.quorum_view().state == "Leader");
         if !has_leader {
             report.violation(l01_liveness::L12, &"the metadata quorum", "it has no leader".to_owned());
         }
@@ -295,7 +300,8 @@ impl Checker {
 
     /// Returns the number of records known to be committed, excluding internal topics.
     pub fn committed(&self) -> i64 {
-        let user_partitions = self.partitions.iter().filter(|partition| !partition.name.topic.starts_with("__"));
+        let user_partitions =
+            self.partitions.iter().filter(|partition| !partition.name.topic.starts_with("__"));
         user_partitions.map(|partition| partition.true_hw).sum()
     }
 

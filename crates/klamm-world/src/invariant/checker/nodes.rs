@@ -2,10 +2,10 @@
 
 use bytes::Bytes;
 use klamm_broker::{Broker, ReplicaInspection};
-use klamm_controller::Controller;
-use klamm_metadata::{ConfigResource, MetadataRecord, PartitionRegistration};
 use klamm_common::config::topic;
 use klamm_common::{NodeId, TopicPartition, WallTime};
+use klamm_controller::Controller;
+use klamm_metadata::{ConfigResource, MetadataRecord, PartitionRegistration};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Uuid;
 use klamm_wire::record::batch::BatchIter;
@@ -234,7 +234,12 @@ impl Checker {
         all
     }
 
-    fn on_registration_change(&mut self, index: usize, before: &PartitionRegistration, after: &PartitionRegistration) {
+    fn on_registration_change(
+        &mut self,
+        index: usize,
+        before: &PartitionRegistration,
+        after: &PartitionRegistration,
+    ) {
         // Refresh the configuration first: a change is committed after the configuration that
         // allowed it.
         self.refresh_registration(index);
@@ -299,7 +304,8 @@ impl Checker {
             epoch >= 0 && self.metadata.image().cluster.epoch(node) == Some(epoch) && !broker.is_offline();
         let model = self.nodes.entry(node).or_default();
         let fresh = std::mem::replace(&mut model.registered, registered) != registered;
-        let applied_metadata = std::mem::replace(&mut model.applied, broker.applied_metadata()) < model.applied;
+        let applied_metadata =
+            std::mem::replace(&mut model.applied, broker.applied_metadata()) < model.applied;
         let since = model.change_count.replace(broker.modification_count());
         if !fresh && since == model.change_count {
             debug_assert!(

@@ -54,7 +54,9 @@ impl Checker {
                     self.waiting.on_request(*node, *peer, *at, timeout);
                     InFlightRequest::Fetch { committed: request.isolation_level == 1 }
                 }
-                Request::ListOffsets(request) if requests_latest_offsets(request) => InFlightRequest::LatestOffsets,
+                Request::ListOffsets(request) if requests_latest_offsets(request) => {
+                    InFlightRequest::LatestOffsets
+                }
                 Request::Fetch(request) => {
                     self.follower_fetches(*node, request);
                     InFlightRequest::Raft
@@ -102,7 +104,10 @@ impl Checker {
                         id: request.member_id.clone(),
                         instance: request.group_instance_id.clone(),
                     };
-                    InFlightRequest::Join { coordinator: self.coordinator(*node, &member.group), member: member.into() }
+                    InFlightRequest::Join {
+                        coordinator: self.coordinator(*node, &member.group),
+                        member: member.into(),
+                    }
                 }
                 Request::SyncGroup(request) => {
                     let member = Member {
@@ -111,7 +116,11 @@ impl Checker {
                         instance: request.group_instance_id.clone(),
                     };
                     let coordinator = self.coordinator(*node, &member.group);
-                    InFlightRequest::Sync { coordinator, generation: request.generation_id, member: member.into() }
+                    InFlightRequest::Sync {
+                        coordinator,
+                        generation: request.generation_id,
+                        member: member.into(),
+                    }
                 }
                 Request::Vote(_)
                 | Request::BeginQuorumEpoch(_)
@@ -119,8 +128,9 @@ impl Checker {
                 | Request::FetchSnapshot(_) => InFlightRequest::Raft,
                 request => match InFlightTransactionRequest::of(request, &self.transactions) {
                     Some(requested) => {
-                        let current =
-                            requested.key().is_none_or(|(key, is_transactional_id)| self.is_current_coordinator(*node, key, is_transactional_id));
+                        let current = requested.key().is_none_or(|(key, is_transactional_id)| {
+                            self.is_current_coordinator(*node, key, is_transactional_id)
+                        });
                         InFlightRequest::Transaction { request: requested.into(), current }
                     }
                     None => InFlightRequest::Other,
@@ -212,7 +222,10 @@ impl Checker {
                 _ => self.in_flight.requests.remove(&(*node, *peer)),
             };
             // Only Produce and Fetch wait in a purgatory, so skip the lookup for other requests.
-            let waited = matches!(requested, None | Some(InFlightRequest::Produce { .. } | InFlightRequest::Fetch { .. }));
+            let waited = matches!(
+                requested,
+                None | Some(InFlightRequest::Produce { .. } | InFlightRequest::Fetch { .. })
+            );
             let has_deadline = waited && self.waiting.on_response(*node, *peer, *at, &mut self.report);
             let Some(requested) = requested else {
                 // If a process responds in the step in which it exits, its requests have already
@@ -291,7 +304,9 @@ impl Checker {
                 (InFlightRequest::Produce { acks, batches }, ResponseKind::Produce(response)) => {
                     for topic in &response.responses {
                         for partition_response in &topic.partition_responses {
-                            let Some(index) = self.locate(&topic.name.0, topic.topic_id, partition_response.index) else {
+                            let Some(index) =
+                                self.locate(&topic.name.0, topic.topic_id, partition_response.index)
+                            else {
                                 continue;
                             };
                             let Some((_, sent)) = batches.iter().find(|(of, _)| *of == index) else {
@@ -312,21 +327,32 @@ impl Checker {
                     }
                 }
                 (InFlightRequest::Transaction { request: requested, current }, response) => {
-                    let still_current = requested.key().is_none_or(|(key, is_transactional_id)| self.is_current_coordinator(node, key, is_transactional_id));
-                    requested.on_response(response, current && still_current, &mut self.transactions, &mut self.report);
+                    let still_current = requested.key().is_none_or(|(key, is_transactional_id)| {
+                        self.is_current_coordinator(node, key, is_transactional_id)
+                    });
+                    requested.on_response(
+                        response,
+                        current && still_current,
+                        &mut self.transactions,
+                        &mut self.report,
+                    );
                 }
-                (InFlightRequest::LatestOffsets, ResponseKind::ListOffsets(response)) => self.check_latest_offsets(node, response),
-                (InFlightRequest::Broker { id, newer, epoch, api_name }, ResponseKind::BrokerHeartbeat(response))
-                    if response.error_code == 0 =>
-                {
+                (InFlightRequest::LatestOffsets, ResponseKind::ListOffsets(response)) => {
+                    self.check_latest_offsets(node, response)
+                }
+                (
+                    InFlightRequest::Broker { id, newer, epoch, api_name },
+                    ResponseKind::BrokerHeartbeat(response),
+                ) if response.error_code == 0 => {
                     s18_broker_identity::accepted(id, newer, epoch, api_name, &mut self.report);
                     if response.should_shut_down {
                         k09_metadata::shutdown_granted(id, self.metadata.image(), &mut self.report);
                     }
                 }
-                (InFlightRequest::Broker { id, newer, epoch, api_name }, ResponseKind::AlterPartition(response))
-                    if response.error_code == 0 =>
-                {
+                (
+                    InFlightRequest::Broker { id, newer, epoch, api_name },
+                    ResponseKind::AlterPartition(response),
+                ) if response.error_code == 0 => {
                     s18_broker_identity::accepted(id, newer, epoch, api_name, &mut self.report);
                 }
                 (InFlightRequest::Join { coordinator, member }, ResponseKind::JoinGroup(response))
@@ -341,16 +367,18 @@ impl Checker {
                     }
                     self.check_group(world, node, &member.group);
                 }
-                (InFlightRequest::Sync { coordinator, generation, member }, ResponseKind::SyncGroup(response))
-                    if response.error_code == 0 =>
-                {
+                (
+                    InFlightRequest::Sync { coordinator, generation, member },
+                    ResponseKind::SyncGroup(response),
+                ) if response.error_code == 0 => {
                     let partitions = assigned_partitions(&response.assignment);
                     let partitions = partitions.into_iter().map(|at| (at.topic, at.partition));
                     self.groups.assigned(coordinator, generation, &member, partitions, &mut self.report);
                 }
-                (InFlightRequest::Heartbeat { coordinator, group }, ResponseKind::ConsumerGroupHeartbeat(response))
-                    if response.error_code == 0 =>
-                {
+                (
+                    InFlightRequest::Heartbeat { coordinator, group },
+                    ResponseKind::ConsumerGroupHeartbeat(response),
+                ) if response.error_code == 0 => {
                     self.on_member_epoch(coordinator, &group, response.member_epoch);
                     self.check_group(world, node, &group);
                 }
@@ -389,9 +417,12 @@ impl Checker {
     /// Checks the latest offsets that a broker returned to a client.
     fn check_latest_offsets(&mut self, node: NodeId, response: &ListOffsetsResponse) {
         for topic in &response.topics {
-            for partition_response in topic.partitions.iter().filter(|partition_response| partition_response.error_code == 0 && partition_response.leader_epoch >= 0)
-            {
-                if let Some(index) = self.locate(&topic.name.0, Uuid::nil(), partition_response.partition_index) {
+            for partition_response in topic.partitions.iter().filter(|partition_response| {
+                partition_response.error_code == 0 && partition_response.leader_epoch >= 0
+            }) {
+                if let Some(index) =
+                    self.locate(&topic.name.0, Uuid::nil(), partition_response.partition_index)
+                {
                     let partition = &mut self.partitions[index];
                     s09_high_watermark::latest_offset(
                         partition,
@@ -435,7 +466,11 @@ fn requests_latest_offsets(request: &ListOffsetsRequest) -> bool {
     const LATEST: i64 = -1;
     request.replica_id.0 == -1
         && request.isolation_level == 0
-        && request.topics.iter().flat_map(|topic| &topic.partitions).all(|requested| requested.timestamp == LATEST)
+        && request
+            .topics
+            .iter()
+            .flat_map(|topic| &topic.partitions)
+            .all(|requested| requested.timestamp == LATEST)
 }
 
 /// Returns whether a controller's response reports success, or `None` if the response has only

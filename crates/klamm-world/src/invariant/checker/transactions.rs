@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_broker::ReplicaInspection;
-use klamm_sim_client::read_key;
 use klamm_common::{Timestamp, TopicPartition};
+use klamm_sim_client::read_key;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::internal::Schema as _;
 use klamm_wire::internal::offsets::{GroupRecordKey, OffsetCommitValue};
@@ -16,7 +16,9 @@ use klamm_wire::record::control::EndTxnMarker;
 use klamm_wire::record::record::Record;
 use klamm_wire::{RecordBatch, StrBytes};
 
-use crate::invariant::model::{CompletedTxn, Entry, OFFSETS_TOPIC, OpenTxn, Partition, Replica, STATE_TOPIC, Tag};
+use crate::invariant::model::{
+    CompletedTxn, Entry, OFFSETS_TOPIC, OpenTxn, Partition, Replica, STATE_TOPIC, Tag,
+};
 use crate::invariant::report::Report;
 use crate::invariant::rules::t06_states::State;
 use crate::invariant::rules::{t04_atomic, t05_no_hanging, t06_states, t08_zombies, t09_offsets};
@@ -114,7 +116,8 @@ impl Transactions {
             let new = || !self.contents.contains_key(&(index, entry.base, entry.crc));
             (internal || entry.transactional) && new()
         };
-        let (Some(first), Some(last)) = (entries.iter().find(is_relevant), entries.iter().rfind(is_relevant)) else {
+        let (Some(first), Some(last)) = (entries.iter().find(is_relevant), entries.iter().rfind(is_relevant))
+        else {
             return;
         };
         let mut from = first.base;
@@ -171,13 +174,15 @@ impl Transactions {
     /// committed (it may have been a stale leader until then). Their transactions are excluded from
     /// the record counts. A transaction whose marker was also deleted is treated as complete.
     fn skip(&mut self, index: usize, partition: &mut Partition, log_start: i64) {
-        let deleted = self.contents.range_mut((index, 0, 0)..(index, log_start, 0)).map(|(_, observed)| observed);
+        let deleted =
+            self.contents.range_mut((index, 0, 0)..(index, log_start, 0)).map(|(_, observed)| observed);
         for observed in deleted.filter(|observed| !observed.applied) {
             observed.applied = true;
             match observed.content {
                 Content::Data { tag, .. } => self.tags.uncounted(tag),
                 Content::Marker(_) => {
-                    if let Some(tag) = partition.txns.open.remove(&observed.producer_id).and_then(|open| open.tag)
+                    if let Some(tag) =
+                        partition.txns.open.remove(&observed.producer_id).and_then(|open| open.tag)
                     {
                         self.tags.uncounted(tag);
                     }
@@ -192,7 +197,8 @@ impl Transactions {
 
     fn apply_entry(&mut self, index: usize, partition: &mut Partition, entry: &Entry, report: &mut Report) {
         let observed = self.contents.get_mut(&(index, entry.base, entry.crc));
-        let (at, fence) = observed.as_ref().map_or((report.at, None), |observed| (observed.at, observed.fence));
+        let (at, fence) =
+            observed.as_ref().map_or((report.at, None), |observed| (observed.at, observed.fence));
         let content = observed.map(|observed| {
             observed.applied = true;
             observed.content.clone()
@@ -375,7 +381,7 @@ fn state(bytes: &Bytes) -> Option<State> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, entry, violations, healthy, log, replica_mut, registration};
+    use crate::invariant::fixture::{LEADER, entry, healthy, log, registration, replica_mut, violations};
     use klamm_sim_client::{TransactionOutcome, TransactionalReport};
 
     /// Turns the fixture's first batch into part of transaction 4 of client 1, with producer id 7
@@ -387,7 +393,8 @@ mod tests {
         leader.log.push(first);
         leader.log.push(entry(5, 9, 0));
         let content = Content::Data { tag: (1, 4), read: -1, numbers: vec![0, 1, 2, 3, 4] };
-        let observed = ObservedBatch { content, at: Timestamp(0), producer_id: 7, fence: None, applied: false };
+        let observed =
+            ObservedBatch { content, at: Timestamp(0), producer_id: 7, fence: None, applied: false };
         let mut all = Transactions::default();
         all.contents.insert((0, 0, first.crc), observed);
         all
@@ -410,11 +417,18 @@ mod tests {
         let mut all = transactional(&mut partition);
         assert!(violations(|report| all.apply_committed(0, &mut partition, report)).is_empty());
         registration(&mut partition).leader_epoch = 1;
-        assert!(violations(|report| all.check_across_partitions(std::slice::from_ref(&partition), report)).is_empty());
-        registration(&mut partition).leader_epoch = 0;
-        assert_eq!(violations(|report| all.check_across_partitions(std::slice::from_ref(&partition), report)), ["T5"]);
         assert!(
-            violations(|report| all.check_across_partitions(std::slice::from_ref(&partition), report)).is_empty(),
+            violations(|report| all.check_across_partitions(std::slice::from_ref(&partition), report))
+                .is_empty()
+        );
+        registration(&mut partition).leader_epoch = 0;
+        assert_eq!(
+            violations(|report| all.check_across_partitions(std::slice::from_ref(&partition), report)),
+            ["T5"]
+        );
+        assert!(
+            violations(|report| all.check_across_partitions(std::slice::from_ref(&partition), report))
+                .is_empty(),
             "the violation is reported only once"
         );
         // The next leader has the marker, but has not committed it yet.
@@ -466,7 +480,9 @@ mod tests {
         let check_outcomes = |all: &Transactions| {
             let outcome = TransactionOutcome::Committed { records: 5 };
             let outcomes = [(4, outcome)].into();
-            violations(|report| all.tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, report))
+            violations(|report| {
+                all.tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, report)
+            })
         };
         let mut partition = healthy();
         let mut all = transactional(&mut partition);
@@ -484,7 +500,8 @@ mod tests {
         (leader.view.log_start, leader.view.log_end, leader.view.high_watermark) = (11, 11, 11);
         let marker = EndTxnMarker { committed: true, coordinator_epoch: 0 };
         let content = Content::Marker(marker);
-        let observed = ObservedBatch { content, at: Timestamp(0), producer_id: 7, fence: None, applied: false };
+        let observed =
+            ObservedBatch { content, at: Timestamp(0), producer_id: 7, fence: None, applied: false };
         all.contents.insert((0, 10, 1), observed);
         all.apply_committed(0, &mut partition, &mut Report::default());
         assert!(partition.txns.open.is_empty() && check_outcomes(&all).is_empty());
@@ -498,7 +515,9 @@ mod tests {
         all.apply_committed(0, &mut partition, &mut Report::default());
         let check_outcomes = |all: &Transactions| {
             let outcomes = [(4, TransactionOutcome::Committed { records: 5 })].into();
-            violations(|report| all.tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, report))
+            violations(|report| {
+                all.tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, report)
+            })
         };
         assert_eq!(check_outcomes(&all), ["T4"]);
         all.exclude_open(&[partition]);

@@ -4,8 +4,8 @@
 use klamm_sorted::SortedSet;
 use std::sync::Arc;
 
-use klamm_metadata::{LeaderRecoveryState, PartitionRegistration};
 use klamm_common::{NodeId, TopicPartition};
+use klamm_metadata::{LeaderRecoveryState, PartitionRegistration};
 use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 
@@ -386,7 +386,7 @@ impl Partition {
 
 #[cfg(test)]
 mod tests {
-    use crate::invariant::fixture::{FOLLOWER, LEADER, healthy, replica_mut, registration};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, healthy, registration, replica_mut};
 
     #[test]
     fn records_committed_by_stale_leader_are_reported_as_lost() {

@@ -1,8 +1,8 @@
 //! The model of one replica: its log, its reported state, and its tolerated divergence.
 
 use klamm_broker::ReplicaView;
-use klamm_log::EpochEntry;
 use klamm_common::NodeId;
+use klamm_log::EpochEntry;
 use klamm_sorted::SortedSet;
 
 use super::{Entry, LogModel};

@@ -62,8 +62,9 @@ impl Txns {
             return Some(TxnState::Open);
         }
         let from = self.completed.partition_point(|completed| completed.marker <= base);
-        let completed =
-            self.completed[from..].iter().find(|completed| completed.producer_id == producer_id && completed.first <= base);
+        let completed = self.completed[from..]
+            .iter()
+            .find(|completed| completed.producer_id == producer_id && completed.first <= base);
         completed.map(|completed| if completed.commit { TxnState::Committed } else { TxnState::Aborted })
     }
 

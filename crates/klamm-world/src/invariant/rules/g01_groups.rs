@@ -163,7 +163,12 @@ impl Groups {
     /// Returns the violation to report if the coordinator accepts this member's commit. Returns
     /// `None` if the commit is valid, or if no member is known to have joined, in which case the
     /// group uses another protocol or none.
-    pub(crate) fn violation_if_accepted(&self, coordinator: i32, generation: i32, member: &Member) -> Option<String> {
+    pub(crate) fn violation_if_accepted(
+        &self,
+        coordinator: i32,
+        generation: i32,
+        member: &Member,
+    ) -> Option<String> {
         let group = self.groups.get(&member.group).filter(|_| generation >= 0)?;
         let id = &member.id;
         if group.partial.is_some_and(|first| generation <= first) {
@@ -251,8 +256,14 @@ mod tests {
         let (a, b) = (member("a"), member("b"));
         assert!(groups.violation_if_accepted(0, 7, &a).is_none(), "the group uses another protocol");
         violations(|report| groups.joined(0, 2, &a, report));
-        assert!(groups.violation_if_accepted(0, 2, &a).is_none() && groups.violation_if_accepted(0, -1, &a).is_none());
-        assert!(groups.violation_if_accepted(0, 2, &b).is_some() && groups.violation_if_accepted(0, 1, &a).is_some());
+        assert!(
+            groups.violation_if_accepted(0, 2, &a).is_none()
+                && groups.violation_if_accepted(0, -1, &a).is_none()
+        );
+        assert!(
+            groups.violation_if_accepted(0, 2, &b).is_some()
+                && groups.violation_if_accepted(0, 1, &a).is_some()
+        );
         assert!(
             groups.violation_if_accepted(1, 2, &a).is_none(),
             "the next coordinator loads the generation from the log"
@@ -260,18 +271,30 @@ mod tests {
         violations(|report| groups.joined(0, 3, &b, report));
         assert!(groups.violation_if_accepted(0, 2, &a).is_some(), "the generation is 3");
         violations(|report| groups.assigned(0, 3, &b, [], report));
-        assert!(groups.violation_if_accepted(1, 2, &a).is_some() && groups.violation_if_accepted(1, 3, &b).is_none());
+        assert!(
+            groups.violation_if_accepted(1, 2, &a).is_some()
+                && groups.violation_if_accepted(1, 3, &b).is_none()
+        );
         let old = Member { instance: Some(name("i")), ..member("old") };
         let new = Member { instance: Some(name("i")), ..member("new") };
         violations(|report| groups.joined(1, 4, &old, report));
         violations(|report| groups.joined(1, 4, &new, report));
-        assert!(groups.violation_if_accepted(1, 4, &old).is_some() && groups.violation_if_accepted(1, 4, &new).is_none());
+        assert!(
+            groups.violation_if_accepted(1, 4, &old).is_some()
+                && groups.violation_if_accepted(1, 4, &new).is_none()
+        );
         let mut downgraded = groups.clone();
         downgraded.became_classic(&name("g"), 6, [&b.id].into_iter());
-        assert!(downgraded.violation_if_accepted(1, 6, &b).is_none() && downgraded.violation_if_accepted(1, 7, &b).is_some());
+        assert!(
+            downgraded.violation_if_accepted(1, 6, &b).is_none()
+                && downgraded.violation_if_accepted(1, 7, &b).is_some()
+        );
         groups.reset();
         violations(|report| groups.joined(2, 4, &a, report));
-        assert!(groups.violation_if_accepted(2, 4, &b).is_none(), "earlier joins are unknown after the reset");
+        assert!(
+            groups.violation_if_accepted(2, 4, &b).is_none(),
+            "earlier joins are unknown after the reset"
+        );
         violations(|report| groups.joined(2, 5, &a, report));
         assert!(groups.violation_if_accepted(2, 5, &b).is_some());
     }

@@ -101,7 +101,9 @@ impl Epochs {
                 }
             }
         }
-        if let Some((by, returned)) = self.returned_epoch.filter(|(by, returned)| *by < coordinator && group.epoch < *returned) {
+        if let Some((by, returned)) =
+            self.returned_epoch.filter(|(by, returned)| *by < coordinator && group.epoch < *returned)
+        {
             let detail = format!(
                 "the group epoch is {}, but the coordinator of leader epoch {by} returned epoch {returned}",
                 group.epoch
@@ -179,7 +181,9 @@ fn unassigned_partitions(
     partitions: impl Fn(&StrBytes, i64) -> Vec<(Uuid, i32)>,
     report: &mut Report,
 ) {
-    let Some(known) = group.checked_metadata_offset.filter(|_| group.target_epoch == group.epoch) else { return };
+    let Some(known) = group.checked_metadata_offset.filter(|_| group.target_epoch == group.epoch) else {
+        return;
+    };
     let topics: SortedSet<_> = group.members.iter().flat_map(|member| &member.topics).collect();
     let mut due = topics.into_iter().flat_map(|topic| partitions(topic, known));
     let is_unassigned = |key: &(Uuid, i32)| !group.members.iter().any(|member| member.target.contains(key));
@@ -207,7 +211,8 @@ pub(crate) fn violation_if_accepted(
     if epoch == known.epoch {
         return None;
     }
-    let violation = Some(format!("{member} committed in epoch {epoch}, but its member epoch is {}", known.epoch));
+    let violation =
+        Some(format!("{member} committed in epoch {epoch}, but its member epoch is {}", known.epoch));
     if epoch > known.epoch || release < KafkaVersion::V4_3 {
         return violation;
     }

@@ -101,7 +101,7 @@ impl Deliveries {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, violations, healthy, replica_mut};
+    use crate::invariant::fixture::{FOLLOWER, healthy, replica_mut, violations};
 
     #[test]
     fn detects_committed_record_that_was_never_delivered() {

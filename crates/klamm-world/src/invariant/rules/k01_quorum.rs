@@ -1,8 +1,8 @@
 //! K1 to K8, and K12: the metadata quorum. Kafka's `RaftEventSimulationTest` checks the same
 //! properties of its own quorum.
 
-use klamm_controller::QuorumView;
 use klamm_common::NodeId;
+use klamm_controller::QuorumView;
 use klamm_sorted::SortedMap;
 
 use crate::invariant::model::{Entry, LogModel};
@@ -168,7 +168,14 @@ impl Quorum {
 
     /// Compares a node's copy of the log with the committed log. The node considers offsets below
     /// `below` committed.
-    pub(crate) fn check_copy(&self, node: NodeId, log: &LogModel, log_start: i64, below: i64, report: &mut Report) {
+    pub(crate) fn check_copy(
+        &self,
+        node: NodeId,
+        log: &LogModel,
+        log_start: i64,
+        below: i64,
+        report: &mut Report,
+    ) {
         let to = below.min(self.committed.end());
         if let Some(offset) = log.first_difference(&self.committed, log_start, to, false) {
             report.violation(
@@ -197,7 +204,7 @@ impl Quorum {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{entry, violations, log};
+    use crate::invariant::fixture::{entry, log, violations};
 
     fn view(leader: i32, epoch: i32, high_watermark: i64, log_end: i64) -> QuorumView {
         QuorumView {

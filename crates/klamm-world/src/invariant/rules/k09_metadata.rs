@@ -1,7 +1,7 @@
 //! K9, K10, K13 and K14: the interaction between brokers and the controller.
 
-use klamm_metadata::MetadataImage;
 use klamm_common::{NodeId, ReplyTo};
+use klamm_metadata::MetadataImage;
 use klamm_sorted::SortedMap;
 
 use crate::invariant::report::{Invariant, Report, When};
@@ -87,7 +87,9 @@ impl Writes {
 /// heartbeat.
 pub(crate) fn unfenced(node: NodeId, heartbeat_offset: i64, registered_at: i64, report: &mut Report) {
     if heartbeat_offset < registered_at {
-        let detail = format!("unfenced at metadata offset {heartbeat_offset}, but it registered at offset {registered_at}");
+        let detail = format!(
+            "unfenced at metadata offset {heartbeat_offset}, but it registered at offset {registered_at}"
+        );
         report.violation(K13, &format!("broker {node}"), detail);
     }
 }
@@ -106,9 +108,9 @@ pub(crate) fn shutdown_granted(node: NodeId, image: &MetadataImage, report: &mut
 
 #[cfg(test)]
 mod tests {
+    use klamm_common::CallId;
     use klamm_metadata::MetadataPublisher;
     use klamm_metadata::record::{PartitionRecord, TopicRecord};
-    use klamm_common::CallId;
     use klamm_wire::Uuid;
 
     use super::*;
@@ -123,7 +125,8 @@ mod tests {
         for (high_watermark, expected) in [(9, 1), (10, 0)] {
             writes.wrote(NodeId(100), peer, 10);
             assert_eq!(
-                violations(|report| writes.on_response(NodeId(100), peer, true, high_watermark, report)).len(),
+                violations(|report| writes.on_response(NodeId(100), peer, true, high_watermark, report))
+                    .len(),
                 expected
             );
         }

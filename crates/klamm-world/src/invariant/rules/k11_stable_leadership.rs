@@ -80,7 +80,10 @@ impl Stability {
     ) {
         if let Some(since) = self.isolated.get(&node)
             && *since + MAX_TIME_WITHOUT_MAJORITY < at
-            && self.disturbances.get(&node).is_none_or(|disturbance| disturbance.open == 1 && disturbance.last == *since)
+            && self
+                .disturbances
+                .get(&node)
+                .is_none_or(|disturbance| disturbance.open == 1 && disturbance.last == *since)
             && voters.len() > 1
         {
             report.violation(
@@ -139,7 +142,12 @@ mod tests {
     fn detects_isolated_leader_that_does_not_step_down() {
         let mut stability = Stability::default();
         stability.set_isolated(NodeId(100), true, at(20));
-        assert!(violations(|report| stability.check_leader(NodeId(100), 1, &VOTERS, at(25), report)).is_empty());
-        assert_eq!(violations(|report| stability.check_leader(NodeId(100), 1, &VOTERS, at(40), report)), ["K11"]);
+        assert!(
+            violations(|report| stability.check_leader(NodeId(100), 1, &VOTERS, at(25), report)).is_empty()
+        );
+        assert_eq!(
+            violations(|report| stability.check_leader(NodeId(100), 1, &VOTERS, at(40), report)),
+            ["K11"]
+        );
     }
 }

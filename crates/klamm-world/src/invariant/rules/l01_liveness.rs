@@ -1,8 +1,8 @@
 //! L1 to L5, L7, and L9 to L12: the cluster recovers within a bounded time after the faults have
 //! healed.
 
-use klamm_metadata::NO_LEADER;
 use klamm_common::NodeId;
+use klamm_metadata::NO_LEADER;
 
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
@@ -160,7 +160,9 @@ pub(crate) fn down(node: NodeId, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, violations, healthy, replica_mut, registration};
+    use crate::invariant::fixture::{
+        FOLLOWER, LEADER, OTHER, healthy, registration, replica_mut, violations,
+    };
 
     #[test]
     fn detects_failure_to_recover() {

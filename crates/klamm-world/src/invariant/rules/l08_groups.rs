@@ -77,7 +77,7 @@ mod tests {
     use klamm_broker::GroupMemberInspection;
 
     use super::*;
-    use crate::invariant::fixture::{violations, healthy};
+    use crate::invariant::fixture::{healthy, violations};
 
     #[test]
     fn detects_group_that_does_not_stabilize() {
@@ -97,7 +97,10 @@ mod tests {
         assert!(run_check(&group, &status).is_empty());
         assert_eq!(run_check(&GroupInspection { state: "Reconciling", ..group.clone() }, &status), ["L8"]);
         assert_eq!(run_check(&GroupInspection { members: Vec::new(), ..group.clone() }, &status), ["L8"]);
-        assert_eq!(run_check(&group, &MemberStatus { state: MemberState::Joining, ..status.clone() }), ["L8"]);
+        assert_eq!(
+            run_check(&group, &MemberStatus { state: MemberState::Joining, ..status.clone() }),
+            ["L8"]
+        );
         let other = StrBytes::from_static_str("b");
         assert_eq!(run_check(&group, &MemberStatus { member_id: other, ..status }), ["L8"]);
     }

@@ -64,7 +64,8 @@ pub(crate) fn committed(partition: &mut Partition, entries: &[Entry], report: &m
                 let known = entry.sequence != expected && may_know;
                 // Compaction may remove a batch before any leader has reported it as committed,
                 // which also leaves a gap in the offsets.
-                let violated = known && (is_duplicate || !partition.has_compaction_gaps(offset + 1, entry.base));
+                let violated =
+                    known && (is_duplicate || !partition.has_compaction_gaps(offset + 1, entry.base));
                 (expected, violated.then_some(if is_duplicate { P1 } else { P2 }))
             }
             Some(_) => (0, (entry.sequence != 0).then_some(P2)),
@@ -74,7 +75,8 @@ pub(crate) fn committed(partition: &mut Partition, entries: &[Entry], report: &m
                 if entry.sequence != 0 {
                     let detail =
                         format!("producer {} starts with sequence {}", entry.producer_id, entry.sequence);
-                    let loss_cause = "a log without state for a producer accepts any sequence number".to_owned();
+                    let loss_cause =
+                        "a log without state for a producer accepts any sequence number".to_owned();
                     report.loss(&partition.name, detail, loss_cause);
                 }
                 continue;
@@ -98,7 +100,7 @@ pub(crate) fn committed(partition: &mut Partition, entries: &[Entry], report: &m
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, entry, violations, healthy, replica_mut};
+    use crate::invariant::fixture::{LEADER, entry, healthy, replica_mut, violations};
     use crate::invariant::model::LogModel;
 
     fn batch(epoch: i16, sequence: i32) -> Entry {
@@ -113,7 +115,8 @@ mod tests {
             [(batch(1, 0), "P1"), (batch(1, 6), "P2"), (batch(0, 10), "P3"), (batch(2, 5), "P2")]
         {
             let mut partition = healthy();
-            let ids = violations(|report| committed(&mut partition, &[good[0], good[1], good[2], next], report));
+            let ids =
+                violations(|report| committed(&mut partition, &[good[0], good[1], good[2], next], report));
             assert_eq!(ids, [expected]);
         }
         let wrapped = [batch(0, 0), Entry { last: 10 + i64::from(i32::MAX) - 5, ..batch(0, 5) }, batch(0, 0)];
@@ -201,7 +204,11 @@ mod tests {
             let mut partition = healthy();
             assert!(violations(|report| committed(&mut partition, &[batch(0, 0)], report)).is_empty());
             replica_mut(&mut partition, LEADER).view.log_start = log_start;
-            assert_eq!(violations(|report| committed(&mut partition, &[next], report)), expected, "{log_start}");
+            assert_eq!(
+                violations(|report| committed(&mut partition, &[next], report)),
+                expected,
+                "{log_start}"
+            );
         }
     }
 }

@@ -83,7 +83,7 @@ impl Sends {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{entry, violations, healthy};
+    use crate::invariant::fixture::{entry, healthy, violations};
 
     #[test]
     fn detects_rejected_batch_in_log() {

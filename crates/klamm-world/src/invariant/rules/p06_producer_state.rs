@@ -1,7 +1,7 @@
 //! P6: a replica's producer state matches its log.
 
-use klamm_log::producer_state::ActiveProducer;
 use klamm_common::NodeId;
+use klamm_log::producer_state::ActiveProducer;
 use klamm_sorted::SortedMap;
 
 use crate::invariant::model::Partition;
@@ -45,7 +45,7 @@ pub(crate) fn scan(partition: &Partition, node: NodeId, known: &[ActiveProducer]
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, entry, violations, healthy, replica_mut};
+    use crate::invariant::fixture::{FOLLOWER, entry, healthy, replica_mut, violations};
     use crate::invariant::model::Entry;
 
     #[test]

@@ -19,7 +19,8 @@ pub(crate) fn check(partition: &Partition, node: NodeId, report: &mut Report) {
     let Some(replica) = partition.replicas.get(&node).filter(|replica| replica.running) else { return };
     for (other_id, other) in partition.replicas.iter().filter(|(id, other)| **id != node && other.running) {
         let to = replica.view.high_watermark.min(other.view.high_watermark);
-        let from = replica.matches_to.min(other.matches_to).max(replica.start_offset()).max(other.start_offset());
+        let from =
+            replica.matches_to.min(other.matches_to).max(replica.start_offset()).max(other.start_offset());
         let sparse = replica.view.compacted || other.view.compacted;
         if let Some(offset) = replica.differs_from(other, from, to, sparse) {
             let detail = format!(
@@ -62,7 +63,9 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, entry, violations, healthy, log, replica_mut, registration};
+    use crate::invariant::fixture::{
+        FOLLOWER, LEADER, OTHER, entry, healthy, log, registration, replica_mut, violations,
+    };
 
     #[test]
     fn detects_different_record_below_high_watermark() {
@@ -113,7 +116,9 @@ mod tests {
         assert!(violations(|report| check(&partition, OTHER, report)).is_empty());
         replica_mut(&mut partition, OTHER).running = false;
         partition.clear_unclean_if_recovered();
-        assert!(partition.unclean.is_none() && violations(|report| check(&partition, LEADER, report)).is_empty());
+        assert!(
+            partition.unclean.is_none() && violations(|report| check(&partition, LEADER, report)).is_empty()
+        );
     }
 
     #[test]

@@ -79,7 +79,9 @@ mod tests {
     use klamm_log::EpochEntry;
     use klamm_sorted::SortedSet;
 
-    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, entry, violations, healthy, log, replica_mut, registration};
+    use crate::invariant::fixture::{
+        FOLLOWER, LEADER, OTHER, entry, healthy, log, registration, replica_mut, violations,
+    };
     use crate::invariant::model::Ack;
 
     #[test]
@@ -168,10 +170,7 @@ mod tests {
         assert!(violations(|report| check(&partition, report)).is_empty());
         partition.truncate_replica(FOLLOWER, 5);
         let follower = replica_mut(&mut partition, FOLLOWER);
-        assert_eq!(
-            (&follower.early_writes[..], &follower.kept_in_gap[..]),
-            (&[entry(0, 4, 2)][..], &[][..])
-        );
+        assert_eq!((&follower.early_writes[..], &follower.kept_in_gap[..]), (&[entry(0, 4, 2)][..], &[][..]));
         follower.log.push(entry(5, 9, 3));
         partition.compare_replicas();
         assert_eq!(violations(|report| check(&partition, report)), ["S3"]);

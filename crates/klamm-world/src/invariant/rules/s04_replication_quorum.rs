@@ -48,7 +48,9 @@ mod tests {
     use super::*;
     use klamm_broker::ReplicaView;
 
-    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, violations, healthy, replica_mut, registration};
+    use crate::invariant::fixture::{
+        FOLLOWER, LEADER, OTHER, healthy, registration, replica_mut, violations,
+    };
 
     #[test]
     fn detects_candidate_missing_from_maximal_isr() {

@@ -31,7 +31,7 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, entry, violations, healthy};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, entry, healthy, violations};
     use crate::invariant::model::Ack;
 
     #[test]

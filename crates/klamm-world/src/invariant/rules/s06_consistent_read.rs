@@ -60,7 +60,7 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, violations, healthy};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, healthy, violations};
 
     #[test]
     fn detects_uncommitted_changed_or_lost_read() {

@@ -43,7 +43,7 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{OTHER, violations, healthy};
+    use crate::invariant::fixture::{OTHER, healthy, violations};
 
     #[test]
     fn detects_isr_member_missing_committed_record() {

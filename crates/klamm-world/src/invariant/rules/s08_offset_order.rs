@@ -46,7 +46,7 @@ pub(crate) fn check(partition: &Partition, node: NodeId, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, violations, healthy, replica_mut};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, healthy, replica_mut, violations};
 
     #[test]
     fn detects_offsets_out_of_order() {

@@ -69,11 +69,18 @@ pub(crate) fn check(partition: &Partition, node: NodeId, before: Option<&Replica
 /// Checks the latest offset that a broker returned to a client in a leader epoch. No broker may
 /// have returned a larger one in this or an earlier epoch (KIP-207). A stale leader may return a
 /// smaller offset than its successors did.
-pub(crate) fn latest_offset(partition: &mut Partition, node: NodeId, epoch: i32, end: i64, report: &mut Report) {
+pub(crate) fn latest_offset(
+    partition: &mut Partition,
+    node: NodeId,
+    epoch: i32,
+    end: i64,
+    report: &mut Report,
+) {
     if epoch < partition.last_loss_epoch {
         return;
     }
-    let before = partition.reported_latest_offsets.range(..=epoch).max_by_key(|(_, latest_offset)| **latest_offset);
+    let before =
+        partition.reported_latest_offsets.range(..=epoch).max_by_key(|(_, latest_offset)| **latest_offset);
     if let Some((earlier, latest_offset)) = before.filter(|(_, latest_offset)| **latest_offset > end) {
         let detail = format!(
             "broker {node} returned latest offset {end} in leader epoch {epoch}, but {latest_offset} was \
@@ -90,7 +97,7 @@ pub(crate) fn latest_offset(partition: &mut Partition, node: NodeId, epoch: i32,
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, violations, healthy, replica_mut};
+    use crate::invariant::fixture::{LEADER, healthy, replica_mut, violations};
 
     #[test]
     fn detects_decreasing_high_watermark() {
@@ -104,15 +111,25 @@ mod tests {
     fn detects_decreasing_latest_offset() {
         let mut partition = healthy();
         partition.true_hw = 12;
-        let mut list_offsets = |epoch, end| violations(|report| latest_offset(&mut partition, LEADER, epoch, end, report));
-        assert!(list_offsets(0, 8).is_empty() && list_offsets(0, 10).is_empty() && list_offsets(2, 10).is_empty());
-        assert!(list_offsets(1, 10).is_empty() && list_offsets(2, 12).is_empty(), "epoch 1 belongs to a stale leader");
-        assert!(list_offsets(1, 11).is_empty(), "a client that has seen epoch 2 knows that this result is older");
+        let mut list_offsets =
+            |epoch, end| violations(|report| latest_offset(&mut partition, LEADER, epoch, end, report));
+        assert!(
+            list_offsets(0, 8).is_empty() && list_offsets(0, 10).is_empty() && list_offsets(2, 10).is_empty()
+        );
+        assert!(
+            list_offsets(1, 10).is_empty() && list_offsets(2, 12).is_empty(),
+            "epoch 1 belongs to a stale leader"
+        );
+        assert!(
+            list_offsets(1, 11).is_empty(),
+            "a client that has seen epoch 2 knows that this result is older"
+        );
         assert_eq!(list_offsets(0, 9), ["S9"]);
         assert_eq!(list_offsets(3, 11), ["S9"]);
         partition.last_loss_epoch = 4;
         partition.reported_latest_offsets.clear();
-        let mut list_offsets = |epoch, end| violations(|report| latest_offset(&mut partition, LEADER, epoch, end, report));
+        let mut list_offsets =
+            |epoch, end| violations(|report| latest_offset(&mut partition, LEADER, epoch, end, report));
         assert!(
             list_offsets(3, 12).is_empty() && list_offsets(4, 6).is_empty(),
             "a stale leader may report offsets that were lost"
@@ -122,7 +139,8 @@ mod tests {
     #[test]
     fn offset_known_only_to_deposed_leader_may_be_lost() {
         let mut partition = healthy();
-        let mut list_offsets = |epoch, end| violations(|report| latest_offset(&mut partition, LEADER, epoch, end, report));
+        let mut list_offsets =
+            |epoch, end| violations(|report| latest_offset(&mut partition, LEADER, epoch, end, report));
         assert!(list_offsets(1, 15).is_empty(), "only offsets below 10 are committed");
         assert!(list_offsets(3, 10).is_empty());
         assert_eq!(list_offsets(4, 9), ["S9"]);

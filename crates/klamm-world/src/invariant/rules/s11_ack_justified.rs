@@ -113,7 +113,7 @@ pub(crate) fn check(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, entry, violations, healthy, replica_mut};
+    use crate::invariant::fixture::{LEADER, entry, healthy, replica_mut, violations};
     use crate::invariant::model::Ack;
 
     fn success(level: i16, base_offset: i64, sent: Entry) -> ProduceResult {
@@ -138,7 +138,10 @@ mod tests {
     #[test]
     fn detects_incorrect_offset_in_response() {
         let partition = healthy();
-        assert_eq!(violations(|report| check(&partition, &success(1, 0, entry(5, 9, 0)), None, report)), ["P4"]);
+        assert_eq!(
+            violations(|report| check(&partition, &success(1, 0, entry(5, 9, 0)), None, report)),
+            ["P4"]
+        );
     }
 
     #[test]
@@ -161,7 +164,8 @@ mod tests {
         let mut partition = healthy();
         let before = replica_mut(&mut partition, LEADER).view.clone();
         replica_mut(&mut partition, LEADER).view.log_end = 15;
-        let result = ProduceResult { error: ErrorCode::NotEnoughReplicas, ..success(-1, -1, entry(10, 14, 0)) };
+        let result =
+            ProduceResult { error: ErrorCode::NotEnoughReplicas, ..success(-1, -1, entry(10, 14, 0)) };
         assert_eq!(violations(|report| check(&partition, &result, Some(&before), report)), ["S11"]);
     }
 }

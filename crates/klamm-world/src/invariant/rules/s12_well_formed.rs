@@ -1,7 +1,7 @@
 //! S12: a log is well formed, and its leader epoch cache matches its batches.
 
-use klamm_log::EpochEntry;
 use klamm_common::NodeId;
+use klamm_log::EpochEntry;
 
 use crate::invariant::model::Entry;
 use crate::invariant::model::Partition;
@@ -110,7 +110,7 @@ fn from_offset(from: i64, entries: impl Iterator<Item = (i32, i64)>) -> Vec<(i32
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, entry, violations, healthy, log, replica_mut};
+    use crate::invariant::fixture::{FOLLOWER, entry, healthy, log, replica_mut, violations};
 
     /// A broker that lost power and restarts before its session expires leads according to stale
     /// metadata. Its coordinator writes at its new log end offset.
@@ -181,7 +181,11 @@ mod tests {
         replica_mut(&mut partition, FOLLOWER).log = log(&[(0, 4, 0), (7, 9, 0)]);
         for (log_start, counted) in [(0, 1), (6, 1), (7, 0)] {
             replica_mut(&mut partition, FOLLOWER).epochs.log_start = log_start;
-            assert_eq!(violations(|report| check(&partition, FOLLOWER, 0, report)).len(), counted, "{log_start}");
+            assert_eq!(
+                violations(|report| check(&partition, FOLLOWER, 0, report)).len(),
+                counted,
+                "{log_start}"
+            );
         }
     }
 
@@ -191,7 +195,11 @@ mod tests {
         replica_mut(&mut partition, FOLLOWER).log = log(&[(0, 4, 6), (5, 9, 4)]);
         for (log_start, counted) in [(0, 1), (4, 1), (5, 0)] {
             replica_mut(&mut partition, FOLLOWER).epochs.log_start = log_start;
-            assert_eq!(violations(|report| check(&partition, FOLLOWER, 0, report)).len(), counted, "{log_start}");
+            assert_eq!(
+                violations(|report| check(&partition, FOLLOWER, 0, report)).len(),
+                counted,
+                "{log_start}"
+            );
         }
     }
 

@@ -31,7 +31,7 @@ pub(crate) fn wrote(partition: &mut Partition, node: NodeId, entries: &[Entry], 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, violations, healthy};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, healthy, violations};
 
     #[test]
     fn detects_second_writer_in_epoch() {

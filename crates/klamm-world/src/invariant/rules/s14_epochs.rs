@@ -1,7 +1,7 @@
 //! S14: epochs only increase, and no broker is ahead of the controller.
 
-use klamm_metadata::PartitionRegistration;
 use klamm_common::NodeId;
+use klamm_metadata::PartitionRegistration;
 
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
@@ -52,7 +52,7 @@ pub(crate) fn check(partition: &Partition, node: NodeId, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, violations, healthy, replica_mut, registration};
+    use crate::invariant::fixture::{FOLLOWER, healthy, registration, replica_mut, violations};
 
     #[test]
     fn detects_decreasing_or_skipped_epochs() {

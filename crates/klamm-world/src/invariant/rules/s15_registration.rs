@@ -64,11 +64,11 @@ pub(crate) fn check(partition: &Partition, cluster: &ClusterImage, report: &mut 
 
 #[cfg(test)]
 mod tests {
-    use klamm_metadata::{MetadataPublisher, PartitionRegistration, record::RegisterBrokerRecord};
     use klamm_common::NodeId;
+    use klamm_metadata::{MetadataPublisher, PartitionRegistration, record::RegisterBrokerRecord};
 
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, violations, healthy, registration};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, OTHER, healthy, registration, violations};
 
     fn cluster(fenced: Option<NodeId>) -> MetadataPublisher {
         let mut publisher = MetadataPublisher::new();
@@ -107,12 +107,17 @@ mod tests {
             );
         }
         let mut partition = healthy();
-        assert_eq!(violations(|report| check(&partition, &cluster(Some(OTHER)).image().cluster, report)), ["S15"]);
+        assert_eq!(
+            violations(|report| check(&partition, &cluster(Some(OTHER)).image().cluster, report)),
+            ["S15"]
+        );
         partition.elr_enabled = false;
         let r = registration(&mut partition);
         (r.isr, r.leader) = (Vec::new(), NO_LEADER);
         assert_eq!(violations(|report| check(&partition, &image.image().cluster, report)), ["S15"]);
         registration(&mut partition).isr = vec![OTHER];
-        assert!(violations(|report| check(&partition, &cluster(Some(OTHER)).image().cluster, report)).is_empty());
+        assert!(
+            violations(|report| check(&partition, &cluster(Some(OTHER)).image().cluster, report)).is_empty()
+        );
     }
 }

@@ -29,7 +29,7 @@ pub(crate) fn truncated(partition: &Partition, node: NodeId, from: i64, to: i64,
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, violations, healthy, registration};
+    use crate::invariant::fixture::{FOLLOWER, healthy, registration, violations};
 
     #[test]
     fn detects_candidate_truncating_committed_records() {

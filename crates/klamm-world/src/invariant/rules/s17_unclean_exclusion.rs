@@ -68,7 +68,9 @@ mod tests {
     use klamm_broker::ReplicaView;
     use klamm_sorted::SortedSet;
 
-    use crate::invariant::fixture::{FOLLOWER, OTHER, entry, violations, healthy, log, replica_mut, registration};
+    use crate::invariant::fixture::{
+        FOLLOWER, OTHER, entry, healthy, log, registration, replica_mut, violations,
+    };
     use crate::invariant::model::Replica;
 
     #[test]

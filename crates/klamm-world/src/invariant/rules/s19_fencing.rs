@@ -65,7 +65,7 @@ pub(crate) fn check(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, violations, healthy, replica_mut};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, healthy, replica_mut, violations};
 
     #[test]
     fn detects_state_update_from_fenced_or_diverging_fetch() {

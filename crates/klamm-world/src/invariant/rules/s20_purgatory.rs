@@ -130,7 +130,7 @@ mod tests {
     use klamm_common::ConnectionId;
 
     use super::*;
-    use crate::invariant::fixture::{LEADER, violations, healthy, replica_mut};
+    use crate::invariant::fixture::{LEADER, healthy, replica_mut, violations};
 
     #[test]
     fn detects_late_or_missing_response() {
@@ -164,7 +164,12 @@ mod tests {
     fn detects_delayed_acknowledgement() {
         let mut partition = healthy();
         let before = replica_mut(&mut partition, LEADER).view.clone();
-        assert_eq!(violations(|report| check_prompt_ack(&partition, LEADER, 9, Some(&before), report)), ["S20"]);
-        assert!(violations(|report| check_prompt_ack(&partition, LEADER, 10, Some(&before), report)).is_empty());
+        assert_eq!(
+            violations(|report| check_prompt_ack(&partition, LEADER, 9, Some(&before), report)),
+            ["S20"]
+        );
+        assert!(
+            violations(|report| check_prompt_ack(&partition, LEADER, 10, Some(&before), report)).is_empty()
+        );
     }
 }

@@ -48,7 +48,7 @@ pub(crate) fn advanced(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, violations, healthy, replica_mut};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, healthy, replica_mut, violations};
 
     #[test]
     fn detects_deletion_not_allowed_by_retention() {
@@ -64,10 +64,18 @@ mod tests {
         assert_eq!(run_check(keeps, 1_000, |_| {}), ["S21"], "the records have not expired yet");
         assert_eq!(run_check(Retention { deletes: false, ..keeps }, 1_001, |_| {}), ["S21"]);
         assert!(run_check(keeps, 0, |partition| partition.delete_requested = 5).is_empty());
-        assert!(run_check(keeps, 0, |partition| replica_mut(partition, FOLLOWER).epochs.log_start = 5).is_empty());
-        assert!(run_check(keeps, 1_000, |partition| replica_mut(partition, LEADER).view.compacted = true).is_empty());
+        assert!(
+            run_check(keeps, 0, |partition| replica_mut(partition, FOLLOWER).epochs.log_start = 5).is_empty()
+        );
+        assert!(
+            run_check(keeps, 1_000, |partition| replica_mut(partition, LEADER).view.compacted = true)
+                .is_empty()
+        );
         let compacts = Retention { deletes: false, ..keeps };
-        assert_eq!(run_check(compacts, 1_001, |partition| replica_mut(partition, LEADER).view.compacted = true), ["S21"]);
+        assert_eq!(
+            run_check(compacts, 1_001, |partition| replica_mut(partition, LEADER).view.compacted = true),
+            ["S21"]
+        );
         let sized = |bytes| Retention { deletes: true, ms: -1, bytes };
         assert!(run_check(sized(100), 0, |_| {}).is_empty());
         assert_eq!(run_check(sized(101), 0, |_| {}), ["S21"]);

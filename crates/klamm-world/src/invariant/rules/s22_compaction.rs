@@ -5,7 +5,7 @@ use klamm_broker::StoredRecord;
 use klamm_common::NodeId;
 use klamm_sorted::{SortedMap, SortedSet};
 
-use crate::invariant::model::{Partition, NewestRecord};
+use crate::invariant::model::{NewestRecord, Partition};
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S22: Invariant = Invariant {
@@ -42,7 +42,8 @@ pub(crate) fn scan(
         !present.contains(&offset) && stable.get(key).is_none_or(|newer| *newer < offset)
     };
     let newest = partition.newest.keys.iter();
-    let gone = newest.filter(|(key, at)| at.has_value && range.contains(&at.offset) && is_gone(key, at.offset));
+    let gone =
+        newest.filter(|(key, at)| at.has_value && range.contains(&at.offset) && is_gone(key, at.offset));
     let may_be_aborted = |at: &NewestRecord| match known {
         true => partition.txns.may_be_aborted(at.producer_id, at.offset),
         false => partition.committed.at(at.offset).is_some_and(|entry| entry.transactional),
@@ -57,7 +58,7 @@ pub(crate) fn scan(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, violations, healthy, replica_mut};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, healthy, replica_mut, violations};
     use crate::invariant::model::CompletedTxn;
     use crate::invariant::model::{Entry, NewestByKey};
 
@@ -78,7 +79,8 @@ mod tests {
         let mut partition = healthy();
         partition.newest.read(10, &[record(0, "a", Some("1"))]);
         let newer = [record(10, "a", Some("2"))];
-        let run_check = |partition: &Partition| violations(|report| scan(partition, FOLLOWER, &newer, true, report));
+        let run_check =
+            |partition: &Partition| violations(|report| scan(partition, FOLLOWER, &newer, true, report));
         assert_eq!(run_check(&partition), ["S22"], "offset 10 is not committed");
         replica_mut(&mut partition, FOLLOWER).view.high_watermark = 11;
         assert!(run_check(&partition).is_empty());
@@ -105,7 +107,10 @@ mod tests {
             violations(|report| scan(partition, FOLLOWER, records, true, report))
         };
         assert!(run_check(&partition, &all).is_empty());
-        assert!(run_check(&partition, &all[1..3]).is_empty(), "an older record and a tombstone may be removed");
+        assert!(
+            run_check(&partition, &all[1..3]).is_empty(),
+            "an older record and a tombstone may be removed"
+        );
         assert_eq!(run_check(&partition, &all[..2]), ["S22"]);
         let mut aborted = all.to_vec();
         aborted[2].producer_id = 7;

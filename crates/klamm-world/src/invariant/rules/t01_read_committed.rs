@@ -1,13 +1,13 @@
 //! T1, T2 and T12: the records that a `read_committed` consumer receives.
 
-use klamm_sim_client::AbortedTxnFilter;
 use klamm_common::NodeId;
+use klamm_sim_client::AbortedTxnFilter;
 use klamm_wire::FetchPartition;
 use klamm_wire::messages::fetch_response::AbortedTransaction;
 use klamm_wire::record::batch::BatchIter;
 
-use crate::invariant::model::TxnState;
 use crate::invariant::model::Partition;
+use crate::invariant::model::TxnState;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const T1: Invariant = Invariant {
@@ -34,7 +34,12 @@ pub(crate) const T12: Invariant = Invariant {
 };
 
 /// Checks a broker's response to a `read_committed` fetch.
-pub(crate) fn check_fetch(partition: &Partition, node: NodeId, response: &FetchPartition, report: &mut Report) {
+pub(crate) fn check_fetch(
+    partition: &Partition,
+    node: NodeId,
+    response: &FetchPartition,
+    report: &mut Report,
+) {
     let listed = response.aborted_transactions.clone().unwrap_or_default();
     let mut filter = AbortedTxnFilter::new(listed.clone());
     let (mut from, mut to) = (None, 0);
@@ -85,7 +90,9 @@ pub(crate) fn check_fetch(partition: &Partition, node: NodeId, response: &FetchP
         // from the index.
         let in_transaction =
             |(id, base): &&(i64, i64)| *id == done.producer_id && (done.first..done.marker).contains(base);
-        let Some(first_returned) = data.iter().filter(in_transaction).map(|(_, base)| *base).min() else { continue };
+        let Some(first_returned) = data.iter().filter(in_transaction).map(|(_, base)| *base).min() else {
+            continue;
+        };
         // A recovered segment rebuilds its index from the records that compaction left
         // (`LogSegment.recover`). The transaction then starts at its first record that must still
         // be filtered out.
@@ -107,7 +114,7 @@ pub(crate) fn check_fetch(partition: &Partition, node: NodeId, response: &FetchP
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, entry, violations, healthy, replica_mut};
+    use crate::invariant::fixture::{LEADER, entry, healthy, replica_mut, violations};
     use crate::invariant::model::Entry;
     use crate::invariant::model::{CompletedTxn, OpenTxn};
     use klamm_wire::ErrorCode;
@@ -151,7 +158,11 @@ mod tests {
         assert!(run_check(Some(true), &response(true, false)).is_empty());
         assert!(run_check(Some(false), &response(false, true)).is_empty());
         assert_eq!(run_check(Some(false), &response(false, false)), ["T1", "T12"]);
-        assert_eq!(run_check(Some(true), &response(true, true)), ["T1"], "a committed record is listed as aborted");
+        assert_eq!(
+            run_check(Some(true), &response(true, true)),
+            ["T1"],
+            "a committed record is listed as aborted"
+        );
     }
 
     #[test]

@@ -27,7 +27,8 @@ pub(crate) fn check(partition: &Partition, before: Option<&ReplicaView>, report:
     };
     let expected = stable_up_to(partition.txns.first_open());
     let open = partition.txns.open.iter().filter(|(id, open)| !leader.treats_as_stable(**id, open.first));
-    let expected_after_reload = stable_up_to(open.filter_map(|(id, open)| first_remaining_offset(leader, *id, open.first)).min());
+    let expected_after_reload =
+        stable_up_to(open.filter_map(|(id, open)| first_remaining_offset(leader, *id, open.first)).min());
     if view.last_stable != expected && view.last_stable != expected_after_reload {
         let detail = format!(
             "leader {id} has last stable offset {}, but its log gives {expected} (high watermark {})",
@@ -60,7 +61,7 @@ fn first_remaining_offset(leader: &Replica, producer_id: i64, first: i64) -> Opt
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, entry, violations, healthy, log, replica_mut};
+    use crate::invariant::fixture::{LEADER, entry, healthy, log, replica_mut, violations};
     use crate::invariant::model::OpenTxn;
 
     #[test]
@@ -77,7 +78,11 @@ mod tests {
         );
         let marker = Entry { producer_id: 7, control: true, transactional: true, ..entry(10, 10, 0) };
         replica_mut(&mut partition, LEADER).log.push(marker);
-        assert_eq!(violations(|report| check(&partition, None, report)), ["T3"], "the marker is not committed");
+        assert_eq!(
+            violations(|report| check(&partition, None, report)),
+            ["T3"],
+            "the marker is not committed"
+        );
         replica_mut(&mut partition, LEADER).reloaded = Some(11);
         assert!(
             violations(|report| check(&partition, None, report)).is_empty(),

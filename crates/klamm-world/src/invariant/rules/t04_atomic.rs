@@ -1,8 +1,8 @@
 //! T4 and T10: a transaction has the same outcome in every partition, and contains exactly the
 //! records that its producer sent in it.
 
-use klamm_sim_client::{TransactionOutcome, TransactionalReport};
 use klamm_common::TopicPartition;
+use klamm_sim_client::{TransactionOutcome, TransactionalReport};
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::invariant::model::Entry;
@@ -62,7 +62,11 @@ impl Tags {
             |text: String| format!("offset {} of transaction {number} of client {client} {text}", entry.base);
         if open.tag.is_some_and(|of| of != tag) {
             let of = open.tag.unwrap_or_default();
-            report.violation(T10, partition, detail(format!("is in transaction {} of client {}", of.1, of.0)));
+            report.violation(
+                T10,
+                partition,
+                detail(format!("is in transaction {} of client {}", of.1, of.0)),
+            );
         } else if open.epoch != entry.producer_epoch {
             let text = format!(
                 "has producer epoch {}, but its transaction has epoch {}",
@@ -136,7 +140,9 @@ impl Tags {
                 (
                     TransactionOutcome::Committed { records } | TransactionOutcome::Unknown { records },
                     Some(Decision { commit: true, records: committed_records }),
-                ) if records < committed_records || records > committed_records && !self.uncounted.contains(&tag) => {
+                ) if records < committed_records
+                    || records > committed_records && !self.uncounted.contains(&tag) =>
+                {
                     let detail = format!(
                         "transaction {number} has {committed_records} committed records, but its producer \
                              sent {records}"
@@ -204,7 +210,8 @@ mod tests {
         };
         use TransactionOutcome as O;
         assert!(
-            observed(4, O::Committed { records: 2 }).is_empty() && observed(4, O::Unknown { records: 2 }).is_empty()
+            observed(4, O::Committed { records: 2 }).is_empty()
+                && observed(4, O::Unknown { records: 2 }).is_empty()
         );
         assert!(observed(5, O::Aborted).is_empty() && observed(6, O::Aborted).is_empty());
         assert_eq!(observed(4, O::Aborted), ["T4"]);
@@ -220,7 +227,9 @@ mod tests {
         tags.uncounted((1, 4));
         let observed = |records| {
             let outcomes = [(4, TransactionOutcome::Committed { records })].into();
-            violations(|found| tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, found))
+            violations(|found| {
+                tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, found)
+            })
         };
         assert!(observed(2).is_empty() && observed(3).is_empty());
         assert_eq!(observed(1), ["T10"]);

@@ -45,7 +45,7 @@ pub(crate) fn check(states: &States, partition: &Partition, producer_id: i64, re
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{violations, healthy};
+    use crate::invariant::fixture::{healthy, violations};
     use crate::invariant::model::OpenTxn;
     use crate::invariant::rules::t06_states::tests::states;
     use crate::invariant::rules::t06_states::{COMPLETE_ABORT, EMPTY};

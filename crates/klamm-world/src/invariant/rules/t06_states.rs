@@ -221,7 +221,11 @@ impl States {
         if !now.into_iter().chain(late).any(|now| decided.contains(&now)) {
             let requested = if commit { "commit" } else { "abort" };
             let now = now.map_or("unknown", name);
-            report.violation(T7, id, format!("EndTxn ({requested}) succeeded, but the committed state is {now}"));
+            report.violation(
+                T7,
+                id,
+                format!("EndTxn ({requested}) succeeded, but the committed state is {now}"),
+            );
         }
     }
 }
@@ -306,7 +310,9 @@ pub(crate) mod tests {
         assert!(!lost.decided_in_doubt(7, 3), "there is only one decision");
         lost.appended(&[(id(), Some(state(PREPARE_COMMIT)))]);
         assert!(lost.decided_in_doubt(7, 3) && !lost.decided_in_doubt(7, 4));
-        violations(|report| _ = lost.on_state_committed(&id(), Some(&state(PREPARE_COMMIT)), Duration::ZERO, report));
+        violations(|report| {
+            _ = lost.on_state_committed(&id(), Some(&state(PREPARE_COMMIT)), Duration::ZERO, report)
+        });
         assert!(lost.decided_in_doubt(7, 3));
         violations(|report| _ = lost.on_state_committed(&id(), Some(&abort), Duration::ZERO, report));
         assert!(!lost.decided_in_doubt(7, 3), "both decisions are committed, which T7 reports");

@@ -49,7 +49,7 @@ pub(crate) fn marker(partition: &mut Partition, entry: &Entry, coordinator_epoch
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{entry, violations, healthy};
+    use crate::invariant::fixture::{entry, healthy, violations};
 
     #[test]
     fn detects_write_from_fenced_producer() {

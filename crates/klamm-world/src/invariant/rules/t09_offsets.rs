@@ -112,7 +112,13 @@ impl Offsets {
     }
 
     /// Checks an offset in an OffsetFetch response. -1 means no offset.
-    pub(crate) fn check_fetched(&self, request: &PendingOffsetFetch, partition: &TopicPartition, offset: i64, report: &mut Report) {
+    pub(crate) fn check_fetched(
+        &self,
+        request: &PendingOffsetFetch,
+        partition: &TopicPartition,
+        offset: i64,
+        report: &mut Report,
+    ) {
         if !self.groups.contains(&request.group) {
             return;
         }

@@ -46,7 +46,9 @@ impl World {
         on.skip = nth.saturating_sub(1);
         let (only, action) = match at {
             PausePoint::AlterPartitionInFlight => (ExtraFilter::All, RequestAction::Hold),
-            PausePoint::FollowerFetchAnswerInFlight => (ExtraFilter::ReplicaFetchResponses, RequestAction::HoldAnswer),
+            PausePoint::FollowerFetchAnswerInFlight => {
+                (ExtraFilter::ReplicaFetchResponses, RequestAction::HoldAnswer)
+            }
             PausePoint::AfterMetadataAppendBeforeReplication => {
                 (ExtraFilter::QuorumFetchResponses, RequestAction::HoldAnswer)
             }
@@ -96,7 +98,13 @@ impl World {
     }
 
     /// Handles a broker reaching an in-broker breakpoint.
-    pub(crate) fn on_breakpoint_reached(&mut self, node: NodeId, fault: u32, at: PausePoint, partition: &TopicPartition) {
+    pub(crate) fn on_breakpoint_reached(
+        &mut self,
+        node: NodeId,
+        fault: u32,
+        at: PausePoint,
+        partition: &TopicPartition,
+    ) {
         let id = FaultId(fault);
         self.fired(id, Some(node), || format!("{at} at {partition}"));
         if at == PausePoint::BetweenTruncateAndFetch && !self.faults.requests.iter().any(|rule| rule.id == id)

@@ -1,8 +1,8 @@
 //! Applies cluster faults.
 
 use klamm_broker::{Broker, GroupView};
-use klamm_controller::{Controller, ForcedChangeError};
 use klamm_common::{NodeId, TopicPartition};
+use klamm_controller::{Controller, ForcedChangeError};
 use klamm_wire::{ApiKey, StrBytes};
 
 use super::check::list_known;
@@ -23,7 +23,9 @@ impl World {
             Some(Node::Controller(controller)) if entry.inbox.can_step(now) => Some((slot, &**controller)),
             _ => None,
         });
-        controllers.filter(|(_, controller)| controller.is_active_and_writable()).max_by_key(|(_, c)| c.epoch())
+        controllers
+            .filter(|(_, controller)| controller.is_active_and_writable())
+            .max_by_key(|(_, c)| c.epoch())
     }
 
     pub(crate) fn check_controller(&self, action: &'static str) -> Result<&Controller, FaultError> {
@@ -54,7 +56,8 @@ impl World {
             ClusterFault::Log { partition, work } => {
                 self.check_partition(partition)?;
                 let compacted = |broker: &Broker| broker.is_compacted(partition);
-                if *work == LogWork::Compact && !self.hosting_brokers(partition).any(|(_, broker)| compacted(broker))
+                if *work == LogWork::Compact
+                    && !self.hosting_brokers(partition).any(|(_, broker)| compacted(broker))
                 {
                     let reason = format!(
                         "cannot compact {partition}: it needs cleanup.policy=compact and a replica on \
@@ -86,7 +89,10 @@ impl World {
     }
 
     /// Iterates over the brokers that host a replica of a partition and can step.
-    fn hosting_brokers<'a>(&'a self, partition: &'a TopicPartition) -> impl Iterator<Item = (usize, &'a Broker)> {
+    fn hosting_brokers<'a>(
+        &'a self,
+        partition: &'a TopicPartition,
+    ) -> impl Iterator<Item = (usize, &'a Broker)> {
         let now = self.now();
         self.slots.iter().enumerate().filter_map(move |(slot, entry)| match &entry.node {
             Some(Node::Broker(broker)) if entry.inbox.can_step(now) && broker.hosts_replica(partition) => {
@@ -100,7 +106,9 @@ impl World {
         let mut groups = self.groups();
         match groups.remove(group) {
             Some(status) => Ok(status.group),
-            None => Err(FaultError::NoGroup { group: group.clone(), known: list_known("groups", groups.keys()) }),
+            None => {
+                Err(FaultError::NoGroup { group: group.clone(), known: list_known("groups", groups.keys()) })
+            }
         }
     }
 

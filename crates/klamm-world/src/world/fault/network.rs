@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_sim_client::{self as client, ClientEvent};
 use klamm_common::{ConnectionId, NodeId, SendError};
+use klamm_sim_client::{self as client, ClientEvent};
 
 use crate::event::Event;
 use crate::fault::armed::{HeldMessage, Passage};

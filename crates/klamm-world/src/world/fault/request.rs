@@ -1,22 +1,28 @@
 //! Applies faults to requests and their responses.
 
 use bytes::{Bytes, BytesMut};
-use klamm_sim_client as client;
 use klamm_common::{Incoming, NodeId, Origin, ReplyTo, TopicPartition};
+use klamm_sim_client as client;
 use klamm_wire::api::api_of;
 use klamm_wire::error_response::error_response;
 use klamm_wire::throttle::set_throttle_time;
 use klamm_wire::{ApiKey, FetchResponse, Request, Response, StrBytes};
 
 use crate::event::Event;
-use crate::fault::armed::{Held, ExtraFilter, RequestRule, PendingResponseFault};
+use crate::fault::armed::{ExtraFilter, Held, PendingResponseFault, RequestRule};
 use crate::fault::{Asked, FaultId, RequestAction, RequestMatch, RequestOrigin};
 use crate::input::{Damage, Output};
 use crate::world::World;
 
 impl World {
     /// Arms a request fault.
-    pub(crate) fn arm_request(&mut self, id: FaultId, on: RequestMatch, extra_filter: ExtraFilter, action: RequestAction) {
+    pub(crate) fn arm_request(
+        &mut self,
+        id: FaultId,
+        on: RequestMatch,
+        extra_filter: ExtraFilter,
+        action: RequestAction,
+    ) {
         let rule = RequestRule::new(self.settings.seed, id, on, extra_filter, action);
         self.faults.matches_responses |= extra_filter.matches_responses();
         let at = self.faults.requests.partition_point(|other| other.id < id);
@@ -88,7 +94,9 @@ impl World {
         let is_controller = |node: NodeId| self.settings.controllers.contains(&node);
         let passes_extra_filter = match rule.extra_filter {
             ExtraFilter::All => true,
-            ExtraFilter::ReplicaFetches => !is_controller(node) && from.is_some_and(|node| !is_controller(node)),
+            ExtraFilter::ReplicaFetches => {
+                !is_controller(node) && from.is_some_and(|node| !is_controller(node))
+            }
             ExtraFilter::ReplicaFetchResponses | ExtraFilter::QuorumFetchResponses => false,
         };
         let id_of = |topic: &StrBytes| self.metadata()?.topics.id(topic);
@@ -221,7 +229,12 @@ impl World {
     }
 
     /// Returns the fault that matches on Fetch responses and fires on this one, if any.
-    fn match_fetch_response(&mut self, node: NodeId, to: ReplyTo, response: &Response) -> Option<PendingResponseFault> {
+    fn match_fetch_response(
+        &mut self,
+        node: NodeId,
+        to: ReplyTo,
+        response: &Response,
+    ) -> Option<PendingResponseFault> {
         let (Response::Fetch(fetch), ReplyTo::Node { node: fetcher, .. }) = (response, to) else {
             return None;
         };
@@ -232,14 +245,21 @@ impl World {
             _ => return None,
         };
         let mut rules = std::mem::take(&mut self.faults.requests);
-        let rule =
-            rules.iter_mut().find(|rule| rule.extra_filter == extra_filter && self.matches_response(rule, node, fetcher, fetch));
+        let rule = rules.iter_mut().find(|rule| {
+            rule.extra_filter == extra_filter && self.matches_response(rule, node, fetcher, fetch)
+        });
         let pending = rule.and_then(|rule| rule.hits().then_some((rule.id, rule.action)));
         self.faults.requests = rules;
         pending.map(|(id, action)| PendingResponseFault { id, action, api: ApiKey::Fetch, node })
     }
 
-    fn matches_response(&self, rule: &RequestRule, node: NodeId, fetcher: NodeId, fetch: &FetchResponse) -> bool {
+    fn matches_response(
+        &self,
+        rule: &RequestRule,
+        node: NodeId,
+        fetcher: NodeId,
+        fetch: &FetchResponse,
+    ) -> bool {
         let RequestMatch { from, to, topic, partition, .. } = &rule.on;
         if to.is_some_and(|to| to != node) || from.is_some_and(|from| from != RequestOrigin::Node(fetcher)) {
             return false;

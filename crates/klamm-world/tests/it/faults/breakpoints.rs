@@ -12,7 +12,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Uuid};
 use klamm_world::fault::{Breakpoint, ClusterFault, Fate, Link, Messages, NetworkFault};
 use klamm_world::{Command, FaultId};
 
-use super::{without_retries, partition, with_retries};
+use super::{partition, with_retries, without_retries};
 use crate::scripted::{Harness, TOPIC};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -26,8 +26,8 @@ fn wait_for(harness: &mut Harness, id: FaultId) {
 fn breakpoint_holds_ack_after_append() {
     let mut harness = Harness::with_topic(1, &[]);
     let producer = harness.warm_producer(without_retries());
-    let id =
-        harness.inject(Breakpoint::at(PausePoint::AfterAppendBeforeAck).partition(partition()).node(NodeId(1)));
+    let id = harness
+        .inject(Breakpoint::at(PausePoint::AfterAppendBeforeAck).partition(partition()).node(NodeId(1)));
     let op = harness.send(producer, "a");
     wait_for(&mut harness, id);
     assert_eq!(harness.partition().high_watermark(), Some(2));

@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_common::NodeId;
 use klamm_world::fault::{ClusterFault, Link, NetworkFault};
 
-use super::{without_retries, partition};
+use super::{partition, without_retries};
 use crate::scripted::{Harness, TOPIC};
 
 const SECOND: Duration = Duration::from_secs(1);

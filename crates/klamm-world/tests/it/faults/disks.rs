@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_common::NodeId;
 use klamm_world::fault::{DiskFault, DiskOperation, DiskScope, Keep, NodeFault, Place};
 
-use super::{without_retries, partition};
+use super::{partition, without_retries};
 use crate::scripted::{Harness, TOPIC};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -67,7 +67,8 @@ fn read_error_fires_on_consumer_fetch() {
 fn flush_error_fires_once_and_is_exhausted() {
     let mut harness = Harness::with_topic(3, &[("log.flush.interval.messages", "1")]);
     let producer = harness.warm_producer(without_retries());
-    let id = harness.disk_fault(1, DiskFault::Error { scope: log(), on: DiskOperation::Flush, times: Some(1) });
+    let id =
+        harness.disk_fault(1, DiskFault::Error { scope: log(), on: DiskOperation::Flush, times: Some(1) });
     let op = harness.send(producer, "a");
     let _ = harness.result(producer, op);
     assert_eq!(harness.fired(id), 1);
@@ -95,7 +96,8 @@ fn power_loss_keeps_the_specified_data() {
     let end_after = |keep: Keep| {
         let mut harness = with_records(5);
         // Cut the power of all brokers together, or the others would restore the lost records.
-        let ids = [1, 2, 3].map(|node| harness.disk_fault(node, DiskFault::AtPowerLoss { scope: log(), keep }));
+        let ids =
+            [1, 2, 3].map(|node| harness.disk_fault(node, DiskFault::AtPowerLoss { scope: log(), keep }));
         for node in [1, 2, 3] {
             harness.node_fault(node, NodeFault::PowerLoss);
         }

@@ -86,7 +86,14 @@ fn group_follows_moved_coordinator() {
     harness.run(Duration::from_secs(10));
     assert_eq!(harness.fired(id), 1);
     assert_eq!(
-        harness.world.groups().remove(&klamm_wire::StrBytes::from_static_str("g")).unwrap().group.members.len(),
+        harness
+            .world
+            .groups()
+            .remove(&klamm_wire::StrBytes::from_static_str("g"))
+            .unwrap()
+            .group
+            .members
+            .len(),
         members.len()
     );
 }

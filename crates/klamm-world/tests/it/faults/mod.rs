@@ -4,11 +4,11 @@ mod breakpoints;
 mod cluster;
 mod disks;
 mod groups;
+mod invalid;
 mod network;
 mod nodes;
 mod property;
 mod requests;
-mod invalid;
 
 use klamm_common::{NodeId, TopicPartition};
 use klamm_world::fault::{DiskFault, NodeFault};

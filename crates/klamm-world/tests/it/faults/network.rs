@@ -6,7 +6,7 @@ use klamm_common::{ConnectionId, NodeId};
 use klamm_world::fault::{Fate, Link, Messages, NetworkFault, Peer};
 use klamm_world::{Command, Input, Output};
 
-use super::{without_retries, with_retries};
+use super::{with_retries, without_retries};
 use crate::scripted::{CONTROLLER, Harness, TOPIC};
 
 const SECOND: Duration = Duration::from_secs(1);

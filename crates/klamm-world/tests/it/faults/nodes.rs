@@ -46,7 +46,8 @@ fn node_state_reflects_faults() {
     assert_eq!(state(&harness, 2), NodeState::Waiting);
     let status_text = harness.world.status().to_string();
     assert!(
-        status_text.contains("broker 1: paused") && status_text.contains("broker 2: waiting for the controller"),
+        status_text.contains("broker 1: paused")
+            && status_text.contains("broker 2: waiting for the controller"),
         "{status_text}"
     );
     harness.node_fault(1, NodeFault::Resume);

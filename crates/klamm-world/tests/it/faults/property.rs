@@ -140,7 +140,8 @@ fn faults_that_never_fire_do_not_change_the_trace() {
             let on = RequestMatch::any().nth(1_000_000);
             let ids = [
                 harness.inject(on.then(RequestAction::Drop)),
-                harness.inject(NetworkFault::Latency { link: Link::between(1, 2), by: Duration::from_secs(1) }),
+                harness
+                    .inject(NetworkFault::Latency { link: Link::between(1, 2), by: Duration::from_secs(1) }),
             ];
             for id in ids {
                 harness.heal(id);

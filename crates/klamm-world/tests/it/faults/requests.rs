@@ -6,7 +6,7 @@ use klamm_common::NodeId;
 use klamm_wire::{ApiKey, ErrorCode};
 use klamm_world::fault::{Chance, RequestAction, RequestMatch};
 
-use super::{without_retries, partition, with_retries};
+use super::{partition, with_retries, without_retries};
 use crate::scripted::{Harness, TOPIC};
 
 fn produces() -> RequestMatch {
@@ -195,7 +195,8 @@ fn every_filter_of_a_request_match_is_applied() {
         assert_eq!(harness.fired(fault), 0, "{}", harness.world.fault(fault).unwrap());
     }
     assert_eq!(harness.world.inert_faults().len(), mismatched.len());
-    let matching = produces().client_id("once").to(NodeId(1)).partition(TOPIC, 0).chance(Chance::percent(100));
+    let matching =
+        produces().client_id("once").to(NodeId(1)).partition(TOPIC, 0).chance(Chance::percent(100));
     let fault = harness.inject(matching.then(action));
     assert_eq!(harness.send_error(producer, "b"), "NOT_LEADER_OR_FOLLOWER");
     assert_eq!(harness.fired(fault), 1);

@@ -81,7 +81,8 @@ fn poll_waits_for_new_records() {
     harness.sent(producer, "a");
     let consumer = assigned(&mut harness, reset(OffsetReset::Latest));
     let started_at = harness.world.now();
-    let op = harness.start_op(consumer, ConsumerOp::Poll { at_least: 1, within: Duration::from_secs(3) }.into());
+    let op =
+        harness.start_op(consumer, ConsumerOp::Poll { at_least: 1, within: Duration::from_secs(3) }.into());
     assert_eq!(harness.result(consumer, op), Ok(OpValue::Records(Vec::new())));
     assert_eq!(harness.ended_at(consumer, op).since(started_at), Duration::from_secs(3));
     let op = harness.start_op(consumer, ConsumerOp::Poll { at_least: 1, within: MINUTE }.into());
@@ -122,7 +123,8 @@ fn consumer_without_reset_policy_needs_valid_position() {
     seek(&mut harness, consumer, SeekTo::Beginning);
     assert_eq!(poll(&mut harness, consumer, 2).unwrap(), "ab");
     seek(&mut harness, consumer, SeekTo::End);
-    let op = harness.start_op(consumer, ConsumerOp::Poll { at_least: 1, within: Duration::from_secs(1) }.into());
+    let op =
+        harness.start_op(consumer, ConsumerOp::Poll { at_least: 1, within: Duration::from_secs(1) }.into());
     assert_eq!(harness.result(consumer, op), Ok(OpValue::Records(Vec::new())));
 }
 
@@ -165,7 +167,8 @@ fn list_offsets_finds_offsets_by_timestamp() {
     });
     let consumer = harness.consumer(ScriptedConsumerSpec::default());
     let mut list_offsets = |timestamp| {
-        let op = harness.start_op(consumer, ConsumerOp::ListOffsets { partition: partition(), timestamp }.into());
+        let op =
+            harness.start_op(consumer, ConsumerOp::ListOffsets { partition: partition(), timestamp }.into());
         match harness.result(consumer, op) {
             Ok(OpValue::Offset(found)) => found.map(|found| (found.offset, found.timestamp)),
             other => panic!("{other:?}"),

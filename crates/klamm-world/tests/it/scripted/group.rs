@@ -127,7 +127,10 @@ fn members_share_partitions_and_elect_one_leader() {
     assert_eq!(statuses[0].generation, statuses[1].generation);
     let mut assignments = [assignment(&harness, first), assignment(&harness, second)];
     let has: Vec<_> = assignments[0].iter().map(ToString::to_string).collect();
-    assert_eq!(assignment_history(&harness, first), ["has 0 1 2", "revoked 0 1 2", &format!("has {}", has.join(" "))]);
+    assert_eq!(
+        assignment_history(&harness, first),
+        ["has 0 1 2", "revoked 0 1 2", &format!("has {}", has.join(" "))]
+    );
     assignments.sort();
     assert_eq!(assignments, [vec![0, 1], vec![2]]);
 }
@@ -197,7 +200,11 @@ fn member_exceeding_max_poll_interval_leaves_and_cannot_commit() {
     assert_eq!(commit(&mut harness, first).unwrap_err(), ClientError::CommitFailed { error: None });
     run_for(&mut harness, first, Duration::from_secs(5));
     settle(&mut harness, &[first, second], 3);
-    assert!(assignment_history(&harness, first)[1].starts_with("lost"), "{:?}", assignment_history(&harness, first));
+    assert!(
+        assignment_history(&harness, first)[1].starts_with("lost"),
+        "{:?}",
+        assignment_history(&harness, first)
+    );
 }
 
 #[test]
@@ -230,7 +237,11 @@ fn expired_member_fails_to_commit_and_rejoins() {
     assert_eq!(error, ClientError::CommitFailed { error: Some(ErrorCode::UnknownMemberId) });
     run_for(&mut harness, first, Duration::from_secs(3));
     settle(&mut harness, &[first, second], 3);
-    assert!(assignment_history(&harness, first).iter().any(|detail| detail.starts_with("lost")), "{:?}", assignment_history(&harness, first));
+    assert!(
+        assignment_history(&harness, first).iter().any(|detail| detail.starts_with("lost")),
+        "{:?}",
+        assignment_history(&harness, first)
+    );
 }
 
 #[test]

@@ -11,8 +11,8 @@ use klamm_world::{ClientId, Command};
 
 use super::Harness;
 use super::group::{
-    HOUR, SECOND, commit, committed, generation, member, assignment_history, polling, run_for, settings as classic,
-    settle, assignment, harness,
+    HOUR, SECOND, assignment, assignment_history, commit, committed, generation, harness, member, polling,
+    run_for, settings as classic, settle,
 };
 
 fn modern() -> GroupSettings {
@@ -134,7 +134,11 @@ fn member_exceeding_max_poll_interval_leaves_and_rejoins() {
     // The member keeps sending heartbeats, but does not poll.
     settle(&mut harness, &[second], 3);
     assert_eq!(state(&harness, first), MemberState::Stale);
-    assert!(assignment_history(&harness, first).last().unwrap().starts_with("lost"), "{:?}", assignment_history(&harness, first));
+    assert!(
+        assignment_history(&harness, first).last().unwrap().starts_with("lost"),
+        "{:?}",
+        assignment_history(&harness, first)
+    );
     run_for(&mut harness, first, Duration::from_secs(12));
     settle(&mut harness, &[first, second], 3);
 }
@@ -158,7 +162,11 @@ fn expired_member_fails_to_commit_and_rejoins() {
     assert_eq!(error, ClientError::CommitFailed { error: Some(ErrorCode::UnknownMemberId) });
     run_for(&mut harness, first, Duration::from_secs(30));
     settle(&mut harness, &[first, second], 3);
-    assert!(assignment_history(&harness, first).iter().any(|detail| detail.starts_with("lost")), "{:?}", assignment_history(&harness, first));
+    assert!(
+        assignment_history(&harness, first).iter().any(|detail| detail.starts_with("lost")),
+        "{:?}",
+        assignment_history(&harness, first)
+    );
 }
 
 #[test]

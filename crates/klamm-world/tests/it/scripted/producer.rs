@@ -176,7 +176,8 @@ fn send_to_unknown_topic_times_out() {
     let sent_at = harness.world.now();
     assert_eq!(harness.result(producer, op).unwrap_err(), ClientError::MetadataTimedOut);
     assert_eq!(harness.ended_at(producer, op).since(sent_at), Duration::from_secs(60));
-    let bad = harness.start_op(producer, ClientOp::Send(SendOp::new("no topic can be called this", 0, ["a"])));
+    let bad =
+        harness.start_op(producer, ClientOp::Send(SendOp::new("no topic can be called this", 0, ["a"])));
     let error = harness.result(producer, bad).unwrap_err();
     assert_eq!(error, ClientError::Broker(ErrorCode::InvalidTopicException));
 }
@@ -225,7 +226,10 @@ fn five_in_flight_batches_stay_ordered_across_crash() {
         .collect();
     assert_eq!(offsets, (1..=20).collect::<Vec<_>>());
     let flush = harness.start_op(producer, ClientOp::Flush);
-    assert!(harness.world.client_op(producer, flush).unwrap().ended.is_some(), "there is nothing to wait for");
+    assert!(
+        harness.world.client_op(producer, flush).unwrap().ended.is_some(),
+        "there is nothing to wait for"
+    );
 }
 
 #[test]
@@ -296,7 +300,11 @@ fn unknown_producer_id_resets_sequence() {
     assert_eq!(harness.send_error(producer, "b"), "UNKNOWN_PRODUCER_ID");
     harness.sent(producer, "c");
     let epochs_and_sequences = epochs_and_sequences(&harness);
-    assert_eq!(epochs_and_sequences.last().map(|(_, sequence)| *sequence), Some(0), "{epochs_and_sequences:?}");
+    assert_eq!(
+        epochs_and_sequences.last().map(|(_, sequence)| *sequence),
+        Some(0),
+        "{epochs_and_sequences:?}"
+    );
 }
 
 /// Returns the time needed to send a record to leader 1, while the other two brokers are paused or

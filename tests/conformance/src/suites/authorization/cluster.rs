@@ -10,8 +10,8 @@ use klamm_wire::messages::{
 };
 
 use super::{
-    Alter, CLOSED, CLUSTER, Cluster, Create, Delete, Describe, DescribeConfigs, Group, OPEN, Permission, Topic,
-    Topics, as_restricted_client, without,
+    Alter, CLOSED, CLUSTER, Cluster, Create, Delete, Describe, DescribeConfigs, Group, OPEN, Permission,
+    Topic, Topics, as_restricted_client, without,
 };
 use crate::Session;
 use crate::session::{text, topic};

@@ -9,7 +9,7 @@ use klamm_wire::messages::{
 };
 
 use super::{
-    CLOSED, CLUSTER, Cluster, ClusterAction, Create, Delete, Describe, Group, OPEN, Read, Permission, Topic,
+    CLOSED, CLUSTER, Cluster, ClusterAction, Create, Delete, Describe, Group, OPEN, Permission, Read, Topic,
     TransactionalId, as_restricted_client, without,
 };
 use crate::Session;
@@ -40,7 +40,9 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
             request.with_protocol_type(Some(text("consumer"))).with_protocol_name(Some(text("range")))
         }
     })?;
-    as_restricted_client(s, unread, |s| s.at("sync: without a protocol", 5, sync(NAME, 1, "m", &[])).map(drop))?;
+    as_restricted_client(s, unread, |s| {
+        s.at("sync: without a protocol", 5, sync(NAME, 1, "m", &[])).map(drop)
+    })?;
     without(s, "heartbeat", unread, |_| heartbeat(NAME, 1, "m"))?;
     without(s, "leave", unread, |v| leave(v, NAME, "m"))?;
     positions(s, unread)?;
@@ -72,7 +74,9 @@ fn positions(s: &mut Session, unread: &[Permission<'_>]) -> anyhow::Result<()> {
         request
     };
     as_restricted_client(s, unread, |s| s.each("commit: a group", 2..=9, commit).map(drop))?;
-    as_restricted_client(s, &[(Read, Topic, CLOSED)], |s| s.each("commit: a topic", 2..=9, commit).map(drop))?;
+    as_restricted_client(s, &[(Read, Topic, CLOSED)], |s| {
+        s.each("commit: a topic", 2..=9, commit).map(drop)
+    })?;
     let fetch = |version: i16| offsets::fetch(version, NAME, Some(&[(OPEN, &[0]), (CLOSED, &[0])]));
     let hidden = [(Describe, Group, NAME)];
     as_restricted_client(s, &hidden, |s| s.each("committed: a group", 1..=9, fetch).map(drop))?;

@@ -8,13 +8,13 @@ use klamm_wire::messages::{
 };
 
 use super::{
-    CLOSED, CLUSTER, Cluster, ClusterAction, Delete, Describe, Group, OPEN, Read, Permission, Topic, Topics,
+    CLOSED, CLUSTER, Cluster, ClusterAction, Delete, Describe, Group, OPEN, Permission, Read, Topic, Topics,
     as_restricted_client, without,
 };
 use crate::Session;
 use crate::session::group;
-use crate::suites::share_groups::{altered, describe_offsets_request, beat, deleted, join_request, joined};
-use crate::suites::share_member::{ACCEPT, Member, AckBatch};
+use crate::suites::share_groups::{altered, beat, deleted, describe_offsets_request, join_request, joined};
+use crate::suites::share_member::{ACCEPT, AckBatch, Member};
 
 const NAME: &str = "rights-shared";
 const MEMBER: &str = "m-1";
@@ -48,7 +48,9 @@ fn records(s: &mut Session, topics: Topics) -> anyhow::Result<()> {
     let accepted: &[AckBatch<'_>] = &[(0, 0, &[ACCEPT])];
     let unread = [(Read, Group, NAME)];
     without(s, "share: fetch for a group", &unread, |_| at(0).fetch_request(&[(0, &[])]))?;
-    without(s, "share: acknowledge for a group", &unread, |_| at(1).acknowledge_request(closed, 0, accepted))?;
+    without(s, "share: acknowledge for a group", &unread, |_| {
+        at(1).acknowledge_request(closed, 0, accepted)
+    })?;
     as_restricted_client(s, &[(Read, Topic, CLOSED)], |s| {
         s.at("share: fetch a topic", 1, at(0).fetch_request(&[(0, &[])]))?;
         s.at("share: acknowledge a topic", 1, at(1).acknowledge_request(closed, 0, accepted))?;
@@ -71,7 +73,9 @@ fn offsets(s: &mut Session, unread: &[Permission<'_>], hidden: &[Permission<'_>]
         request.groups.append(&mut describe_offsets_request("rights-nobody", None).groups);
         request
     })?;
-    without(s, "share offsets: described in a topic", hidden, |_| describe_offsets_request(NAME, Some(some)))?;
+    without(s, "share offsets: described in a topic", hidden, |_| {
+        describe_offsets_request(NAME, Some(some))
+    })?;
     without(s, "share offsets: described in every topic", hidden, |_| describe_offsets_request(NAME, None))?;
     without(s, "share offsets: deleted for a group", &[(Delete, Group, NAME)], |_| deleted(NAME, &[OPEN]))?;
     without(s, "share offsets: deleted in a topic", &unread_topic, |_| deleted(NAME, &[OPEN, CLOSED]))

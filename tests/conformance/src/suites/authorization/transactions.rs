@@ -10,12 +10,12 @@ use klamm_wire::messages::{
 };
 
 use super::{
-    Alter, CLOSED, CLUSTER, Cluster, ClusterAction, Describe, Group, IdempotentWrite, OPEN, Read, Permission,
+    Alter, CLOSED, CLUSTER, Cluster, ClusterAction, Describe, Group, IdempotentWrite, OPEN, Permission, Read,
     Topic, Topics, TransactionalId, Write, as_restricted_client, named, without,
 };
 use crate::Session;
 use crate::session::{group, topic};
-use crate::suites::transactional::{Producer, use_txn_coordinator, described, init, transactional_id};
+use crate::suites::transactional::{Producer, described, init, transactional_id, use_txn_coordinator};
 
 const NAME: &str = "rights-t";
 const OTHER: &str = "rights-other-t";
@@ -33,7 +33,9 @@ pub(super) fn run(s: &mut Session, topics: Topics) -> anyhow::Result<()> {
 
     let to: &[(&str, &[i32])] = &[(OPEN, &[0]), (CLOSED, &[0])];
     as_restricted_client(s, unwritten, |s| s.each("add: a transaction", 0..=3, |v| p.add(v, to)).map(drop))?;
-    as_restricted_client(s, &[(Write, Topic, CLOSED)], |s| s.each("add: a topic", 0..=3, |v| p.add(v, to)).map(drop))?;
+    as_restricted_client(s, &[(Write, Topic, CLOSED)], |s| {
+        s.each("add: a topic", 0..=3, |v| p.add(v, to)).map(drop)
+    })?;
     as_restricted_client(s, &[(ClusterAction, Cluster, CLUSTER)], |s| {
         s.each("add: as a broker", 4..=5, |v| p.add(v, to)).map(drop)
     })?;

@@ -157,7 +157,9 @@ pub(crate) const SYNC: Kind = Kind {
             request.protocol_name = Some(text(member.protocol.as_deref().unwrap_or("range")));
         }
         match w.may_wait(step, &request)? {
-            Waiting::Done(response) => reset_if_fenced(w, of, symbol, response.map(|response| response.error_code)),
+            Waiting::Done(response) => {
+                reset_if_fenced(w, of, symbol, response.map(|response| response.error_code))
+            }
             Waiting::Blocked(pending) => {
                 w.note(&"waits");
                 let request = PendingRequest::Sync(pending);

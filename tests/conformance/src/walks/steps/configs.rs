@@ -93,7 +93,8 @@ fn value(step: &Step) -> Option<&'static str> {
 /// Returns the type and name of the resource that a step configures.
 fn resource(w: &mut Walk, step: &Step) -> anyhow::Result<(i8, String)> {
     let symbol = step.value("of");
-    let resource = if symbol.starts_with('g') { (GROUP, w.resource_name(symbol)) } else { (TOPIC, w.topic(symbol)?.0) };
+    let resource =
+        if symbol.starts_with('g') { (GROUP, w.resource_name(symbol)) } else { (TOPIC, w.topic(symbol)?.0) };
     w.s.on(1);
     Ok(resource)
 }

@@ -73,7 +73,8 @@ fn beat(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
         "same" => None,
         other => Some(other),
     };
-    let topics = topics.map(|topics| topics.split('+').filter(|symbol| *symbol != "nothing").collect::<Vec<_>>());
+    let topics =
+        topics.map(|topics| topics.split('+').filter(|symbol| *symbol != "nothing").collect::<Vec<_>>());
     for symbol in topics.iter().flatten() {
         w.topic(symbol)?;
     }

@@ -107,7 +107,8 @@ fn fetch(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
 /// Closes the open sessions, because a broker has only 1,000 slots.
 pub(crate) fn close(w: &mut Walk) -> anyhow::Result<()> {
     for session in std::mem::take(&mut w.sessions).into_values().filter(|session| session.id != 0) {
-        let request: FetchRequest = request(12, TopicRef("", klamm_wire::Uuid::nil()), vec![]).with_topics(vec![]);
+        let request: FetchRequest =
+            request(12, TopicRef("", klamm_wire::Uuid::nil()), vec![]).with_topics(vec![]);
         w.s.on(1).call_unrecorded(12, &request.with_session_id(session.id).with_session_epoch(-1))?;
     }
     Ok(())

@@ -90,7 +90,8 @@ fn beat(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
         "same" => None,
         other => Some(other),
     };
-    let topics = topics.map(|topics| topics.split('+').filter(|symbol| *symbol != "nothing").collect::<Vec<_>>());
+    let topics =
+        topics.map(|topics| topics.split('+').filter(|symbol| *symbol != "nothing").collect::<Vec<_>>());
     let mut there = topics.is_some().then(Vec::new);
     for symbol in topics.iter().flatten() {
         let (name, _) = w.topic(symbol)?;
@@ -100,7 +101,8 @@ fn beat(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
             there.push((name, count));
         }
     }
-    let topics = topics.map(|topics| topics.into_iter().map(|symbol| topic(&w.resource_name(symbol))).collect());
+    let topics =
+        topics.map(|topics| topics.into_iter().map(|symbol| topic(&w.resource_name(symbol))).collect());
     w.at_group(step, &name)?;
     let request = share_beat(&name, symbol, epoch).with_subscribed_topic_names(topics);
     let response = w.call_redacted(step, &request, |response| {

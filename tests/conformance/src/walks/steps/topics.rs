@@ -27,8 +27,11 @@ pub(crate) const METADATA: Kind = Kind {
         let (name, id) = w.topic(step.value("topic"))?;
         let by_id = step.value("by") == "id" && step.version >= 12;
         let requested = MetadataRequestTopic::default();
-        let requested =
-            if by_id { requested.with_name(None).with_topic_id(id) } else { requested.with_name(Some(topic(&name))) };
+        let requested = if by_id {
+            requested.with_name(None).with_topic_id(id)
+        } else {
+            requested.with_name(Some(topic(&name)))
+        };
         let request = MetadataRequest::default().with_topics(Some(vec![requested]));
         w.s.on(1);
         if step.version >= 4 {
@@ -85,7 +88,8 @@ pub(crate) const CREATE: Kind = Kind {
         let response = w.call_redacted(step, &request, |response| {
             response.topics.iter_mut().for_each(|topic| topic.configs = None);
         })?;
-        let accepted = response.is_some_and(|response| response.topics.iter().all(|topic| topic.error_code == 0));
+        let accepted =
+            response.is_some_and(|response| response.topics.iter().all(|topic| topic.error_code == 0));
         if accepted && step.value("validate") == "no" {
             let id = w.s.wait_for_topic(&name)?;
             w.topics.insert(symbol, id);
@@ -117,7 +121,8 @@ pub(crate) const CREATE_PARTITIONS: Kind = Kind {
             .with_validate_only(step.value("validate") == "yes");
         w.s.on(1);
         let response = w.call(step, request)?;
-        let accepted = response.is_some_and(|response| response.results.iter().all(|topic| topic.error_code == 0));
+        let accepted =
+            response.is_some_and(|response| response.results.iter().all(|topic| topic.error_code == 0));
         if accepted && step.value("validate") == "no" {
             grown_to(w, &name, step)?;
         }

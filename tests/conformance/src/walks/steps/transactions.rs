@@ -11,7 +11,7 @@ use klamm_wire::{ApiKey, ErrorCode};
 use super::produce::{Producer, producer};
 use super::{Area, BROKER, Kind, PARTITION, Step, TOPIC, Walk, count, offsets};
 use crate::session::{group, text, topic};
-use crate::suites::requests::{Producer as Who, init, wait_for_completion, transactional_id, transactions};
+use crate::suites::requests::{Producer as Who, init, transactional_id, transactions, wait_for_completion};
 
 const BY: &[(&str, u64)] = &[("t1", 8), ("t2", 4)];
 const EPOCH: &[(&str, u64)] = &[("right", 20), ("older", 1), ("newer", 1)];
@@ -128,7 +128,8 @@ pub(crate) const VERIFY: Kind = Kind {
         let partition = [step.number("partition")?];
         let identity = identity(&name, &producer, step);
         let to = [(to.as_str(), &partition[..])];
-        let request = if step.value("add") == "yes" { identity.add(step.version, &to) } else { identity.verify(&to) };
+        let request =
+            if step.value("add") == "yes" { identity.add(step.version, &to) } else { identity.verify(&to) };
         w.call(step, request).map(drop)
     },
 };
@@ -179,7 +180,8 @@ pub(crate) const COMMIT_OFFSETS: Kind = Kind {
             partition.committed_leader_epoch = 0;
         }
         let requested = TxnOffsetCommitRequestTopic::default().with_partitions(vec![partition]);
-        let requested = if step.version < 6 { requested.with_name(topic(&to)) } else { requested.with_topic_id(id) };
+        let requested =
+            if step.version < 6 { requested.with_name(topic(&to)) } else { requested.with_topic_id(id) };
         let mut request = TxnOffsetCommitRequest::default()
             .with_transactional_id(transactional_id(&name))
             .with_group_id(group(&of))

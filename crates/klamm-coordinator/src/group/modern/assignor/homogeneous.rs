@@ -15,7 +15,8 @@ pub(super) fn assign(spec: &GroupSpec) -> Assignment {
         return Assignment::new();
     }
     let members = spec.members.len();
-    let total: usize = subscribed.iter().map(|topic| usize::try_from(spec.partition_count(topic)).unwrap_or(0)).sum();
+    let total: usize =
+        subscribed.iter().map(|topic| usize::try_from(spec.partition_count(topic)).unwrap_or(0)).sum();
     let mut quotas = Quotas { minimum: total / members, extra: total % members, remaining_members: members };
     let mut free = unassigned(spec);
     let mut assignment = Assignment::new();

@@ -31,7 +31,11 @@ fn spec(topics: &[i32], members: &[SortedSet<usize>], before: &Assignment) -> Gr
     GroupSpec {
         homogeneous: members.windows(2).all(|pair| pair[0].topics == pair[1].topics),
         members,
-        partitions: ids.into_iter().zip(topics.iter().copied()).filter(|(id, _)| subscribed_topics.contains(id)).collect(),
+        partitions: ids
+            .into_iter()
+            .zip(topics.iter().copied())
+            .filter(|(id, _)| subscribed_topics.contains(id))
+            .collect(),
     }
 }
 
@@ -62,7 +66,8 @@ fn sizes(spec: &GroupSpec, assignment: &Assignment) -> Vec<usize> {
 
 fn subscriptions() -> impl Strategy<Value = (Vec<i32>, Vec<SortedSet<usize>>)> {
     (1_usize..5).prop_flat_map(|topics| {
-        let subscribed = proptest::collection::btree_set(0..topics, 0..=topics).prop_map(SortedSet::from_iter);
+        let subscribed =
+            proptest::collection::btree_set(0..topics, 0..=topics).prop_map(SortedSet::from_iter);
         (proptest::collection::vec(1..12, topics), proptest::collection::vec(subscribed, 1..9))
     })
 }

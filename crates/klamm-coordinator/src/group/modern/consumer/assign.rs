@@ -9,7 +9,7 @@ use super::super::Partitions;
 use super::super::assignor::{Assignor, GroupSpec, MemberSpec};
 use super::super::error::ApiError;
 use super::super::share::records::ShareRecord;
-use super::group::{UpdatedSubscriptions, ConsumerGroup};
+use super::group::{ConsumerGroup, UpdatedSubscriptions};
 use super::member::{Assigned, ConsumerMember, MemberState, with_epoch};
 use super::reconcile::Reconciliation;
 use super::records::{ConsumerRecord, CurrentAssignment};
@@ -50,7 +50,8 @@ impl Shard {
         let mut member_target = Partitions::new();
         for member in spec.members {
             let new = assignment.remove(&member.id).unwrap_or_default();
-            let known = target.get(&member.id).is_some() || member.id == updated.id && replaces_static_member(group, updated);
+            let known = target.get(&member.id).is_some()
+                || member.id == updated.id && replaces_static_member(group, updated);
             if !known || member.previous != new {
                 records
                     .push(group.record(ConsumerRecord::TargetMember(member.id.clone(), Some(new.clone()))));
@@ -112,7 +113,8 @@ impl Shard {
         }
         let state = |shard: &Self| shard.groups.group(id).map_or("Dead", |group| group.state_name());
         let from = state(self);
-        let events: Vec<GroupEvent> = records.iter().filter_map(|record| trace_event(env, record, cause)).collect();
+        let events: Vec<GroupEvent> =
+            records.iter().filter_map(|record| trace_event(env, record, cause)).collect();
         let write_outcome = self.write(env, records, true, deferred);
         if write_outcome == WriteOutcome::Appended {
             for trace_event in events {
@@ -231,7 +233,9 @@ impl ConsumerGroup {
             self.members().map(|m| (&m.id, (m, self.base.target.for_member(&m.id)))).collect();
         if let Some((_, updated)) = change {
             let replaced = updated.instance_id.as_ref().and_then(|instance| self.static_member(instance));
-            let previous_target = replaced.and_then(|replaced| members.remove(&replaced.id)).map(|(_, previous_target)| previous_target);
+            let previous_target = replaced
+                .and_then(|replaced| members.remove(&replaced.id))
+                .map(|(_, previous_target)| previous_target);
             let previous_target = previous_target.unwrap_or_else(|| self.base.target.for_member(&updated.id));
             members.insert(&updated.id, (updated, previous_target));
         }
@@ -243,7 +247,12 @@ impl ConsumerGroup {
                 topics.insert(topic.id);
                 partitions.insert(topic.id, topic.partitions);
             }
-            MemberSpec { id: member.id.clone(), instance_id: member.instance_id.clone(), topics, previous: previous_target }
+            MemberSpec {
+                id: member.id.clone(),
+                instance_id: member.instance_id.clone(),
+                topics,
+                previous: previous_target,
+            }
         });
         GroupSpec { members: members.collect(), homogeneous, partitions }
     }

@@ -20,7 +20,7 @@ use super::super::error::ApiError;
 use super::group::ConsumerGroup;
 use super::heartbeat::{ensure_not_full, replace_static, require_static};
 use super::member::{ClassicMember, ConsumerMember, MemberState, without_epochs};
-use super::migrate::{classic_record, to_classic_group, partition_ids, partition_names};
+use super::migrate::{classic_record, partition_ids, partition_names, to_classic_group};
 use super::protocol;
 use super::records::ConsumerRecord;
 use crate::group::classic::group::CONSUMER_PROTOCOL;
@@ -54,10 +54,14 @@ impl Shard {
         let plan = match self.plan_join(env, &join, is_new) {
             Ok(Some(plan)) => plan,
             // KIP-394: return the member id first.
-            Ok(None) => return reply::join_error(env.ctx, requester, join.member, ErrorCode::MemberIdRequired),
+            Ok(None) => {
+                return reply::join_error(env.ctx, requester, join.member, ErrorCode::MemberIdRequired);
+            }
             // Unlike in a classic group, the error response has no member id
             // (`GroupCoordinatorService.joinGroup`).
-            Err(api_error) => return reply::join_error(env.ctx, requester, StrBytes::default(), api_error.error),
+            Err(api_error) => {
+                return reply::join_error(env.ctx, requester, StrBytes::default(), api_error.error);
+            }
         };
         let JoinPlan { records, member, checked, downgrade } = plan;
         let protocol = join.protocols.first().map(|protocol| protocol.name.clone());
@@ -92,7 +96,12 @@ impl Shard {
         }
     }
 
-    fn plan_join(&self, env: &Env<'_, '_>, join: &JoinParams, is_new: bool) -> Result<Option<JoinPlan>, ApiError> {
+    fn plan_join(
+        &self,
+        env: &Env<'_, '_>,
+        join: &JoinParams,
+        is_new: bool,
+    ) -> Result<Option<JoinPlan>, ApiError> {
         let Some(group) = self.groups.consumer(&join.group) else {
             return Err(ErrorCode::UnknownMemberId.into());
         };
@@ -273,7 +282,13 @@ impl Shard {
 
     /// Gives a member its rebalance timeout to rejoin, counted from the first
     /// `REBALANCE_IN_PROGRESS`.
-    fn schedule_join_timeout(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StrBytes, timeout_ms: i32) {
+    fn schedule_join_timeout(
+        &self,
+        env: &mut Env<'_, '_>,
+        group: &StrBytes,
+        member: &StrBytes,
+        timeout_ms: i32,
+    ) {
         env.set_timer_if_absent(self.member_join_timer(group, member), timeout_ms);
     }
 
@@ -303,7 +318,8 @@ impl Shard {
         // revoke, or if the partitions that it was waiting for have been released.
         let rejoin = member.epoch < group.base.target.epoch
             || member.state == MemberState::UnrevokedPartitions
-            || member.state == MemberState::UnreleasedPartitions && !group.waiting_on_unreleased_partition(member);
+            || member.state == MemberState::UnreleasedPartitions
+                && !group.waiting_on_unreleased_partition(member);
         let (id, member_id) = (group.id().clone(), member.id.clone());
         let (session_ms, rebalance_ms) = (classic.session_timeout_ms, member.rebalance_timeout_ms);
         self.set_member_session(env, &id, &member_id, session_ms);

@@ -21,7 +21,11 @@ use crate::group::write::WriteOutcome;
 
 impl Shard {
     /// Handles a heartbeat with a leave epoch.
-    pub(super) fn consumer_leave(&mut self, env: &mut Env<'_, '_>, heartbeat: &ConsumerHeartbeat) -> Result<(), ApiError> {
+    pub(super) fn consumer_leave(
+        &mut self,
+        env: &mut Env<'_, '_>,
+        heartbeat: &ConsumerHeartbeat,
+    ) -> Result<(), ApiError> {
         let Some(group) = self.groups.consumer(&heartbeat.group) else {
             return Err(not_a_consumer_group(&heartbeat.group, self.groups.contains(&heartbeat.group)));
         };
@@ -43,7 +47,8 @@ impl Shard {
             leaving.revoking = Assigned::new();
             leaving.assigned.values_mut().flat_map(|p| p.values_mut()).for_each(|epoch| *epoch = 0);
             let records = vec![group.record(ConsumerRecord::current(&leaving))];
-            let _ = self.write_modern(env, &heartbeat.group, records, deferred, "static member left for a while");
+            let _ =
+                self.write_modern(env, &heartbeat.group, records, deferred, "static member left for a while");
         } else {
             let _ = self.fence_members(env, &heartbeat.group, &SortedSet::from([id]), deferred, "left");
         }
@@ -89,13 +94,17 @@ impl Shard {
         member: &StrBytes,
         cause: &'static str,
     ) -> bool {
-        if self.fence_timed_out_share(env, id, member) || self.fence_timed_out_streams(env, id, member, cause) {
+        if self.fence_timed_out_share(env, id, member) || self.fence_timed_out_streams(env, id, member, cause)
+        {
             return true;
         }
         let Some(group) = self.groups.consumer(id) else { return false };
         if group.member(member).is_some() {
             let removed = SortedSet::from([member.clone()]);
-            if matches!(self.fence_members(env, id, &removed, DeferredEvent::Noop, cause), WriteOutcome::Failed(_)) {
+            if matches!(
+                self.fence_members(env, id, &removed, DeferredEvent::Noop, cause),
+                WriteOutcome::Failed(_)
+            ) {
                 // The append failed, so the member still exists. Retry later, as Kafka's timers do.
                 self.set_member_session(env, id, member, RETRY_MS);
             }
@@ -133,7 +142,11 @@ impl Shard {
 const RETRY_MS: i32 = 500;
 
 /// Returns the records that remove `members`.
-fn member_removal_records(env: &Env<'_, '_>, group: &ConsumerGroup, members: &SortedSet<StrBytes>) -> Vec<Record> {
+fn member_removal_records(
+    env: &Env<'_, '_>,
+    group: &ConsumerGroup,
+    members: &SortedSet<StrBytes>,
+) -> Vec<Record> {
     let removed: Vec<&ConsumerMember> = members.iter().filter_map(|id| group.member(id)).collect();
     let mut records: Vec<Record> = removed
         .iter()

@@ -241,7 +241,11 @@ impl ConsumerGroup {
 
     /// Returns the group's subscriptions as they would be after adding, updating or removing one
     /// member.
-    pub(crate) fn subscriptions_with(&self, old: Option<&ConsumerMember>, new: Option<&ConsumerMember>) -> UpdatedSubscriptions {
+    pub(crate) fn subscriptions_with(
+        &self,
+        old: Option<&ConsumerMember>,
+        new: Option<&ConsumerMember>,
+    ) -> UpdatedSubscriptions {
         let mut changed = UpdatedSubscriptions {
             subscriptions: self.base.subscriptions.clone(),
             regexes: self.regexes.clone(),
@@ -291,7 +295,8 @@ impl ConsumerGroup {
         target.iter().any(|(topic, partitions)| {
             let assigned = member.assigned.get(topic);
             partitions.iter().any(|p| {
-                assigned.is_none_or(|assigned| !assigned.contains_key(p)) && self.partition_epoch(topic, *p).is_some()
+                assigned.is_none_or(|assigned| !assigned.contains_key(p))
+                    && self.partition_epoch(topic, *p).is_some()
             })
         })
     }

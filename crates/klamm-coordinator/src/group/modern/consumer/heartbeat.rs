@@ -9,10 +9,9 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::error::ApiError;
 use super::super::{LEAVE_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_MEMBER_EPOCH, Partitions, partitions};
-use super::group::{UpdatedSubscriptions, ConsumerGroup};
+use super::group::{ConsumerGroup, UpdatedSubscriptions};
 use super::member::{Assigned, ConsumerMember};
 use super::records::ConsumerRecord;
-use crate::owned::to_owned_str;
 use crate::group::config::GroupConfig;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
@@ -20,6 +19,7 @@ use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
 use crate::group::write::WriteOutcome;
+use crate::owned::to_owned_str;
 
 /// A ConsumerGroupHeartbeat request in the coordinator's internal form. Fields that may be stored
 /// are copied.
@@ -52,7 +52,9 @@ impl ConsumerHeartbeat {
             rack_id: request.rack_id.as_ref().map(to_owned_str),
             rebalance_timeout_ms: (request.rebalance_timeout_ms != -1)
                 .then_some(request.rebalance_timeout_ms),
-            topics: request.subscribed_topic_names.map(|names| names.iter().map(|name| to_owned_str(name)).collect()),
+            topics: request
+                .subscribed_topic_names
+                .map(|names| names.iter().map(|name| to_owned_str(name)).collect()),
             regex: request.subscribed_topic_regex.as_ref().map(to_owned_str),
             assignor: request.server_assignor.as_ref().map(to_owned_str),
             owned: request
@@ -168,7 +170,11 @@ impl Shard {
         }
     }
 
-    fn apply_consumer_heartbeat(&mut self, env: &mut Env<'_, '_>, heartbeat: &ConsumerHeartbeat) -> Result<(), ApiError> {
+    fn apply_consumer_heartbeat(
+        &mut self,
+        env: &mut Env<'_, '_>,
+        heartbeat: &ConsumerHeartbeat,
+    ) -> Result<(), ApiError> {
         let converted = self.groups.classic(&heartbeat.group).cloned();
         let plan = match self.plan_consumer_heartbeat(env, heartbeat) {
             Ok(plan) => plan,
@@ -180,7 +186,8 @@ impl Shard {
             }
         };
         let HeartbeatPlan { records, member, assignment_changed, reconciled, checked, cause } = plan;
-        let was_member = self.groups.consumer(&heartbeat.group).is_some_and(|g| g.member(&member.id).is_some());
+        let was_member =
+            self.groups.consumer(&heartbeat.group).is_some_and(|g| g.member(&member.id).is_some());
         let mut response = ConsumerGroupHeartbeatResponse::default()
             .with_member_id(Some(member.id.clone()))
             .with_member_epoch(member.epoch)
@@ -189,7 +196,10 @@ impl Shard {
             response = response.with_assignment(Some(assignment(&member.assigned)));
         }
         if !was_member && env.ctx.tracing() {
-            env.ctx.trace(GroupEvent::MemberJoined { group: heartbeat.group.clone(), member: member.id.clone() });
+            env.ctx.trace(GroupEvent::MemberJoined {
+                group: heartbeat.group.clone(),
+                member: member.id.clone(),
+            });
         }
         let session_timeout_ms = env.consumer_session_timeout_ms(&heartbeat.group);
         self.set_member_session(env, &heartbeat.group, &member.id, session_timeout_ms);
@@ -212,14 +222,19 @@ impl Shard {
     }
 
     /// Computes the effects of a heartbeat without modifying any state.
-    fn plan_consumer_heartbeat(&self, env: &Env<'_, '_>, heartbeat: &ConsumerHeartbeat) -> Result<HeartbeatPlan, ApiError> {
+    fn plan_consumer_heartbeat(
+        &self,
+        env: &Env<'_, '_>,
+        heartbeat: &ConsumerHeartbeat,
+    ) -> Result<HeartbeatPlan, ApiError> {
         let mut records = Vec::new();
         let is_joining = heartbeat.epoch == 0;
         let created;
         let group = match self.groups.group(&heartbeat.group) {
             Some(Group::Consumer(group)) => &**group,
             found => {
-                created = self.create_consumer_group(env, &heartbeat.group, found, is_joining, &mut records)?;
+                created =
+                    self.create_consumer_group(env, &heartbeat.group, found, is_joining, &mut records)?;
                 &created
             }
         };
@@ -245,8 +260,15 @@ impl Shard {
             epoch = group.update_subscriptions(env, &change.after, bump, &mut records);
             checked = Some((offset, epoch));
         }
-        let (target_epoch, target) =
-            self.maybe_update_target_assignment(env, group, epoch, &old, &updated, &change.after, &mut records);
+        let (target_epoch, target) = self.maybe_update_target_assignment(
+            env,
+            group,
+            epoch,
+            &old,
+            &updated,
+            &change.after,
+            &mut records,
+        );
         let before = updated.clone();
         updated = self.reconcile(
             env,
@@ -428,7 +450,11 @@ impl ConsumerGroup {
     }
 }
 
-fn check_capacity(config: &GroupConfig, group: &ConsumerGroup, heartbeat: &ConsumerHeartbeat) -> Result<(), ApiError> {
+fn check_capacity(
+    config: &GroupConfig,
+    group: &ConsumerGroup,
+    heartbeat: &ConsumerHeartbeat,
+) -> Result<(), ApiError> {
     ensure_not_full(config, group, &heartbeat.member, heartbeat.instance_id.as_ref())
 }
 
@@ -472,7 +498,11 @@ fn check_epoch(member: &ConsumerMember, heartbeat: &ConsumerHeartbeat) -> Result
             member.assigned.get(topic).is_some_and(|assigned| owned.iter().all(|p| assigned.contains_key(p)))
         })
     });
-    if heartbeat.epoch == member.previous_epoch && owned_is_subset_of_assigned { Ok(()) } else { fenced("smaller") }
+    if heartbeat.epoch == member.previous_epoch && owned_is_subset_of_assigned {
+        Ok(())
+    } else {
+        fenced("smaller")
+    }
 }
 
 fn updated_member(member: &ConsumerMember, heartbeat: &ConsumerHeartbeat) -> ConsumerMember {

@@ -92,7 +92,8 @@ impl Shard {
         group: &ConsumerGroup,
         removed: &SortedSet<StrBytes>,
     ) -> bool {
-        let classic_removed = removed.iter().filter_map(|id| group.member(id)).filter(|m| m.is_classic()).count();
+        let classic_removed =
+            removed.iter().filter_map(|id| group.member(id)).filter(|m| m.is_classic()).count();
         let remaining_count = group.members().len().saturating_sub(removed.len());
         remaining_count > 0
             && group.classic_members() - classic_removed == remaining_count
@@ -218,7 +219,8 @@ fn fail_parked_requests(env: &mut Env<'_, '_>, group: &mut ClassicGroup) {
 /// generation becomes its epoch.
 fn from_classic_group(host: &dyn Host, classic: &ClassicGroup) -> Result<ConsumerGroup, ApiError> {
     let reject = |reason: &str| {
-        let text = format!("Cannot upgrade classic group {} to consumer group because {reason}.", classic.id());
+        let text =
+            format!("Cannot upgrade classic group {} to consumer group because {reason}.", classic.id());
         ApiError::new(ErrorCode::GroupIdNotFound, text)
     };
     let malformed = || reject("the embedded consumer protocol is malformed");
@@ -287,8 +289,9 @@ impl ConsumerGroup {
         let mut records: Vec<ConsumerRecord> = self.members().map(ConsumerRecord::member).collect();
         records.push(ConsumerRecord::Epoch(Some((self.base.epoch, self.base.metadata_hash))));
         records.extend(
-            self.members()
-                .map(|m| ConsumerRecord::TargetMember(m.id.clone(), Some(self.base.target.for_member(&m.id)))),
+            self.members().map(|m| {
+                ConsumerRecord::TargetMember(m.id.clone(), Some(self.base.target.for_member(&m.id)))
+            }),
         );
         let target = &self.base.target;
         records.push(ConsumerRecord::Target(Some((target.epoch, target.timestamp_ms))));

@@ -33,7 +33,9 @@ impl Reconciliation<'_> {
     /// Returns the member after one step, or unchanged if it cannot make progress.
     pub(crate) fn apply(&self, member: &ConsumerMember) -> Result<ConsumerMember, ApiError> {
         match member.state {
-            MemberState::Stable if member.epoch != self.target_epoch => Ok(self.compute_next_assignment(member, member.epoch)),
+            MemberState::Stable if member.epoch != self.target_epoch => {
+                Ok(self.compute_next_assignment(member, member.epoch))
+            }
             MemberState::Stable if self.subscription_changed => Ok(self.drop_unsubscribed(member)),
             MemberState::Stable => Ok(member.clone()),
             // Partitions count as revoked once a heartbeat reports the owned partitions without

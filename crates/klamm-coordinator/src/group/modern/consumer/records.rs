@@ -19,8 +19,8 @@ use klamm_wire::internal::offsets::{
 
 use super::super::{Partitions, partitions};
 use super::member::{Assigned, ClassicMember, ConsumerMember, MemberState};
-use crate::owned::{to_owned_str, to_owned_bytes};
 use crate::group::classic::member::Protocol;
+use crate::owned::{to_owned_bytes, to_owned_str};
 use crate::record::{read_value, write_value};
 
 /// A record of a consumer group. A value of `None` is a tombstone.

@@ -19,7 +19,8 @@ const MIN_REFRESH_MS: i64 = 10_000;
 /// Validates a regular expression (`throwIfRegularExpressionIsInvalid`).
 pub(super) fn validate(expression: &StrBytes) -> Result<(), ApiError> {
     compile(expression).map(drop).map_err(|reason| {
-        let text = format!("SubscribedTopicRegex `{expression}` is not a valid regular expression: {reason}.");
+        let text =
+            format!("SubscribedTopicRegex `{expression}` is not a valid regular expression: {reason}.");
         ApiError::new(ErrorCode::InvalidRegularExpression, text)
     })
 }

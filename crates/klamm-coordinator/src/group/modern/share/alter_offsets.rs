@@ -13,12 +13,11 @@ use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::super::error::ApiError;
 use super::alter_offsets_response::{PendingAlterOffsets, reply_error};
-use super::pending::{PersisterResults, PersisterOperation, PersisterRequests, PersisterCallback};
 use super::group::{NOT_EMPTY, not_a_share_group};
 use super::member::StateMetadata;
+use super::pending::{PersisterCallback, PersisterOperation, PersisterRequests, PersisterResults};
 use super::records::ShareRecord;
 use crate::UNKNOWN_PARTITION;
-use crate::owned::to_owned_str;
 use crate::group::GroupCoordinator;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
@@ -26,8 +25,9 @@ use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
 use crate::host::Host;
-use crate::share_coordinator::request::ShareStateRequest;
+use crate::owned::to_owned_str;
 use crate::share_coordinator::key::SharePartitionKey;
+use crate::share_coordinator::request::ShareStateRequest;
 
 impl GroupCoordinator {
     /// Handles AlterShareGroupOffsets.
@@ -68,7 +68,12 @@ impl Shard {
             let name = to_owned_str(&topic.topic_name);
             let requested = topic.partitions.iter();
             let Some(found) = env.host.topic(&name) else {
-                add_topic_results(&mut unknown, &name, Uuid::nil(), requested.map(|p| unknown_partition_result(p.partition_index)));
+                add_topic_results(
+                    &mut unknown,
+                    &name,
+                    Uuid::nil(),
+                    requested.map(|p| unknown_partition_result(p.partition_index)),
+                );
                 continue;
             };
             let exists = |partition: i32| (0..found.partitions).contains(&partition);
@@ -101,8 +106,18 @@ impl Shard {
             records.push(Record::Share { group: id.clone(), record: ShareRecord::State(Some(state)) });
         }
         unknown.append(&mut known);
-        let requested = PersisterCallback(PersisterOperation::AlterOffsets(PendingAlterOffsets { group: id.clone(), to, topics: unknown }));
-        let _ = self.write_modern(env, &id, records, DeferredEvent::PersisterCall { callback: requested, requests }, "offsets are altered");
+        let requested = PersisterCallback(PersisterOperation::AlterOffsets(PendingAlterOffsets {
+            group: id.clone(),
+            to,
+            topics: unknown,
+        }));
+        let _ = self.write_modern(
+            env,
+            &id,
+            records,
+            DeferredEvent::PersisterCall { callback: requested, requests },
+            "offsets are altered",
+        );
     }
 
     /// Handles the share coordinator's results. The partitions are marked as initialized only if

@@ -6,8 +6,8 @@ use klamm_wire::messages::{AlterShareGroupOffsetsResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::error::ApiError;
-use crate::share_coordinator::request::ShareStateResult;
 use crate::share_coordinator::key::SharePartitionKey;
+use crate::share_coordinator::request::ShareStateResult;
 
 /// An AlterShareGroupOffsets request that is waiting for the share coordinator.
 #[derive(Debug, Clone)]

@@ -82,7 +82,8 @@ fn assign_partitions(
             }
         }
     }
-    let mut unfilled: Vec<usize> = (0..members.len()).filter(|index| member_partitions[*index].len() < quota(*index)).collect();
+    let mut unfilled: Vec<usize> =
+        (0..members.len()).filter(|index| member_partitions[*index].len() < quota(*index)).collect();
     let mut next = 0;
     for (partition, readers) in &mut readers {
         let mut tried = 0;

@@ -5,18 +5,18 @@
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use super::pending::{PersisterResults, PersisterOperation, PersisterCallback, PendingGroupDeletion};
 use super::group::ShareGroup;
 use super::member::StateMetadata;
+use super::pending::{PendingGroupDeletion, PersisterCallback, PersisterOperation, PersisterResults};
 use super::records::ShareRecord;
+use crate::group::aggregate::ResponseId;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
-use crate::group::aggregate::ResponseId;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
 use crate::host::Host;
-use crate::share_coordinator::request::ShareStateRequest;
 use crate::share_coordinator::key::SharePartitionKey;
+use crate::share_coordinator::request::ShareStateRequest;
 
 impl Shard {
     /// Starts deleting an empty share group that may have share-partition state. Returns `false`
@@ -43,9 +43,19 @@ impl Shard {
             partitions.into_iter().map(move |partition| (key(partition), ShareStateRequest::Delete))
         });
         let requests = requests.collect();
-        let callback = PersisterCallback(PersisterOperation::Delete(PendingGroupDeletion { group: id.clone(), response_id, slot }));
+        let callback = PersisterCallback(PersisterOperation::Delete(PendingGroupDeletion {
+            group: id.clone(),
+            response_id,
+            slot,
+        }));
         let records = vec![Record::Share { group: id.clone(), record: ShareRecord::State(Some(state)) }];
-        let _ = self.write_modern(env, id, records, DeferredEvent::PersisterCall { callback, requests }, "the group is deleted");
+        let _ = self.write_modern(
+            env,
+            id,
+            records,
+            DeferredEvent::PersisterCall { callback, requests },
+            "the group is deleted",
+        );
         true
     }
 
@@ -57,7 +67,10 @@ impl Shard {
         deletion: PendingGroupDeletion,
         results: &PersisterResults,
     ) {
-        let failed = results.iter().map(|(_, partition_result)| partition_result.error).find(|error| *error != ErrorCode::None);
+        let failed = results
+            .iter()
+            .map(|(_, partition_result)| partition_result.error)
+            .find(|error| *error != ErrorCode::None);
         match failed {
             None => self.delete_groups_now(env, deletion.response_id, vec![(deletion.slot, deletion.group)]),
             Some(error) => {

@@ -7,12 +7,11 @@ use klamm_wire::messages::DeleteShareGroupOffsetsRequest;
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::super::error::ApiError;
-use super::pending::{PersisterResults, PersisterOperation, PersisterRequests, PersisterCallback};
 use super::delete_offsets_response::{PendingDeleteOffsets, reply_error, topic};
 use super::group::{NOT_EMPTY, not_a_share_group};
+use super::pending::{PersisterCallback, PersisterOperation, PersisterRequests, PersisterResults};
 use super::records::ShareRecord;
 use crate::UNKNOWN_PARTITION;
-use crate::owned::to_owned_str;
 use crate::group::GroupCoordinator;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
@@ -20,8 +19,9 @@ use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
 use crate::host::Host;
-use crate::share_coordinator::request::ShareStateRequest;
+use crate::owned::to_owned_str;
 use crate::share_coordinator::key::SharePartitionKey;
+use crate::share_coordinator::request::ShareStateRequest;
 
 impl GroupCoordinator {
     /// Handles DeleteShareGroupOffsets.
@@ -83,14 +83,18 @@ impl Shard {
                 }
             };
             let key = |partition| SharePartitionKey { group: id.clone(), topic_id: found.id, partition };
-            requests.extend(partitions.into_iter().map(|partition| (key(partition), ShareStateRequest::Delete)));
+            requests
+                .extend(partitions.into_iter().map(|partition| (key(partition), ShareStateRequest::Delete)));
             state.deleting.insert(found.id, name.clone());
             deletion.topics.insert(found.id, name);
         }
         // Persist the intent first, so that a client retry covers any state that the share
         // coordinator fails to delete now.
         let record = Record::Share { group: id.clone(), record: ShareRecord::State(Some(state)) };
-        let deferred = DeferredEvent::PersisterCall { callback: PersisterCallback(PersisterOperation::DeleteOffsets(deletion)), requests };
+        let deferred = DeferredEvent::PersisterCall {
+            callback: PersisterCallback(PersisterOperation::DeleteOffsets(deletion)),
+            requests,
+        };
         let _ = self.write_modern(env, &id, vec![record], deferred, "offsets are deleted");
     }
 

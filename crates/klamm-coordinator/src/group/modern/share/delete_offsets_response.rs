@@ -7,8 +7,8 @@ use klamm_wire::messages::{DeleteShareGroupOffsetsResponse, ResponseKind, TopicN
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::super::error::ApiError;
-use crate::share_coordinator::request::ShareStateResult;
 use crate::share_coordinator::key::SharePartitionKey;
+use crate::share_coordinator::request::ShareStateResult;
 
 /// A DeleteShareGroupOffsets request that is waiting for the share coordinator.
 #[derive(Debug, Clone)]
@@ -46,7 +46,11 @@ impl PendingDeleteOffsets {
 
     /// Handles the share coordinator's results when this broker is no longer the group's
     /// coordinator.
-    pub(crate) fn complete_after_resignation(mut self, ctx: &mut Ctx<'_>, results: &[(SharePartitionKey, ShareStateResult)]) {
+    pub(crate) fn complete_after_resignation(
+        mut self,
+        ctx: &mut Ctx<'_>,
+        results: &[(SharePartitionKey, ShareStateResult)],
+    ) {
         self.record_errors(results);
         if self.topics.is_empty() { self.reply(ctx) } else { self.failed(ctx, ErrorCode::NotCoordinator) }
     }

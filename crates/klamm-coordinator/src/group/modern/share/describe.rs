@@ -6,9 +6,9 @@ use klamm_wire::messages::share_group_describe_response::{
 };
 use klamm_wire::messages::{GroupId, TopicName};
 
+use super::assignor;
 use super::group::not_a_share_group;
 use super::member::ShareMember;
-use super::assignor;
 use crate::group::shard::Shard;
 use crate::host::Host;
 

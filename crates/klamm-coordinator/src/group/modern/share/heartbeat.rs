@@ -15,17 +15,17 @@ use super::super::base::ModernGroup;
 use super::super::error::ApiError;
 use super::super::subscriptions::Subscriptions;
 use super::super::{LEAVE_GROUP_MEMBER_EPOCH, Partitions};
+use super::assignor;
 use super::group::{ShareGroup, not_a_share_group};
 use super::member::ShareMember;
 use super::records::ShareRecord;
-use super::assignor;
-use crate::owned::to_owned_str;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
 use crate::group::write::WriteOutcome;
+use crate::owned::to_owned_str;
 
 /// Validates the request's fields, independently of any group state.
 pub(crate) fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), ApiError> {
@@ -88,7 +88,9 @@ impl Shard {
             member: to_owned_str(&request.member_id),
             epoch: request.member_epoch,
             rack_id: request.rack_id.as_ref().map(to_owned_str),
-            topics: request.subscribed_topic_names.map(|names| names.iter().map(|name| to_owned_str(name)).collect()),
+            topics: request
+                .subscribed_topic_names
+                .map(|names| names.iter().map(|name| to_owned_str(name)).collect()),
             client_id: to_owned_str(&rc.client_id()),
             client_host: rc.client_host(),
         };
@@ -102,11 +104,19 @@ impl Shard {
         }
     }
 
-    fn apply_share_heartbeat(&mut self, env: &mut Env<'_, '_>, heartbeat: &ShareHeartbeat) -> Result<(), ApiError> {
+    fn apply_share_heartbeat(
+        &mut self,
+        env: &mut Env<'_, '_>,
+        heartbeat: &ShareHeartbeat,
+    ) -> Result<(), ApiError> {
         let mut plan = self.plan_share_heartbeat(env, heartbeat)?;
-        let was_member = self.groups.share(&heartbeat.group).is_some_and(|g| g.member(&heartbeat.member).is_some());
-        let interval_ms =
-            env.group_config_or(&heartbeat.group, SHARE_HEARTBEAT_INTERVAL_MS, env.config.share.heartbeat_interval_ms);
+        let was_member =
+            self.groups.share(&heartbeat.group).is_some_and(|g| g.member(&heartbeat.member).is_some());
+        let interval_ms = env.group_config_or(
+            &heartbeat.group,
+            SHARE_HEARTBEAT_INTERVAL_MS,
+            env.config.share.heartbeat_interval_ms,
+        );
         let mut response = ShareGroupHeartbeatResponse::default()
             .with_member_id(Some(plan.member.id.clone()))
             .with_member_epoch(plan.member.epoch)
@@ -122,8 +132,10 @@ impl Shard {
             &mut plan.records,
         );
         if !was_member && env.ctx.tracing() {
-            env.ctx
-                .trace(GroupEvent::MemberJoined { group: heartbeat.group.clone(), member: heartbeat.member.clone() });
+            env.ctx.trace(GroupEvent::MemberJoined {
+                group: heartbeat.group.clone(),
+                member: heartbeat.member.clone(),
+            });
         }
         self.set_share_session(env, &heartbeat.group, &heartbeat.member);
         let deferred = DeferredEvent::ShareHeartbeat {
@@ -142,7 +154,11 @@ impl Shard {
     }
 
     /// Computes the effects of a heartbeat without modifying any state.
-    fn plan_share_heartbeat(&self, env: &Env<'_, '_>, heartbeat: &ShareHeartbeat) -> Result<HeartbeatPlan, ApiError> {
+    fn plan_share_heartbeat(
+        &self,
+        env: &Env<'_, '_>,
+        heartbeat: &ShareHeartbeat,
+    ) -> Result<HeartbeatPlan, ApiError> {
         let created;
         let group = match self.groups.group(&heartbeat.group) {
             Some(Group::Share(group)) => &**group,
@@ -201,7 +217,8 @@ impl Shard {
             }
             checked = Some((offset, epoch));
         }
-        let (target_epoch, target) = maybe_update_target_assignment(env, group, epoch, &updated, &subscriptions, &mut records);
+        let (target_epoch, target) =
+            maybe_update_target_assignment(env, group, epoch, &updated, &subscriptions, &mut records);
         let before = updated.clone();
         if bump || updated.epoch != target_epoch {
             let subscribed: SortedSet<_> =
@@ -217,7 +234,15 @@ impl Shard {
             records.push(group.record(ShareRecord::current(&updated)));
         }
         let assignment_changed = updated.assigned != old.assigned;
-        Ok(HeartbeatPlan { records, epoch, member: updated, subscriptions, assignment_changed, checked, cause })
+        Ok(HeartbeatPlan {
+            records,
+            epoch,
+            member: updated,
+            subscriptions,
+            assignment_changed,
+            checked,
+            cause,
+        })
     }
 
     fn share_leave(&mut self, env: &mut Env<'_, '_>, heartbeat: &ShareHeartbeat) -> Result<(), ApiError> {
@@ -254,7 +279,8 @@ impl Shard {
         };
         let mut records: Vec<Record> =
             ShareRecord::remove_member(member).into_iter().map(|record| group.record(record)).collect();
-        let hash = ModernGroup::compute_metadata_hash(&group.subscriptions_with(Some(removed), None), &*env.host);
+        let hash =
+            ModernGroup::compute_metadata_hash(&group.subscriptions_with(Some(removed), None), &*env.host);
         let epoch = group.base.epoch.saturating_add(1);
         records.push(group.record(ShareRecord::Epoch(Some((epoch, hash)))));
         if group.members().len() == 1 {
@@ -281,7 +307,8 @@ impl Shard {
     }
 
     fn set_share_session(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StrBytes) {
-        let timeout_ms = env.group_config_or(group, SHARE_SESSION_TIMEOUT_MS, env.config.share.session_timeout_ms);
+        let timeout_ms =
+            env.group_config_or(group, SHARE_SESSION_TIMEOUT_MS, env.config.share.session_timeout_ms);
         self.set_member_session(env, group, member, timeout_ms);
     }
 
@@ -323,8 +350,11 @@ fn maybe_update_target_assignment(
     records: &mut Vec<Record>,
 ) -> (i32, Partitions) {
     let target = &group.base.target;
-    let interval_ms =
-        env.group_config_or(group.id(), SHARE_ASSIGNMENT_INTERVAL_MS, env.config.share.assignment_interval_ms);
+    let interval_ms = env.group_config_or(
+        group.id(),
+        SHARE_ASSIGNMENT_INTERVAL_MS,
+        env.config.share.assignment_interval_ms,
+    );
     if target.epoch >= epoch || !target.can_recompute(interval_ms, env.wall_ms()) {
         return (target.epoch, target.for_member(&updated.id));
     }
@@ -338,7 +368,12 @@ fn maybe_update_target_assignment(
             topics.insert(topic.id);
             partitions.insert(topic.id, topic.partitions);
         }
-        MemberSpec { id: member.id.clone(), instance_id: None, topics, previous: target.for_member(&member.id) }
+        MemberSpec {
+            id: member.id.clone(),
+            instance_id: None,
+            topics,
+            previous: target.for_member(&member.id),
+        }
     });
     let spec = GroupSpec { members: members.collect(), homogeneous, partitions };
     let mut assignment = assignor::assign(&spec, &group.state.assignable());

@@ -6,15 +6,15 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::super::subscriptions::Subscriptions;
-use super::pending::{PersisterResults, PersisterRequests};
 use super::member::{StateMetadata, TopicState};
+use super::pending::{PersisterRequests, PersisterResults};
 use super::records::ShareRecord;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
-use crate::share_coordinator::request::ShareStateRequest;
 use crate::share_coordinator::key::SharePartitionKey;
+use crate::share_coordinator::request::ShareStateRequest;
 use crate::share_coordinator::state::UNINITIALIZED_START_OFFSET;
 
 impl Shard {

@@ -3,7 +3,7 @@
 
 pub(crate) mod alter_offsets;
 pub(crate) mod alter_offsets_response;
-pub(crate) mod pending;
+pub(crate) mod assignor;
 pub(crate) mod delete;
 pub(crate) mod delete_offsets;
 pub(crate) mod delete_offsets_response;
@@ -13,6 +13,6 @@ pub(crate) mod heartbeat;
 pub(crate) mod initialize;
 pub(crate) mod member;
 pub(crate) mod offsets;
+pub(crate) mod pending;
 pub(crate) mod records;
 mod replay;
-pub(crate) mod assignor;

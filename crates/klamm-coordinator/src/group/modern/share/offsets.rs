@@ -13,17 +13,22 @@ use klamm_wire::messages::describe_share_group_offsets_response::{
 use klamm_wire::messages::{GroupId, TopicName};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use super::pending::{PersisterResults, PersisterRequests, PendingDescribeOffsets};
+use super::pending::{PendingDescribeOffsets, PersisterRequests, PersisterResults};
 use crate::group::shard::Shard;
 use crate::host::EndOffsets;
 use crate::host::Host;
-use crate::share_coordinator::request::{ShareStateResult, ShareStateRequest};
 use crate::share_coordinator::key::SharePartitionKey;
+use crate::share_coordinator::request::{ShareStateRequest, ShareStateResult};
 use crate::share_coordinator::state::UNINITIALIZED_START_OFFSET;
 
 impl PendingDescribeOffsets {
     /// Builds the group's entry in the response.
-    pub(crate) fn into_result(self, host: &dyn Host, results: &PersisterResults, end_offsets: &EndOffsets) -> GroupOffsets {
+    pub(crate) fn into_result(
+        self,
+        host: &dyn Host,
+        results: &PersisterResults,
+        end_offsets: &EndOffsets,
+    ) -> GroupOffsets {
         let mut topics: SortedMap<Uuid, Vec<PartitionOffset>> = SortedMap::new();
         for (key, result) in results {
             let end = partition_name(host, key).and_then(|name| end_offsets.get(&name)).copied();
@@ -44,7 +49,11 @@ impl PendingDescribeOffsets {
 
 /// Builds a partition's entry in the response. As in Kafka, a share coordinator error is not
 /// propagated: the partition is reported without a start offset.
-fn describe(partition: i32, result: &ShareStateResult, end: Option<Result<i64, ErrorCode>>) -> PartitionOffset {
+fn describe(
+    partition: i32,
+    result: &ShareStateResult,
+    end: Option<Result<i64, ErrorCode>>,
+) -> PartitionOffset {
     let described = PartitionOffset::default().with_partition_index(partition);
     if result.error != ErrorCode::None {
         return described.with_start_offset(UNINITIALIZED_START_OFFSET);
@@ -67,7 +76,10 @@ fn describe(partition: i32, result: &ShareStateResult, end: Option<Result<i64, E
 
 /// Returns the partitions whose lag can be computed, which requires a known start offset and
 /// delivery complete count (`shouldComputeSharePartitionLag`).
-pub(crate) fn partitions_with_computable_lag(host: &dyn Host, results: &PersisterResults) -> SortedSet<TopicPartition> {
+pub(crate) fn partitions_with_computable_lag(
+    host: &dyn Host,
+    results: &PersisterResults,
+) -> SortedSet<TopicPartition> {
     let is_known = |result: &ShareStateResult| {
         result.error == ErrorCode::None
             && result.start_offset != UNINITIALIZED_START_OFFSET
@@ -120,7 +132,11 @@ impl Shard {
     }
 }
 
-fn summary_requests(group: &StrBytes, topic_id: Uuid, partitions: impl IntoIterator<Item = i32>) -> PersisterRequests {
+fn summary_requests(
+    group: &StrBytes,
+    topic_id: Uuid,
+    partitions: impl IntoIterator<Item = i32>,
+) -> PersisterRequests {
     let key = |partition| SharePartitionKey { group: group.clone(), topic_id, partition };
     partitions.into_iter().map(|partition| (key(partition), ShareStateRequest::Summary)).collect()
 }

@@ -14,9 +14,9 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use super::alter_offsets_response::PendingAlterOffsets;
 use super::delete_offsets_response::PendingDeleteOffsets;
-use crate::group::aggregate::{ResponseId, ResponseAggregator};
-use crate::share_coordinator::request::{ShareStateResult, ShareStateRequest};
+use crate::group::aggregate::{ResponseAggregator, ResponseId};
 use crate::share_coordinator::key::SharePartitionKey;
+use crate::share_coordinator::request::{ShareStateRequest, ShareStateResult};
 
 /// Requests to the share coordinator, one per share-partition.
 pub type PersisterRequests = Vec<(SharePartitionKey, ShareStateRequest)>;

@@ -206,7 +206,11 @@ impl ShareRecord {
                 let state = value.map(|v| StateMetadata {
                     initializing: read_topics(v.initializing_topics),
                     initialized: read_topics(v.initialized_topics),
-                    deleting: v.deleting_topics.iter().map(|t| (t.topic_id, to_owned_str(&t.topic_name))).collect(),
+                    deleting: v
+                        .deleting_topics
+                        .iter()
+                        .map(|t| (t.topic_id, to_owned_str(&t.topic_name)))
+                        .collect(),
                 });
                 (to_owned_str(&key.group_id), Self::State(state))
             }

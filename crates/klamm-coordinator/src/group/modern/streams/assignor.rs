@@ -192,7 +192,11 @@ impl Assignment {
         let mut rest = Vec::new();
         for task in tasks {
             for replica in 0..replicas {
-                let before = self.previous_active.get(&task).filter(|member_key| !self.process_has_task(member_key, &task)).cloned();
+                let before = self
+                    .previous_active
+                    .get(&task)
+                    .filter(|member_key| !self.process_has_task(member_key, &task))
+                    .cloned();
                 if before.is_some_and(|member_key| self.try_assign_standby(&member_key, &task)) {
                     continue;
                 }
@@ -235,7 +239,11 @@ impl Assignment {
     /// Returns a lightly loaded member among those with state for a task
     /// (`findPrevMemberWithLeastLoad`). A standby task cannot go to a process that already has the
     /// task.
-    fn least_loaded_previous_member(&self, member_keys: Option<&Vec<MemberKey>>, standby: Option<&Task>) -> Option<MemberKey> {
+    fn least_loaded_previous_member(
+        &self,
+        member_keys: Option<&Vec<MemberKey>>,
+        standby: Option<&Task>,
+    ) -> Option<MemberKey> {
         let mut best: Option<(f64, i64, &MemberKey)> = None;
         for member_key in member_keys.into_iter().flatten() {
             if standby.is_some_and(|task| self.process_has_task(member_key, task)) {
@@ -243,7 +251,9 @@ impl Assignment {
             }
             let Some(process) = self.processes.get(&member_key.0) else { continue };
             let (load, task_count) = (process.load(), self.member_task_count(member_key));
-            if best.is_none_or(|(best_load, best_task_count, _)| load < best_load && task_count < best_task_count) {
+            if best.is_none_or(|(best_load, best_task_count, _)| {
+                load < best_load && task_count < best_task_count
+            }) {
                 best = Some((load, task_count, member_key));
             }
         }

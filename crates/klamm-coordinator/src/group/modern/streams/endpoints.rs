@@ -9,7 +9,7 @@ use klamm_wire::messages::streams_group_heartbeat_response::{
     Endpoint, EndpointToPartitions, TopicPartition,
 };
 
-use super::internal_topics::{ConfiguredTopology, ConfiguredSubtopology};
+use super::internal_topics::{ConfiguredSubtopology, ConfiguredTopology};
 use super::member::StreamsMember;
 use super::tasks::Task;
 use crate::host::Host;

@@ -7,8 +7,8 @@ use klamm_wire::messages::StreamsGroupHeartbeatResponse;
 
 use super::super::LEAVE_GROUP_STATIC_MEMBER_EPOCH;
 use super::super::error::ApiError;
-use super::heartbeat_request::StreamsHeartbeat;
 use super::group::not_a_streams_group;
+use super::heartbeat_request::StreamsHeartbeat;
 use super::member::StreamsMemberState;
 use super::plan::require_static;
 use super::records::{StreamsGroupMetadata, StreamsRecord};
@@ -24,7 +24,11 @@ const RETRY_MS: i32 = 500;
 
 impl Shard {
     /// Handles a heartbeat with a leave epoch.
-    pub(super) fn streams_leave(&mut self, env: &mut Env<'_, '_>, heartbeat: &StreamsHeartbeat) -> Result<(), ApiError> {
+    pub(super) fn streams_leave(
+        &mut self,
+        env: &mut Env<'_, '_>,
+        heartbeat: &StreamsHeartbeat,
+    ) -> Result<(), ApiError> {
         let exists = self.groups.contains(&heartbeat.group);
         let Some(group) = self.groups.streams_mut(&heartbeat.group) else {
             return Err(not_a_streams_group(&heartbeat.group, exists));
@@ -53,7 +57,8 @@ impl Shard {
             leaving.revoking = AssignedTasks::default();
             leaving.assigned.active.values_mut().for_each(|epoch| *epoch = 0);
             let records = vec![group.record(StreamsRecord::current(&leaving))];
-            let _ = self.write_modern(env, &heartbeat.group, records, deferred, "static member left for a while");
+            let _ =
+                self.write_modern(env, &heartbeat.group, records, deferred, "static member left for a while");
         } else {
             let _ = self.fence_streams_member(env, &heartbeat.group, &heartbeat.member, deferred, "left");
         }
@@ -76,7 +81,10 @@ impl Shard {
         let tombstones = StreamsRecord::remove_member(member).into_iter();
         let mut records: Vec<Record> = tombstones.map(|record| group.record(record)).collect();
         let epoch = group.metadata.epoch.saturating_add(1);
-        records.push(group.record(StreamsRecord::Epoch(Some(StreamsGroupMetadata { epoch, ..group.metadata.clone() }))));
+        records.push(
+            group
+                .record(StreamsRecord::Epoch(Some(StreamsGroupMetadata { epoch, ..group.metadata.clone() }))),
+        );
         if group.members().len() == 1 {
             // The group is now empty. Advance the target epoch, so that the next member does not
             // have to wait.
@@ -101,7 +109,9 @@ impl Shard {
         if self.groups.streams(id).is_none() {
             return false;
         }
-        if let WriteOutcome::Failed(_) = self.fence_streams_member(env, id, member, DeferredEvent::Noop, cause) {
+        if let WriteOutcome::Failed(_) =
+            self.fence_streams_member(env, id, member, DeferredEvent::Noop, cause)
+        {
             self.set_member_session(env, id, member, RETRY_MS);
         }
         true
@@ -116,7 +126,8 @@ impl Shard {
         cause: &'static str,
     ) -> bool {
         let Some(group) = self.groups.streams(id) else { return false };
-        let metadata = StreamsGroupMetadata { epoch: group.metadata.epoch.saturating_add(1), ..group.metadata.clone() };
+        let metadata =
+            StreamsGroupMetadata { epoch: group.metadata.epoch.saturating_add(1), ..group.metadata.clone() };
         let records = vec![group.record(StreamsRecord::Epoch(Some(metadata)))];
         let _ = self.write_modern(env, id, records, DeferredEvent::Noop, cause);
         true

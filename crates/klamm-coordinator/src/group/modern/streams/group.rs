@@ -57,7 +57,11 @@ impl StreamsGroup {
     pub(crate) fn new(id: StrBytes, initial_epoch: i32) -> Self {
         Self {
             id,
-            metadata: StreamsGroupMetadata { epoch: initial_epoch, validated_topology_epoch: -1, ..StreamsGroupMetadata::default() },
+            metadata: StreamsGroupMetadata {
+                epoch: initial_epoch,
+                validated_topology_epoch: -1,
+                ..StreamsGroupMetadata::default()
+            },
             target: (initial_epoch, 0),
             targets: SortedMap::new(),
             topology: None,
@@ -121,7 +125,8 @@ impl StreamsGroup {
 
     /// Whether the group has members and its topology consumes the topic.
     pub(crate) fn is_subscribed_to(&self, topic: &StrBytes) -> bool {
-        !self.is_empty() && self.topology.as_ref().is_some_and(|topology| topology.subtopology_for_topic(topic).is_some())
+        !self.is_empty()
+            && self.topology.as_ref().is_some_and(|topology| topology.subtopology_for_topic(topic).is_some())
     }
 
     /// Wraps a record with this group's id.

@@ -36,19 +36,27 @@ impl Shard {
         }
     }
 
-    fn apply_streams_heartbeat(&mut self, env: &mut Env<'_, '_>, heartbeat: &StreamsHeartbeat) -> Result<(), ApiError> {
+    fn apply_streams_heartbeat(
+        &mut self,
+        env: &mut Env<'_, '_>,
+        heartbeat: &StreamsHeartbeat,
+    ) -> Result<(), ApiError> {
         let plan = self.plan_streams_heartbeat(env, heartbeat)?;
         let mut response = response(env, heartbeat, &plan);
         let HeartbeatPlan { records, member, reconciled, transient, mut missing_topics, cause, .. } = plan;
         let unauthorized = missing_topics.iter().map(|topic| topic.name.as_str());
-        let unauthorized: Vec<&str> = unauthorized.filter(|topic| !env.host.can_create_topic(topic)).collect();
+        let unauthorized: Vec<&str> =
+            unauthorized.filter(|topic| !env.host.can_create_topic(topic)).collect();
         if !unauthorized.is_empty() {
             report_unauthorized_topics(&mut response, &unauthorized);
             missing_topics.clear();
         }
         let group = self.groups.streams(&heartbeat.group);
         if group.is_none_or(|group| group.member(&member.id).is_none()) && env.ctx.tracing() {
-            env.ctx.trace(GroupEvent::MemberJoined { group: heartbeat.group.clone(), member: member.id.clone() });
+            env.ctx.trace(GroupEvent::MemberJoined {
+                group: heartbeat.group.clone(),
+                member: member.id.clone(),
+            });
         }
         let delay_ms = env.streams_initial_delay_ms(&heartbeat.group);
         if group.is_none_or(|group| group.is_empty()) && delay_ms > 0 {
@@ -105,7 +113,8 @@ impl Shard {
         if !missing_topics.is_empty() {
             // A creation error is reported for two heartbeat intervals.
             let interval_ms = env.streams_heartbeat_interval_ms(group);
-            let failed = env.host.create_streams_topics(env.ctx, missing_topics, interval_ms.saturating_mul(2));
+            let failed =
+                env.host.create_streams_topics(env.ctx, missing_topics, interval_ms.saturating_mul(2));
             let mut statuses = response.status.iter_mut().flatten();
             if let Some(status) = statuses.find(|status| status.status_code == MISSING_INTERNAL_TOPICS)
                 && !failed.is_empty()
@@ -144,14 +153,17 @@ impl Env<'_, '_> {
             STREAMS_NUM_STANDBY_REPLICAS, STREAMS_RACK_AWARE_ASSIGNMENT_TAGS,
         };
         let streams = &self.config.streams;
-        let replicas = self.group_config_or(group, STREAMS_NUM_STANDBY_REPLICAS, streams.num_standby_replicas);
+        let replicas =
+            self.group_config_or(group, STREAMS_NUM_STANDBY_REPLICAS, streams.num_standby_replicas);
         let mut configs = klamm_sorted::SortedMap::from([(
             StrBytes::from_static_str(NUM_STANDBY_REPLICAS),
             StrBytes::from_string(replicas.to_string()),
         )]);
         let overridden = self.host.group_override(group, STREAMS_RACK_AWARE_ASSIGNMENT_TAGS.name());
         let tags: Vec<String> = match overridden {
-            Some(overridden) => overridden.split(',').map(|tag| tag.trim().to_owned()).filter(|t| !t.is_empty()).collect(),
+            Some(overridden) => {
+                overridden.split(',').map(|tag| tag.trim().to_owned()).filter(|t| !t.is_empty()).collect()
+            }
             None => streams.rack_aware_tags.clone(),
         };
         if !tags.is_empty() {
@@ -161,7 +173,11 @@ impl Env<'_, '_> {
     }
 }
 
-fn response(env: &Env<'_, '_>, heartbeat: &StreamsHeartbeat, plan: &HeartbeatPlan) -> StreamsGroupHeartbeatResponse {
+fn response(
+    env: &Env<'_, '_>,
+    heartbeat: &StreamsHeartbeat,
+    plan: &HeartbeatPlan,
+) -> StreamsGroupHeartbeatResponse {
     use klamm_common::config::group_resource::{
         STREAMS_ACCEPTABLE_RECOVERY_LAG, STREAMS_TASK_OFFSET_INTERVAL_MS,
     };

@@ -67,7 +67,9 @@ impl StreamsHeartbeat {
             topology: request.topology.as_ref().map(topology::value),
             process_id: request.process_id.as_ref().map(to_owned_str),
             endpoint: request.user_endpoint.map(|endpoint| (to_owned_str(&endpoint.host), endpoint.port)),
-            tags: tags.map(|tags| tags.iter().map(|tag| (to_owned_str(&tag.key), to_owned_str(&tag.value))).collect()),
+            tags: tags.map(|tags| {
+                tags.iter().map(|tag| (to_owned_str(&tag.key), to_owned_str(&tag.value))).collect()
+            }),
             owned,
             task_offsets: request.task_offsets.map(offsets).transpose()?,
             task_end_offsets: request.task_end_offsets.map(offsets).transpose()?,

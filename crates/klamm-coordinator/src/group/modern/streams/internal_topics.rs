@@ -104,7 +104,10 @@ impl InternalTopicManager<'_> {
             return Ok(());
         }
         let names: Vec<&StrBytes> = missing.into_iter().collect();
-        Err(ConfigurationError::Topics(MISSING_SOURCE_TOPICS, format!("Source topics {} are missing.", summary(&names))))
+        Err(ConfigurationError::Topics(
+            MISSING_SOURCE_TOPICS,
+            format!("Source topics {} are missing.", summary(&names)),
+        ))
     }
 
     /// Returns a topic's actual partition count, or its planned count if it does not exist.
@@ -134,7 +137,8 @@ impl InternalTopicManager<'_> {
                     }
                     let internal_counts =
                         subtopology.repartition_source_topics.iter().filter_map(|t| counts.get(&t.name));
-                    let external_counts = subtopology.source_topics.iter().filter_map(|topic| self.partition_count(topic));
+                    let external_counts =
+                        subtopology.source_topics.iter().filter_map(|topic| self.partition_count(topic));
                     match internal_counts.copied().chain(external_counts).max() {
                         Some(count) => {
                             counts.insert(sink.clone(), count);
@@ -200,7 +204,8 @@ impl InternalTopicManager<'_> {
         let mut internal_counts = PartitionCounts::new();
         let mut external_counts = PartitionCounts::new();
         for topic in topics {
-            let counts = if repartition.contains(topic) { &mut internal_counts } else { &mut external_counts };
+            let counts =
+                if repartition.contains(topic) { &mut internal_counts } else { &mut external_counts };
             counts.insert((*topic).clone(), self.require_partition_count(topic)?);
         }
         let mismatch_error = |counts: &PartitionCounts| {
@@ -255,7 +260,11 @@ impl InternalTopicManager<'_> {
     /// Returns a subtopology's task count: the largest partition count among its source topics.
     fn tasks(&self, subtopology: &Subtopology) -> Result<Option<i32>, ConfigurationError> {
         let internal_counts = subtopology.repartition_source_topics.iter().map(|topic| &topic.name);
-        let counts = subtopology.source_topics.iter().chain(internal_counts).map(|topic| self.require_partition_count(topic));
+        let counts = subtopology
+            .source_topics
+            .iter()
+            .chain(internal_counts)
+            .map(|topic| self.require_partition_count(topic));
         Ok(counts.collect::<Result<Vec<_>, _>>()?.into_iter().max())
     }
 

@@ -4,13 +4,13 @@
 //! source topics.
 
 mod assignor;
-pub(crate) mod heartbeat_request;
-mod internal_topics;
 pub(crate) mod describe;
 mod endpoints;
 mod fence;
 pub(crate) mod group;
 pub(crate) mod heartbeat;
+pub(crate) mod heartbeat_request;
+mod internal_topics;
 pub(crate) mod member;
 mod offsets;
 mod plan;

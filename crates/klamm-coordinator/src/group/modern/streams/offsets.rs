@@ -65,7 +65,8 @@ impl StreamsGroup {
             return Err(ErrorCode::StaleMemberEpoch);
         }
         for (topic, partition) in committed {
-            let subtopology = self.topology.as_ref().and_then(|topology| topology.subtopology_for_topic(topic));
+            let subtopology =
+                self.topology.as_ref().and_then(|topology| topology.subtopology_for_topic(topic));
             let assigned = subtopology
                 .and_then(|subtopology| member.assignment_epoch(&(subtopology.clone(), partition)));
             if assigned.is_none_or(|assigned| epoch < assigned) {

@@ -8,10 +8,10 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::error::ApiError;
 use super::super::{LEAVE_GROUP_STATIC_MEMBER_EPOCH, hash};
+use super::endpoints::endpoints;
+use super::group::{StreamsGroup, TransientState, not_a_streams_group};
 use super::heartbeat_request::StreamsHeartbeat;
 use super::internal_topics::{ConfiguredTopology, configure};
-use super::endpoints::endpoints;
-use super::group::{TransientState, StreamsGroup, not_a_streams_group};
 use super::member::StreamsMember;
 use super::reconcile::Reconciliation;
 use super::records::{StreamsGroupMetadata, StreamsRecord};
@@ -50,7 +50,11 @@ pub(super) struct HeartbeatPlan {
 
 impl Shard {
     /// Computes the effects of a heartbeat.
-    pub(super) fn plan_streams_heartbeat(&self, env: &Env<'_, '_>, heartbeat: &StreamsHeartbeat) -> Result<HeartbeatPlan, ApiError> {
+    pub(super) fn plan_streams_heartbeat(
+        &self,
+        env: &Env<'_, '_>,
+        heartbeat: &StreamsHeartbeat,
+    ) -> Result<HeartbeatPlan, ApiError> {
         let mut records = Vec::new();
         let found = self.groups.group(&heartbeat.group);
         let created;
@@ -95,9 +99,14 @@ impl Shard {
             statuses.push(status(STALE_TOPOLOGY, text));
         }
         let mut transient = group.transient.clone();
-        let mut metadata = StreamsGroupMetadata { configs: env.streams_assignment_configs(&heartbeat.group), ..group.metadata.clone() };
+        let mut metadata = StreamsGroupMetadata {
+            configs: env.streams_assignment_configs(&heartbeat.group),
+            ..group.metadata.clone()
+        };
         let offset = env.host.metadata_offset();
-        let metadata_expired = transient.checked.is_none_or(|(checked_offset, epoch)| checked_offset < offset || group.metadata.epoch < epoch);
+        let metadata_expired = transient
+            .checked
+            .is_none_or(|(checked_offset, epoch)| checked_offset < offset || group.metadata.epoch < epoch);
         if group.topology.is_none() || transient.configured.is_none() || metadata_expired {
             let topics = topology.required_topics();
             metadata.metadata_hash =
@@ -118,8 +127,12 @@ impl Shard {
         check_tasks(&configured, heartbeat.owned.as_ref())?;
         if heartbeat.task_offsets.is_some() || heartbeat.task_end_offsets.is_some() {
             let offsets = transient.offsets.entry(member.id.clone()).or_default();
-            offsets.positions = heartbeat.task_offsets.clone().unwrap_or_else(|| std::mem::take(&mut offsets.positions));
-            offsets.end_offsets = heartbeat.task_end_offsets.clone().unwrap_or_else(|| std::mem::take(&mut offsets.end_offsets));
+            offsets.positions =
+                heartbeat.task_offsets.clone().unwrap_or_else(|| std::mem::take(&mut offsets.positions));
+            offsets.end_offsets = heartbeat
+                .task_end_offsets
+                .clone()
+                .unwrap_or_else(|| std::mem::take(&mut offsets.end_offsets));
         }
         if metadata.validated_topology_epoch != group.metadata.validated_topology_epoch {
             causes.push("the topology has other topics");
@@ -205,8 +218,9 @@ impl Shard {
 }
 
 fn ensure_not_full(max: usize, group: &StreamsGroup, heartbeat: &StreamsHeartbeat) -> Result<(), ApiError> {
-    let is_known = heartbeat.instance_id.as_ref().is_some_and(|instance| group.static_member(instance).is_some())
-        || group.member(&heartbeat.member).is_some();
+    let is_known =
+        heartbeat.instance_id.as_ref().is_some_and(|instance| group.static_member(instance).is_some())
+            || group.member(&heartbeat.member).is_some();
     if is_known || group.members().len() < max {
         return Ok(());
     }
@@ -221,10 +235,18 @@ fn get_or_create_member(
     heartbeat: &StreamsHeartbeat,
     records: &mut Vec<Record>,
 ) -> Result<(StreamsMember, Option<StrBytes>), ApiError> {
-    let member_or_new =
-        || group.member(&heartbeat.member).cloned().unwrap_or_else(|| StreamsMember::new(heartbeat.member.clone()));
+    let member_or_new = || {
+        group
+            .member(&heartbeat.member)
+            .cloned()
+            .unwrap_or_else(|| StreamsMember::new(heartbeat.member.clone()))
+    };
     let Some(instance) = &heartbeat.instance_id else {
-        let member = if heartbeat.is_joining() { member_or_new() } else { group.require_member(&heartbeat.member)?.clone() };
+        let member = if heartbeat.is_joining() {
+            member_or_new()
+        } else {
+            group.require_member(&heartbeat.member)?.clone()
+        };
         check_epoch(&member, heartbeat)?;
         return Ok((member, None));
     };
@@ -242,7 +264,8 @@ fn get_or_create_member(
         );
         return Err(ApiError::new(ErrorCode::UnreleasedInstanceId, text));
     }
-    let member = StreamsMember { id: heartbeat.member.clone(), epoch: 0, previous_epoch: 0, ..existing.clone() };
+    let member =
+        StreamsMember { id: heartbeat.member.clone(), epoch: 0, previous_epoch: 0, ..existing.clone() };
     let target = group.target_of(&existing.id);
     let mut write = |record| records.push(group.record(record));
     StreamsRecord::remove_member(&existing.id).into_iter().for_each(&mut write);

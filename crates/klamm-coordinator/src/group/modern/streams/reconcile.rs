@@ -33,12 +33,18 @@ impl Reconciliation<'_> {
         match member.state {
             StreamsMemberState::Stable if member.epoch == self.target_epoch => Ok(member.clone()),
             StreamsMemberState::UnrevokedTasks if self.still_owns(&member.revoking) => Ok(member.clone()),
-            StreamsMemberState::UnrevokedTasks => Ok(self.compute_next_assignment(member, member.epoch.saturating_add(1))),
-            StreamsMemberState::Stable | StreamsMemberState::UnreleasedTasks => Ok(self.compute_next_assignment(member, member.epoch)),
-            StreamsMemberState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => Err(ApiError::new(
-                ErrorCode::FencedMemberEpoch,
-                "The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.",
-            )),
+            StreamsMemberState::UnrevokedTasks => {
+                Ok(self.compute_next_assignment(member, member.epoch.saturating_add(1)))
+            }
+            StreamsMemberState::Stable | StreamsMemberState::UnreleasedTasks => {
+                Ok(self.compute_next_assignment(member, member.epoch))
+            }
+            StreamsMemberState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => {
+                Err(ApiError::new(
+                    ErrorCode::FencedMemberEpoch,
+                    "The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.",
+                ))
+            }
             StreamsMemberState::Unknown => Ok(self.compute_next_assignment(member, self.target_epoch)),
         }
     }
@@ -95,7 +101,8 @@ impl Reconciliation<'_> {
             return updated;
         }
         let has_unreleased = !taken_active.is_empty() || !taken_standby.is_empty();
-        updated.state = if has_unreleased { StreamsMemberState::UnreleasedTasks } else { StreamsMemberState::Stable };
+        updated.state =
+            if has_unreleased { StreamsMemberState::UnreleasedTasks } else { StreamsMemberState::Stable };
         updated.update_epoch(self.target_epoch);
         updated.assigned.active.extend(free_active.into_iter().map(|task| (task, self.target_epoch)));
         updated.assigned.standby.extend(free_standby);

@@ -18,7 +18,7 @@ use klamm_wire::internal::offsets::{
 
 use super::member::{StreamsMember, StreamsMemberState};
 use super::tasks::{AssignedTasks, TargetTasks, Task, Tasks, by_subtopology};
-use crate::owned::{to_owned_str, to_owned_bytes};
+use crate::owned::{to_owned_bytes, to_owned_str};
 use crate::record::{read_value, write_value};
 
 /// A record of a streams group. A value of `None` is a tombstone.
@@ -188,8 +188,8 @@ impl StreamsRecord {
                 let read = |tasks: Vec<target::TaskIds>| {
                     tasks.into_iter().flat_map(|t| read_tasks(&t.subtopology_id, t.partitions)).collect()
                 };
-                let value =
-                    value.map(|v| TargetTasks { active: read(v.active_tasks), standby: read(v.standby_tasks) });
+                let value = value
+                    .map(|v| TargetTasks { active: read(v.active_tasks), standby: read(v.standby_tasks) });
                 (to_owned_str(&key.group_id), Self::TargetMember(to_owned_str(&key.member_id), value))
             }
             GroupRecordKey::StreamsGroupCurrentMemberAssignment(key) => {
@@ -204,7 +204,10 @@ impl StreamsRecord {
                         previous_epoch: v.previous_member_epoch,
                         state: StreamsMemberState::from_value(v.state),
                         assigned: assigned_tasks(v.active_tasks, v.standby_tasks),
-                        revoking: assigned_tasks(v.active_tasks_pending_revocation, v.standby_tasks_pending_revocation),
+                        revoking: assigned_tasks(
+                            v.active_tasks_pending_revocation,
+                            v.standby_tasks_pending_revocation,
+                        ),
                     })
                 });
                 (to_owned_str(&key.group_id), Self::Current(to_owned_str(&key.member_id), current))
@@ -236,7 +239,10 @@ fn read_epoch(value: StreamsGroupMetadataValue) -> StreamsGroupMetadata {
         epoch: value.epoch,
         metadata_hash: value.metadata_hash,
         validated_topology_epoch: value.validated_topology_epoch,
-        configs: configs.iter().map(|config| (to_owned_str(&config.key), to_owned_str(&config.value))).collect(),
+        configs: configs
+            .iter()
+            .map(|config| (to_owned_str(&config.key), to_owned_str(&config.value)))
+            .collect(),
     }
 }
 
@@ -270,7 +276,11 @@ fn read_member(id: StrBytes, value: StreamsGroupMemberMetadataValue) -> StreamsM
         topology_epoch: value.topology_epoch,
         process_id: to_owned_str(&value.process_id),
         endpoint: value.user_endpoint.map(|endpoint| (to_owned_str(&endpoint.host), endpoint.port)),
-        tags: value.client_tags.iter().map(|tag| (to_owned_str(&tag.key), to_owned_str(&tag.value))).collect(),
+        tags: value
+            .client_tags
+            .iter()
+            .map(|tag| (to_owned_str(&tag.key), to_owned_str(&tag.value)))
+            .collect(),
         ..StreamsMember::new(id)
     }
 }

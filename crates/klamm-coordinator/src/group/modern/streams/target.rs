@@ -7,8 +7,8 @@ use klamm_wire::StrBytes;
 use klamm_wire::messages::streams_group_heartbeat_response::Status;
 
 use super::assignor::{self, MemberSpec, SubtopologySpec};
-use super::internal_topics::ConfiguredTopology;
 use super::group::StreamsGroup;
+use super::internal_topics::ConfiguredTopology;
 use super::member::{StreamsMember, TaskOffsets};
 use super::records::StreamsRecord;
 use super::status::{ASSIGNMENT_DELAYED, status};

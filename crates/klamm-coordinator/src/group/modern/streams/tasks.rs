@@ -48,7 +48,8 @@ impl OwnedTasks {
 
     /// Whether the member still owns any of these tasks.
     pub(crate) fn contains_any(&self, assigned: &AssignedTasks) -> bool {
-        assigned.active.keys().any(|task| self.active.contains(task)) || !self.standby.is_disjoint(&assigned.standby)
+        assigned.active.keys().any(|task| self.active.contains(task))
+            || !self.standby.is_disjoint(&assigned.standby)
     }
 
     /// Whether the member owns only tasks from this set.

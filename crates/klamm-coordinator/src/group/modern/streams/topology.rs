@@ -50,7 +50,8 @@ impl StreamsTopology {
 
 /// Converts the topology in a request to a record value.
 pub(crate) fn value(topology: &request::Topology) -> StreamsGroupTopologyValue {
-    let names = |topics: &[klamm_wire::messages::TopicName]| topics.iter().map(|name| to_owned_str(name)).collect();
+    let names =
+        |topics: &[klamm_wire::messages::TopicName]| topics.iter().map(|name| to_owned_str(name)).collect();
     let subtopologies = topology.subtopologies.iter().map(|subtopology| Subtopology {
         subtopology_id: to_owned_str(&subtopology.subtopology_id),
         source_topics: names(&subtopology.source_topics),

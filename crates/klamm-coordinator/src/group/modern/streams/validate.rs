@@ -35,7 +35,10 @@ pub(crate) fn validate(request: &StreamsGroupHeartbeatRequest) -> Result<(), Api
         (&request.warmup_tasks, "WarmupTasks"),
     ];
     if epoch == 0 {
-        reject_if(request.rebalance_timeout_ms == -1, "RebalanceTimeoutMs must be provided in first request.")?;
+        reject_if(
+            request.rebalance_timeout_ms == -1,
+            "RebalanceTimeoutMs must be provided in first request.",
+        )?;
         for (tasks, name) in &kinds {
             let invalid = tasks.as_ref().is_none_or(|tasks| !tasks.is_empty());
             reject_if(invalid, &format!("{name} must be empty when (re-)joining."))?;
@@ -50,7 +53,10 @@ pub(crate) fn validate(request: &StreamsGroupHeartbeatRequest) -> Result<(), Api
         reject_if(true, &format!("MemberEpoch is {epoch}, but must be greater than or equal to -2."))?;
     }
     let non_null = kinds.iter().filter(|(tasks, _)| tasks.is_some()).count();
-    reject_if(non_null != 0 && non_null != kinds.len(), "If one task-type is non-null, all must be non-null.")?;
+    reject_if(
+        non_null != 0 && non_null != kinds.len(),
+        "If one task-type is non-null, all must be non-null.",
+    )?;
     reject_if(epoch != 0 && request.topology.is_some(), "Topology can only be provided when (re-)joining.")
 }
 

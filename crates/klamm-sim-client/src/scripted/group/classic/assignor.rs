@@ -164,8 +164,9 @@ mod tests {
         let partitions =
             partitions.iter().map(|(topic, count)| ((*topic).to_owned().into(), *count)).collect();
         let assignment_lines = assignor.assign(members, &partitions);
-        let text =
-            |assigned: &SortedSet<TopicPartition>| assigned.iter().map(ToString::to_string).collect::<Vec<_>>();
+        let text = |assigned: &SortedSet<TopicPartition>| {
+            assigned.iter().map(ToString::to_string).collect::<Vec<_>>()
+        };
         assignment_lines.iter().map(|(id, assigned)| format!("{id}: {}", text(assigned).join(" "))).collect()
     }
 
@@ -187,9 +188,15 @@ mod tests {
     fn new_member_gets_partitions_only_after_they_are_revoked() {
         let has_all = member("a", &["t"], &[("t", 0), ("t", 1), ("t", 2), ("t", 3)], 1);
         let members = [has_all, member("b", &["t"], &[], -1)];
-        assert_eq!(assignment_lines(Assignor::CooperativeSticky, &members, &[("t", 4)]), ["a: t-0 t-1", "b: "]);
+        assert_eq!(
+            assignment_lines(Assignor::CooperativeSticky, &members, &[("t", 4)]),
+            ["a: t-0 t-1", "b: "]
+        );
         let members = [member("a", &["t"], &[("t", 0), ("t", 1)], 2), member("b", &["t"], &[], 2)];
-        assert_eq!(assignment_lines(Assignor::CooperativeSticky, &members, &[("t", 4)]), ["a: t-0 t-1", "b: t-2 t-3"]);
+        assert_eq!(
+            assignment_lines(Assignor::CooperativeSticky, &members, &[("t", 4)]),
+            ["a: t-0 t-1", "b: t-2 t-3"]
+        );
     }
 
     #[test]

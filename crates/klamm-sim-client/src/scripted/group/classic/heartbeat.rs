@@ -5,7 +5,7 @@ use klamm_wire::messages::{HeartbeatRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
 use super::{ClassicMember, MemberState};
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::group_id;

@@ -14,7 +14,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use super::assignor::{self, Assignor};
 use super::protocol::{Subscription, decode_assignment, encode_assignment};
 use super::{ClassicMember, MemberState, PROTOCOL_TYPE};
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::group_id;
@@ -59,14 +59,21 @@ impl ClassicMember {
         let version = base.network.version(to, ApiKey::JoinGroup, JOIN_VERSION);
         let instance = self.settings.instance_id.clone();
         let request = if version >= 5 { request.with_group_instance_id(instance) } else { request };
-        let timeout = base.settings.request_timeout.max(self.settings.max_poll_interval + JOIN_GROUP_TIMEOUT_LAPSE);
-        let call = ctx.send_with_timeout(to, ApiKey::JoinGroup, version, Request::JoinGroup(request), timeout);
+        let timeout =
+            base.settings.request_timeout.max(self.settings.max_poll_interval + JOIN_GROUP_TIMEOUT_LAPSE);
+        let call =
+            ctx.send_with_timeout(to, ApiKey::JoinGroup, version, Request::JoinGroup(request), timeout);
         self.state = MemberState::PreparingRebalance;
         self.in_flight = Some(call);
         self.pending_assignment = None;
     }
 
-    pub(super) fn on_join(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase, client_response: &ClientResponse) {
+    pub(super) fn on_join(
+        &mut self,
+        ctx: &mut ClientCtx<'_>,
+        base: &mut ClientBase,
+        client_response: &ClientResponse,
+    ) {
         let Some(response) = join_group_response(client_response) else {
             self.coordinator.mark_unknown();
             self.retry_join(ctx, base);
@@ -107,7 +114,11 @@ impl ClassicMember {
     }
 
     /// Assigns the partitions of all subscribed topics to the members.
-    fn compute_assignment(&mut self, base: &mut ClientBase, response: &JoinGroupResponse) -> assignor::Assignment {
+    fn compute_assignment(
+        &mut self,
+        base: &mut ClientBase,
+        response: &JoinGroupResponse,
+    ) -> assignor::Assignment {
         let members: Vec<_> = response
             .members
             .iter()
@@ -166,7 +177,12 @@ impl ClassicMember {
             Some(ctx.send_with_timeout(to, ApiKey::SyncGroup, version, Request::SyncGroup(request), timeout));
     }
 
-    pub(super) fn on_sync(&mut self, ctx: &mut ClientCtx<'_>, base: &ClientBase, client_response: &ClientResponse) {
+    pub(super) fn on_sync(
+        &mut self,
+        ctx: &mut ClientCtx<'_>,
+        base: &ClientBase,
+        client_response: &ClientResponse,
+    ) {
         let (error, assignment) = match client_response {
             ClientResponse::Response(Response::Other(response)) => match &**response {
                 ResponseKind::SyncGroup(response) => {

@@ -16,8 +16,8 @@ use self::assignor::Assignment;
 pub use self::assignor::Assignor;
 use self::heartbeat::Heartbeat;
 use super::coordinator::Coordinator;
-use super::{CommitIdentity, MemberState, MemberStatus, JoinPrepare, group_id};
-use crate::ctx::{ClientResponse, ClientCtx};
+use super::{CommitIdentity, JoinPrepare, MemberState, MemberStatus, group_id};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::settings::GroupSettings;
@@ -143,7 +143,8 @@ impl ClassicMember {
     /// Returns the partitions to give up if the member is about to join: all if they are lost,
     /// otherwise as the rebalance protocol requires.
     pub(in super::super) fn must_prepare(&self) -> Option<JoinPrepare> {
-        let due = self.rejoin_needed && self.needs_prepare && self.in_flight.is_none() && self.failure.is_none();
+        let due =
+            self.rejoin_needed && self.needs_prepare && self.in_flight.is_none() && self.failure.is_none();
         if !due || self.coordinator.broker().is_none() {
             return None;
         }
@@ -308,9 +309,8 @@ impl ClassicMember {
                 Request::LeaveGroup(match version {
                     ..3 => request.with_member_id(member_id),
                     3 | 4 => request.with_members(vec![identity]),
-                    5.. => {
-                        request.with_members(vec![identity.with_reason(Some(StrBytes::from_static_str(reason)))])
-                    }
+                    5.. => request
+                        .with_members(vec![identity.with_reason(Some(StrBytes::from_static_str(reason)))]),
                 })
             });
         }

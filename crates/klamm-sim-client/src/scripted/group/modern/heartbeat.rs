@@ -10,8 +10,8 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes, Uuid};
 
-use super::{MemberState, ModernMember, LocalAssignment};
-use crate::ctx::{ClientResponse, ClientCtx};
+use super::{LocalAssignment, MemberState, ModernMember};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::group_id;

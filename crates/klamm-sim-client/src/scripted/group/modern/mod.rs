@@ -16,7 +16,7 @@ use self::heartbeat::{Heartbeat, LEAVE_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_ME
 use super::coordinator::Coordinator;
 use super::{CommitIdentity, MemberState, MemberStatus};
 use crate::address::second_connection;
-use crate::ctx::{ClientResponse, ClientCtx};
+use crate::ctx::{ClientCtx, ClientResponse};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::settings::GroupSettings;
@@ -218,7 +218,8 @@ impl ModernMember {
         if self.state != MemberState::Reconciling || self.current == self.target {
             return None;
         }
-        let mut assignment = LocalAssignment { local_epoch: self.target.local_epoch, partitions: SortedSet::new() };
+        let mut assignment =
+            LocalAssignment { local_epoch: self.target.local_epoch, partitions: SortedSet::new() };
         let (mut names, mut partitions) = (SortedMap::new(), SortedSet::new());
         for (id, partition) in &self.target.partitions {
             let Some(name) = base.metadata.topic_name(id).or_else(|| self.names.get(id)).cloned() else {
@@ -270,7 +271,11 @@ impl ModernMember {
     /// signals that it will rejoin.
     fn leave(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         if self.is_in_group() {
-            self.epoch = if self.settings.instance_id.is_some() { LEAVE_GROUP_STATIC_MEMBER_EPOCH } else { LEAVE_GROUP_MEMBER_EPOCH };
+            self.epoch = if self.settings.instance_id.is_some() {
+                LEAVE_GROUP_STATIC_MEMBER_EPOCH
+            } else {
+                LEAVE_GROUP_MEMBER_EPOCH
+            };
             self.current = LocalAssignment::default();
             self.send_heartbeat(ctx, base);
         }
@@ -283,6 +288,9 @@ impl ModernMember {
 
     pub(super) fn next_deadlines(&self) -> impl Iterator<Item = Timestamp> {
         let sends_heartbeats = self.is_in_group() && self.failure.is_none();
-        self.coordinator.next_deadline().into_iter().chain(self.heartbeat_deadlines().filter(move |_| sends_heartbeats))
+        self.coordinator
+            .next_deadline()
+            .into_iter()
+            .chain(self.heartbeat_deadlines().filter(move |_| sends_heartbeats))
     }
 }

@@ -50,12 +50,7 @@ pub struct TopicIdPartition {
 
 /// Formats a UUID as Kafka does: URL-safe base64 without padding (`Uuid.toString`).
 pub fn uuid_text(id: Uuid) -> StrBytes {
-    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-    let bits = id.as_u128();
-    // 22 digits of six bits each. Only two bits are left for the last one.
-    let digit = |at| if at == 21 { bits << 4 } else { bits >> (122 - 6 * at) };
-    let text: String = (0..22).map(|at| char::from(DIGITS[(digit(at) & 63) as usize])).collect();
-    StrBytes::from(text)
+    StrBytes::from(klamm_wire::encode_uuid(id))
 }
 
 #[cfg(test)]

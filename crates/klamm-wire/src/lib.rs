@@ -19,6 +19,7 @@ pub mod release;
 pub mod request_topics;
 pub mod size;
 pub mod throttle;
+mod uuid_base64;
 
 pub use api::{Api, ApiKey, DecodedRequest, FrameError, Request, RequestHeader, Response};
 pub use api_error::ApiError;
@@ -33,3 +34,4 @@ pub use record::error::RecordError;
 pub use record::record::{Record, Records};
 pub use release::KafkaVersion;
 pub use uuid::Uuid;
+pub use uuid_base64::{decode_uuid, encode_uuid};

@@ -492,7 +492,7 @@ impl Session {
     pub(crate) fn mask_topic_id(&mut self, id: Uuid, name: &str) {
         let word = format!("id of {name}");
         self.mask_as(&id.to_string(), &word);
-        self.mask_as(&base64_id(id), &word);
+        self.mask_as(&klamm_wire::encode_uuid(id), &word);
     }
 
     /// Waits until the topic is gone from every broker's metadata.
@@ -554,30 +554,5 @@ fn versions<R: Request>() -> anyhow::Result<(i16, i16)> {
     Ok(api.versions_in(KafkaVersion::NEWEST).unwrap_or((api.min, api.max)))
 }
 
-/// Formats an id as Kafka does in messages: URL-safe base64 without padding.
-fn base64_id(id: Uuid) -> String {
-    const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-    let mut out = String::new();
-    for chunk in id.as_bytes().chunks(3) {
-        let word =
-            chunk.iter().fold(0u32, |word, byte| (word << 8) | u32::from(*byte)) << (8 * (3 - chunk.len()));
-        for place in 0..=chunk.len() {
-            out.push(char::from(ALPHABET[(word >> (18 - 6 * place)) as usize & 63]));
-        }
-    }
-    out
-}
-
 /// Opaque bytes used as a member's subscription or assignment.
 pub(crate) const BLOB: Bytes = Bytes::from_static(b"\0\x01\x02");
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn ids_are_formatted_as_url_safe_base64() {
-        assert_eq!(base64_id(Uuid::nil()), "AAAAAAAAAAAAAAAAAAAAAA");
-        assert_eq!(base64_id(Uuid::from_u128(1)), "AAAAAAAAAAAAAAAAAAAAAQ");
-    }
-}

@@ -13,10 +13,10 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use klamm_world::World;
 use tokio::time::timeout;
 
+use crate::config::sasl_config::User;
+use crate::config::settings::StartError;
 use crate::driver::Driver;
-use crate::local_request::send_request;
-use crate::sasl_config::User;
-use crate::settings::StartError;
+use crate::net::local_request::send_request;
 use crate::topics::live_broker;
 
 /// Timeout, in real time, for a change to reach every broker.

@@ -20,12 +20,12 @@ use tokio::sync::{Notify, broadcast, watch};
 use crate::clock::Clock;
 #[cfg(feature = "oauth")]
 use crate::jwks::JwksSources;
-use crate::mirror::InputPublisher;
-use crate::network_capture::CaptureBuffer;
-use crate::outbox::{CloseReason, Outbox, Reply};
-use crate::recorder::{FileRecorder, MemoryRecorder, NoRecording};
-use crate::trace::TraceStream;
-use crate::write_barrier::WriteBarrier;
+use crate::net::outbox::{CloseReason, Outbox, Reply};
+use crate::recording::mirror::InputPublisher;
+use crate::recording::network_capture::CaptureBuffer;
+use crate::recording::recorder::{FileRecorder, MemoryRecorder, NoRecording};
+use crate::recording::trace::TraceStream;
+use crate::storage::write_barrier::WriteBarrier;
 
 use self::disks::Disks;
 

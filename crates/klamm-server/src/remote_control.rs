@@ -20,10 +20,10 @@ use klamm_world::recording::{RecordingReader, RecordingWriter};
 use klamm_world::{Input, WorldSettings};
 use parking_lot::Mutex;
 
-use crate::mirror::MirrorMessage;
-use crate::sasl_config::SASL_PLAINTEXT;
+use crate::config::sasl_config::SASL_PLAINTEXT;
+use crate::config::settings::{ListenerSpec, ServerSettings};
+use crate::recording::mirror::MirrorMessage;
 use crate::server::Server;
-use crate::settings::{ListenerSpec, ServerSettings};
 
 /// Frame type that identifies the cluster. The payload is its `bootstrap.servers`.
 const GREETING: u8 = 0;

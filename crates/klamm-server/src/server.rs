@@ -18,30 +18,32 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
-use crate::added_controller::ControllerListenerFactory;
 use crate::admin;
-use crate::advertised_addresses::AdvertisedAddresses;
-use crate::bind::{bind, bind_controllers, bind_extra_listeners, resolve_bind_and_advertised};
 use crate::clock::Clock;
-use crate::connection::Limits;
-use crate::data_dir::DataDir;
-use crate::data_dir_compatibility;
+use crate::config::resolve_settings::{
+    broker_specs, controllers, hide_tls_secrets, limits, profile, properties,
+};
+use crate::config::sasl_config::{self, User};
+use crate::config::secure_mode::ClientCertificates;
+use crate::config::settings::{ServerSettings, StartError, TopicSpec};
 use crate::driver::{Driver, State};
-use crate::endpoint::{self, BrokerEndpoint, Listener, to_bootstrap_servers};
 #[cfg(feature = "oauth")]
 use crate::jwks;
-use crate::listener::{self, ListenerConfig, Listening, Port};
-use crate::mirror::InputPublisher;
-use crate::network_capture::NetworkCapture;
-use crate::recorder::{FileRecorder, MemoryRecorder, NoRecording};
-use crate::resolve_settings::{broker_specs, controllers, hide_tls_secrets, limits, profile, properties};
+use crate::net::added_controller::ControllerListenerFactory;
+use crate::net::advertised_addresses::AdvertisedAddresses;
+use crate::net::bind::{bind, bind_controllers, bind_extra_listeners, resolve_bind_and_advertised};
+use crate::net::connection::Limits;
+use crate::net::endpoint::{self, BrokerEndpoint, Listener, to_bootstrap_servers};
+use crate::net::listener::{self, ListenerConfig, Listening, Port};
+use crate::net::tls::Keyring;
+use crate::recording::mirror::InputPublisher;
+use crate::recording::network_capture::NetworkCapture;
+use crate::recording::recorder::{FileRecorder, MemoryRecorder, NoRecording};
+use crate::recording::trace::TraceStream;
 use crate::runtime::{self, block_on, enter};
-use crate::sasl_config::{self, User};
-use crate::secure_mode::ClientCertificates;
-use crate::settings::{ServerSettings, StartError, TopicSpec};
-use crate::tls::Keyring;
+use crate::storage::data_dir::DataDir;
+use crate::storage::data_dir_compatibility;
 use crate::topics;
-use crate::trace::TraceStream;
 
 /// Time that a dropped server waits for its tasks to finish, in real time.
 const TEARDOWN_TIMEOUT: Duration = Duration::from_secs(5);

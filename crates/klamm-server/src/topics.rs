@@ -14,9 +14,9 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use klamm_world::{NodeRole, NodeState, World};
 use tokio::time::timeout;
 
+use crate::config::settings::{StartError, TopicSpec};
 use crate::driver::Driver;
-use crate::local_request::send_request;
-use crate::settings::{StartError, TopicSpec};
+use crate::net::local_request::send_request;
 
 /// The CreateTopics version to use: the first whose response describes the created topics.
 const CREATE_VERSION: i16 = 7;

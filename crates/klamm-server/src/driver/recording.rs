@@ -6,8 +6,8 @@ use klamm_common::{Timestamp, TraceEvent};
 use klamm_world::Input;
 
 use super::{Driver, State};
-use crate::recorder::NoRecording;
-use crate::trace::TraceStream;
+use crate::recording::recorder::NoRecording;
+use crate::recording::trace::TraceStream;
 
 impl State {
     /// Records an input before the world handles it.

@@ -7,8 +7,8 @@ use klamm_world::{Command, Fault, FaultError, FaultId};
 use tokio::time::timeout;
 
 use super::{Core, NodeError, listen};
-use crate::added_controller::UnassignedListener;
 use crate::driver::State;
+use crate::net::added_controller::UnassignedListener;
 use crate::runtime;
 
 /// Timeout for a broker's controlled shutdown, in real time. After that it is killed.

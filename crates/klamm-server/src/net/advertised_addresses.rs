@@ -7,7 +7,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{Response, StrBytes};
 
-use crate::endpoint::BrokerEndpoint;
+use crate::net::endpoint::BrokerEndpoint;
 
 /// The advertised addresses of one listener, by broker id.
 #[derive(Debug)]

@@ -12,9 +12,9 @@ use klamm_common::WallTime;
 use klamm_sorted::SortedMap;
 use klamm_world::LinkSettings;
 
-use crate::endpoint::BrokerEndpoint;
-use crate::mirror::MirrorMessage;
-use crate::sasl_config::{PLAINTEXT, User};
+use crate::config::sasl_config::{PLAINTEXT, User};
+use crate::net::endpoint::BrokerEndpoint;
+use crate::recording::mirror::MirrorMessage;
 use crate::server::Server;
 
 /// The settings for starting a [`Server`].
@@ -50,7 +50,7 @@ pub struct ServerSettings {
     pub users: Vec<User>,
     /// The CA that issued the brokers' certificates, set by [`ServerSettings::secure`].
     #[cfg(feature = "authority")]
-    pub generated_ca: Option<std::sync::Arc<crate::certificates::GeneratedCa>>,
+    pub generated_ca: Option<std::sync::Arc<crate::config::certificates::GeneratedCa>>,
     /// Listeners of each broker in addition to the one at `host`.
     pub listeners: Vec<ListenerSpec>,
     /// Topics to create during startup.

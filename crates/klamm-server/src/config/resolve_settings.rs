@@ -9,10 +9,10 @@ use klamm_wire::release::UnknownRelease;
 use klamm_wire::{KafkaVersion, StrBytes};
 use klamm_world::{BrokerSpec, WorldSettings};
 
-use crate::connection::Limits;
-use crate::endpoint::BrokerEndpoint;
-use crate::properties::is_secret;
-use crate::settings::{ServerSettings, StartError};
+use crate::config::properties::is_secret;
+use crate::config::settings::{ServerSettings, StartError};
+use crate::net::connection::Limits;
+use crate::net::endpoint::BrokerEndpoint;
 
 /// Returns the user's server properties, on top of the defaults for a cluster of this size.
 pub(crate) fn properties(settings: &ServerSettings) -> Result<SortedMap<String, String>, StartError> {

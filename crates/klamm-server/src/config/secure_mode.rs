@@ -7,9 +7,9 @@ use std::path::Path;
 use std::str::FromStr;
 
 #[cfg(feature = "authority")]
-use crate::certificates::issue_certificates;
-use crate::sasl_config::{User, has_tls, listener_requires_sasl, password_mechanism, protocol};
-use crate::settings::{ServerSettings, StartError};
+use crate::config::certificates::issue_certificates;
+use crate::config::sasl_config::{User, has_tls, listener_requires_sasl, password_mechanism, protocol};
+use crate::config::settings::{ServerSettings, StartError};
 
 /// A security protocol other than `PLAINTEXT` for connections between clients and brokers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

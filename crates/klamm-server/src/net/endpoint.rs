@@ -4,7 +4,7 @@ use klamm_common::{NodeId, host_port};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
-use crate::sasl_config::PLAINTEXT;
+use crate::config::sasl_config::PLAINTEXT;
 
 /// A broker's advertised endpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -14,8 +14,8 @@ use klamm_metadata::{ConfigResource, METADATA_TOPIC, MetadataImage, supported_fe
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 
-use crate::data_dir::{DataDir, LogDir};
-use crate::settings::{ServerSettings, StartError, TopicSpec};
+use crate::config::settings::{ServerSettings, StartError, TopicSpec};
+use crate::storage::data_dir::{DataDir, LogDir};
 
 /// Maximum number of names listed in a log line before "and N more".
 const MAX_LISTED: usize = 5;

@@ -6,9 +6,9 @@ use std::time::SystemTime;
 
 use klamm_tls::ca::{CaError, CertificateAuthority, DEFAULT_VALIDITY_DAYS, IssuedCertificate, Validity};
 
-use crate::sasl_config::User;
-use crate::secure_mode::{ClientCertificates, SecurityProtocol};
-use crate::settings::{ServerSettings, StartError};
+use crate::config::sasl_config::User;
+use crate::config::secure_mode::{ClientCertificates, SecurityProtocol};
+use crate::config::settings::{ServerSettings, StartError};
 
 /// The property for the brokers' certificate chain.
 pub(crate) const CERTIFICATE_CHAIN: &str = "ssl.keystore.certificate.chain";

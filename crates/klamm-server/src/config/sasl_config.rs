@@ -13,11 +13,11 @@ use klamm_wire::messages::{AlterUserScramCredentialsRequest, ResponseKind};
 use klamm_wire::{ApiKey, Request, Response};
 use klamm_world::World;
 
+use crate::config::settings::{ServerSettings, StartError};
 use crate::driver::Driver;
 #[cfg(feature = "oauth")]
 use crate::jwks::JwksSources;
-use crate::local_request::send_request;
-use crate::settings::{ServerSettings, StartError};
+use crate::net::local_request::send_request;
 
 /// The security protocol for SASL without TLS, which is also a listener name.
 pub(crate) const SASL_PLAINTEXT: &str = "SASL_PLAINTEXT";
@@ -154,7 +154,9 @@ pub(crate) fn jwks_sources(
         }
         let config =
             config::BrokerConfig::new(properties.clone()).map_err(|error| invalid(error.to_string()))?;
-        match JwtValidatorConfig::read(&config, name).map_err(|error| invalid(error.to_string()))? {
+        match JwtValidatorConfig::read(&config, name)
+            .map_err(|error| invalid(klamm_common::trace::standard_wording(&error.to_string())))?
+        {
             JwtValidatorConfig::Signed(rules) => jwks_sources.add(&rules).map_err(invalid)?,
             JwtValidatorConfig::Unsecured(_) => {}
         }

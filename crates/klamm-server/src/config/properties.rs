@@ -10,8 +10,8 @@ use klamm_common::config::{
 };
 use klamm_sorted::{SortedMap, SortedSet};
 
-use crate::settings::{ServerSettings, StartError};
-use crate::topology::{self, TopologyOverrides};
+use crate::config::settings::{ServerSettings, StartError};
+use crate::config::topology::{self, TopologyOverrides};
 
 /// Maximum size of a properties file, in bytes.
 const MAX_FILE_BYTES: u64 = 1 << 20;

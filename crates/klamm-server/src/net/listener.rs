@@ -13,11 +13,11 @@ use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, watch};
 
-use crate::advertised_addresses::AdvertisedAddresses;
-use crate::connection::{self, AcceptedConnection, Limits};
 use crate::driver::{Driver, State};
-use crate::stream::Stream;
-use crate::tls::Keyring;
+use crate::net::advertised_addresses::AdvertisedAddresses;
+use crate::net::connection::{self, AcceptedConnection, Limits};
+use crate::net::stream::Stream;
+use crate::net::tls::Keyring;
 
 /// The listen backlog.
 const BACKLOG: i32 = 1024;

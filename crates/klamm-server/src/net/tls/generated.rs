@@ -19,7 +19,7 @@ use parking_lot::Mutex;
 
 use super::fault::InvalidCertificates;
 use super::keys::KeyMaterial;
-use crate::certificates::{CERTIFICATE_CHAIN, GeneratedCa, KEYSTORE_KEY, TRUSTED_CERTIFICATES};
+use crate::config::certificates::{CERTIFICATE_CHAIN, GeneratedCa, KEYSTORE_KEY, TRUSTED_CERTIFICATES};
 use crate::driver::Driver;
 
 /// Certificate dates within this tolerance need no adjustment.

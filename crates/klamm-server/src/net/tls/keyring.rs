@@ -13,9 +13,9 @@ use tokio::net::TcpStream;
 use super::keys::{ListenerKeys, is_reconfigurable};
 use super::reload_error::ReloadError;
 use super::stream::TlsStream;
-use crate::connection::Limits;
+use crate::config::settings::StartError;
 use crate::driver::Driver;
-use crate::settings::StartError;
+use crate::net::connection::Limits;
 
 /// The `ConfigResource.Type` id of a broker.
 pub(super) const BROKER_RESOURCE: i8 = 4;
@@ -47,7 +47,7 @@ impl Keyring {
     #[cfg(feature = "authority")]
     pub(crate) fn follow_cluster_clock(
         &mut self,
-        ca: &Arc<crate::certificates::GeneratedCa>,
+        ca: &Arc<crate::config::certificates::GeneratedCa>,
         brokers: &[NodeId],
     ) {
         for keys in &mut self.0 {

@@ -11,7 +11,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_world::cluster_id;
 
-use crate::settings::StartError;
+use crate::config::settings::StartError;
 
 /// The file with the cluster id. The id must persist across runs, because a node rejects a disk
 /// from another cluster.

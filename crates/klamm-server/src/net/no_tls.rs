@@ -12,9 +12,9 @@ use klamm_wire::{Response, StrBytes};
 use klamm_world::ClientRequest;
 use tokio::net::TcpStream;
 
-use crate::connection::Limits;
+use crate::config::settings::StartError;
 use crate::driver::Driver;
-use crate::settings::StartError;
+use crate::net::connection::Limits;
 
 /// An empty keyring.
 #[derive(Debug, Default)]

@@ -8,7 +8,7 @@ use bytes::BytesMut;
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 
-use crate::tls::TlsStream;
+use crate::net::tls::TlsStream;
 
 /// The server side of a client connection.
 pub(crate) enum Stream {

@@ -11,9 +11,9 @@ use klamm_tls::rustls::ServerConfig;
 use klamm_tls::{Error, Stores, Subject, listener_settings, server_config};
 use parking_lot::Mutex;
 
+use crate::config::properties::is_reference;
+use crate::config::sasl_config::listener_requires_sasl;
 use crate::driver::Driver;
-use crate::properties::is_reference;
-use crate::sasl_config::listener_requires_sasl;
 
 const CLIENT_AUTH: &str = "ssl.client.auth";
 

@@ -19,14 +19,14 @@ use smallvec::SmallVec;
 use tokio::sync::Semaphore;
 use tokio::time::{Sleep, sleep_until};
 
-use crate::advertised_addresses::AdvertisedAddresses;
-use crate::codec::{self, Received};
 use crate::driver::Driver;
-use crate::listener::{ListenerConfig, awaiting_unfence};
-use crate::outbox::{CloseReason, Outbox, Reply};
+use crate::net::advertised_addresses::AdvertisedAddresses;
+use crate::net::codec::{self, Received};
+use crate::net::listener::{ListenerConfig, awaiting_unfence};
+use crate::net::outbox::{CloseReason, Outbox, Reply};
+use crate::net::stream::Stream;
+use crate::net::tls::{Keyring, ReloadError};
 use crate::runtime;
-use crate::stream::Stream;
-use crate::tls::{Keyring, ReloadError};
 
 /// Maximum in-flight requests per connection. Beyond that, the socket is not read.
 const MAX_IN_FLIGHT: usize = 256;

@@ -7,7 +7,7 @@ use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::ClientRequest;
 
 use crate::driver::Driver;
-use crate::outbox::{Outbox, Reply};
+use crate::net::outbox::{Outbox, Reply};
 
 /// The `client.id` of klamm's own requests.
 const CLIENT_ID: &str = "klamm";

@@ -4,9 +4,9 @@ use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 
 use klamm_common::NodeId;
 
-use crate::endpoint::{BrokerEndpoint, Listener};
-use crate::listener::Port;
-use crate::settings::{ListenerSpec, ServerSettings, StartError};
+use crate::config::settings::{ListenerSpec, ServerSettings, StartError};
+use crate::net::endpoint::{BrokerEndpoint, Listener};
+use crate::net::listener::Port;
 
 /// Binds a port for each broker, without listening on it yet.
 pub(crate) fn bind(settings: &ServerSettings) -> Result<Vec<(BrokerEndpoint, Port)>, StartError> {

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 
 use super::generated::config_with_certificate;
 use super::keys::KeyMaterial;
-use crate::certificates::GeneratedCa;
+use crate::config::certificates::GeneratedCa;
 use crate::driver::Driver;
 
 /// A host name that is guaranteed not to exist (RFC 6761, section 6.4).

@@ -9,7 +9,7 @@ use klamm_common::{Timestamp, host_port};
 use klamm_world::recording::{RecordingError, RecordingReader, RecordingWriter};
 use klamm_world::{Input, Output, World, WorldSettings};
 
-use crate::endpoint::Listener;
+use crate::net::endpoint::Listener;
 
 /// A message to a mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]

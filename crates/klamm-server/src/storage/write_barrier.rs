@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use klamm_wire::ApiKey;
 use parking_lot::Mutex;
 
-use crate::outbox::{CloseReason, Outbox, Reply};
+use crate::net::outbox::{CloseReason, Outbox, Reply};
 
 /// Maximum bytes of records waiting to be written. Beyond that, Produce requests are not accepted.
 const MAX_UNWRITTEN_BYTES: u64 = 64 << 20;

@@ -2,11 +2,13 @@
 
 use klamm_sorted::SortedMap;
 
-use crate::bind::{HostKind, classify_host};
-use crate::listener_properties::{self, ListenerEntry, broker_listeners, is_controller_only, listeners};
-use crate::sasl_config::{has_tls, is_sasl_configured, listener_requires_sasl, protocol};
-use crate::settings::{ListenerSpec, ServerSettings, StartError};
-use crate::tls::Keyring;
+use crate::config::listener_properties::{
+    self, ListenerEntry, broker_listeners, is_controller_only, listeners,
+};
+use crate::config::sasl_config::{has_tls, is_sasl_configured, listener_requires_sasl, protocol};
+use crate::config::settings::{ListenerSpec, ServerSettings, StartError};
+use crate::net::bind::{HostKind, classify_host};
+use crate::net::tls::Keyring;
 
 /// Topology settings given outside the server properties, which they override.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -290,7 +292,7 @@ fn extra_listeners(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::properties::Properties;
+    use crate::config::properties::Properties;
 
     /// Applies the properties to a three-broker cluster on port 9000. Returns
     /// `first id, host, advertised host, port`, the racks, and the notes.

@@ -3,9 +3,9 @@
 
 use klamm_sorted::SortedMap;
 
-use crate::sasl_config::PLAINTEXT;
-use crate::secure_mode::SecurityProtocol;
-use crate::settings::{ListenerSpec, StartError};
+use crate::config::sasl_config::PLAINTEXT;
+use crate::config::secure_mode::SecurityProtocol;
+use crate::config::settings::{ListenerSpec, StartError};
 
 const LISTENERS: &str = "listeners";
 const ADVERTISED: &str = "advertised.listeners";

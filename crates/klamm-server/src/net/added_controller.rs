@@ -9,8 +9,8 @@ use klamm_wire::StrBytes;
 use socket2::Socket;
 use tokio::sync::mpsc;
 
-use crate::connection::Limits;
-use crate::listener::{ListenerConfig, Listening, Port};
+use crate::net::connection::Limits;
+use crate::net::listener::{ListenerConfig, Listening, Port};
 
 /// The settings that a server keeps for opening the listeners of added controllers.
 #[derive(Debug)]

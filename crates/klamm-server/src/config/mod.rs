@@ -1,0 +1,11 @@
+//! Server settings, and the topology and security configuration derived from them.
+
+#[cfg(feature = "authority")]
+pub(crate) mod certificates;
+pub(crate) mod listener_properties;
+pub(crate) mod properties;
+pub(crate) mod resolve_settings;
+pub(crate) mod sasl_config;
+pub(crate) mod secure_mode;
+pub(crate) mod settings;
+pub(crate) mod topology;

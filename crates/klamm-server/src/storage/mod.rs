@@ -1,0 +1,5 @@
+//! The data directory and write-behind file I/O.
+
+pub(crate) mod data_dir;
+pub(crate) mod data_dir_compatibility;
+pub(crate) mod write_barrier;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-pub(crate) use klamm_doctor::client::{
+pub(crate) use klamm_net_client::client::{
     ClientSecurityConfig, Cluster, Connection, OffsetSpec, Topic, check_error,
 };
 
@@ -14,7 +14,7 @@ use crate::errors::UsageError;
 pub(crate) struct Bootstrap {
     /// Comma-separated list of bootstrap brokers [default: bootstrap.servers from --command-config,
     /// or 127.0.0.1:9092]
-    #[arg(long, global = true, value_name = "HOST:PORT")]
+    #[arg(long = "bootstrap-server", alias = "bootstrap", global = true, value_name = "HOST:PORT")]
     bootstrap: Option<String>,
     /// Client properties file, as used by Kafka's tools (security.protocol, sasl.jaas.config, ...)
     #[arg(long, global = true, value_name = "FILE")]

@@ -4,7 +4,6 @@
 //! the observed state, and [`score()`] reduces them to one number. Neither of those two does any
 //! I/O.
 
-pub mod client;
 pub mod collect;
 pub mod findings;
 pub mod observed;
@@ -15,6 +14,8 @@ pub mod thresholds;
 
 pub use collect::{CollectOptions, collect, collect_groups};
 pub use findings::{Finding, Severity, findings};
+#[doc(hidden)]
+pub use klamm_net_client::client;
 pub use observed::Observed;
 pub use report::report;
 pub use score::{Level, Score, score};

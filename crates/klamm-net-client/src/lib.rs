@@ -4,9 +4,11 @@
 //! - [`ClientSecurityConfig`] holds the client's credentials and TLS settings.
 //! - [`SaslClientAuthenticator`] is a sans-I/O SASL exchange: it consumes and produces frames.
 //! - [`Channel`] is a blocking connection that authenticates, and re-authenticates when needed.
+//! - [`client`] sends typed requests over channels, and finds leaders and coordinators.
 
 mod async_stream;
 mod channel;
+pub mod client;
 mod credentials;
 mod sasl_client;
 mod security_config;

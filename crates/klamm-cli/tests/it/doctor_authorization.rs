@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use klamm_doctor::client::{ClientSecurityConfig, Cluster};
+use klamm_net_client::client::{ClientSecurityConfig, Cluster};
 use klamm_wire::messages::CreateAclsRequest;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use serde_json::{Value, json};

@@ -1,9 +1,9 @@
 //! Reports authorization failures as missing permissions, instead of as cluster problems.
 
+use klamm_net_client::client::Connection;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{DescribeTransactionsRequest, TransactionalId};
 
-use crate::client::Connection;
 use crate::observed::Gap;
 
 /// A transactional id that no application uses.

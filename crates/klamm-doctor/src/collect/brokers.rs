@@ -1,6 +1,7 @@
 //! Collects broker reachability, offline brokers and log directories.
 
 use kafka_protocol::protocol::StrBytes;
+use klamm_net_client::client::{ClientSecurityConfig, Connection, Timeouts, check_error};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::describe_log_dirs_response::DescribeLogDirsResult;
@@ -9,7 +10,6 @@ use klamm_wire::messages::{
 };
 
 use super::{Collector, Node, addresses, parallel_map};
-use crate::client::{ClientSecurityConfig, Connection, Timeouts, check_error};
 use crate::observed::{Broker, Directory, Gap};
 
 /// The `ConfigResource.Type` id of a broker.

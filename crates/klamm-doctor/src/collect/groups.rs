@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
 use kafka_protocol::protocol::{Decodable as _, StrBytes};
+use klamm_net_client::client::{Connection, OffsetSpec, check_error};
 use klamm_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestGroup;
@@ -16,7 +17,6 @@ use klamm_wire::messages::{
 };
 
 use super::{Collector, Node};
-use crate::client::{Connection, OffsetSpec, check_error};
 use crate::observed::{Gap, Group, GroupsSample, PartitionId};
 
 /// Maximum number of groups per request.

@@ -14,9 +14,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
+use klamm_net_client::client::{ClientSecurityConfig, Connection, Timeouts, check_error};
 use klamm_wire::messages::{MetadataRequest, MetadataResponse};
 
-use crate::client::{ClientSecurityConfig, Connection, Timeouts, check_error};
 use crate::observed::{Gap, Group, Observed};
 
 /// Options for collecting a cluster's state.

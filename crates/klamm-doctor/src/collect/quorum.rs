@@ -1,11 +1,11 @@
 //! Collects the state of the controller quorum: its leader and each voter's lag.
 
+use klamm_net_client::client::{Connection, check_error};
 use klamm_wire::messages::describe_quorum_request::{PartitionData, TopicData};
 use klamm_wire::messages::describe_quorum_response::ReplicaState;
 use klamm_wire::messages::{DescribeQuorumRequest, TopicName};
 
 use super::Collector;
-use crate::client::{Connection, check_error};
 use crate::observed::{Gap, Quorum, Voter};
 
 impl Collector {

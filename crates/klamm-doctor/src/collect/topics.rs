@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kafka_protocol::protocol::StrBytes;
+use klamm_net_client::client::{Connection, check_error};
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::describe_topic_partitions_request::TopicRequest;
 use klamm_wire::messages::{
@@ -12,7 +13,6 @@ use klamm_wire::messages::{
 
 use super::Collector;
 use super::authorization::check_topic_authorization;
-use crate::client::{Connection, check_error};
 use crate::observed::{Gap, Partition, PartitionId, Topic};
 
 /// The `ConfigResource.Type` id of a topic.

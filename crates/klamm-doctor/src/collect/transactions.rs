@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use kafka_protocol::protocol::StrBytes;
+use klamm_net_client::client::{Connection, check_error};
 use klamm_wire::messages::describe_producers_request::TopicRequest;
 use klamm_wire::messages::describe_transactions_response::TransactionState;
 use klamm_wire::messages::{
@@ -12,7 +13,6 @@ use klamm_wire::messages::{
 
 use super::authorization::{can_describe_all_transactions, check_topic_authorization, missing_permission};
 use super::{Collector, Node};
-use crate::client::{Connection, check_error};
 use crate::observed::{Gap, PartitionId, Transaction};
 
 /// The internal topic in which coordinators store transaction state.

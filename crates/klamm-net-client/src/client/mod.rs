@@ -4,9 +4,9 @@
 mod cluster;
 mod connection;
 
+pub use crate::{ClientSecurityConfig, SecurityConfigError, Timeouts};
 pub use cluster::{Cluster, OffsetSpec, Partition, Topic};
 pub use connection::Connection;
-pub use klamm_net_client::{ClientSecurityConfig, SecurityConfigError, Timeouts};
 
 use klamm_wire::ErrorCode;
 

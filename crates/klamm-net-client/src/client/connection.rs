@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, anyhow, bail, ensure};
 use bytes::BytesMut;
 use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Request, StrBytes};
-use klamm_net_client::{Channel, ClientSecurityConfig, ConnectionError, Timeouts};
 use klamm_wire::messages::{ApiKey, ApiVersionsRequest, RequestHeader, ResponseHeader};
+
+use crate::{Channel, ClientSecurityConfig, ConnectionError, Timeouts};
 
 /// A broker connection, with the API versions that the broker supports.
 #[derive(Debug)]

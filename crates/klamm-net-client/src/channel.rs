@@ -12,7 +12,7 @@ use crate::socket::{Stream, Timeouts, connect};
 use crate::tls::explain_io;
 
 /// Maximum response size. Larger than any response that a broker sends to these clients.
-const MAX_FRAME: usize = 256 << 20;
+pub const MAX_FRAME: usize = 256 << 20;
 /// The first bytes of a TLS alert record, which a TLS listener sends in response to a plaintext
 /// request.
 const TLS_ALERT: [u8; 2] = [0x15, 0x03];

@@ -20,7 +20,7 @@ mod tls;
 mod tls;
 
 pub use async_stream::AsyncStream;
-pub use channel::{Channel, ConnectionError};
+pub use channel::{Channel, ConnectionError, MAX_FRAME};
 pub use credentials::Credentials;
 pub use sasl_client::{SaslClientAuthenticator, SaslStep};
 pub use security_config::{ClientSecurityConfig, SecurityConfigError};

@@ -6,12 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::time::Duration;
 
-use bytes::{Buf as _, BytesMut};
+use bytes::BytesMut;
 use klamm_common::NodeId;
-use klamm_net_client::{Channel, ClientSecurityConfig, ConnectionError, Timeouts};
+use klamm_net_client::{Channel, ClientSecurityConfig, ConnectionError, MAX_FRAME, Timeouts};
 use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_server::BrokerEndpoint;
 use klamm_wire::api::{decode_response, encode_request};
+use klamm_wire::frame::split_frame;
 use klamm_wire::messages::ResponseKind;
 use socket2::SockRef;
 
@@ -21,8 +22,6 @@ use klamm_wire::{
 
 /// The timeouts for connecting and authenticating to a broker.
 const TIMEOUTS: Timeouts = Timeouts { connect: Duration::from_secs(5), request: Duration::from_secs(10) };
-/// Larger than any response that a scenario can request.
-const MAX_FRAME: usize = 256 << 20;
 
 /// The connections of all scenario clients, and their in-flight requests.
 #[derive(Debug, Default)]
@@ -275,17 +274,8 @@ impl Connection {
     }
 
     fn decode_responses(&mut self, outcomes: &mut BTreeMap<Ticket, RequestOutcome>) -> std::io::Result<()> {
-        while let Some(size) = self.received.first_chunk::<4>() {
-            let size = u32::from_be_bytes(*size) as usize;
-            if !(4..=MAX_FRAME).contains(&size) {
-                return Err(ErrorKind::InvalidData.into());
-            }
-            if self.received.len() < 4 + size {
-                break;
-            }
-            self.received.advance(4);
-            let frame = self.received.split_to(size).freeze();
-            let correlation_id = frame.first_chunk::<4>().map_or(-1, |id| i32::from_be_bytes(*id));
+        while let Some(frame) = split_frame(&mut self.received, MAX_FRAME).map_err(std::io::Error::other)? {
+            let correlation_id = i32::from_be_bytes(*frame.first_chunk().ok_or(ErrorKind::InvalidData)?);
             let Some((ticket, key, version)) = self.open.remove(&correlation_id) else { continue };
             let outcome = match decode_response(key, version, frame) {
                 Ok((_, kind)) => RequestOutcome::Response(Box::new(response(kind))),

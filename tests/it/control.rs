@@ -11,10 +11,9 @@ mod requests;
 mod steps;
 
 use std::ffi::OsStr;
-use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
-use klamm_tests::TIMEOUT;
+use klamm_tests::http::{self, Response as HttpResponse};
 use klamm_tests::serve::Serve;
 use serde_json::Value;
 
@@ -23,31 +22,6 @@ pub(crate) struct Api {
     pub(crate) serve: Serve,
     /// The API's address, as `host:port`.
     address: String,
-}
-
-/// An HTTP response.
-#[derive(Debug)]
-struct HttpResponse {
-    status: u16,
-    head: String,
-    body: Vec<u8>,
-}
-
-impl HttpResponse {
-    /// Parses the body as JSON.
-    fn json(&self) -> Value {
-        serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error}: {self:?}"))
-    }
-
-    /// Asserts that this is an error response with `status`, and returns the error's name and
-    /// message.
-    #[track_caller]
-    fn expect_error(&self, status: u16) -> (String, String) {
-        let body = self.json();
-        assert_eq!(self.status, status, "{body}");
-        let text = |name: &str| body[name].as_str().unwrap().to_owned();
-        (text("error"), text("message"))
-    }
 }
 
 impl Api {
@@ -65,18 +39,12 @@ impl Api {
 
     /// Sends a request with the given request line, headers and body, and returns the connection.
     fn send(&self, line: &str, headers: &str, body: &[u8]) -> TcpStream {
-        let mut stream = TcpStream::connect(&self.address).unwrap();
-        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
-        // With HTTP/1.0, the response body ends when the connection closes.
-        let head = format!("{line} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n", body.len());
-        stream.write_all(head.as_bytes()).unwrap();
-        stream.write_all(body).unwrap();
-        stream
+        http::send(&self.address, line, headers, body).unwrap()
     }
 
     /// Like [`Api::send`], but adds the `Host` header.
     fn start_request(&self, line: &str, headers: &str, body: &[u8]) -> TcpStream {
-        self.send(line, &format!("Host: {}\r\n{headers}", self.address), body)
+        http::start_request(&self.address, line, headers, body).unwrap()
     }
 
     fn request_raw(&self, line: &str, headers: &str, body: &[u8]) -> HttpResponse {
@@ -136,11 +104,6 @@ impl Api {
 }
 
 /// Reads a response until the connection closes.
-fn read(mut stream: TcpStream) -> HttpResponse {
-    let mut all = Vec::new();
-    stream.read_to_end(&mut all).unwrap();
-    let end = all.windows(4).position(|four| four == b"\r\n\r\n").unwrap();
-    let head = String::from_utf8(all[..end].to_vec()).unwrap();
-    let status = head.split(' ').nth(1).unwrap().parse().unwrap();
-    HttpResponse { status, head, body: all[end + 4..].to_vec() }
+fn read(stream: TcpStream) -> HttpResponse {
+    HttpResponse::read(stream).unwrap()
 }

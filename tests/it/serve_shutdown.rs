@@ -1,6 +1,6 @@
 //! Tests how `klamm serve` exits: on a signal during startup, and with its parent process.
 
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -87,11 +87,8 @@ fn shutdown_does_not_wait_for_crashed_broker() {
     BufReader::new(child.stdout.take().unwrap()).read_line(&mut line).unwrap();
     let line: serde_json::Value = serde_json::from_str(&line).unwrap();
     let address = line["http"].as_str().unwrap().trim_start_matches("http://");
-    let mut api = std::net::TcpStream::connect(address).unwrap();
-    write!(api, "POST /v1/nodes/1/crash HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").unwrap();
-    let mut response = String::new();
-    api.read_to_string(&mut response).unwrap();
-    assert!(response.starts_with("HTTP/1.1 200"), "{response}");
+    let response = klamm_tests::http::request(address, "POST /v1/nodes/1/crash", "", b"").unwrap();
+    assert_eq!(response.status, 200, "{response:?}");
     assert!(Command::new("kill").arg(child.id().to_string()).status().unwrap().success());
     let ended = wait_until(Duration::from_secs(6), || child.try_wait().unwrap());
     let _ = child.kill();
@@ -101,7 +98,7 @@ fn shutdown_does_not_wait_for_crashed_broker() {
 #[test]
 fn ipv6_bootstrap_address_works() {
     if std::net::TcpListener::bind("[::1]:0").is_err() {
-        eprintln!("skipped: this machine has no IPv6");
+        klamm_tests::toolchain::report_skip("serving on IPv6", "this machine has no IPv6");
         return;
     }
     let serve = Serve::start(&["--host", "::1", "--brokers", "1", "--topic", "orders:1"]).unwrap();

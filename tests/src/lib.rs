@@ -8,6 +8,7 @@ pub mod browser;
 pub mod clients;
 pub mod engine;
 pub mod history;
+pub mod http;
 pub mod install;
 pub mod java;
 pub mod kafka;

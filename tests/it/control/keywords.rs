@@ -1,8 +1,6 @@
 //! Runs the example of every scenario keyword against a live cluster, and checks that none hangs.
 
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::TcpStream;
-
+use klamm_tests::http::KeepAlive;
 use serde_json::{Value, json};
 
 use super::Api;
@@ -13,30 +11,11 @@ fn example(description: &str) -> Option<String> {
     Some(example.lines().map(|line| line.trim_start_matches("    ")).collect::<Vec<_>>().join("\n"))
 }
 
-/// Requests the clock over a keep-alive connection.
-fn get_clock(address: &str, connection: &mut BufReader<TcpStream>) -> Value {
-    write!(connection.get_mut(), "GET /v1/clock HTTP/1.1\r\nHost: {address}\r\n\r\n").unwrap();
-    let mut length = 0;
-    loop {
-        let mut line = String::new();
-        assert!(connection.read_line(&mut line).unwrap() > 0, "the connection is closed");
-        if let Some(value) = line.to_ascii_lowercase().strip_prefix("content-length:") {
-            length = value.trim().parse().unwrap();
-        }
-        if line == "\r\n" {
-            break;
-        }
-    }
-    let mut body = vec![0; length];
-    connection.read_exact(&mut body).unwrap();
-    serde_json::from_slice(&body).unwrap()
-}
-
 #[test]
 fn every_keyword_example_runs_on_live_cluster() {
     let api = Api::start(&["--topic", "t:1:3"]);
-    let mut kept = BufReader::new(TcpStream::connect(&api.address).unwrap());
-    get_clock(&api.address, &mut kept);
+    let mut kept = KeepAlive::open(&api.address).unwrap();
+    kept.get("/v1/clock").unwrap().json();
     let description = api.get("/v1/openapi.json");
     let schemas = description["components"]["schemas"].as_object().unwrap().values();
     let mut count = 0;
@@ -66,5 +45,5 @@ fn every_keyword_example_runs_on_live_cluster() {
     assert!(count > 80, "{count}");
     api.post("/v1/steps/end");
     // Clients reuse connections, so one that has been idle for a long time must still work.
-    assert_eq!(get_clock(&api.address, &mut kept)["paused"], false);
+    assert_eq!(kept.get("/v1/clock").unwrap().json()["paused"], false);
 }

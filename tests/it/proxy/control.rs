@@ -1,12 +1,11 @@
 //! Tests the control API of a proxy in front of an external cluster.
 
-use std::io::{Read as _, Write as _};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 
 use klamm::blocking::Cluster;
 use klamm_http::ControlServer;
-use klamm_tests::{TIMEOUT, wait_until};
+use klamm_tests::{TIMEOUT, http, wait_until};
 use serde_json::{Value, json};
 
 use super::client::start;
@@ -42,18 +41,9 @@ impl Harness {
 /// Sends a request such as `GET /v1/cluster`. A body that starts with a brace is sent as JSON.
 fn send(address: SocketAddr, request: &str, body: &str) -> (u16, Value) {
     let kind = if body.starts_with('{') { "application/json" } else { "text/plain" };
-    let mut stream = TcpStream::connect(address).unwrap();
-    write!(
-        stream,
-        "{request} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\nContent-Type: {kind}\r\nContent-Length: {}\r\n\r\n{body}",
-        body.len()
-    )
-    .unwrap();
-    let mut response = String::new();
-    stream.read_to_string(&mut response).unwrap();
-    let (head, body) = response.split_once("\r\n\r\n").unwrap();
-    let status = head.split(' ').nth(1).unwrap().parse().unwrap();
-    (status, serde_json::from_str(body).unwrap())
+    let headers = format!("Content-Type: {kind}\r\n");
+    let response = http::request(address, request, &headers, body.as_bytes()).unwrap();
+    (response.status, response.json())
 }
 
 #[test]

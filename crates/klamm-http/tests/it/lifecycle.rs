@@ -1,14 +1,13 @@
 //! Tests the API of a cluster that has died, and resetting it. Also has the HTTP helpers for the
 //! other tests.
 
-use std::io::{Read as _, Write as _};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpListener};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::time::Duration;
 
 use klamm_http::ControlServer;
 use klamm_server::{Server, ServerSettings, TopicSpec};
+use klamm_tests::http;
 use serde_json::Value;
 
 pub(crate) fn open() -> (ControlServer, Arc<Server>) {
@@ -26,25 +25,14 @@ pub(crate) fn open_with(settings: ServerSettings) -> (ControlServer, Arc<Server>
 }
 
 pub(crate) fn request_json(address: SocketAddr, line: &str, body: &str) -> (u16, Value) {
-    let (head, body) = request(address, line, body);
-    (head.split(' ').nth(1).unwrap().parse().unwrap(), serde_json::from_str(&body).unwrap())
+    let response = http::request(address, line, "", body.as_bytes()).unwrap();
+    (response.status, response.json())
 }
 
 /// Sends a GET request and returns the response's head and body.
 pub(crate) fn get(address: SocketAddr, path: &str) -> (String, String) {
-    request(address, &format!("GET {path}"), "")
-}
-
-fn request(address: SocketAddr, line: &str, body: &str) -> (String, String) {
-    let mut stream = TcpStream::connect(address).unwrap();
-    // No request in these tests takes this long unless something hangs.
-    stream.set_read_timeout(Some(Duration::from_secs(100))).unwrap();
-    write!(stream, "{line} HTTP/1.0\r\nHost: {address}\r\nContent-Length: {}\r\n\r\n{body}", body.len())
-        .unwrap();
-    let mut response = String::new();
-    stream.read_to_string(&mut response).unwrap_or_else(|error| panic!("{line} {body}: {error}"));
-    let (head, body) = response.split_once("\r\n\r\n").unwrap();
-    (head.to_owned(), body.to_owned())
+    let response = http::request(address, &format!("GET {path}"), "", b"").unwrap();
+    (response.head, String::from_utf8(response.body).unwrap())
 }
 
 #[test]

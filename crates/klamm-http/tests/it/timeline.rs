@@ -1,9 +1,8 @@
 //! Tests the timeline stream and the web UI endpoint.
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpStream;
-use std::time::Duration;
+use std::io::{BufRead as _, BufReader};
 
+use klamm_tests::http;
 use serde_json::Value;
 
 use crate::lifecycle::{get, open, request_json};
@@ -12,9 +11,7 @@ use crate::lifecycle::{get, open, request_json};
 fn timeline_streams_an_entry_for_each_change() {
     let (control, _server) = open();
     let at = control.address();
-    let mut stream = TcpStream::connect(at).unwrap();
-    stream.set_read_timeout(Some(Duration::from_secs(100))).unwrap();
-    write!(stream, "GET /v1/rows?follow=true&messages=true HTTP/1.0\r\nHost: {at}\r\n\r\n").unwrap();
+    let stream = http::start_request(at, "GET /v1/rows?follow=true&messages=true", "", b"").unwrap();
     let lines = BufReader::new(stream).lines().map(Result::unwrap);
     let mut entries = lines.skip_while(|line| !line.starts_with('{'));
     let mut next = |text: &str| -> Value {

@@ -27,7 +27,7 @@ try {
   let steps = 0;
   for (const [index, run] of report.runs.entries()) {
     if (report.runs.length > 1) await page.selectOption("#run", String(index));
-    assert.match(await page.innerText("#title"), new RegExp(`^${run.id}: .* ${run.held ? "held" : "FAILED"}$`, "s"));
+    assert.match(await page.innerText("#title"), new RegExp(`^${run.id}: .* ${run.held ? "PASSED" : "FAILED"}$`, "s"));
     assert.equal(await page.locator("#steps > li").count(), run.steps.length, "one row per step");
     await page.keyboard.press("Home");
     for (const [at, step] of run.steps.entries()) {
@@ -99,7 +99,7 @@ async function sees(page, run, at, step) {
       assert.deepEqual(row.values, replica.log.records.map(record => String(record.value)).slice(-200), where);
     }
   }
-  assert.deepEqual(seen.told, step.told.map(line => line.trim()), where);
+  assert.deepEqual(seen.told, step.client_results.map(line => line.trim()), where);
   assert.deepEqual(seen.failures, step.failures.map(failure => [failure.expected.trim(), failure.actual.trim()]), where);
   for (const broker of step.state.brokers) {
     assert.ok(seen.brokers.includes(`${broker.id} ${broker.up ? "up" : "down"}`), `${where}: ${seen.brokers}`);

@@ -15,10 +15,14 @@ pub(crate) struct ApiError {
     pub(crate) error: String,
     /// A human-readable description of the error, usually with a way to fix it.
     pub(crate) message: String,
-    /// The individual errors, if the request contained invalid steps.
+    /// The old name of `errors`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<Vec<StepError>>")]
     pub(crate) mistakes: Option<Value>,
+    /// The validation errors of invalid steps.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<Vec<StepError>>")]
+    pub(crate) errors: Option<Value>,
 }
 
 /// A syntax or validation error in a step, as reported by the scenario language.
@@ -40,7 +44,13 @@ struct StepError {
 
 impl ApiError {
     pub(crate) fn new(status: StatusCode, error: &str, message: impl Into<String>) -> Self {
-        Self { status: status.as_u16(), error: error.to_owned(), message: message.into(), mistakes: None }
+        Self {
+            status: status.as_u16(),
+            error: error.to_owned(),
+            message: message.into(),
+            mistakes: None,
+            errors: None,
+        }
     }
 
     /// Creates a 400 error for a malformed or invalid request.

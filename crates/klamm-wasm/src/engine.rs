@@ -38,7 +38,8 @@ impl ErrorResponse {
 
 impl From<ScenarioErrors> for ErrorResponse {
     fn from(diagnostics: ScenarioErrors) -> Self {
-        Self(json!({ "error": diagnostics.to_string(), "mistakes": error_list(Some(&diagnostics)) }))
+        let errors = error_list(Some(&diagnostics));
+        Self(json!({ "error": diagnostics.to_string(), "mistakes": errors, "errors": errors }))
     }
 }
 
@@ -62,7 +63,7 @@ fn question(name: Option<&str>, about: About, group: Option<String>) -> Result<Q
 }
 
 fn error_list(diagnostics: Option<&ScenarioErrors>) -> Value {
-    json::diagnostics(diagnostics)["mistakes"].take()
+    json::diagnostics(diagnostics)["errors"].take()
 }
 
 impl Engine {
@@ -79,7 +80,8 @@ impl Engine {
         Ok(match request {
             Request::Run { name, text, seed } => self.scripts.run(&name, &text, options(seed)),
             Request::Check { name, text } => {
-                json!({ "mistakes": error_list(klamm_scenario::check(&name, &text).err().as_ref()) })
+                let errors = error_list(klamm_scenario::check(&name, &text).err().as_ref());
+                json!({ "mistakes": errors, "errors": errors })
             }
             Request::Open(open) => self.open(open)?,
             Request::Play { session, text, messages } => {

@@ -82,8 +82,10 @@ impl InteractiveSession {
     /// Builds the response for steps that have run: their timeline entries and the cluster state.
     /// With `messages`, includes the captured network messages.
     pub(crate) fn outcome(&mut self, entries: &[TimelineEntry], messages: bool) -> Value {
+        let passed = entries.iter().all(|entry| entry.failures.is_empty());
         let mut outcome = json!({
-            "held": entries.iter().all(|entry| entry.failures.is_empty()),
+            "held": passed,
+            "passed": passed,
             "rows": json::entries(entries),
             "state": json::state(&self.session.state()),
             "texts": self.script_count(),

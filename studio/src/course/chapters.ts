@@ -63,5 +63,5 @@ export function place(scene: Scene, runs: Run[]): { run: number; first: number; 
 }
 
 function says(row: Row, words: string): boolean {
-  return [row.text, ...row.block, ...row.told].some((text) => text.replace(/\s+/g, " ").includes(words));
+  return [row.text, ...row.block, ...row.client_results].some((text) => text.replace(/\s+/g, " ").includes(words));
 }

@@ -24,9 +24,10 @@ export function clients(run: Run, at: number): Client[] {
       found.push({ name, role: word, settings, told: [] });
     }
   }
-  for (const told of run.steps[at]?.told ?? []) {
-    const client = found.find(({ name }) => told.startsWith(`${name} `));
-    client?.told.push(told);
+  const row = run.steps[at];
+  for (const [index, result] of row?.client_results.entries() ?? []) {
+    const client = found.find(({ name }) => row?.told[index]?.startsWith(`${name} `));
+    client?.told.push(result);
   }
   return found;
 }

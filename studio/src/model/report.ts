@@ -34,7 +34,10 @@ export interface Row {
   text: string;
   block: string[];
   held: boolean;
+  /** The lines of `client_results` in the format for parsing, such as `p a: NONE at offset 0`. */
   told: string[];
+  /** The results that clients received, in the format for display. */
+  client_results: string[];
   failures: Failure[];
   trace: TraceEvent[];
   state: State;

@@ -21,11 +21,11 @@ export function Events({ run, row, changed }: { run: Run; row: Row; changed: str
         </div>
       ))}
       {/* A step's results are shown in the client's box instead. */}
-      {row.kind === "event" && row.told.length > 0 && (
+      {row.kind === "event" && row.client_results.length > 0 && (
         <>
           <h3>Client activity</h3>
           <ul class="changes">
-            {row.told.map((text) => (
+            {row.client_results.map((text) => (
               <li key={text}>{text}</li>
             ))}
           </ul>

@@ -28,8 +28,8 @@ fn unusable_http_port_is_reported() {
     let (output, code) = start_error(&["--http", "nowhere"]);
     assert!(output.contains("--http takes a port or HOST:PORT"), "{output}");
     assert_eq!(code, Some(2));
-    let (output, code) = start_error(&["--http", "0", "--control", "0"]);
-    assert!(output.contains("--http") && output.contains("--control"), "{output}");
+    let (output, code) = start_error(&["--http", "0", "--scenario-port", "0"]);
+    assert!(output.contains("--http") && output.contains("--scenario-port"), "{output}");
     assert_eq!(code, Some(2));
 }
 
@@ -109,6 +109,7 @@ fn invalid_requests_return_descriptive_errors() {
     let long = api.request_raw("POST /v1/steps", "", &vec![b' '; 5 << 20]);
     assert_eq!(long.expect_error(413).1, "the request body exceeds the limit of 4 MiB");
     let steps = api.steps("crush 1").json();
+    assert_eq!(steps["errors"], steps["mistakes"]);
     assert_eq!((&steps["mistakes"][0]["line"], &steps["mistakes"][0]["column"]), (&json!(1), &json!(1)));
     // The cluster still works after the invalid requests.
     api.run_steps("producer p\nproduce p a\nsettle\nexpect { partition orders-0 isr=\"1,2,3\"; }");
@@ -136,7 +137,7 @@ fn cross_origin_requests_are_forbidden() {
 fn api_listens_on_loopback_unless_host_is_given() {
     // This file lists the machine's TCP sockets, with addresses in native byte order.
     let Ok(sockets) = std::fs::read_to_string("/proc/net/tcp") else {
-        eprintln!("SKIPPED control: this system has no /proc/net/tcp");
+        klamm_tests::toolchain::report_skip("HTTP API sockets", "this system has no /proc/net/tcp");
         return;
     };
     assert!(sockets.contains("local_address"));

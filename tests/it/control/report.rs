@@ -46,6 +46,9 @@ fn report_contains_cluster_history_so_far() {
     let response =
         api.request("POST /v1/report", &json!({ "name": "orders survive", "said": failure_message }));
     let html = String::from_utf8(response.body).unwrap();
+    let with_message =
+        api.request("POST /v1/report", &json!({ "name": "orders", "message": "an order is lost" }));
+    assert!(String::from_utf8(with_message.body).unwrap().contains(r#""said":"an order is lost""#));
     assert!(response.head.to_lowercase().contains("content-type: text/html"), "{}", response.head);
     let start = html.strip_prefix("<title>a page</title>").unwrap();
     let start = start.split_once('>').unwrap().1.strip_suffix("</script>").unwrap();

@@ -48,11 +48,14 @@ fn real_client_survives_leader_crash_step() {
 fn a_lost_acknowledgement_is_retried() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     let output = api.run_steps(
-        "fault Produce nth=1 do=drop-answer as=lost\nproducer p retries=5 request-timeout=1s\nproduce p a b\n\
+        "fault Produce nth=1 do=drop-response as=lost\nproducer p retries=5 request-timeout=1s\nproduce p a b\n\
          expect { fired lost times=1; log 1 2 3 \"a@0\" \"b@0\"; }",
     );
     assert_eq!(output["steps"].as_array().unwrap().len(), 4);
-    assert_eq!(api.post("/v1/steps/end"), json!({ "held": true, "failures": [], "message": null }));
+    assert_eq!(
+        api.post("/v1/steps/end"),
+        json!({ "held": true, "failures": [], "message": null, "passed": true })
+    );
 }
 
 #[test]
@@ -61,6 +64,7 @@ fn failed_expectation_reports_actual_value() {
     let output =
         api.steps("producer p\nproduce p a\nexpect { partition orders-0 high-watermark=2; }\ncrash 1").json();
     assert_eq!(output["held"], false);
+    assert_eq!(output["passed"], false);
     let steps = output["steps"].as_array().unwrap();
     assert_eq!(steps.len(), 3, "later steps do not run");
     assert_eq!(steps[2]["failures"][0]["expected"], "high watermark 2");

@@ -65,7 +65,8 @@ pub(crate) fn replay(name: &str, file: &PlanFile, json: bool) -> ExitCode {
         println!(
             "{}",
             json!({
-                "type": "replay", "file": name, "held": violated.is_none(), "invariant": violated, "breaks": file.breaks,
+                "type": "replay", "file": name, "held": violated.is_none(), "passed": violated.is_none(),
+                "invariant": violated, "breaks": file.breaks,
                 "violations": texts(&mut outcome.violations.iter().map(ToString::to_string)),
                 "expected_losses": texts(&mut outcome.losses.iter().map(ToString::to_string)),
                 "trace": texts(&mut outcome.trace[from..].iter().map(ToString::to_string)),

@@ -25,9 +25,10 @@ pub(super) fn report(name: &str, entries: &[Entry]) -> String {
         steps.push(timeline_entry("The trace is empty", Timestamp::ZERO, &[]));
     }
     let run = json!({
-        "id": name, "title": "trace events", "version": null, "variant": null, "held": true, "steps": steps,
+        "id": name, "title": "trace events", "version": null, "variant": null, "held": true, "passed": true,
+        "steps": steps,
     });
-    json!({ "held": true, "runs": [run] }).to_string()
+    json!({ "held": true, "passed": true, "runs": [run] }).to_string()
 }
 
 /// Returns whether the event is about an internal topic. Those are rarely of interest.
@@ -58,7 +59,9 @@ fn timeline_entry(text: &str, at: Timestamp, entries: &[Entry]) -> Value {
         "text": text,
         "block": [],
         "held": true,
+        "passed": true,
         "told": [],
+        "client_results": [],
         "failures": [],
         "trace": entries.iter().map(event).collect::<Vec<_>>(),
         "state": { "brokers": [], "controllers": [], "partitions": [] },

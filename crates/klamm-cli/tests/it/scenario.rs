@@ -72,20 +72,23 @@ fn exit_code_distinguishes_passed_failed_and_invalid() {
     let invalid = file(dir.path(), "wrong.kdl", &PASSING.replace("produce", "prodcue"));
     let (code, out, _) = scenario(&["run", &passing]);
     assert_eq!(code, Some(0), "{out}");
-    assert!(out.contains("p a b: NONE at offsets 0 to 1") && out.ends_with("held\n\n"), "{out}");
+    assert!(
+        out.contains(r#"p: "a", "b" acknowledged at offsets 0 to 1"#) && out.ends_with("PASSED\n\n"),
+        "{out}"
+    );
     let (code, out, _) = scenario(&["run", &failed]);
     assert_eq!(code, Some(1), "{out}");
     assert!(out.contains("expected  consumed a\n") && out.contains("actual    consumed a b\n"), "{out}");
     // If one file is invalid, none is run.
     let (code, out, err) = scenario(&["run", &passing, &invalid]);
     assert_eq!((code, out.as_str()), (Some(2), ""), "{err}");
-    assert!(
-        err.contains("there is no word `prodcue` here") && err.contains("did you mean `produce`?"),
-        "{err}"
-    );
+    assert!(err.contains("unknown step `prodcue`") && err.contains("did you mean `produce`?"), "{err}");
     assert_eq!(scenario(&["check", &passing]).0, Some(0));
     let (code, out, _) = scenario(&["check", "--json", &passing]);
-    assert_eq!((code, &*out), (Some(0), "{\"held\":true,\"mistakes\":[],\"runs\":[]}\n"));
+    assert_eq!(
+        (code, &*out),
+        (Some(0), "{\"errors\":[],\"held\":true,\"mistakes\":[],\"passed\":true,\"runs\":[]}\n")
+    );
     assert_eq!(scenario(&["check", &invalid]).0, Some(2));
     assert_eq!(scenario(&["check", "/nowhere/at/all.kdl"]).0, Some(2));
 }
@@ -98,7 +101,7 @@ fn simulator_file_with_transactions_is_replayed() {
     let verified = file(dir.path(), "verified.kdl", &verified);
     let (code, out, _) = scenario(&["run", &broken]);
     assert_eq!(code, Some(1), "{out}");
-    assert!(out.contains("T5 NoHangingTransaction does not hold"), "{out}");
+    assert!(out.contains("T5 NoHangingTransaction violated"), "{out}");
     let (code, out, _) = scenario(&["run", &verified]);
     assert_eq!(code, Some(0), "{out}");
     assert!(out.contains("no invariant violated (T5 was violated when the file was written)"), "{out}");
@@ -130,6 +133,8 @@ fn json_and_html_reports_contain_every_step() {
     let steps = reported["runs"][0]["steps"].as_array().unwrap();
     assert_eq!(steps.len(), 6, "{out}");
     assert_eq!(steps[2]["told"][0], "p a b: NONE at offsets 0 to 1");
+    assert_eq!(steps[2]["client_results"][0], r#"p: "a", "b" acknowledged at offsets 0 to 1"#);
+    assert_eq!(steps[2]["passed"], true);
     let partition = &steps[5]["state"]["partitions"][0];
     assert_eq!(partition["replicas"][0]["log"]["records"][1]["value"], "b");
     assert!(steps.iter().any(|step| !step["trace"].as_array().unwrap().is_empty()));
@@ -162,13 +167,14 @@ fn errors_are_printed_as_json_with_json_flag() {
             (reported["held"].as_bool(), reported["runs"].as_array().map(Vec::len)),
             (Some(false), Some(0))
         );
-        reported["mistakes"].as_array().unwrap().clone()
+        assert_eq!((reported["passed"].as_bool(), &reported["errors"]), (Some(false), &reported["mistakes"]));
+        reported["errors"].as_array().unwrap().clone()
     };
     let invalid = file(dir.path(), "wrong.kdl", "scenario \"A\"\n  crahs 1\nsleep 5s\n");
     let errors = reported(&[&invalid]);
     assert_eq!(errors.len(), 2, "{errors:?}");
     let expected = serde_json::json!({
-        "file": invalid, "line": 2, "column": 3, "message": "there is no word `crahs` here", "label": "unknown word",
+        "file": invalid, "line": 2, "column": 3, "message": "unknown step `crahs`", "label": "not valid here",
         "help": "did you mean `crash`?",
     });
     assert_eq!(errors[0], expected);
@@ -182,7 +188,7 @@ fn errors_are_printed_as_json_with_json_flag() {
     }
     let passing = file(dir.path(), "held.kdl", PASSING);
     let unreachable = reported(&["--bootstrap", "127.0.0.1:1", &passing]);
-    assert_eq!(unreachable[0]["message"], "no Kafka broker answers at 127.0.0.1:1");
+    assert_eq!(unreachable[0]["message"], "no Kafka broker responded at 127.0.0.1:1");
 }
 
 #[test]
@@ -241,13 +247,13 @@ fn only_portable_scenarios_run_against_an_external_cluster() {
     assert_eq!(code, Some(0), "{out}{err}");
     let (code, out, err) = scenario(&["run", &scenarios("acks"), "--bootstrap", served.bootstrap()]);
     assert_eq!((code, out.as_str()), (Some(2), ""), "{err}");
-    assert!(err.contains("`crash` needs more than a client's requests"), "{err}");
-    assert!(err.contains("against `klamm serve --control` with --control"), "{err}");
+    assert!(err.contains("`crash` needs more than client requests"), "{err}");
+    assert!(err.contains("--scenario-server"), "{err}");
     assert_eq!(scenario(&["check", "--portable", &passing]).0, Some(0));
     assert_eq!(scenario(&["check", "--portable", &scenarios("acks")]).0, Some(2));
     drop(served);
     let (code, _, err) = scenario(&["run", &passing, "--bootstrap", "127.0.0.1:1"]);
-    assert_eq!((code, err.as_str()), (Some(2), "klamm: no Kafka broker answers at 127.0.0.1:1\n"));
+    assert_eq!((code, err.as_str()), (Some(2), "klamm: no Kafka broker responded at 127.0.0.1:1\n"));
 }
 
 /// The producer negotiates API versions with a cluster whose release it does not know.

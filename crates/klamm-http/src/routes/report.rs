@@ -15,8 +15,10 @@ use crate::route::{NoFields, Reply, ResponseFormat, Route, body, query};
 struct NewReport {
     /// The name of the test.
     name: String,
-    /// The test's failure message.
+    /// The old name of `message`. Ignored if `message` is present.
     said: Option<String>,
+    /// The failure message of the test.
+    message: Option<String>,
 }
 
 /// Returns the in-memory recording of the cluster's run so far.
@@ -43,7 +45,8 @@ pub(super) fn routes() -> Vec<Route> {
              Requires `klamm serve --report`.",
             None,
             ResponseFormat::Html,
-            |hosted, _, NewReport { name, said: failure_message }| {
+            |hosted, _, NewReport { name, said, message }| {
+                let failure_message = message.or(said);
                 let recording = recording(hosted)?;
                 let start = StartData::Recorded {
                     name: &name,

@@ -158,7 +158,7 @@ fn to_scenario_text(lines: Vec<Step>) -> String {
 /// The result of running steps.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct Outcome {
-    /// Whether all steps and expectations passed.
+    /// The old name of `passed`.
     held: bool,
     /// A result for each step that ran, in the format of `klamm scenario run --json`. If a step
     /// failed, it is the last one.
@@ -167,15 +167,14 @@ pub(super) struct Outcome {
     /// A human-readable failure message, with the expected and actual values and the events since
     /// the previous step.
     message: Option<String>,
+    /// Whether every step succeeded and every expectation passed.
+    passed: bool,
 }
 
 impl Outcome {
     pub(super) fn from_entries(entries: &[report::TimelineEntry]) -> Self {
-        Self {
-            held: entries.iter().all(|entry| entry.failures.is_empty()),
-            message: message(entries),
-            steps: json::entries(entries),
-        }
+        let passed = entries.iter().all(|entry| entry.failures.is_empty());
+        Self { held: passed, passed, message: message(entries), steps: json::entries(entries) }
     }
 }
 
@@ -191,7 +190,8 @@ pub(super) fn invalid_steps_error(errors: &ScenarioErrors) -> ApiError {
         "INVALID_STEPS",
         errors.render(false).trim().to_owned(),
     );
-    error.mistakes = Some(json::diagnostics([errors])["mistakes"].take());
+    error.errors = Some(json::diagnostics([errors])["errors"].take());
+    error.mistakes.clone_from(&error.errors);
     error
 }
 
@@ -209,12 +209,14 @@ pub(super) struct FailedCheck {
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Ended")]
 pub(super) struct SessionResult {
-    /// Whether all faults that were required to fire did so.
+    /// The old name of `passed`.
     held: bool,
     /// The faults that never fired.
     failures: Vec<FailedCheck>,
     /// A human-readable description of the failures.
     message: Option<String>,
+    /// Whether every fault that was required to fire has fired.
+    passed: bool,
 }
 
 impl From<Vec<Failure>> for SessionResult {
@@ -230,6 +232,7 @@ impl From<Vec<Failure>> for SessionResult {
             |Failure { subject, expected, actual, .. }| FailedCheck { what: subject, expected, actual };
         Self {
             held: failures.is_empty(),
+            passed: failures.is_empty(),
             message: (!failures.is_empty()).then(|| lines.join("\n")),
             failures: failures.into_iter().map(to_failed_check).collect(),
         }

@@ -21,9 +21,9 @@ pub(super) struct TimelineEntry {
     text: String,
     /// The lines of the step's block, unless they are steps themselves.
     block: Vec<String>,
-    /// Whether the step passed.
+    /// The old name of `passed`.
     held: bool,
-    /// The results that producers, consumers and admin clients received during the step.
+    /// The lines of `client_results` in their old format.
     told: Vec<String>,
     /// The checks that failed.
     failures: Vec<FailedCheck>,
@@ -33,6 +33,10 @@ pub(super) struct TimelineEntry {
     messages: Option<Vec<Message>>,
     /// The cluster's state after the step.
     state: State,
+    /// Whether the step or expectation passed.
+    passed: bool,
+    /// The results that clients received during the step.
+    client_results: Vec<String>,
 }
 
 /// The type of a timeline entry.

@@ -10,7 +10,8 @@ use crate::error::ScenarioErrors;
 
 /// Renders the runs as one JSON value.
 pub fn render(reports: &[Report]) -> Value {
-    json!({ "held": reports.iter().all(Report::passed), "runs": reports.iter().map(run).collect::<Vec<_>>() })
+    let passed = reports.iter().all(Report::passed);
+    json!({ "held": passed, "passed": passed, "runs": reports.iter().map(run).collect::<Vec<_>>() })
 }
 
 /// Renders validation errors, in place of runs. Lines and columns are 1-based.
@@ -38,7 +39,8 @@ pub fn read_errors<'a>(files: impl IntoIterator<Item = (Option<&'a str>, &'a str
 }
 
 fn error_report(diagnostics: Vec<Value>) -> Value {
-    json!({ "held": diagnostics.is_empty(), "runs": [], "mistakes": diagnostics })
+    let passed = diagnostics.is_empty();
+    json!({ "held": passed, "passed": passed, "runs": [], "mistakes": diagnostics, "errors": diagnostics })
 }
 
 /// Renders the timeline entries of a session in the same format as those of a run.
@@ -55,6 +57,7 @@ fn run(report: &Report) -> Value {
         "variant": report.variant,
         "seed": report.seed,
         "held": report.passed(),
+        "passed": report.passed(),
         "unseen": report.skipped,
         "steps": report.entries.iter().map(entry).collect::<Vec<_>>(),
     })
@@ -77,7 +80,9 @@ fn entry(entry: &TimelineEntry) -> Value {
         "text": entry.text,
         "block": entry.block,
         "held": entry.failures.is_empty(),
-        "told": entry.client_results,
+        "passed": entry.failures.is_empty(),
+        "told": entry.client_results.iter().map(|result| &result.legacy_text).collect::<Vec<_>>(),
+        "client_results": entry.client_results.iter().map(|result| &result.text).collect::<Vec<_>>(),
         "failures": failures.collect::<Vec<_>>(),
         "trace": entry.trace.iter().map(|event| trace(event, entry.started_at)).collect::<Vec<_>>(),
         "state": state(&entry.state),

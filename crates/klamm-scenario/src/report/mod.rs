@@ -52,7 +52,7 @@ pub struct TimelineEntry {
     /// Whether the entry is an expectation.
     pub is_expectation: bool,
     /// The results that clients received during the step.
-    pub client_results: Vec<String>,
+    pub client_results: Vec<ClientResult>,
     /// The checks that failed.
     pub failures: Vec<Failure>,
     /// The trace events of the step.
@@ -78,6 +78,21 @@ impl TimelineEntry {
             trace: Vec::new(),
             state: State::default(),
         }
+    }
+}
+
+/// A line that describes a result that a client received.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ClientResult {
+    /// The line as reports display it.
+    pub text: String,
+    /// The line in the format of the JSON field `told`, which programs parse.
+    pub legacy_text: String,
+}
+
+impl From<String> for ClientResult {
+    fn from(text: String) -> Self {
+        Self { legacy_text: text.clone(), text }
     }
 }
 

@@ -64,7 +64,7 @@ pub fn summary(report: &Report, style: Style) -> String {
 }
 
 fn verdict(report: &Report, paint: Paint) -> String {
-    if report.passed() { paint.green("held") } else { paint.red("FAILED") }
+    if report.passed() { paint.green("PASSED") } else { paint.red("FAILED") }
 }
 
 fn render_entry(entry: &TimelineEntry, before: &State, style: Style, out: &mut String) {
@@ -85,7 +85,7 @@ fn render_entry(entry: &TimelineEntry, before: &State, style: Style, out: &mut S
         let _ = writeln!(out, "                    {line}");
     }
     for result in &entry.client_results {
-        let _ = writeln!(out, "                  {result}");
+        let _ = writeln!(out, "                  {}", result.text);
     }
     for failure in &entry.failures {
         let location = if entry.line > 0 { format!("line {}: ", entry.line) } else { String::new() };
@@ -180,18 +180,23 @@ fn render_partition(
     }
 }
 
-/// Renders a log, for example `r0..r9@0 a10@0 ┊ a11@0 end 12 high watermark 11`. The `┊` marks the
-/// high watermark. The start of a long log is abbreviated to offsets: `0..99@0`.
+/// Renders a log as `offset:value` pairs, for example `0..9:r0..r9 10:a ┊ [epoch 1] 11:b`. The `┊`
+/// marks the high watermark. A label precedes the first record of each leader epoch after 0. The
+/// start of a long log is abbreviated to offsets: `0..99:…`.
 fn render_log(log: &LogState) -> String {
     let mut out = String::new();
     let runs = runs(log);
     let folded = if runs.len() > MAX_SHOWN_RECORDS + 1 { runs.len() - MAX_SHOWN_RECORDS } else { 0 };
-    let (mut at, mut marked) = (0, false);
+    let (mut at, mut marked, mut current_epoch) = (0, false, 0);
     while let Some(run) = runs.get(at) {
         let (first, epoch, value) = &run[0];
         if !marked && *first >= log.high_watermark {
             out.push_str("┊ ");
             marked = true;
+        }
+        if *epoch != current_epoch {
+            let _ = write!(out, "[epoch {epoch}] ");
+            current_epoch = *epoch;
         }
         if at < folded {
             // Fold records of the same epoch on the same side of the high watermark.
@@ -199,14 +204,14 @@ fn render_log(log: &LogState) -> String {
             let count = runs[at..folded].iter().take_while(alike).count();
             let last = runs[at + count - 1].last().map_or(*first, |(offset, ..)| *offset);
             let _ = match last == *first {
-                true => write!(out, "{first}:{value}@{epoch} "),
-                false => write!(out, "{first}..{last}@{epoch} "),
+                true => write!(out, "{first}:{value} "),
+                false => write!(out, "{first}..{last}:… "),
             };
             at += count;
         } else {
             let _ = match run {
-                [.., (_, _, last)] if run.len() > 1 => write!(out, "{value}..{last}@{epoch} "),
-                _ => write!(out, "{value}@{epoch} "),
+                [_, .., (last, _, last_value)] => write!(out, "{first}..{last}:{value}..{last_value} "),
+                _ => write!(out, "{first}:{value} "),
             };
             at += 1;
         }
@@ -297,14 +302,14 @@ mod tests {
     }
 
     #[test]
-    fn log_is_rendered_in_scenario_range_syntax() {
+    fn log_shows_offsets_values_and_epoch_changes() {
         let three = [(0, "r0"), (0, "r1"), (0, "r2")];
-        assert_eq!(rendered(&three, 3), "r0..r2@0 ┊");
+        assert_eq!(rendered(&three, 3), "0..2:r0..r2 ┊");
         // A range never spans the high watermark or an epoch change, and needs at least three
         // records.
-        assert_eq!(rendered(&three, 1), "r0@0 ┊ r1@0 r2@0");
-        assert_eq!(rendered(&[three[0], three[1], (1, "r2"), (1, "a")], 0), "┊ r0@0 r1@0 r2@1 a@1");
-        assert_eq!(rendered(&[(0, "r9"), (0, "r10"), (0, "r11"), (0, "x11")], 4), "r9..r11@0 x11@0 ┊");
+        assert_eq!(rendered(&three, 1), "0:r0 ┊ 1:r1 2:r2");
+        assert_eq!(rendered(&[three[0], three[1], (1, "r2"), (1, "a")], 0), "┊ 0:r0 1:r1 [epoch 1] 2:r2 3:a");
+        assert_eq!(rendered(&[(0, "r9"), (0, "r10"), (0, "r11"), (0, "x11")], 4), "0..2:r9..r11 3:x11 ┊");
     }
 
     #[test]
@@ -312,6 +317,6 @@ mod tests {
         let names: Vec<String> = (0..20).map(|n| format!("{}", char::from(b'a' + n))).collect();
         let records: Vec<_> = names.iter().map(|name| (0, name.as_str())).collect();
         let text = rendered(&records, 2);
-        assert!(text.starts_with("0..1@0 ┊ 2..") && text.ends_with("s@0 t@0"), "{text}");
+        assert!(text.starts_with("0..1:… ┊ 2..11:… 12:m") && text.ends_with("18:s 19:t"), "{text}");
     }
 }

@@ -42,7 +42,7 @@ use self::sasl::SaslBackend;
 use crate::backend::{Backend, RequestOutcome};
 
 use crate::plan::{ClusterSpec, Plan, PlannedStep, Run};
-use crate::report::{Failure, Report, TimelineEntry};
+use crate::report::{ClientResult, Failure, Report, TimelineEntry};
 use crate::step::{AdminOp, Step, Wait, When};
 
 pub use self::incremental::IncrementalRunner;
@@ -616,10 +616,10 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Takes the client results since the last timeline entry.
-    fn take_client_results(&mut self) -> Vec<String> {
+    fn take_client_results(&mut self) -> Vec<ClientResult> {
         let mut client_results: Vec<_> =
             self.producers.values_mut().flat_map(Producer::take_results).collect();
-        client_results.append(&mut self.client_results);
+        client_results.extend(self.client_results.drain(..).map(ClientResult::from));
         client_results
     }
 

@@ -15,6 +15,7 @@ use super::requests;
 use super::result_lines::ResultLines;
 use super::txn;
 use crate::backend::{RequestOutcome, Ticket, Transport};
+use crate::report::ClientResult;
 use crate::step::{ProducerSpec, Send, TransactionalSpec};
 
 /// The result of a batch.
@@ -213,9 +214,9 @@ impl Producer {
     }
 
     /// Takes the report lines since the last call.
-    pub(crate) fn take_results(&mut self) -> Vec<String> {
+    pub(crate) fn take_results(&mut self) -> Vec<ClientResult> {
         let mut results = std::mem::take(&mut self.results).finish(&self.spec.name);
-        results.extend(self.load.take_results(&self.spec.name));
+        results.extend(self.load.take_results(&self.spec.name).map(ClientResult::from));
         results
     }
 
@@ -503,8 +504,7 @@ impl Producer {
         if retriable && batch.retries < self.spec.retries {
             batch.retries += 1;
             if !batch.is_load {
-                let text = format!("{}: {error}, retrying", batch.records.join(" "));
-                self.results.line(&self.spec.name, text);
+                self.results.retry(&self.spec.name, &batch.records, &error);
             }
             batch.state = State::Waiting(now + self.spec.retry_backoff);
             return false;

@@ -1,10 +1,14 @@
 //! Formats produce results as report lines. Consecutive records with the same result share one
 //! line.
 
+use klamm_wire::ErrorCode;
+
+use crate::report::ClientResult;
+
 /// The finished lines, and the open range that the next result may extend.
 #[derive(Debug, Default)]
 pub(crate) struct ResultLines {
-    lines: Vec<String>,
+    lines: Vec<ClientResult>,
     range: Option<ResultRange>,
 }
 
@@ -22,7 +26,17 @@ impl ResultLines {
     /// Adds a line that is not a result.
     pub(crate) fn line(&mut self, client: &str, text: String) {
         self.close_range(client);
-        self.lines.push(format!("{client} {text}"));
+        self.lines.push(format!("{client} {text}").into());
+    }
+
+    /// Adds a failed attempt that the producer will retry.
+    pub(crate) fn retry(&mut self, client: &str, records: &[String], error: &str) {
+        self.close_range(client);
+        let quoted: Vec<_> = records.iter().map(|record| format!("\"{record}\"")).collect();
+        self.lines.push(ClientResult {
+            text: format!("{client}: {} failed with {error}, retrying", quoted.join(", ")),
+            legacy_text: format!("{client} {}: {error}, retrying", records.join(" ")),
+        });
     }
 
     /// Adds the result of a batch.
@@ -52,22 +66,58 @@ impl ResultLines {
 
     fn close_range(&mut self, client: &str) {
         let Some(range) = self.range.take() else { return };
-        let names = match range.count {
-            1 => range.first,
-            2 => format!("{} {}", range.first, range.last),
-            _ => format!("{} … {}", range.first, range.last),
+        let (first, last) = (&range.first, &range.last);
+        let (quoted, names) = match range.count {
+            1 => (format!("\"{first}\""), first.clone()),
+            2 => (format!("\"{first}\", \"{last}\""), format!("{first} {last}")),
+            _ => (format!("\"{first}\" … \"{last}\""), format!("{first} … {last}")),
         };
         let offsets = match (range.from, range.count) {
             (from, _) if from < 0 => String::new(),
             (from, 1) => format!(" at offset {from}"),
             (from, _) => format!(" at offsets {from} to {}", range.next - 1),
         };
-        self.lines.push(format!("{client} {names}: {}{offsets}", range.error));
+        let outcome = match (range.error == ErrorCode::None.name(), range.from < 0) {
+            (true, false) => "acknowledged".to_owned(),
+            // With `acks=0`, there is no response and therefore no offset.
+            (true, true) => "sent without acknowledgment".to_owned(),
+            (false, _) => format!("failed with {}", range.error),
+        };
+        self.lines.push(ClientResult {
+            text: format!("{client}: {quoted} {outcome}{offsets}"),
+            legacy_text: format!("{client} {names}: {}{offsets}", range.error),
+        });
     }
 
     /// Returns all lines.
-    pub(crate) fn finish(mut self, client: &str) -> Vec<String> {
+    pub(crate) fn finish(mut self, client: &str) -> Vec<ClientResult> {
         self.close_range(client);
         self.lines
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn results_have_a_display_format_and_a_legacy_format() {
+        let records = |names: &str| names.split(' ').map(str::to_owned).collect::<Vec<_>>();
+        let mut lines = ResultLines::default();
+        lines.result("p", &records("a"), "NONE", 1);
+        lines.retry("p", &records("b c"), "REQUEST_TIMED_OUT");
+        lines.result("p", &records("b c"), "REQUEST_TIMED_OUT", -1);
+        lines.result("p", &records("d e f"), "NONE", 2);
+        lines.result("p", &records("g"), "NONE", -1);
+        let lines = lines.finish("p");
+        let lines: Vec<_> = lines.iter().map(|line| (&*line.text, &*line.legacy_text)).collect();
+        let expected = [
+            (r#"p: "a" acknowledged at offset 1"#, "p a: NONE at offset 1"),
+            (r#"p: "b", "c" failed with REQUEST_TIMED_OUT, retrying"#, "p b c: REQUEST_TIMED_OUT, retrying"),
+            (r#"p: "b", "c" failed with REQUEST_TIMED_OUT"#, "p b c: REQUEST_TIMED_OUT"),
+            (r#"p: "d" … "f" acknowledged at offsets 2 to 4"#, "p d … f: NONE at offsets 2 to 4"),
+            (r#"p: "g" sent without acknowledgment"#, "p g: NONE"),
+        ];
+        assert_eq!(lines, expected);
     }
 }

@@ -77,7 +77,7 @@ impl<T: Backend> Session<T> {
                 let dropped = entry.trace.len().saturating_sub(MAX_EVENTS);
                 if dropped > 0 && self.runner.is_live {
                     entry.trace.drain(..dropped);
-                    entry.client_results.push(format!("{dropped} earlier events omitted"));
+                    entry.client_results.push(format!("{dropped} earlier events omitted").into());
                 }
                 entries.push(entry);
                 if failed {

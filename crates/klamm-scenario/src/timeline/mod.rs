@@ -206,7 +206,7 @@ impl Timeline {
             is_event: true,
             is_note: false,
             is_expectation: false,
-            client_results: client_lines,
+            client_results: client_lines.into_iter().map(Into::into).collect(),
             failures: Vec::new(),
             trace: self.events.drain(..).map(|event| TraceEvent::clone(&event)).collect(),
             state: State::of(world, records_per_log(world)),

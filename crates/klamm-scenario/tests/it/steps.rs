@@ -27,7 +27,7 @@ fn failure_of(lines: &str) -> String {
 fn list_offsets_checks_leader_response() {
     let head = "topic t\nproducer p\nconsumer c\nproduce p a b\n";
     let report = assert_passes(&format!("{head}list-offsets c t-0 offset=2"));
-    assert_eq!(report.entries.last().unwrap().client_results, ["c looks up t-0 latest: 2"]);
+    assert_eq!(report.entries.last().unwrap().client_results, ["c looks up t-0 latest: 2".to_owned().into()]);
     assert_eq!(
         failure_of(&format!("{head}list-offsets c time=earliest offset=1")),
         "offset lookup for t-0 (earliest): expected offset 1, actual offset 0"
@@ -67,7 +67,8 @@ fn load_runs_in_background_of_steps() {
         "topic t\nproducer p\nload p every=10ms during=1s prefix=x\nadvance 10s\nend-load p\n\
          expect { load p at-least=100 failed=0 lost=0; partition log-end=100; }",
     );
-    let text: Vec<_> = report.entries.iter().flat_map(|entry| &entry.client_results).collect();
+    let text: Vec<_> =
+        report.entries.iter().flat_map(|entry| &entry.client_results).map(|result| &result.text).collect();
     assert_eq!(text, ["p's load: 1 NONE", "p's load: 99 NONE"]);
 }
 
@@ -164,4 +165,29 @@ fn load_and_list_offsets_are_portable() {
     assert!(portable("at-least=1 failed=0").is_ok());
     let diagnostics = portable("lost=0").unwrap_err();
     assert_eq!(diagnostics.iter().next().unwrap().message, "a client cannot observe a load's `lost`");
+}
+
+#[test]
+fn response_faults_accept_their_old_names() {
+    let outcome = |action: &str| {
+        let lines = format!("topic t\nproducer p\nfault Produce nth=1 {action} as=f\nsend p a\nadvance 5s");
+        let report = assert_passes(&lines);
+        report.entries.iter().map(|entry| entry.client_results.clone()).collect::<Vec<_>>()
+    };
+    for (name, old) in [
+        ("do=drop-response", "do=drop-answer"),
+        ("do=hold-response", "do=hold-answer"),
+        ("delay-response=1s", "delay-answer=1s"),
+        ("truncate-response=4", "truncate=4"),
+        ("corrupt-response=4", "corrupt=4"),
+    ] {
+        assert_eq!(outcome(name), outcome(old), "{name}");
+    }
+}
+
+#[test]
+fn fault_rejects_an_action_given_under_both_names() {
+    let errors =
+        check("a.kdl", "scenario \"A\"\nfault Produce delay-response=1s delay-answer=2s\n").unwrap_err();
+    assert_eq!(errors.iter().next().unwrap().message, "`fault` requires exactly one action");
 }

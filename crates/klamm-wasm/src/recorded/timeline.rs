@@ -40,10 +40,10 @@ impl BoundedTimeline {
 /// Merges an entry into the one after it.
 fn merge_into(first: TimelineEntry, entry: &mut TimelineEntry) {
     let mut lines = first.client_results;
-    lines.insert(0, first.text);
+    lines.insert(0, first.text.into());
     lines.append(&mut entry.client_results);
     if keep_last(&mut lines, MAX_LINES) > 0 {
-        lines.insert(0, "earlier lines omitted".to_owned());
+        lines.insert(0, "earlier lines omitted".to_owned().into());
     }
     entry.client_results = lines;
     let mut trace = first.trace;

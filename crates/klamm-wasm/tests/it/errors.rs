@@ -52,6 +52,7 @@ fn invalid_script_lists_errors_and_runs_nothing() {
     let mut engine = Engine::default();
     let checked = send_ok(&mut engine, json!({ "op": "check", "name": "a", "text": "scenario a\ncrahs 1" }));
     assert_eq!(checked["mistakes"][0]["line"], 2);
+    assert_eq!(checked["errors"], checked["mistakes"]);
     assert!(checked["mistakes"][0]["help"].as_str().unwrap().contains("`crash`"));
     let valid = send_ok(&mut engine, json!({ "op": "check", "name": "a", "text": "scenario a\ncrash 1" }));
     assert_eq!(valid["mistakes"], json!([]));

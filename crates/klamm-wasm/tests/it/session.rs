@@ -39,6 +39,7 @@ fn session_steps_match_equivalent_scenario_run() {
     for text in SCRIPTS {
         let response = play(&mut engine, &session, text);
         assert_eq!(response["held"], true, "{response}");
+        assert_eq!(response["passed"], true, "{response}");
         played.extend(response["rows"].as_array().unwrap().clone());
     }
     let text = format!("scenario played\n{HEAD}{}", SCRIPTS.join("\n"));

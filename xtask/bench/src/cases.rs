@@ -207,6 +207,7 @@ fn starts(target: Target, peers: &Peers, scale: Scale, samples: &mut Samples) ->
     // Wait for startup memory to be released.
     std::thread::sleep(Duration::from_secs(1));
     samples.add(target, "memory when idle", "MiB", running.resident_kib()? as f64 / 1024.0);
+    samples.add(target, "private memory when idle", "MiB", running.private_kib()? as f64 / 1024.0);
     Ok(running)
 }
 

@@ -12,7 +12,6 @@ mod cpu_time;
 mod in_process;
 mod instructions;
 mod latency_probe;
-mod layout;
 mod load;
 mod memory;
 mod perf_test;
@@ -48,15 +47,11 @@ struct Arguments {
     /// Benchmark only the simulator.
     #[arg(long, conflicts_with_all = ["only", "parts", "write"])]
     sim: bool,
-    /// Measure nothing, but write down which functions a cluster runs through, so that the linker
-    /// can put them side by side. Needs valgrind.
-    #[arg(long, conflicts_with_all = ["only", "parts", "write", "sim"])]
-    layout: bool,
     /// Count the instructions that klamm runs for a request instead. Needs valgrind.
-    #[arg(long, conflicts_with_all = ["only", "parts", "write", "sim", "layout"])]
+    #[arg(long, conflicts_with_all = ["only", "parts", "write", "sim"])]
     instructions: bool,
     /// Analyze the cases where klamm is not the fastest.
-    #[arg(long, conflicts_with_all = ["parts", "sim", "layout", "instructions"])]
+    #[arg(long, conflicts_with_all = ["parts", "sim", "instructions"])]
     gaps: bool,
     /// Put the table into docs/reference/performance.md.
     #[arg(long)]
@@ -75,9 +70,6 @@ fn main() -> Result<()> {
     if arguments.instructions {
         println!("{}", instructions::count(&klamm)?);
         return Ok(());
-    }
-    if arguments.layout {
-        return layout::record(&klamm, &root.join("crates/klamm-cli/functions.txt"));
     }
     let (all, command) = match arguments.gaps {
         true => (&gaps::TARGETS[..], "--gaps --write"),

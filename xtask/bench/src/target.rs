@@ -229,6 +229,11 @@ impl Running {
         self.pids().into_iter().map(memory::resident_kib).sum()
     }
 
+    /// Returns the private memory of all the target's processes, in KiB.
+    pub(crate) fn private_kib(&self) -> Result<u64> {
+        self.pids().into_iter().map(memory::private_kib).sum()
+    }
+
     /// Returns the CPU time of all the target's processes so far.
     pub(crate) fn cpu_time(&self) -> Result<CpuTime> {
         self.pids().into_iter().map(CpuTime::by_process).sum()

@@ -3,6 +3,7 @@
 //! Locally, a missing toolchain skips the tests that need it. With `CI=true` it fails them, so that
 //! a misconfigured machine cannot pass.
 
+use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -37,6 +38,12 @@ pub fn missing<'a>(programs: &[&'a str]) -> Option<&'a str> {
 pub fn skip(test: &str, programs: &[&str]) -> bool {
     let Some(program) = missing(programs) else { return false };
     assert!(!in_ci(), "{test}: `{program}` is not installed, and CI=true requires every toolchain");
-    eprintln!("SKIPPED {test}: `{program}` is not installed");
+    report_skip(test, &format!("`{program}` is not installed"));
     true
+}
+
+/// Reports a skipped test on stderr, where `cargo xtask test` collects it for its summary.
+pub fn report_skip(test: &str, reason: &str) {
+    // Unlike `eprintln!`, this bypasses the test harness's output capture.
+    let _ = std::io::stderr().write_all(format!("SKIPPED: {test}: {reason}\n").as_bytes());
 }

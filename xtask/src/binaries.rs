@@ -62,6 +62,7 @@ fn run_in_parallel(binaries: Vec<Binary>, klamm: &Path, workers: usize) -> anyho
             let mut run = Command::new(&binary.file);
             run.current_dir(&binary.home).env("CARGO_MANIFEST_DIR", &binary.home);
             run.env("KLAMM_BINARY", klamm);
+            run.envs(proptest_seed(|name| std::env::var_os(name).is_some()));
             if workers == 1 && std::env::var_os("RUST_TEST_THREADS").is_none() {
                 // Real-client tests mostly wait, so use more threads than CPUs.
                 let cpus = std::thread::available_parallelism().map_or(1, usize::from);
@@ -69,15 +70,17 @@ fn run_in_parallel(binaries: Vec<Binary>, klamm: &Path, workers: usize) -> anyho
             }
             let [home, file] = [&binary.home, &binary.file].map(|path| path.file_name().unwrap_or_default());
             let name = format!("{} {}", home.display(), file.display());
-            let passed = if workers == 1 {
-                run.status().with_context(|| name.clone())?.success()
-            } else {
-                let ran = run.output().with_context(|| name.clone())?;
-                let mut out = std::io::stdout().lock();
-                out.write_all(&ran.stdout)?;
-                out.write_all(&ran.stderr)?;
-                ran.status.success()
-            };
+            // A file instead of a pipe, which a test's child process could keep open.
+            let log = tempfile::NamedTempFile::new()?;
+            run.stderr(log.reopen()?);
+            if workers == 1 {
+                run.stdout(Stdio::inherit());
+            }
+            let ran = run.output().with_context(|| name.clone())?;
+            let stderr = std::fs::read(log.path())?;
+            std::io::stdout().write_all(&[ran.stdout.as_slice(), &stderr].concat())?;
+            crate::skipped::record_from(&String::from_utf8_lossy(&stderr));
+            let passed = ran.status.success();
             eprintln!("==> {name}: {} after {:.0?}", if passed { "ok" } else { "FAILED" }, started.elapsed());
             if !passed {
                 failed.push(name);
@@ -96,4 +99,23 @@ fn run_in_parallel(binaries: Vec<Binary>, klamm: &Path, workers: usize) -> anyho
         }
         Ok(failed)
     })
+}
+
+/// Returns the environment variable that makes property tests reproducible in CI, unless the caller
+/// has chosen a seed.
+fn proptest_seed(is_set: impl Fn(&str) -> bool) -> Option<(&'static str, &'static str)> {
+    const SEED: &str = "PROPTEST_RNG_SEED";
+    (is_set("CI") && !is_set(SEED)).then_some((SEED, "9092"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn proptest_seed_is_fixed_only_in_ci() {
+        assert_eq!(proptest_seed(|name| name == "CI"), Some(("PROPTEST_RNG_SEED", "9092")));
+        assert_eq!(proptest_seed(|_| false), None);
+        assert_eq!(proptest_seed(|_| true), None, "the caller's seed takes precedence");
+    }
 }

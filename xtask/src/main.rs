@@ -9,7 +9,9 @@ mod kafka;
 mod release;
 mod scenarios;
 mod site;
+mod skipped;
 mod studio;
+mod terminology;
 mod test;
 mod tidy;
 
@@ -31,7 +33,7 @@ enum Task {
     Bench(bench::Arguments),
     /// Run third-party client programs against Apache Kafka, klamm or a running cluster.
     Clients(clients::Arguments),
-    /// Generate the Rust schemas of Kafka's internal records from a Kafka source tree.
+    /// Generate the Rust schemas of Kafka's internal records, or the language packages' methods.
     Codegen(codegen::Arguments),
     /// Compare klamm's responses with Apache Kafka's, request by request.
     #[command(disable_help_flag = true)]

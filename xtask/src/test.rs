@@ -7,7 +7,7 @@ use std::time::Instant;
 use anyhow::{Context as _, bail, ensure};
 use klamm_tests::{engine, toolchain, workspace};
 
-use crate::{binaries, tidy};
+use crate::{binaries, skipped, tidy};
 
 /// The sans-IO crates, which use no clock, thread, file or socket.
 pub(crate) const CORE: &[&str] = &[
@@ -64,7 +64,8 @@ const STEPS: &[Step] = &[
 /// Arguments of `cargo xtask test`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// Skip the tests that need third-party clients or Kafka (`tests/it` and `tests/scenarios`)
+    /// Skip the tests that need third-party clients or Kafka (`tests/it`, `tests/scenarios` and
+    /// `tests/compatibility`)
     #[arg(long)]
     fast: bool,
 }
@@ -86,6 +87,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
             eprintln!("==> {name}: ok after {:.0?}", started.elapsed());
         }
     }
+    eprintln!("==> {}", skipped::summary());
     if failed.is_empty() {
         eprintln!("==> all checks passed");
         return Ok(());
@@ -151,7 +153,7 @@ fn purity(root: &Path) -> anyhow::Result<()> {
 fn wasm(_: &Path) -> anyhow::Result<()> {
     if let Err(error) = engine::add_target() {
         ensure!(!toolchain::in_ci(), error);
-        eprintln!("SKIPPED: {error}");
+        skipped::record(&format!("WebAssembly build: {error}"));
         return Ok(());
     }
     // The browser tests reuse this build.
@@ -166,6 +168,7 @@ fn clippy(root: &Path) -> anyhow::Result<()> {
 /// They build on stable.
 fn fuzz_targets(root: &Path) -> anyhow::Result<()> {
     if toolchain::skip("fuzz targets", &["c++"]) {
+        skipped::record("fuzz targets: `c++` is not installed");
         return Ok(());
     }
     call(cargo(root).args([
@@ -193,7 +196,12 @@ fn tests(root: &Path) -> anyhow::Result<()> {
 
 /// Runs unit tests, property tests and each crate's own integration tests.
 fn fast_tests(root: &Path) -> anyhow::Result<()> {
-    tests_of(root, &["--workspace", "--exclude", "klamm-tests", "--exclude", "klamm-scenarios-on-kafka"])
+    let mut packages = vec!["--workspace"];
+    for package in ["klamm-compatibility", "klamm-scenarios-on-kafka", "klamm-tests"] {
+        skipped::record(&format!("{package}: excluded by --fast"));
+        packages.extend(["--exclude", package]);
+    }
+    tests_of(root, &packages)
 }
 
 fn tests_of(root: &Path, packages: &[&str]) -> anyhow::Result<()> {

@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 
+use crate::terminology;
+
 /// The maximum width of a comment line, except for table rows.
 const COMMENT: usize = 100;
 /// Patterns banned from Rust files. Each is split in two so that this file passes the check.
@@ -62,12 +64,15 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
     for path in &rust {
         let (name, text) = (relative(root, path), read(path)?);
         check_rust(&name, &text, &mut violations);
+        terminology::check_rust(&name, &text, &mut violations);
         if let Some(module_path) = name.strip_prefix("crates/klamm-broker/src/") {
             check_layer(&name, module_path, &text, &mut violations);
         }
     }
     for path in &markdown {
-        check_links(root, path, &read(path)?, &mut violations);
+        let text = read(path)?;
+        check_links(root, path, &text, &mut violations);
+        terminology::check_markdown(&relative(root, path), &text, &mut violations);
     }
     check_clippy(root, &clippy, &mut violations)?;
     for path in manifests.iter().filter(|path| is_member(root, path)) {

@@ -12,7 +12,7 @@ use klamm_wire::messages::{
     AlterUserScramCredentialsRequest, ResponseKind, SaslAuthenticateRequest, SaslHandshakeRequest,
 };
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
-use klamm_world::{BrokerSpec, ClientRequest, Command, Input, SaslState, Output, World, WorldSettings};
+use klamm_world::{BrokerSpec, ClientRequest, Command, Input, Output, SaslState, World, WorldSettings};
 use libfuzzer_sys::fuzz_target;
 
 const BROKER: NodeId = NodeId(1);
@@ -24,13 +24,13 @@ const NEXT: u8 = 0xff;
 const LOGINS: u64 = 100_000;
 
 /// A cluster with SASL credentials for the user alice.
-struct Door {
+struct Fixture {
     world: World,
     now: Timestamp,
     connections: u64,
 }
 
-impl Door {
+impl Fixture {
     fn new() -> Self {
         let users = plain_jaas_config([("alice", PASSWORD)]);
         let config = [
@@ -46,11 +46,11 @@ impl Door {
             ..WorldSettings::default()
         };
         let world = World::new(settings, [].into());
-        let mut door = Self { world, now: Timestamp::ZERO, connections: 0 };
+        let mut fixture = Self { world, now: Timestamp::ZERO, connections: 0 };
         for node in [NodeId(WorldSettings::FIRST_CONTROLLER), BROKER] {
-            door.input(Input::Command(Command::Start(node)));
+            fixture.input(Input::Command(Command::Start(node)));
         }
-        door.pass(|world| world.is_ready());
+        fixture.pass(|world| world.is_ready());
         let alice = ScramCredentialUpsertion::default()
             .with_name("alice".into())
             .with_mechanism(1)
@@ -58,16 +58,16 @@ impl Door {
             .with_salt(b"salt".to_vec().into())
             .with_salted_password(PASSWORD.as_bytes().to_vec().into());
         let request = AlterUserScramCredentialsRequest::default().with_upsertions(vec![alice]);
-        let connection = door.connect(None);
-        door.ask(
+        let connection = fixture.connect(None);
+        fixture.ask(
             connection,
             ApiKey::AlterUserScramCredentials,
             0,
             Request::AlterUserScramCredentials(request),
         );
-        door.pass(|world| world.is_user_known("alice"));
-        door.input(Input::Disconnect { connection });
-        door
+        fixture.pass(|world| world.is_user_known("alice"));
+        fixture.input(Input::Disconnect { connection });
+        fixture
     }
 
     fn input(&mut self, input: Input) -> Vec<Output> {
@@ -126,7 +126,7 @@ impl Door {
 }
 
 thread_local! {
-    static DOOR: RefCell<Door> = RefCell::new(Door::new());
+    static FIXTURE: RefCell<Fixture> = RefCell::new(Fixture::new());
 }
 
 fuzz_target!(|data: &[u8]| {
@@ -137,25 +137,25 @@ fuzz_target!(|data: &[u8]| {
         assert_eq!(plain_users(&written).expect("a generated JAAS configuration parses"), users);
     }
     let Some((first, token)) = data.split_first() else { return };
-    DOOR.with_borrow_mut(|door| {
-        if door.connections > LOGINS {
-            *door = Door::new();
+    FIXTURE.with_borrow_mut(|fixture| {
+        if fixture.connections > LOGINS {
+            *fixture = Fixture::new();
         }
-        let connection = door.connect(Some("DOOR".into()));
+        let connection = fixture.connect(Some("DOOR".into()));
         let mechanism = if first % 2 == 0 { "PLAIN" } else { "SCRAM-SHA-256" };
         let request = SaslHandshakeRequest::default().with_mechanism(mechanism.into());
-        door.ask(connection, ApiKey::SaslHandshake, 1, Request::SaslHandshake(request));
+        fixture.ask(connection, ApiKey::SaslHandshake, 1, Request::SaslHandshake(request));
         let mut messages = token.splitn(2, |byte| *byte == NEXT);
-        let challenge = door.say(connection, messages.next().unwrap_or_default());
+        let challenge = fixture.say(connection, messages.next().unwrap_or_default());
         if let (Some(challenge), Some(last)) = (challenge, messages.next()) {
             // An unauthenticated client knows only the nonce.
             let nonce = challenge.split(|byte| *byte == b',').next().unwrap_or_default();
-            door.say(connection, &[b"c=biws,", nonce, last].concat());
+            fixture.say(connection, &[b"c=biws,", nonce, last].concat());
         }
         // There is no other connection.
-        let is_open = door.world.connections() > 0;
-        let is_in = is_open && door.world.login_stage(connection) == SaslState::Over;
+        let is_open = fixture.world.connections() > 0;
+        let is_in = is_open && fixture.world.login_stage(connection) == SaslState::Over;
         assert!(!is_in, "authenticated without the password");
-        door.input(Input::Disconnect { connection });
+        fixture.input(Input::Disconnect { connection });
     });
 });

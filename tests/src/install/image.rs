@@ -19,7 +19,7 @@ use crate::{TIMEOUT, toolchain, wait_until, workspace};
 pub fn image(dist: &Path) -> Result<()> {
     let is_root = Command::new("id").arg("-u").output()?.stdout.trim_ascii() == b"0";
     if !is_root {
-        eprintln!("SKIPPED the image: chroot requires root");
+        crate::toolchain::report_skip("the container image", "chroot requires root");
         return Ok(());
     }
     // The command runs with an empty environment, so resolve it on `PATH` first.

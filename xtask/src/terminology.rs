@@ -1,0 +1,147 @@
+//! Rejects nonstandard words in identifiers, comments and Markdown prose, for `cargo xtask tidy`.
+//!
+//! String literals and code spans are exempt, because released names and recorded traces contain
+//! some of these words.
+
+/// The rejected words, each with its replacement.
+const TERMS: &[(&[&str], &str)] = &[
+    (&["anew"], "again, reset"),
+    (&["asker", "askers", "somebody", "whoever"], "the client, the caller, the principal"),
+    (&["chronicle", "chronicles"], "history, timeline"),
+    (&["door", "doors"], "listener, handler, inbox"),
+    (&["errand", "errands"], "task, request"),
+    (&["mend", "mends", "mended", "mending"], "fix, repair, heal"),
+    (&["patience"], "timeout"),
+    (&["rehearsal", "rehearsals"], "dry run"),
+    (&["theatre", "theatres"], "backend"),
+    (&["upkeep"], "maintenance"),
+];
+
+/// Tests of released versions, which must not be edited.
+const FROZEN: &str = "tests/compatibility/";
+/// The header row of the term table in CONTRIBUTING.md.
+const TERM_TABLE: &str = "| Do not write |";
+
+/// Checks the identifiers and comments of a Rust file.
+pub(crate) fn check_rust(name: &str, text: &str, violations: &mut Vec<String>) {
+    for (index, line) in without_literals(text).lines().enumerate() {
+        check_line(name, index, line, violations);
+    }
+}
+
+/// Checks a Markdown file, except for code blocks, HTML comment lines and the term table.
+pub(crate) fn check_markdown(name: &str, text: &str, violations: &mut Vec<String>) {
+    let (mut in_code, mut in_table) = (false, false);
+    for (index, line) in text.lines().enumerate() {
+        let line = line.trim_start();
+        in_code ^= line.starts_with("```");
+        in_table = line.starts_with(TERM_TABLE) || (in_table && line.starts_with('|'));
+        if !in_code && !in_table && !line.starts_with("<!--") {
+            check_line(name, index, line, violations);
+        }
+    }
+}
+
+fn check_line(name: &str, index: usize, line: &str, violations: &mut Vec<String>) {
+    if name.starts_with(FROZEN) {
+        return;
+    }
+    // Every second part is a code span.
+    for word in line.split('`').step_by(2).flat_map(words) {
+        let is_word = |form: &&str| form.eq_ignore_ascii_case(word);
+        if let Some((_, instead)) = TERMS.iter().find(|(forms, _)| forms.iter().any(is_word)) {
+            violations
+                .push(format!("{name}:{}: replace `{word}` with a standard term: {instead}", index + 1));
+        }
+    }
+}
+
+/// Splits prose, `snake_case` and `CamelCase` into words.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    let same_word = |a: &u8, b: &u8| {
+        a.is_ascii_alphabetic()
+            && b.is_ascii_alphabetic()
+            && !(a.is_ascii_lowercase() && b.is_ascii_uppercase())
+    };
+    text.as_bytes().chunk_by(same_word).filter_map(|word| std::str::from_utf8(word).ok())
+}
+
+/// Replaces each string or character literal with a space, preserving line numbers.
+fn without_literals(mut text: &str) -> String {
+    let mut kept = String::new();
+    while let Some(first) = text.chars().next() {
+        if let Some(length) = literal_length(text) {
+            kept.push(' ');
+            kept.extend(text[..length].matches('\n'));
+            text = &text[length..];
+        } else {
+            let is_comment = text.starts_with("//");
+            let length = if is_comment { text.find('\n').unwrap_or(text.len()) } else { first.len_utf8() };
+            kept.push_str(&text[..length]);
+            text = &text[length..];
+        }
+    }
+    kept
+}
+
+/// Returns the length in bytes of the string or character literal that `text` starts with, if any.
+fn literal_length(text: &str) -> Option<usize> {
+    if let Some(raw) = text.strip_prefix('r') {
+        let hashes = raw.len() - raw.trim_start_matches('#').len();
+        let body = raw[hashes..].strip_prefix('"')?;
+        let end = format!("\"{}", &raw[..hashes]);
+        return Some(text.len() - body.len() + body.find(&end)? + end.len());
+    }
+    let mut characters = text.char_indices();
+    let (_, quote) = characters.next().filter(|(_, first)| matches!(first, '"' | '\''))?;
+    let is_lifetime = quote == '\'' && !text.starts_with("'\\") && text.chars().nth(2) != Some('\'');
+    if is_lifetime {
+        return None;
+    }
+    while let Some((position, character)) = characters.next() {
+        if character == quote {
+            return Some(position + 1);
+        }
+        if character == '\\' {
+            characters.next();
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the line number and word of each violation.
+    fn found(check: fn(&str, &str, &mut Vec<String>), name: &str, text: &str) -> Vec<String> {
+        let mut violations = Vec::new();
+        check(name, text, &mut violations);
+        let short = |violation: &String| {
+            format!("{} {}", violation.split(':').nth(1).unwrap(), violation.split('`').nth(1).unwrap())
+        };
+        violations.iter().map(short).collect()
+    }
+
+    #[test]
+    fn rejects_words_in_identifiers_and_comments() {
+        let text =
+            "struct FrontDoor;\nconst MAX_PATIENCE: u8 = 1;\n// A 5\" log, made anew.\nfn amend_indoors() {}";
+        assert_eq!(found(check_rust, "a.rs", text), ["1 Door", "2 PATIENCE", "3 anew"]);
+        assert_eq!(found(check_rust, "tests/compatibility/a.rs", text), [""; 0]);
+    }
+
+    #[test]
+    fn ignores_literals_and_code_spans() {
+        let text = r##"/// Was `door`.
+            fn a<'a>() { b('"', '\'', "a \" door
+            // door", r#"a " door\"#); mend() }"##;
+        assert_eq!(found(check_rust, "a.rs", text), ["3 mend"]);
+    }
+
+    #[test]
+    fn checks_only_prose_in_markdown() {
+        let text = "`door`\n```\ndoor\n```\n| Do not write | Write |\n| door | listener |\n\n| Whoever |\n<!-- anew -->";
+        assert_eq!(found(check_markdown, "a.md", text), ["8 Whoever"]);
+    }
+}

@@ -29,6 +29,9 @@ pub(crate) struct Arguments {
     /// Start position: earliest, latest, or an offset
     #[arg(long, default_value = "earliest")]
     from: String,
+    /// Start at the earliest offset; same as `--from earliest`
+    #[arg(long, conflicts_with = "from")]
+    from_beginning: bool,
     /// Read only this partition
     #[arg(long)]
     partition: Option<i32>,
@@ -77,7 +80,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if let Some(partition) = arguments.partition.filter(|_| consumer.topic.partitions.is_empty()) {
         return Err(UsageError(format!("topic {name} has no partition {partition}")).into());
     }
-    consumer.seek(&arguments.from)?;
+    consumer.seek(if arguments.from_beginning { "earliest" } else { &arguments.from })?;
     let ends = if arguments.exit { Some(consumer.offsets(OffsetSpec::Latest)?) } else { None };
     while consumer.remaining > 0 && !ends.as_ref().is_some_and(|ends| consumer.has_reached(ends)) {
         consumer.poll()?;

@@ -10,7 +10,7 @@ use klamm_doctor::{CollectOptions, collect_groups};
 use serde_json::{Value, json};
 
 use crate::client::Bootstrap;
-use crate::doctor::time;
+use crate::duration::parse_up_to_a_day;
 use crate::output::{self, Table};
 
 /// Show consumer group lag and its growth rate in any Kafka cluster
@@ -25,10 +25,10 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "TOPIC")]
     topic: Vec<String>,
     /// How long to sample; 0s takes one sample and omits the growth rate
-    #[arg(long = "for", default_value = "3s", value_name = "TIME", value_parser = time)]
+    #[arg(long = "for", default_value = "3s", value_name = "DURATION", value_parser = parse_up_to_a_day)]
     watched: Duration,
     /// Timeout for connecting to a broker and for each request
-    #[arg(long, default_value = "5s", value_name = "TIME", value_parser = time)]
+    #[arg(long, default_value = "5s", value_name = "DURATION", value_parser = parse_up_to_a_day)]
     timeout: Duration,
     /// Print one JSON object per group, one per line
     #[arg(long)]

@@ -4,6 +4,7 @@ mod browser;
 mod client;
 mod consume;
 mod doctor;
+mod duration;
 mod errors;
 mod groups;
 mod lag;

@@ -19,13 +19,13 @@ pub(crate) struct Arguments {
     /// Recording file
     file: PathBuf,
     /// Replay the complete entries of a truncated recording, such as one from a killed process
-    #[arg(long)]
-    cut_short: bool,
+    #[arg(long, alias = "cut-short")]
+    allow_truncated: bool,
 }
 
 /// Returns how much of a recording to replay.
-pub(crate) const fn extent(cut_short: bool) -> Extent {
-    if cut_short { Extent::WhatIsWhole } else { Extent::All }
+pub(crate) const fn extent(allow_truncated: bool) -> Extent {
+    if allow_truncated { Extent::WhatIsWhole } else { Extent::All }
 }
 
 /// Converts a recording error to a usage error, with a hint if one applies.
@@ -44,7 +44,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if !file.is_file() {
         return Err(UsageError(format!("recording not found: {}", file.display())).into());
     }
-    let replayed = klamm_server::replay_run(file, extent(arguments.cut_short))
+    let replayed = klamm_server::replay_run(file, extent(arguments.allow_truncated))
         .map_err(|error| usage_error(file, &error))?;
     output::line(replayed.world.status().to_string().trim_end())?;
     check_fidelity(file, &replayed.fidelity)

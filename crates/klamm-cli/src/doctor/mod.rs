@@ -13,9 +13,9 @@ use clap::Args;
 use klamm_doctor::{
     CollectOptions, Finding, Level, Observed, Score, Thresholds, collect, findings, report, score,
 };
-use klamm_scenario::syntax;
 
 use crate::client::Bootstrap;
+use crate::duration::parse_up_to_a_day;
 use crate::errors::UsageError;
 use crate::output;
 
@@ -34,25 +34,18 @@ pub(crate) struct Arguments {
     #[arg(long)]
     watch: bool,
     /// Interval between diagnoses with --watch
-    #[arg(long, default_value = "5s", value_name = "TIME", value_parser = time)]
+    #[arg(long, default_value = "5s", value_name = "DURATION", value_parser = parse_up_to_a_day)]
     every: Duration,
     /// How long to sample active consumer groups to see whether they make progress; 0s takes one
     /// sample
-    #[arg(long = "for", default_value = "6s", value_name = "TIME", value_parser = time)]
+    #[arg(long = "for", default_value = "6s", value_name = "DURATION", value_parser = parse_up_to_a_day)]
     watched: Duration,
     /// Timeout for connecting to a broker and for each request
-    #[arg(long, default_value = "5s", value_name = "TIME", value_parser = time)]
+    #[arg(long, default_value = "5s", value_name = "DURATION", value_parser = parse_up_to_a_day)]
     timeout: Duration,
     /// KDL file that overrides the warning thresholds
     #[arg(long, value_name = "FILE")]
     thresholds: Option<PathBuf>,
-}
-
-/// Parses a duration such as `5s`.
-pub(crate) fn time(text: &str) -> Result<Duration, String> {
-    const MAX_DURATION: Duration = Duration::from_secs(24 * 60 * 60);
-    let time = syntax::time(text).ok_or("expected a number with a unit, such as 5s or 500ms")?;
-    if time > MAX_DURATION { Err("must be at most 24h".to_owned()) } else { Ok(time) }
 }
 
 /// The result of one inspection of the cluster.

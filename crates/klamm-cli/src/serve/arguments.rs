@@ -73,8 +73,8 @@ pub(crate) struct Arguments {
     pub(super) kafka_version: Option<String>,
     /// Turn one behavior of an older Kafka release on or off: NAME, NAME=on or NAME=off; can be
     /// repeated
-    #[arg(long, value_name = "SWITCH")]
-    pub(super) era: Vec<String>,
+    #[arg(long, alias = "era", value_name = "NAME")]
+    pub(super) legacy_behavior: Vec<String>,
     /// Store the logs in this directory, in Kafka's on-disk layout [default: in memory]
     #[arg(long, value_name = "DIR")]
     pub(super) data_dir: Option<PathBuf>,
@@ -89,7 +89,8 @@ pub(crate) struct Arguments {
     pub(super) trace_file: Option<PathBuf>,
     /// Let `klamm scenario run --scenario-server` reset and control the cluster through this
     /// loopback port, or HOST:PORT; 0 picks a free port
-    #[arg(long, value_name = "PORT", conflicts_with_all = ["data_dir", "record", "trace", "trace_file"])]
+    #[arg(long = "scenario-port", alias = "control", value_name = "PORT")]
+    #[arg(conflicts_with_all = ["data_dir", "record", "trace", "trace_file"])]
     pub(super) control: Option<String>,
     /// Serve the HTTP control API on this loopback port, or on HOST:PORT; 0 picks a free port
     #[cfg(feature = "http")]
@@ -135,7 +136,7 @@ impl Arguments {
             users: self.user,
             topics,
             kafka_version: self.kafka_version,
-            legacy_behaviors: self.era,
+            legacy_behaviors: self.legacy_behavior,
             data_dir: self.data_dir,
             record: self.record,
             trace_from_start: self.trace || self.trace_file.is_some(),

@@ -31,23 +31,23 @@ pub(crate) struct Arguments {
     #[arg(long, default_value = "1..100")]
     seeds: SeedRange,
     /// Profile for generating runs: default, replication, calm, small, pair, lossy, transactions,
-    /// voters
-    #[arg(long, default_value = "default")]
-    profile: Profile,
+    /// voters [default: default]
+    #[arg(long)]
+    profile: Option<Profile>,
     /// Inject only these comma-separated fault kinds: crash, power, stop, pause, cut, slow, skew,
     /// disk, controller, admin, request, breakpoint, coordinator
     #[arg(long, value_delimiter = ',')]
     faults: Option<Vec<FaultKind>>,
-    /// Duration of fault injection in each run, in simulated minutes
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=1440))]
-    minutes: u64,
+    /// Duration of fault injection in each run, in simulated minutes [default: 2]
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=1440))]
+    minutes: Option<u64>,
     /// End each run as soon as the cluster has recovered, instead of minutes later
     #[arg(long, conflicts_with_all = ["plan", "sensitivity"])]
     brief: bool,
     /// Enable a legacy behavior, such as `no_maximal_isr` or `strict_min_isr=false`; can be
     /// repeated
-    #[arg(long)]
-    era: Vec<String>,
+    #[arg(long, alias = "era", value_name = "NAME")]
+    legacy_behavior: Vec<String>,
     /// `transaction.version` for the `transactions` profile: 0 disables transaction verification,
     /// and 1 disables the epoch bump per transaction
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(0..=2))]
@@ -56,8 +56,8 @@ pub(crate) struct Arguments {
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
     threads: Option<u16>,
     /// Maximum number of runs used to shrink a failing case
-    #[arg(long, default_value_t = 300)]
-    tries: u32,
+    #[arg(long, alias = "tries", value_name = "N", default_value_t = 300)]
+    max_shrink_runs: u32,
     /// File to write the shrunk failing case to
     #[arg(long, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -65,7 +65,7 @@ pub(crate) struct Arguments {
     #[arg(long)]
     plan: bool,
     /// Enable each legacy behavior in turn, and print a table of the invariants that it violates
-    #[arg(long, conflicts_with_all = ["era", "plan", "faults", "transaction_version"])]
+    #[arg(long, conflicts_with_all = ["legacy_behavior", "plan", "faults", "transaction_version"])]
     sensitivity: bool,
     /// Print one JSON object per line
     #[arg(long)]
@@ -77,21 +77,21 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         return Ok(sensitivity::print(arguments)?);
     }
     let mut eras = Eras::NEWEST;
-    for era in &arguments.era {
+    for era in &arguments.legacy_behavior {
         if let Err(error) = eras.set(era) {
             eprintln!("error: {error}");
             return Ok(ExitCode::from(2));
         }
     }
-    if arguments.transaction_version < 2 && arguments.profile != Profile::Transactions {
+    if arguments.transaction_version < 2 && arguments.profile != Some(Profile::Transactions) {
         eprintln!("error: --transaction-version requires --profile transactions");
         return Ok(ExitCode::from(2));
     }
     let options = PlanParams {
-        profile: arguments.profile,
+        profile: arguments.profile.unwrap_or_default(),
         transaction_version: arguments.transaction_version,
         faults: arguments.faults.clone(),
-        minutes: arguments.minutes,
+        minutes: arguments.minutes.unwrap_or(2),
         eras,
     };
     if arguments.plan {
@@ -105,9 +105,9 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     summary.print(false);
     let Some((plan, outcome)) = failed else { return Ok(ExitCode::SUCCESS) };
     if !arguments.json {
-        eprintln!("shrinking seed {} (at most {} runs) …", plan.options.seed, arguments.tries);
+        eprintln!("shrinking seed {} (at most {} runs) …", plan.options.seed, arguments.max_shrink_runs);
     }
-    let shrunk = shrink(&plan, outcome.clone(), arguments.tries);
+    let shrunk = shrink(&plan, outcome.clone(), arguments.max_shrink_runs);
     report::write(arguments, &plan, &outcome, &shrunk)?;
     Ok(ExitCode::from(1))
 }

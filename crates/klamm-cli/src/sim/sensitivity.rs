@@ -38,7 +38,8 @@ impl Summary for Progress {
 /// Enables each legacy behavior in turn and prints the invariant that it violates. Returns exit
 /// code 1 if any violates none.
 pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
-    let (seeds, tries) = (arguments.seeds, arguments.tries);
+    warn_about_ignored_options(arguments);
+    let (seeds, max_runs) = (arguments.seeds, arguments.max_shrink_runs);
     let eras: Vec<_> = Era::ALL.iter().filter(|era| !era.breaks.is_empty()).collect();
     let versions: Vec<_> =
         (0..=2).filter(|version| !invariants_violated_by_version(*version).is_empty()).collect();
@@ -62,16 +63,30 @@ pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
     for era in eras {
         let name = if era.newest { format!("{}=false", era.name) } else { era.name.to_owned() };
         test_behavior(name, &|| {
-            let found = sensitivity_in(era.era, seeds, tries);
+            let found = sensitivity_in(era.era, seeds, max_runs);
             found.failing_seed.zip(found.shrunk)
         });
     }
     for version in versions {
         let name = format!("transaction.version={version}");
-        test_behavior(name, &|| version_sensitivity_in(version, seeds, tries));
+        test_behavior(name, &|| version_sensitivity_in(version, seeds, max_runs));
     }
     summary.print(false);
     Ok(if missed_any { ExitCode::from(1) } else { ExitCode::SUCCESS })
+}
+
+/// Prints a warning for each given option that has no effect with `--sensitivity`.
+fn warn_about_ignored_options(arguments: &Arguments) {
+    for (option, given, reason) in [
+        ("--profile", arguments.profile.is_some(), "each legacy behavior has its own profile"),
+        ("--minutes", arguments.minutes.is_some(), "the duration of each run is fixed"),
+        ("--threads", arguments.threads.is_some(), "the seeds run on one thread"),
+        ("--output", arguments.output.is_some(), "use --json to get the shrunk cases"),
+    ] {
+        if given {
+            eprintln!("warning: --sensitivity ignores {option}: {reason}");
+        }
+    }
 }
 
 fn row(arguments: &Arguments, name: &str, found: Option<(u64, ShrinkResult)>) -> String {

@@ -4,11 +4,11 @@ pub(crate) mod file;
 
 use std::io::Write as _;
 use std::path::PathBuf;
-use std::time::Duration;
 
 use klamm_common::{Timestamp, narrate};
 
 use self::file::Entry;
+use crate::duration;
 use crate::errors::UsageError;
 use crate::replay::check_fidelity;
 
@@ -32,18 +32,18 @@ pub(crate) struct Arguments {
     #[arg(long, value_parser = clap::builder::PossibleValuesParser::new(klamm_common::TraceKind::NAMES), hide_possible_values = true)]
     kind: Option<String>,
     /// Show only events at or after this time since cluster start, such as 1.5s, 200ms, 2m or 1h
-    #[arg(long, value_parser = time)]
+    #[arg(long, value_name = "DURATION", value_parser = time)]
     from: Option<Timestamp>,
     /// Show only events at or before this time
-    #[arg(long, value_parser = time)]
+    #[arg(long, value_name = "DURATION", value_parser = time)]
     to: Option<Timestamp>,
     /// Explain the event with this id (as shown by --json) and print its chain of causes, root
     /// cause first
     #[arg(long, value_name = "ID", conflicts_with_all = ["topic", "partition", "node", "kind", "from", "to"])]
     why: Option<u64>,
     /// Show the complete entries of truncated files, such as those from a killed process
-    #[arg(long)]
-    cut_short: bool,
+    #[arg(long, alias = "cut-short")]
+    allow_truncated: bool,
     /// Print one JSON object per event
     #[arg(long)]
     json: bool,
@@ -58,7 +58,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     // Read every file first, so that nothing is printed if one is invalid.
     let (mut entries, mut fidelities) = (Vec::new(), Vec::new());
     for file in &arguments.file {
-        let (events, fidelity) = file::read(file, arguments.cut_short)?;
+        let (events, fidelity) = file::read(file, arguments.allow_truncated)?;
         entries.extend(events);
         fidelities.push(fidelity);
     }
@@ -122,35 +122,7 @@ fn cause_chain(entries: &[Entry], id: u64) -> Result<Vec<Entry>, UsageError> {
     Ok(chain)
 }
 
-/// Parses `1.5s`, `200ms`, `2m` or `1h`. A bare number is in seconds.
+/// Parses a duration since the start of the cluster.
 fn time(text: &str) -> Result<Timestamp, String> {
-    let invalid = || format!("invalid time {text:?}: expected a value such as 1.5s, 200ms, 2m or 1h");
-    let number = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
-    let unit = match &text[number.len()..] {
-        "" | "s" => 1.0,
-        "ms" => 0.001,
-        "m" => 60.0,
-        "h" => 3_600.0,
-        _ => return Err(invalid()),
-    };
-    let seconds = number.parse::<f64>().map_err(|_| invalid())? * unit;
-    let duration = Duration::try_from_secs_f64(seconds).map_err(|_| invalid())?;
-    Ok(Timestamp::ZERO + duration)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn parses_times_with_units() {
-        for (text, millis) in
-            [("1.5s", 1_500), ("200ms", 200), ("2m", 120_000), ("1h", 3_600_000), ("3", 3_000)]
-        {
-            assert_eq!(time(text).map(Timestamp::as_millis), Ok(millis), "{text}");
-        }
-        for text in ["", "s", "1d", "-1s", "inf", "1e400"] {
-            assert!(time(text).unwrap_err().contains("1.5s, 200ms, 2m or 1h"), "{text}");
-        }
-    }
+    duration::parse(text).map(|duration| Timestamp::ZERO + duration)
 }

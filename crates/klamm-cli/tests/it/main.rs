@@ -5,6 +5,7 @@ mod client_commands;
 mod compatibility;
 mod doctor;
 mod doctor_authorization;
+mod flags;
 mod help;
 mod killed;
 mod listeners;

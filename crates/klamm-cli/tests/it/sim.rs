@@ -24,7 +24,7 @@ fn interrupted(signal: &str, arguments: &[&str]) -> (Option<i32>, String) {
 #[test]
 fn interrupted_simulation_prints_its_summary() {
     let seeds = ["--json", "--profile", "small", "--minutes", "1", "--threads", "1"];
-    let rules = ["--json", "--sensitivity", "--tries", "0"];
+    let rules = ["--json", "--sensitivity", "--max-shrink-runs", "0"];
     for (signal, expected, arguments, progress_key) in
         [("INT", 130, &seeds[..], "seeds"), ("TERM", 143, &seeds, "seeds"), ("INT", 130, &rules, "tried")]
     {
@@ -55,4 +55,37 @@ fn brief_run_ends_right_after_recovery() {
     let seed: serde_json::Value =
         serde_json::from_slice(ran.stdout.split(|byte| *byte == b'\n').next().unwrap()).unwrap();
     assert!((60.0..90.0).contains(&seed["simulated_seconds"].as_f64().unwrap()), "{seed}");
+}
+
+#[test]
+fn sensitivity_warns_about_each_ignored_option() {
+    let warned_options = |arguments: &[&str]| {
+        let mut child = Command::new(env!("CARGO_BIN_EXE_klamm"))
+            .args(["sim", "--sensitivity"])
+            .args(arguments)
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
+        // The warnings precede the table's header.
+        BufReader::new(child.stdout.as_mut().unwrap()).read_line(&mut String::new()).unwrap();
+        child.kill().unwrap();
+        let stderr = String::from_utf8(child.wait_with_output().unwrap().stderr).unwrap();
+        let warnings = stderr.lines().filter_map(|line| line.strip_prefix("warning: --sensitivity ignores "));
+        warnings.map(|warning| warning.split_once(':').unwrap().0.to_owned()).collect::<Vec<_>>()
+    };
+    assert_eq!(warned_options(&[]), [""; 0]);
+    assert_eq!(
+        warned_options(&[
+            "--profile",
+            "default",
+            "--minutes",
+            "2",
+            "--threads",
+            "2",
+            "--output",
+            "unused.kdl"
+        ]),
+        ["--profile", "--minutes", "--threads", "--output"]
+    );
 }

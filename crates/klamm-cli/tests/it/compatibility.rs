@@ -173,7 +173,8 @@ fn recording_and_trace_from_77211cb_show_the_same_events() {
         (String::from_utf8(replayed.stdout).unwrap(), String::from_utf8(replayed.stderr).unwrap());
     assert_eq!(replayed.status.code(), Some(0), "{printed}");
     assert!(state.contains("orders"), "{state}");
-    let unchecked = "whether this is the run that was recorded cannot be checked: it was made by a klamm that recorded no digests";
+    let unchecked = "the replay cannot be verified against the recorded run: the recording was written by a \
+                     version of klamm without trace digests";
     assert_eq!(printed, format!("klamm: {recording}: {unchecked}\n"));
 
     let arguments = ["--topic", "orders", "--kind", "Appended"];

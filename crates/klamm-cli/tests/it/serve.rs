@@ -129,7 +129,7 @@ fn recording_replays_to_the_same_final_state() {
     let output = klamm(&["replay", file]);
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{stderr}");
-    assert!(stderr.contains(" of the recording is damaged: "), "{stderr}");
+    assert!(stderr.contains(" of the recording is corrupt: "), "{stderr}");
 }
 
 #[test]
@@ -165,9 +165,9 @@ fn diverging_replay_reports_the_time_interval() {
         (String::from_utf8_lossy(&diverged.stdout), String::from_utf8_lossy(&diverged.stderr));
     assert_eq!(diverged.status.code(), Some(1), "{stderr}");
     assert!(state.contains("new-4"), "the state is still printed: {state}");
-    let prefix = format!("klamm: {path}: this is not the run that was recorded: it departs from it between ");
+    let prefix = format!("klamm: {path}: the replay diverges from the recorded run between ");
     assert!(stderr.starts_with(&prefix) && stderr.lines().count() == 1, "{stderr}");
-    assert!(stderr.contains(&format!("klamm {} made the recording", env!("CARGO_PKG_VERSION"))), "{stderr}");
+    assert!(stderr.contains(&format!("recorded with klamm {},", env!("CARGO_PKG_VERSION"))), "{stderr}");
 
     // The suggested command shows the topic that differs.
     let command = stderr.split('`').nth(1).unwrap().strip_prefix("klamm ").unwrap();

@@ -36,7 +36,7 @@ fn trace_file_matches_the_replayed_recording() {
             printed.contains(&format!("it ends at byte {}, in the middle of entry ", bytes.len() - 1)),
             "{printed}"
         );
-        assert!(!klamm_ok(&[command, &record, "--cut-short"], "").is_empty());
+        assert!(!klamm_ok(&[command, &record, "--allow-truncated"], "").is_empty());
     }
     // Passing a file twice yields every event twice, merged by time.
     let twice = klamm_ok(&["trace", &trace, &trace, "--node", "1"], "");
@@ -58,9 +58,9 @@ fn trace_file_matches_the_replayed_recording() {
     assert!(
         lines.len() == 3
             && lines[0].starts_with("Broker ")
-            && lines[0].contains(" wrote offset 0 to its log of t-")
-            && lines[2].starts_with("When it heard of that, broker ")
-            && lines[2].contains(" raised its high watermark of t-"),
+            && lines[0].contains(" appended offset 0 to t-")
+            && lines[2].starts_with("As a result, broker ")
+            && lines[2].contains(" advanced the high watermark of t-"),
         "{chain}"
     );
     assert_eq!(klamm_ok(&["trace", &record, "--cut-short", "--why", &id], ""), chain);

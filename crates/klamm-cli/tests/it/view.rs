@@ -72,7 +72,7 @@ fn trace_is_shown_as_timeline_entries() {
     assert_eq!((&shown["engine"], &run["id"]), (&"reports".into(), &trace.as_str().into()));
     let steps = run["steps"].as_array().unwrap();
     let texts: Vec<_> = steps.iter().map(|step| step["text"].as_str().unwrap()).collect();
-    assert!(texts.iter().any(|text| text.contains("stopped in order")), "{texts:?}");
+    assert!(texts.iter().any(|text| text.contains("shut down gracefully")), "{texts:?}");
     let written = fs::read_to_string(&trace).unwrap().lines().count() - 1;
     let events = steps.iter().map(|step| step["trace"].as_array().unwrap().len());
     assert_eq!(events.sum::<usize>(), written, "every event is in a timeline entry");
@@ -116,7 +116,7 @@ fn unsupported_files_are_rejected_with_a_hint() {
         ("bytes", "\u{0}\u{1}", "is not a klamm recording, trace, report or scenario"),
         ("wrong.kdl", "scenario \"A\"\ncrahs 1\n", "did you mean `crash`?"),
         ("simulation", "simulation seed=1 {\n}\n", "klamm scenario run"),
-        ("new", "KLAMMREC\u{9}\u{0}\u{0}\u{0}", "has format 9"),
+        ("new", "KLAMMREC\u{9}\u{0}\u{0}\u{0}", "unsupported recording format 9"),
     ] {
         let stderr = view_error(&file(dir.path(), name, text));
         assert!(stderr.contains(expected), "{stderr}");

@@ -316,7 +316,7 @@ mod tests {
         prepared(secure(&[(ENABLED_MECHANISMS, "SCRAM-SHA-256")])).unwrap();
         let key = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
         let error = prepared(secure(&[(ENABLED_MECHANISMS, "PLAIN"), (key, "alice=secret")])).unwrap_err();
-        assert!(error.contains("another form") && !error.contains("secret"), "{error}");
+        assert!(error.contains("expected the form") && !error.contains("secret"), "{error}");
     }
 
     #[test]

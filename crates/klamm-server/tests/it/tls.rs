@@ -30,7 +30,7 @@ fn principal_is_derived_from_the_client_certificate() {
     let trace = || {
         server.inspect(|world| world.trace().events().map(|event| format!("{event}\n")).collect::<String>())
     };
-    assert!(trace().contains("client logged in as User:alice@test with a certificate"), "{}", trace());
+    assert!(trace().contains("client authenticated as User:alice@test with a certificate"), "{}", trace());
 
     // A client certificate is optional here.
     let mut anonymous = Client::connect(port, &trusting(&ca, None)).unwrap();
@@ -39,7 +39,7 @@ fn principal_is_derived_from_the_client_certificate() {
     let other = ca.sign("Alice", &[]);
     let mut other = Client::connect(port, &trusting(&ca, Some(&other))).unwrap();
     other.send(ApiKey::Metadata, 12, MetadataRequest::default()).unwrap_err();
-    assert!(trace().contains("refused: No rules apply to CN=Alice, rules"), "{}", trace());
+    assert!(trace().contains("failed: No rules apply to CN=Alice, rules"), "{}", trace());
 }
 
 /// This also covers a connection that moves to a bulk runtime.

@@ -1,7 +1,7 @@
 //! Runs the example of every scenario keyword against a live cluster, and checks that none hangs.
 
 use klamm_tests::http::KeepAlive;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::Api;
 

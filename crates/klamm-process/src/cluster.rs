@@ -110,7 +110,7 @@ impl Cluster {
     /// Returns the id of the active controller, or `None` if there is none.
     #[track_caller]
     pub fn active_controller(&self) -> Option<NodeId> {
-        self.look(World::active_controller)
+        self.inspect(World::active_controller)
     }
 
     /// Returns the cluster's clock, to pause, advance or speed up time.

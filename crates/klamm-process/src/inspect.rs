@@ -59,8 +59,15 @@ impl Cluster {
 
     /// Calls `f` with a snapshot of the cluster.
     #[track_caller]
-    pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
+    pub fn inspect<T>(&self, f: impl FnOnce(&World) -> T) -> T {
         f(&self.snapshot())
+    }
+
+    /// The old name of [`Self::inspect`].
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
+        self.inspect(f)
     }
 
     /// Returns a snapshot of the cluster.

@@ -40,6 +40,8 @@
 //!
 //! [control API]: Cluster::control_address
 
+#![warn(missing_docs)]
+
 mod api;
 mod binary;
 pub mod blocking;

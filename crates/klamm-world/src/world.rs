@@ -137,6 +137,7 @@ impl World {
     /// Processes all events due by `now`, each at its own time, then processes `input` and all of
     /// its immediate consequences. If `now` is earlier than in a previous call, the previous time
     /// is used.
+    #[doc(hidden)]
     pub fn handle(&mut self, now: Timestamp, input: Input, out: &mut Vec<Output>) {
         self.budget.reset();
         self.fast_path.runs_to_completion = true;
@@ -205,6 +206,7 @@ impl World {
     }
 
     /// Drains the trace events buffered since the last call. See [`World::listen_to_trace`].
+    #[doc(hidden)]
     pub fn take_heard(&mut self) -> Vec<Arc<TraceEvent>> {
         self.trace.take_heard()
     }

@@ -158,8 +158,14 @@ impl Cluster {
 
     /// Calls `f` with the world, which holds the cluster's entire state. The cluster is locked
     /// while `f` runs, so keep it short.
-    pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
+    pub fn inspect<T>(&self, f: impl FnOnce(&World) -> T) -> T {
         self.handle.inspect(f)
+    }
+
+    /// The old name of [`Self::inspect`].
+    #[doc(hidden)]
+    pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
+        self.inspect(f)
     }
 
     /// Returns a consistent snapshot of all replicas, nodes and groups, and of the quorum. Compare
@@ -169,7 +175,7 @@ impl Cluster {
     }
 
     /// Returns an independent simulated world that starts from the cluster's current state. Run it
-    /// in virtual time with [`World::run_until`] and [`World::handle`].
+    /// in virtual time with [`World::run_until`].
     ///
     /// # Errors
     ///

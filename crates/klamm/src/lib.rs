@@ -34,7 +34,7 @@
 //! | Pause, advance or speed up time | [`Cluster::clock`] |
 //! | Wait for a condition | [`Cluster::wait_until`], [`Cluster::wait_for_new_leader`] |
 //! | Inspect partitions and replicas | [`Cluster::partition`], [`Cluster::snapshot`] |
-//! | Inspect any other state | [`Cluster::look`] |
+//! | Inspect any other state | [`Cluster::inspect`] |
 //! | Assert on trace events | [`Cluster::happened`], [`Cluster::trace`] |
 //!
 //! # Async and blocking tests
@@ -52,12 +52,14 @@
 //! All clusters in a process share a few background threads and do not run on the test's thread.
 //! Dropping a cluster frees its ports, tasks and memory.
 
+#![warn(missing_docs)]
+
 pub mod blocking;
 mod builder;
 mod clock;
 mod cluster;
 mod error;
-mod fault;
+pub mod fault;
 mod report;
 mod security;
 mod server_handle;
@@ -68,28 +70,42 @@ pub use builder::Builder;
 pub use clock::Clock;
 pub use cluster::{Broker, BrokerId, Cluster, Controller};
 pub use error::Error;
+#[doc(inline)]
 pub use fault::{ArmedBreakpoint, BreakpointBuilder, FaultHandle, Faults, Network, Node, RequestRule};
 pub use klamm_common::config::STANDARD_AUTHORIZER;
 pub use klamm_common::{
-    ClientDid, ConnectionId, EventId, EventKind, GroupEvent, NodeId, PausePoint, ShareEvent, Timestamp,
-    TopicPartition, Trace, TraceEvent, TraceKind, TracePattern, TransactionEvent,
+    ClientDid as ClientTraceEvent, ConnectionId, EventId, EventKind, GroupEvent, NodeId,
+    PausePoint as BreakpointKind, ShareEvent, Timestamp, TopicPartition, Trace, TraceEvent, TraceKind,
+    TracePattern, TransactionEvent,
 };
 pub use klamm_metadata::{Acl, AclOperation, AclPermission, LeaderRecoveryState, PatternType, ResourceType};
 pub use klamm_server::{NodeError, SecurityProtocol, StartError, TopicSpec, TraceStream};
 pub use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 pub use klamm_world::fault::{
-    self as vocabulary, DiskFault, DiskOperation, DiskScope, Keep, Messages, NodeFault, Peer, Place,
+    DiskFault, DiskLocation, DiskOperation, DiskScope, MessageFilter, NodeFault, Peer, PowerLossPolicy,
     RequestAction, WrongCertificate,
 };
 pub use klamm_world::{
-    BrokerSnapshot, CannotFork, ClientId, ClientRequest, ClientSpec, ClusterStatus, Command, ConsumerReport,
-    ConsumerSpec, Damage, FollowerView, GroupStatus, GroupView, Input, LeaderView, LinkSettings, NodeRole,
-    NodeState, NodeStatus, Output, PartitionSnapshot, PartitionStatus, ProducerReport, ProducerSpec,
-    QuorumView, ReplicaStatus, ReplicaView, Snapshot, SnapshotChange, SnapshotDiff, Stall, StoredLog,
-    StoredRecord, TransactionalReport, TransactionalSpec, WatcherSpec, World,
+    BrokerSnapshot, CannotFork as ForkError, ClientId, ClientSpec, ClusterStatus, ConsumerReport,
+    ConsumerSpec, Damage as ResponseCorruption, FollowerView, GroupStatus, GroupView, LeaderView,
+    LinkSettings, NodeRole, NodeState, NodeStatus, PartitionSnapshot, PartitionStatus, ProducerReport,
+    ProducerSpec, QuorumView, ReplicaStatus, ReplicaView, Snapshot, SnapshotChange, SnapshotDiff,
+    Stall as Livelock, StoredLog, StoredRecord, TransactionalReport, TransactionalSpec, WatcherSpec, World,
 };
 pub use klamm_world::{Fault, FaultError, FaultId, FaultStatus};
-pub use klamm_world::{login, scripted};
+pub use klamm_world::{login as sasl, scripted};
+
+// Old names, which keep working. See `docs/reference/compatibility.md`.
+#[doc(hidden)]
+pub use klamm_common::{ClientDid, PausePoint};
+#[doc(hidden)]
+pub use klamm_world::fault::{self as vocabulary, Keep, Messages, Place};
+#[doc(hidden)]
+pub use klamm_world::{CannotFork, Damage, Stall, login};
+
+// The interface between a world and its driver.
+#[doc(hidden)]
+pub use klamm_world::{ClientRequest, Command, Input, Output};
 
 fn str_bytes(str_bytes: &str) -> klamm_wire::StrBytes {
     klamm_wire::StrBytes::from_string(str_bytes.to_owned())

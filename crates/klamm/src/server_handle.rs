@@ -49,7 +49,7 @@ impl ServerHandle {
 
     /// Returns a message that lists the faults that never fired, or `None` if all have fired.
     fn unfired_faults_message(&self) -> Option<String> {
-        let unfired = self.server.inspect(World::inert_faults);
+        let unfired = self.server.inspect(World::unfired_faults);
         let injected_at = self.injected_at.lock();
         let location = |id| {
             injected_at.get(&id).map_or_else(String::new, |location| format!(", injected at {location}"))

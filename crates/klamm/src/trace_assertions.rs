@@ -26,7 +26,7 @@ const EVENTS_IN_ERROR: usize = 12;
 /// let fenced = TracePattern::kind(EventKind::BrokerFenced);
 /// cluster.happened_before(&crash, &fenced)?;
 /// println!("{}", cluster.happened(&fenced)?);
-/// cluster.never(&TracePattern::kind(EventKind::LogTruncated))?;
+/// cluster.never_happened(&TracePattern::kind(EventKind::LogTruncated))?;
 /// # Ok(())
 /// # }
 /// ```
@@ -44,7 +44,7 @@ impl Cluster {
     ///
     /// Returns [`Error::Trace`], with the latest events, if no event matches.
     pub fn happened(&self, pattern: &TracePattern) -> Result<TraceEvent, Error> {
-        self.look(|world| happened(world.trace(), pattern))
+        self.inspect(|world| happened(world.trace(), pattern))
     }
 
     /// Checks that the first event that matches `first` precedes the first event that matches
@@ -55,7 +55,7 @@ impl Cluster {
     /// Returns [`Error::Trace`] if either pattern has no match, or if the events are not in that
     /// order.
     pub fn happened_before(&self, first: &TracePattern, then: &TracePattern) -> Result<(), Error> {
-        self.look(|world| {
+        self.inspect(|world| {
             let (first_event, then_event) = (happened(world.trace(), first)?, happened(world.trace(), then)?);
             if first_event.id < then_event.id {
                 return Ok(());
@@ -70,8 +70,8 @@ impl Cluster {
     ///
     /// Returns [`Error::Trace`] if an event matches, with the events that caused it. Also returns
     /// it if the oldest events are no longer retained, because the check is then inconclusive.
-    pub fn never(&self, pattern: &TracePattern) -> Result<(), Error> {
-        self.look(|world| {
+    pub fn never_happened(&self, pattern: &TracePattern) -> Result<(), Error> {
+        self.inspect(|world| {
             let trace = world.trace();
             check_events_retained(trace)?;
             if let Some(event) = trace.events().find(|event| pattern.matches(event)) {
@@ -87,6 +87,12 @@ impl Cluster {
             }
             Ok(())
         })
+    }
+
+    /// The old name of [`Self::never_happened`].
+    #[doc(hidden)]
+    pub fn never(&self, pattern: &TracePattern) -> Result<(), Error> {
+        self.never_happened(pattern)
     }
 }
 

@@ -18,6 +18,7 @@ mod render;
 mod rpc_errors;
 mod share;
 mod transaction;
+mod wording;
 
 pub use client::ClientDid;
 pub use event::{EventId, TraceEvent, TraceKind};
@@ -27,6 +28,7 @@ pub use narrative::{NarrativeEvent, narrate, phrases};
 pub use pattern::TracePattern;
 pub use share::ShareEvent;
 pub use transaction::TransactionEvent;
+pub use wording::standard_wording;
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};

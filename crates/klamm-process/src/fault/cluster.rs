@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use super::handle::{FaultHandle, FaultStatus, inject};
-use super::names::ApiKey;
+use super::names_generated::ApiKey;
 use super::request::RequestRule;
 use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
@@ -135,8 +135,15 @@ impl<'a> Faults<'a> {
 
     /// Returns the faults that have not fired.
     #[track_caller]
-    pub fn inert(self) -> Vec<FaultStatus> {
+    pub fn unfired(self) -> Vec<FaultStatus> {
         self.list().into_iter().filter(|fault| fault.fired == 0).collect()
+    }
+
+    /// The old name of [`Self::unfired`].
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn inert(self) -> Vec<FaultStatus> {
+        self.unfired()
     }
 
     /// Asserts that every injected fault has fired, including those marked with `may_not_fire`.

@@ -44,7 +44,7 @@ impl FaultStatus {
 
 impl fmt::Display for FaultStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let state = if self.armed { "armed" } else { "over" };
+        let state = if self.armed { "armed" } else { "ended" };
         write!(f, "fault {} ({}): {state}, fired {} times", self.id.0, self.fault, self.fired)
     }
 }

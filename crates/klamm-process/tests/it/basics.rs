@@ -29,7 +29,7 @@ fn scenario_steps_and_expectations_run() -> Result<(), Error> {
     cluster.expect("log 1 \"a@0\" \"b@0\"\npartition t-0 isr=\"1,2,3\"")?;
     cluster.run("crash 3\nadvance 10s")?;
     cluster.expect_within(Duration::from_secs(30), "partition t-0 isr=\"1,2\"")?;
-    assert!(!cluster.look(|world| world.is_up(NodeId(3))));
+    assert!(!cluster.inspect(|world| world.is_up(NodeId(3))));
     Ok(())
 }
 

@@ -25,16 +25,24 @@ use std::fmt;
 
 use klamm_common::NodeId;
 
+#[doc(hidden)]
 pub use armed::{Aim, NetworkRules, Passage};
 pub use breakpoint::Breakpoint;
 pub use certificate::WrongCertificate;
 pub use cluster::{ClusterFault, LogWork};
-pub use disk::{DiskFault, DiskOperation, DiskScope, Keep, Place};
+pub use disk::{DiskFault, DiskOperation, DiskScope, Keep as PowerLossPolicy, Place as DiskLocation};
+#[doc(hidden)]
+pub use disk::{Keep, Place};
 pub use error::FaultError;
-pub use network::{Fate, Link, Messages, NetworkFault, Peer};
+pub use network::{Fate as CutMode, Link, Messages as MessageFilter, NetworkFault, Peer};
+#[doc(hidden)]
+pub use network::{Fate, Messages};
 pub use node::NodeFault;
-pub use request::{Asked, Chance, RequestAction, RequestFault, RequestMatch, RequestOrigin};
+#[doc(hidden)]
+pub use request::Asked;
+pub use request::{Chance, RequestAction, RequestFault, RequestMatch, RequestOrigin};
 
+#[doc(hidden)]
 pub use crate::network::OUTSIDE;
 
 /// A fault's identifier. The caller chooses it, and it must be unique for the lifetime of the
@@ -129,7 +137,7 @@ pub struct FaultStatus {
 
 impl fmt::Display for FaultStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let state = if self.armed { "armed" } else { "over" };
+        let state = if self.armed { "armed" } else { "ended" };
         write!(f, "fault {} ({}): {state}, fired {} times", self.id, self.fault, self.fired)?;
         if self.held > 0 {
             write!(f, ", holding {}", self.held)?;

@@ -91,6 +91,7 @@ pub enum Messages {
     /// Requests only.
     Requests,
     /// Responses only.
+    #[doc(alias = "Responses")]
     Answers,
 }
 

@@ -32,16 +32,19 @@ pub enum RequestAction {
     /// Delays the request by this duration. Later requests on the same connection wait too.
     Delay(Duration),
     /// Handles the request immediately, but delays its response by this duration.
+    #[doc(alias = "DelayResponse")]
     DelayAnswer(Duration),
     /// Drops the request without handling it. The connection goes silent: later requests on it are
     /// not handled either.
     Drop,
     /// Handles the request but drops its response, like a lost acknowledgement. The connection goes
     /// silent.
+    #[doc(alias = "DropResponse")]
     DropAnswer,
     /// Holds the request until the fault is healed.
     Hold,
     /// Handles the request, but holds its response until the fault is healed.
+    #[doc(alias = "HoldResponse")]
     HoldAnswer,
     /// Closes the connection without handling the request.
     CloseBefore,
@@ -49,11 +52,13 @@ pub enum RequestAction {
     CloseAfter,
     /// Handles the request, sends only the first bytes of the response frame, then closes the
     /// connection.
+    #[doc(alias = "TruncateResponse")]
     Truncate {
         /// The number of bytes to send, including the frame's length prefix.
         bytes: u32,
     },
     /// Handles the request, but flips bits in the response frame.
+    #[doc(alias = "CorruptResponse")]
     Corrupt {
         /// The position of the byte after the length prefix and correlation id. It wraps around if
         /// the frame is shorter.

@@ -23,6 +23,7 @@ impl World {
 
     /// Returns the node that stepped in the last call to [`World::step_next`], or `None` if no node
     /// did.
+    #[doc(hidden)]
     pub const fn stepped(&self) -> Option<NodeId> {
         self.stepped
     }

@@ -1,4 +1,4 @@
-//! Fault injection.
+//! Fault injection: the builders that inject faults, and the types that define them.
 
 mod breakpoint;
 mod network;
@@ -6,8 +6,8 @@ mod node;
 mod request;
 
 use klamm_wire::ApiKey;
-use klamm_world::fault::{ClusterFault, LogWork, RequestMatch};
-use klamm_world::{Fault, FaultId, FaultStatus};
+#[doc(inline)]
+pub use klamm_world::fault::*;
 
 pub use self::breakpoint::{ArmedBreakpoint, BreakpointBuilder};
 pub use self::network::Network;
@@ -25,12 +25,12 @@ use crate::server_handle::ServerHandle;
 /// # fn main() -> Result<(), klamm::Error> {
 /// let cluster = Cluster::builder().topic("orders", 1, 3).start_blocking()?;
 /// // Apply the second produce request to "orders", but drop its response.
-/// let lost = cluster.faults().on(ApiKey::Produce).topic("orders").nth(2).drop_answer()?;
+/// let lost = cluster.faults().on(ApiKey::Produce).topic("orders").nth(2).drop_response()?;
 /// // Fail 10% of all metadata requests.
 /// cluster.faults().on(ApiKey::Metadata).chance_percent(10).error(ErrorCode::LeaderNotAvailable)?;
 /// assert_eq!(lost.fired(), 0);
 /// // No client has connected, so neither fault has fired.
-/// assert_eq!(cluster.faults().inert().len(), 2);
+/// assert_eq!(cluster.faults().unfired().len(), 2);
 /// cluster.faults().heal_all();
 /// # Ok(())
 /// # }
@@ -177,8 +177,14 @@ impl<'a> Faults<'a> {
     }
 
     /// Returns the faults that have not fired.
+    pub fn unfired(self) -> Vec<FaultStatus> {
+        self.handle.inspect(klamm_world::World::unfired_faults)
+    }
+
+    /// The old name of [`Self::unfired`].
+    #[doc(hidden)]
     pub fn inert(self) -> Vec<FaultStatus> {
-        self.handle.inspect(klamm_world::World::inert_faults)
+        self.unfired()
     }
 
     /// Asserts that every injected fault has fired, so that a test cannot pass because its fault

@@ -90,8 +90,15 @@ impl<'a> RequestRule<'a> {
 
     /// Handles the request immediately, but delays the response by `by`.
     #[track_caller]
-    pub fn delay_answer(self, by: Duration) -> Result<FaultHandle<'a>, Error> {
+    pub fn delay_response(self, by: Duration) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::DelayAnswer(by))
+    }
+
+    /// The old name of [`Self::delay_response`].
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn delay_answer(self, by: Duration) -> Result<FaultHandle<'a>, Error> {
+        self.delay_response(by)
     }
 
     /// Drops the request without handling it. The connection stays open but goes silent.
@@ -103,8 +110,15 @@ impl<'a> RequestRule<'a> {
     /// Handles the request but drops the response, which simulates a lost acknowledgement. The
     /// connection stays open but goes silent.
     #[track_caller]
-    pub fn drop_answer(self) -> Result<FaultHandle<'a>, Error> {
+    pub fn drop_response(self) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::DropAnswer)
+    }
+
+    /// The old name of [`Self::drop_response`].
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn drop_answer(self) -> Result<FaultHandle<'a>, Error> {
+        self.drop_response()
     }
 
     /// Holds the request until the fault is healed.
@@ -115,8 +129,15 @@ impl<'a> RequestRule<'a> {
 
     /// Handles the request, but holds the response until the fault is healed.
     #[track_caller]
-    pub fn hold_answer(self) -> Result<FaultHandle<'a>, Error> {
+    pub fn hold_response(self) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::HoldAnswer)
+    }
+
+    /// The old name of [`Self::hold_response`].
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn hold_answer(self) -> Result<FaultHandle<'a>, Error> {
+        self.hold_response()
     }
 
     /// Closes the connection without handling the request.
@@ -134,15 +155,29 @@ impl<'a> RequestRule<'a> {
     /// Handles the request, sends only the first `bytes` bytes of the response frame, then closes
     /// the connection.
     #[track_caller]
-    pub fn truncate_answer(self, bytes: u32) -> Result<FaultHandle<'a>, Error> {
+    pub fn truncate_response(self, bytes: u32) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::Truncate { bytes })
+    }
+
+    /// The old name of [`Self::truncate_response`].
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn truncate_answer(self, bytes: u32) -> Result<FaultHandle<'a>, Error> {
+        self.truncate_response(bytes)
     }
 
     /// Handles the request, but flips all bits of one byte of the response. `byte` is the position
     /// after the length prefix and correlation id.
     #[track_caller]
-    pub fn corrupt_answer(self, byte: u32) -> Result<FaultHandle<'a>, Error> {
+    pub fn corrupt_response(self, byte: u32) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::Corrupt { byte, mask: 0 })
+    }
+
+    /// The old name of [`Self::corrupt_response`].
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn corrupt_answer(self, byte: u32) -> Result<FaultHandle<'a>, Error> {
+        self.corrupt_response(byte)
     }
 
     /// Handles the request and throttles the client for `by`, which the response reports in

@@ -45,7 +45,7 @@ pub(crate) fn check_good_client_unaffected(
     round_trip("before");
     bad();
     round_trip("after");
-    assert!(cluster.look(|world| world.is_ready()));
+    assert!(cluster.inspect(|world| world.is_ready()));
     drop(good);
     cluster.wait_until(|world| world.connections() == 0).unwrap();
 }

@@ -34,7 +34,7 @@ fn paused_clock_delays_long_poll_until_advanced() {
 fn cluster_is_healthy_after_advancing_an_hour() {
     let cluster = Cluster::builder().topic("t", 3, 3).start_blocking().unwrap();
     cluster.clock().advance(HOUR);
-    assert!(cluster.look(|world| world.is_ready()));
+    assert!(cluster.inspect(|world| world.is_ready()));
     for partition in 0..3 {
         assert_eq!(cluster.partition("t", partition).unwrap().isr.len(), 3);
     }
@@ -60,7 +60,7 @@ fn retention_deletes_records_after_advancing_a_week() {
     let skipped = |world: &klamm::World| {
         world.trace().events().filter(|event| event.kind.name() == "IdleTimeSkipped").count()
     };
-    assert!(cluster.look(skipped) > 0);
+    assert!(cluster.inspect(skipped) > 0);
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn scaled_clock_runs_faster_than_real_time() {
     let cluster = Cluster::builder().brokers(1).start_blocking().unwrap();
     cluster.clock().scale(100_000.0);
     cluster.wait_until(|world| world.now().as_millis() > 3_600_000).unwrap();
-    assert!(cluster.look(|world| world.is_ready()));
+    assert!(cluster.inspect(|world| world.is_ready()));
 }
 
 /// If the machine cannot keep up with the scaled clock, the backlog must not grow. Otherwise, tasks

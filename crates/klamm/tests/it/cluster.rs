@@ -229,11 +229,11 @@ fn cluster_resumes_from_existing_data_directory() {
         || Cluster::builder().brokers(3).topic("t", 1, 3).data_dir(dir.path()).start_blocking().unwrap();
     let cluster = build();
     Client::connect(&leader(&cluster, "t", 0)).produce("t", 0, &["kept"], -1).unwrap();
-    let id = cluster.look(|world| world.cluster_id().clone());
+    let id = cluster.inspect(|world| world.cluster_id().clone());
     cluster.stop();
 
     let cluster = build();
-    assert_eq!(cluster.look(|world| world.cluster_id().clone()), id);
+    assert_eq!(cluster.inspect(|world| world.cluster_id().clone()), id);
     let mut client = Client::connect(&leader(&cluster, "t", 0));
     assert_eq!(client.fetch("t", 0, 0), ["kept"]);
     assert_eq!(client.produce("t", 0, &["more"], -1), Ok(1));
@@ -258,7 +258,7 @@ fn crashed_cluster_restarts_without_waiting_for_session_timeout() {
     drop(cluster);
 
     let cluster = build().unwrap();
-    let started_at = cluster.look(|world| world.settings().wall_epoch.millis());
+    let started_at = cluster.inspect(|world| world.settings().wall_epoch.millis());
     let cluster_time = Duration::from_millis(u64::try_from(started_at).unwrap()) + cluster.clock().elapsed();
     let real = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
     assert!(

@@ -140,7 +140,7 @@ fn no_op_commands_and_faults_on_future_topics_are_accepted() {
     // Injected as a fault, the same crash is rejected.
     assert!(matches!(cluster.node(2).crash(), Err(klamm::Error::Fault(_))));
     // The topic may be created later.
-    let fault = cluster.faults().on(ApiKey::Produce).topic("late").drop_answer().unwrap();
+    let fault = cluster.faults().on(ApiKey::Produce).topic("late").drop_response().unwrap();
     assert!(fault.is_armed());
 }
 
@@ -149,7 +149,7 @@ fn dropped_produce_response_silences_connection_and_keeps_record() {
     let cluster = cluster();
     let address = leader(&cluster, "t", 0);
     let mut client = Client::connect(&address);
-    let fault = cluster.faults().on(ApiKey::Produce).first(1).drop_answer().unwrap();
+    let fault = cluster.faults().on(ApiKey::Produce).first(1).drop_response().unwrap();
     client.send(ApiKey::Produce, 9, &produce("t", 0, batch(&["a"]), -1));
     cluster.wait_until(|world| world.partition("t", 0).unwrap().high_watermark() == Some(1)).unwrap();
     assert!(is_silent(&mut client));
@@ -165,14 +165,14 @@ fn responses_can_be_truncated_and_corrupted() {
     whole.send(ApiKey::ApiVersions, 3, &versions());
     let frame = whole.receive_frame().unwrap();
 
-    let _ = cluster.faults().on(ApiKey::ApiVersions).nth(1).truncate_answer(11).unwrap();
+    let _ = cluster.faults().on(ApiKey::ApiVersions).nth(1).truncate_response(11).unwrap();
     let mut cut = Client::connect(&address);
     cut.send(ApiKey::ApiVersions, 3, &versions());
     let bytes = read_to_end(&mut cut);
     assert_eq!(bytes.len(), 11);
     assert_eq!(bytes[4..], frame[..7]);
 
-    let _ = cluster.faults().on(ApiKey::ApiVersions).nth(1).corrupt_answer(1).unwrap();
+    let _ = cluster.faults().on(ApiKey::ApiVersions).nth(1).corrupt_response(1).unwrap();
     let mut corrupt = Client::connect(&address);
     corrupt.send(ApiKey::ApiVersions, 3, &versions());
     let bytes = corrupt.receive_frame().unwrap();
@@ -256,10 +256,10 @@ fn every_fault_kind_can_be_injected_in_one_call() {
     let ms = Duration::from_millis;
     let healed = [
         faults.on_any_request().client_id("me").from_clients().to(2).chance_percent(5).delay(ms(5)),
-        faults.on(ApiKey::Fetch).from_node(2).topic("t").delay_answer(ms(5)),
+        faults.on(ApiKey::Fetch).from_node(2).topic("t").delay_response(ms(5)),
         faults.on(ApiKey::Metadata).from_nodes().throttle(ms(5)),
         faults.on(ApiKey::Fetch).hold(),
-        faults.on(ApiKey::Heartbeat).hold_answer(),
+        faults.on(ApiKey::Heartbeat).hold_response(),
         faults.hold_isr("t", 0),
         cluster.network().cut_one_way(1, 100),
         cluster.network().lose(1, 2, klamm::Messages::Answers),

@@ -11,6 +11,7 @@ mod disks;
 mod faults;
 mod many;
 mod oauth;
+mod old_names;
 mod recording;
 mod report;
 mod sasl;

@@ -35,7 +35,7 @@ fn replay_reaches_same_final_state() {
     // Nothing may happen between the end of the recording and the read of the live state.
     cluster.clock().pause();
     cluster.end_recording();
-    let live = cluster.look(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
+    let live = cluster.inspect(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
 
     let replayed = replay_world(&file).unwrap();
     assert_eq!(replayed.status().to_string(), live.0.to_string());
@@ -55,7 +55,7 @@ fn replay_skips_same_idle_time() {
     }
     cluster.clock().pause();
     cluster.end_recording();
-    let live = cluster.look(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
+    let live = cluster.inspect(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
     let replayed = replay_world(&file).unwrap();
     assert_eq!((replayed.status(), replayed.trace().hash(), replayed.trace().recorded()), live);
     assert!(replayed.trace().events().any(|event| event.kind.name() == "IdleTimeSkipped"));
@@ -107,7 +107,7 @@ fn replay_with_faults_is_exact() {
     cluster.wait_until(|world| world.partition("t", 0).is_some_and(|p| p.is_settled())).unwrap();
     cluster.clock().pause();
     cluster.end_recording();
-    let live = cluster.look(|world| (world.status(), world.faults(), world.trace().hash()));
+    let live = cluster.inspect(|world| (world.status(), world.faults(), world.trace().hash()));
     let replayed = replay_world(&file).unwrap();
     assert_eq!((replayed.status(), replayed.faults(), replayed.trace().hash()), live);
     cluster.faults().assert_all_fired();
@@ -149,7 +149,7 @@ fn replay_with_data_dir_and_three_controllers_is_exact() {
     cluster.wait_until(|world| world.quorum().values().all(durable)).unwrap();
     cluster.end_recording();
     let live = cluster
-        .look(|world| (world.status(), world.quorum(), world.trace().hash(), world.trace().recorded()));
+        .inspect(|world| (world.status(), world.quorum(), world.trace().hash(), world.trace().recorded()));
 
     cluster.clock().resume();
     let replayed = replay_world(&file).unwrap();

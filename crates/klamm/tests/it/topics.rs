@@ -81,7 +81,7 @@ fn invalid_topic_errors_include_hints() {
     }
     let message = error(TopicSpec::new("t", 1, 1).config("retention.ms", "a week"));
     assert!(message.contains("a week") && !message.contains("did you mean"), "{message}");
-    assert_eq!(cluster.look(klamm::World::topics).len(), 1, "no invalid topic was created");
+    assert_eq!(cluster.inspect(klamm::World::topics).len(), 1, "no invalid topic was created");
 }
 
 #[test]

@@ -62,24 +62,24 @@ fn trace_assertions_check_occurrence_and_order() {
     let fenced = TracePattern::kind(EventKind::BrokerFenced).text(format!("broker {down} "));
     cluster.happened(&fenced).unwrap();
     cluster.happened_before(&elected(down), &fenced).unwrap();
-    cluster.never(&TracePattern::kind(EventKind::LogTruncated)).unwrap();
+    cluster.never_happened(&TracePattern::kind(EventKind::LogTruncated)).unwrap();
 
     let error_message = |result: Result<(), Error>| result.unwrap_err().to_string();
     let text = error_message(cluster.happened_before(&fenced, &elected(down)));
     assert!(text.starts_with("BrokerFenced that says"), "{text}");
     let text = error_message(cluster.happened(&TracePattern::kind(EventKind::LogTruncated)).map(drop));
     assert!(text.starts_with("LogTruncated did not happen; the latest events are:\n"), "{text}");
-    let text = error_message(cluster.never(&fenced));
+    let text = error_message(cluster.never_happened(&fenced));
     assert!(text.contains("happened; caused by:\n"), "{text}");
 }
 
 #[test]
 fn trace_assertions_fail_if_events_are_not_retained() {
     let cluster = Cluster::builder().brokers(1).start_blocking().unwrap();
-    let text = cluster.never(&TracePattern::any()).unwrap_err().to_string();
+    let text = cluster.never_happened(&TracePattern::any()).unwrap_err().to_string();
     assert!(text.contains("retains no trace events"), "{text}");
     let cluster = Cluster::builder().brokers(1).trace(3).start_blocking().unwrap();
-    let text = cluster.never(&TracePattern::kind(EventKind::LogTruncated)).unwrap_err().to_string();
+    let text = cluster.never_happened(&TracePattern::kind(EventKind::LogTruncated)).unwrap_err().to_string();
     assert!(text.starts_with("cannot determine whether LogTruncated happened"), "{text}");
 }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm::login::{Credentials, Mechanism};
+use klamm::sasl::{Credentials, Mechanism};
 use klamm::scripted::{ClientError, ClientOp, ClientSettings, OpId, OpResult, ScriptedProducerSpec, SendOp};
 use klamm::{Acl, AclOperation, ClientId, ClientSpec, Command, ErrorCode, Peer, ResourceType, World};
 
@@ -26,11 +26,11 @@ fn add_alice_producer(cluster: &Cluster, password: &str) {
 
 fn send(cluster: &Cluster) -> OpResult {
     let op_result = |world: &World, op: OpId| Some(world.client_op(ALICE, op)?.ended.as_ref()?.1.clone());
-    let op = cluster.look(|world| world.next_client_op(ALICE)).unwrap();
+    let op = cluster.inspect(|world| world.next_client_op(ALICE)).unwrap();
     let send = ClientOp::Send(SendOp::new("t", 0, ["a"]));
     cluster.command(Command::Client { client: ALICE, op: Box::new(send) });
     cluster.wait_until(|world| op_result(world, op).is_some()).unwrap();
-    cluster.look(|world| op_result(world, op)).unwrap()
+    cluster.inspect(|world| op_result(world, op)).unwrap()
 }
 
 #[test]

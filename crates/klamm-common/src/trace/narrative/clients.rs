@@ -1,7 +1,8 @@
 //! Describes the events of simulated clients.
 
 use super::super::ClientDid;
-use super::phrases::count;
+use super::super::wording::standard_wording;
+use super::phrases::{count, ordinal};
 
 pub(super) fn clause(event: &ClientDid) -> String {
     match event {
@@ -21,7 +22,7 @@ pub(super) fn clause(event: &ClientDid) -> String {
             )
         }
         ClientDid::ClientFailed { client, what, error } => {
-            format!("client {client} failed ({what}): {error}")
+            format!("client {client} failed ({what}): {error}", error = standard_wording(error))
         }
         ClientDid::ClientConsumed { client, partition, offset, .. } => {
             format!("client {client} consumed offset {offset} of {partition}")
@@ -31,13 +32,7 @@ pub(super) fn clause(event: &ClientDid) -> String {
 
 /// Formats an attempt number, such as `2nd time` or `11th time`.
 fn nth(number: u32) -> String {
-    let ending = match (number % 10, number % 100) {
-        (1, tens) if tens != 11 => "st",
-        (2, tens) if tens != 12 => "nd",
-        (3, tens) if tens != 13 => "rd",
-        _ => "th",
-    };
-    format!("{number}{ending} time")
+    format!("{} time", ordinal(number))
 }
 
 #[cfg(test)]

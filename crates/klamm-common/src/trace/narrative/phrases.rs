@@ -1,5 +1,6 @@
 //! Formatting helpers shared by the event descriptions.
 
+use super::super::wording::standard_wording;
 use std::fmt::{self, Display};
 use std::time::Duration;
 
@@ -40,6 +41,17 @@ pub(super) fn count(number: usize, noun: &str) -> String {
     if number == 1 { format!("1 {noun}") } else { format!("{number} {noun}s") }
 }
 
+/// Formats an ordinal number, such as `2nd` or `11th`.
+pub(in crate::trace) fn ordinal(number: u32) -> String {
+    let ending = match (number % 10, number % 100) {
+        (1, tens) if tens != 11 => "st",
+        (2, tens) if tens != 12 => "nd",
+        (3, tens) if tens != 13 => "rd",
+        _ => "th",
+    };
+    format!("{number}{ending}")
+}
+
 /// Formats the offset range `from..end`, such as `offset 10` or `offsets 10 to 11`.
 pub(super) fn offsets(from: i64, end: i64) -> String {
     if end - from == 1 { format!("offset {from}") } else { format!("offsets {from} to {}", end - 1) }
@@ -69,7 +81,7 @@ pub(super) fn because(cause: &str) -> String {
         "reassignment" => "a client requested a reassignment",
         "topic created" => "the topic was created",
         "partitions added" => "the partition was created",
-        other => return format!(": {other}"),
+        other => return format!(": {other}", other = standard_wording(other)),
     };
     format!(", because {why}")
 }

@@ -1,5 +1,6 @@
 //! Describes transaction events.
 
+use super::super::wording::standard_wording;
 use klamm_wire::ErrorCode;
 
 use super::super::TransactionEvent;
@@ -36,7 +37,10 @@ pub(super) fn clause(broker: &str, event: &TransactionEvent) -> String {
                 "Dead" => "was removed",
                 _ => "changed state",
             };
-            format!("transactional id {transactional_id} {became} ({to}): {cause}")
+            format!(
+                "transactional id {transactional_id} {became} ({to}): {cause}",
+                cause = standard_wording(cause)
+            )
         }
         TransactionEvent::TransactionMarkersSent { transactional_id, to, outcome, partitions, .. } => {
             format!(

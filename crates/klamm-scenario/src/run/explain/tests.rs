@@ -53,7 +53,7 @@ fn follower_that_does_not_fetch_holds_back_high_watermark() {
     let held_back = "\
 The high watermark of t-0 is 2, because replica 3, which is in the ISR, has no record from offset 2 on. The log of the leader, broker 1, ends at 3.
 Replica 3 last had everything 10 s ago.
-10 s ago, fault #0 was injected: Fetch from node 3 to node 1: hold.
+10 s ago, fault #0 was injected: hold every Fetch request from node 3 to node 1.
 If replica 3 does not catch up, it leaves the ISR in 34.4 s: the leader finds then that it has been behind for longer than replica.lag.time.max.ms (30 s).";
     assert_eq!(explanation_of(&mut session, &Question::HighWatermark(t0())), held_back);
     let waits = "1 produce waits for the high watermark of t-0 to pass what was written. If it does not, it is answered REQUEST_TIMED_OUT in 21 s.";
@@ -73,7 +73,7 @@ If replica 3 does not catch up, it leaves the ISR in 34.4 s: the leader finds th
         "\
 Replica 3 is not in the ISR of t-0.
 0.1 s ago, broker 1 asked the controller for the ISR 1 and 2 of t-0, because a replica had been behind for longer than replica.lag.time.max.ms.
-44.5 s ago, fault #0 was injected: Fetch from node 3 to node 1: hold.
+44.5 s ago, fault #0 was injected: hold every Fetch request from node 3 to node 1.
 Replica 3 may join when it has everything below offset 3. It last asked for offset 2."
     );
     assert_eq!(

@@ -84,8 +84,14 @@ impl World {
 
     /// Returns the faults that have never fired. A test that passes with such a fault may not have
     /// tested anything.
-    pub fn inert_faults(&self) -> Vec<FaultStatus> {
+    pub fn unfired_faults(&self) -> Vec<FaultStatus> {
         self.faults.registry.statuses().filter(|status| status.fired == 0).collect()
+    }
+
+    /// The old name of [`Self::unfired_faults`].
+    #[doc(hidden)]
+    pub fn inert_faults(&self) -> Vec<FaultStatus> {
+        self.unfired_faults()
     }
 
     /// Returns an unused fault id.

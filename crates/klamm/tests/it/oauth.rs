@@ -234,3 +234,12 @@ fn replay_does_not_need_jwks_source() {
         |event: &klamm_common::TraceEvent| event.to_string().contains("logged in as User:alice");
     assert!(replayed.trace().events().any(is_authentication));
 }
+
+#[test]
+fn missing_issuer_is_reported_in_standard_wording() {
+    let builder =
+        oauth_builder("file:/unused.json").config("sasl.oauthbearer.allow.unverified.issuer", "false");
+    let error = builder.start_blocking().unwrap_err().to_string();
+    let expected = "to validate signed JWTs, set sasl.oauthbearer.expected.issuer to the expected issuer";
+    assert!(error.contains(expected), "{error}");
+}

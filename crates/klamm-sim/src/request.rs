@@ -68,11 +68,11 @@ const NON_TRANSACTIONAL_APIS: usize = 12;
 
 const EFFECTS: [(&str, RequestEffect); 9] = [
     ("delay", RequestEffect::Delay(Duration::ZERO)),
-    ("delay-answer", RequestEffect::DelayResponse(Duration::ZERO)),
+    ("delay-response", RequestEffect::DelayResponse(Duration::ZERO)),
     ("drop", RequestEffect::Drop),
-    ("drop-answer", RequestEffect::DropResponse),
+    ("drop-response", RequestEffect::DropResponse),
     ("hold", RequestEffect::Hold),
-    ("hold-answer", RequestEffect::HoldResponse),
+    ("hold-response", RequestEffect::HoldResponse),
     ("close-before", RequestEffect::CloseBefore),
     ("close-after", RequestEffect::CloseAfter),
     ("error", RequestEffect::Error),
@@ -91,6 +91,13 @@ impl RequestEffect {
 
     /// Parses a name from a plan file. `by` supplies the delay if one is needed.
     pub(crate) fn from_name(name: &str, by: impl FnOnce() -> Option<Duration>) -> Option<Self> {
+        // Plan files from earlier releases use the old names.
+        let name = match name {
+            "delay-answer" => "delay-response",
+            "drop-answer" => "drop-response",
+            "hold-answer" => "hold-response",
+            name => name,
+        };
         match EFFECTS.iter().find(|(known, _)| *known == name)?.1 {
             Self::Delay(_) => by().map(Self::Delay),
             Self::DelayResponse(_) => by().map(Self::DelayResponse),
@@ -148,5 +155,21 @@ impl RequestFaultSpec {
 impl fmt::Display for RequestFaultSpec {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.fault().fmt(f)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn old_effect_names_are_read_but_not_written() {
+        for verb in ["delay", "drop", "hold"] {
+            let name = format!("{verb}-response");
+            for given in [&name, &format!("{verb}-answer")] {
+                let effect = RequestEffect::from_name(given, || Some(Duration::from_secs(1))).unwrap();
+                assert_eq!(effect.name().0, name);
+            }
+        }
     }
 }

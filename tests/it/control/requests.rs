@@ -118,7 +118,7 @@ fn clock_can_be_paused_advanced_and_scaled() {
 #[test]
 fn fault_endpoints_report_state_and_heal() {
     let api = Api::start(&["--topic", "orders:1:3"]);
-    let fault = json!({ "step": { "word": "fault", "args": ["Produce"], "props": { "nth": 1, "do": "drop-answer" } } });
+    let fault = json!({ "step": { "word": "fault", "args": ["Produce"], "props": { "nth": 1, "do": "drop-response" } } });
     let injected = api.request_ok("POST /v1/faults", &fault);
     let path = format!("/v1/faults/{}", injected[0]["id"]);
     assert_eq!((&injected[0]["armed"], &injected[0]["fired"]), (&json!(true), &json!(0)));

@@ -38,7 +38,27 @@ pub struct Keyword {
     pub example: &'static str,
 }
 
+/// The properties that were renamed, as `(keyword, old name, name)`. The old names are still
+/// accepted, but are not documented.
+const RENAMED_PROPS: [(&str, &str, &str); 3] = [
+    ("fault", "delay-answer", "delay-response"),
+    ("fault", "truncate", "truncate-response"),
+    ("fault", "corrupt", "corrupt-response"),
+];
+
 impl Keyword {
+    /// Returns the old name of a property that was renamed. The old name is still accepted.
+    pub fn old_name_of(&self, prop: &Prop) -> Option<&'static str> {
+        let renamed =
+            RENAMED_PROPS.iter().find(|(keyword, _, name)| *keyword == self.name && *name == prop.name);
+        renamed.map(|(_, old, _)| *old)
+    }
+
+    /// Looks up a property by its name or its old name.
+    pub(crate) fn prop(&self, name: &str) -> Option<&'static Prop> {
+        self.props.iter().find(|prop| prop.name == name || self.old_name_of(prop) == Some(name))
+    }
+
     /// Returns `true` if the keyword can be sent to a running cluster. This excludes those that
     /// define the cluster or select among runs.
     pub fn is_live(&self) -> bool {

@@ -18,7 +18,7 @@ fn convert_block(lines: &mut [Line], scope: Scope) {
             convert_value(argument(keyword, at), &mut line.args[at].value);
         }
         for (name, value) in &mut line.props {
-            let prop = keyword.props.iter().find(|prop| prop.name == name);
+            let prop = keyword.prop(name);
             convert_value(prop.map(|prop| prop.kind), &mut value.value);
         }
         if let Some(inner) = keyword.block {

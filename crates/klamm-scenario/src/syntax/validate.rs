@@ -116,7 +116,7 @@ fn article(name: &str) -> String {
 
 fn check_props(keyword: &Keyword, line: &Line, diagnostics: &mut Vec<ScenarioError>) {
     for (name, value) in &line.props {
-        if let Some(prop) = keyword.props.iter().find(|prop| prop.name == name) {
+        if let Some(prop) = keyword.prop(name) {
             check_value(prop.kind, name, value, diagnostics);
         } else if keyword.configs && name.contains('.') {
             check_value(Kind::Any, name, value, diagnostics);

@@ -19,7 +19,7 @@ send p a b c
 settle
 consume c orders-0
 crash 1
-fault Produce do=hold-answer as=late
+fault Produce do=hold-response as=late
 advance 10s
 send p d
 heal

@@ -96,9 +96,9 @@ impl Planner<'_> {
         if let Some(what) = line.prop_text("do") {
             actions.push(match what.as_str() {
                 "drop" => RequestAction::Drop,
-                "drop-answer" => RequestAction::DropAnswer,
+                "drop-response" | "drop-answer" => RequestAction::DropAnswer,
                 "hold" => RequestAction::Hold,
-                "hold-answer" => RequestAction::HoldAnswer,
+                "hold-response" | "hold-answer" => RequestAction::HoldAnswer,
                 "close-before" => RequestAction::CloseBefore,
                 "close-after" => RequestAction::CloseAfter,
                 _ => {
@@ -107,7 +107,8 @@ impl Planner<'_> {
                         line.get("do")?.span,
                         "unknown",
                     );
-                    let known = ["drop", "drop-answer", "hold", "hold-answer", "close-before", "close-after"];
+                    let known =
+                        ["drop", "drop-response", "hold", "hold-response", "close-before", "close-after"];
                     self.diagnostics.push(diagnostic.suggest(&what, known));
                     return None;
                 }
@@ -117,9 +118,13 @@ impl Planner<'_> {
             line.prop_text("answer").and_then(|error| ErrorCode::from_name(&error)).map(RequestAction::Error),
         );
         actions.extend(line.prop_time("delay").map(RequestAction::Delay));
-        actions.extend(line.prop_time("delay-answer").map(RequestAction::DelayAnswer));
-        actions.extend(count("truncate").map(|bytes| RequestAction::Truncate { bytes }));
-        actions.extend(count("corrupt").map(|byte| RequestAction::Corrupt { byte, mask: 0 }));
+        // The second name in each pair is the old one.
+        let delays = ["delay-response", "delay-answer"].into_iter().filter_map(|name| line.prop_time(name));
+        actions.extend(delays.map(RequestAction::DelayAnswer));
+        let lengths = ["truncate-response", "truncate"].into_iter().filter_map(count);
+        actions.extend(lengths.map(|bytes| RequestAction::Truncate { bytes }));
+        let positions = ["corrupt-response", "corrupt"].into_iter().filter_map(count);
+        actions.extend(positions.map(|byte| RequestAction::Corrupt { byte, mask: 0 }));
         actions.extend(line.prop_time("throttle").map(RequestAction::Throttle));
         if let [action] = actions[..] {
             return Some(action);
@@ -130,7 +135,7 @@ impl Planner<'_> {
                 line.span,
                 format!("found {}", actions.len()),
             )
-            .help("use one of: do, answer, delay, delay-response, truncate, corrupt, throttle"),
+            .help("use one of: do, answer, delay, delay-response, truncate-response, corrupt-response, throttle"),
         );
         None
     }

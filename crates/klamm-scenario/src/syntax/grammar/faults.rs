@@ -268,16 +268,16 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             prop("skip", Kind::Count, "skip this many matching requests first"),
             prop("first", Kind::Count, "affect only this many matching requests (default: all)"),
             prop("chance", Kind::Share, "affect each matching request with this probability"),
-            prop("do", Kind::Text, "drop, drop-answer, hold, hold-answer, close-before or close-after"),
+            prop("do", Kind::Text, "drop, drop-response, hold, hold-response, close-before or close-after"),
             prop("answer", Kind::Error, "respond with this error without processing the request"),
             prop("delay", Kind::Time, "delay the request by this duration"),
-            prop("delay-answer", Kind::Time, "delay the response by this duration"),
+            prop("delay-response", Kind::Time, "delay the response by this duration"),
             prop(
-                "truncate",
+                "truncate-response",
                 Kind::Count,
                 "deliver only this many bytes of the response, then close the connection",
             ),
-            prop("corrupt", Kind::Count, "flip the byte at this position in the response"),
+            prop("corrupt-response", Kind::Count, "flip the byte at this position in the response"),
             prop(
                 "throttle",
                 Kind::Time,
@@ -287,10 +287,10 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             MAY_NOT_FIRE,
         ],
         doc: "Injects a fault into the requests that match every given filter. Specify exactly one \
-             action: `do`, `answer`, `delay`, `delay-response`, `truncate`, `corrupt` or `throttle`. \
-             Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or omit it to match \
-             all APIs.",
-        example: "fault Produce to=1 nth=1 do=drop-answer as=lost-ack\nsend p a\nadvance 1s\nheal lost-ack",
+             action: `do`, `answer`, `delay`, `delay-response`, `truncate-response`, \
+             `corrupt-response` or `throttle`. Name the API as Kafka does, such as Produce, Fetch or \
+             AlterPartition, or omit it to match all APIs.",
+        example: "fault Produce to=1 nth=1 do=drop-response as=lost-ack\nsend p a\nadvance 1s\nheal lost-ack",
         ..DEFAULTS
     },
     Keyword {

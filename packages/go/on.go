@@ -1,4 +1,4 @@
-// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.
+// Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.
 
 package klamm
 
@@ -9,135 +9,165 @@ import (
 	"klamm/internal/line"
 )
 
-// On is which requests are meant, until it is said what happens to them. That begins at once.
+// On builds a request fault. Add filters, then call an action, which injects the fault immediately.
 type On struct {
 	api  api
 	line *line.Line
 }
 
-// From: from clients, nodes or one node.
+// From: match requests from clients, from nodes or from one node id.
 func (o *On) From(value string) *On {
 	return o.put("from", line.Number(value))
 }
 
-// To: to this node.
+// To: match requests sent to this node.
 func (o *On) To(value int) *On {
 	return o.put("to", value)
 }
 
-// Client: with this client.id.
+// Client: match requests with this client.id.
 func (o *On) Client(value string) *On {
 	return o.put("client", value)
 }
 
-// Topic: about this topic.
+// Topic: match requests for this topic.
 func (o *On) Topic(value string) *On {
 	return o.put("topic", value)
 }
 
-// Partition: about this partition.
+// Partition: match requests for this partition.
 func (o *On) Partition(topic string, partition int) *On {
 	return o.put("of", fmt.Sprintf("%s-%d", topic, partition))
 }
 
-// Nth: only the nth that fits.
+// Nth: affect only the nth matching request, counting from 1.
 func (o *On) Nth(value int) *On {
 	return o.put("nth", value)
 }
 
-// Skip: so many that fit pass first.
+// Skip: skip this many matching requests first.
 func (o *On) Skip(value int) *On {
 	return o.put("skip", value)
 }
 
-// First: so many are hit (all).
+// First: affect only this many matching requests (default: all).
 func (o *On) First(value int) *On {
 	return o.put("first", value)
 }
 
-// Chance: each is hit with this chance.
+// Chance: affect each matching request with this probability.
 func (o *On) Chance(value float64) *On {
 	return o.put("chance", value)
 }
 
-// Drop: they never arrive, and their connections have gone silent.
+// Drop: drop the request without processing it; the connection goes silent.
 func (o *On) Drop() *Fault {
 	o.api.Helper()
 	return o.happen("do", "drop")
 }
 
-// DropAnswer: they are handled, and their answers are lost: a lost acknowledgement.
-func (o *On) DropAnswer() *Fault {
+// DropResponse: process the request but drop the response, like a lost acknowledgement.
+func (o *On) DropResponse() *Fault {
 	o.api.Helper()
-	return o.happen("do", "drop-answer")
+	return o.happen("do", "drop-response")
 }
 
-// Hold: they wait until the fault is healed, and then arrive.
+// Hold: hold the request until the fault is healed.
 func (o *On) Hold() *Fault {
 	o.api.Helper()
 	return o.happen("do", "hold")
 }
 
-// HoldAnswer: they are handled, and their answers wait until the fault is healed.
-func (o *On) HoldAnswer() *Fault {
+// HoldResponse: process the request but hold the response until the fault is healed.
+func (o *On) HoldResponse() *Fault {
 	o.api.Helper()
-	return o.happen("do", "hold-answer")
+	return o.happen("do", "hold-response")
 }
 
-// CloseBefore: their connections are closed before they are handled.
+// CloseBefore: close the connection without processing the request.
 func (o *On) CloseBefore() *Fault {
 	o.api.Helper()
 	return o.happen("do", "close-before")
 }
 
-// CloseAfter: their connections are closed after they are handled, without an answer.
+// CloseAfter: process the request, then close the connection instead of responding.
 func (o *On) CloseAfter() *Fault {
 	o.api.Helper()
 	return o.happen("do", "close-after")
 }
 
-// Error: it is not handled, and answered with this error.
+// DropAnswer: an alias of drop-response.
+func (o *On) DropAnswer() *Fault {
+	o.api.Helper()
+	return o.happen("do", "drop-answer")
+}
+
+// HoldAnswer: an alias of hold-response.
+func (o *On) HoldAnswer() *Fault {
+	o.api.Helper()
+	return o.happen("do", "hold-answer")
+}
+
+// Error: respond with this error without processing the request.
 func (o *On) Error(value string) *Fault {
 	o.api.Helper()
 	return o.happen("answer", value)
 }
 
-// Delay: it arrives so much later.
+// Delay: delay the request by this duration.
 func (o *On) Delay(value time.Duration) *Fault {
 	o.api.Helper()
 	return o.happen("delay", line.Time(value))
 }
 
-// DelayAnswer: its answer leaves so much later.
+// DelayResponse: delay the response by this duration.
+func (o *On) DelayResponse(value time.Duration) *Fault {
+	o.api.Helper()
+	return o.happen("delay-response", line.Time(value))
+}
+
+// DelayAnswer: an alias of delay-response.
 func (o *On) DelayAnswer(value time.Duration) *Fault {
 	o.api.Helper()
 	return o.happen("delay-answer", line.Time(value))
 }
 
-// Truncate: only so many bytes of its answer arrive; then its connection is closed.
+// TruncateResponse: deliver only this many bytes of the response, then close the connection.
+func (o *On) TruncateResponse(value int) *Fault {
+	o.api.Helper()
+	return o.happen("truncate-response", value)
+}
+
+// Truncate: an alias of truncate-response.
 func (o *On) Truncate(value int) *Fault {
 	o.api.Helper()
 	return o.happen("truncate", value)
 }
 
-// Corrupt: this byte of its answer is flipped.
+// CorruptResponse: flip the byte at this position in the response.
+func (o *On) CorruptResponse(value int) *Fault {
+	o.api.Helper()
+	return o.happen("corrupt-response", value)
+}
+
+// Corrupt: an alias of corrupt-response.
 func (o *On) Corrupt(value int) *Fault {
 	o.api.Helper()
 	return o.happen("corrupt", value)
 }
 
-// Throttle: its answer says that the client was throttled for so long.
+// Throttle: throttle the client for this duration, and report that in the response.
 func (o *On) Throttle(value time.Duration) *Fault {
 	o.api.Helper()
 	return o.happen("throttle", line.Time(value))
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (o *On) As(value string) *On {
 	return o.put("as", value)
 }
 
-// MayNotFire: it is no failure that it never fires.
+// MayNotFire: allow the fault to never fire without failing the test.
 func (o *On) MayNotFire() *On {
 	return o.put("may-not-fire", true)
 }

@@ -1,6 +1,6 @@
-// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.
+// Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.
 
-// Package expected has everything that can be expected of a cluster, for steps.Expect.
+// Package expected provides every expectation of the scenario language, for use with steps.Expect.
 package expected
 
 import (
@@ -9,215 +9,215 @@ import (
 	"klamm/internal/line"
 )
 
-// Expectation is something that must hold.
+// Expectation is a condition to check.
 type Expectation interface {
-	// Expectation is it as the control API takes it.
+	// Expectation returns the line in the control API's format.
 	Expectation() *line.Line
 }
 
-// Load: What came of the records that a producer has sent in the background, of all its loads together.
+// Load: Checks the combined results of all background loads of a producer.
 //
 //   - producer: a name
 func Load(producer string) *LoadExpectation {
 	return &LoadExpectation{line.New("load", producer)}
 }
 
-// LoadExpectation is the line that [Load] makes.
+// LoadExpectation is the line that [Load] returns.
 type LoadExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *LoadExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// AtLeast: so many of its records were acknowledged, or more.
+// AtLeast: the minimum number of acknowledged records.
 func (l *LoadExpectation) AtLeast(value int) *LoadExpectation {
 	l.line.Props["at-least"] = value
 	return l
 }
 
-// Failed: so many failed.
+// Failed: the number of failed records.
 func (l *LoadExpectation) Failed(value int) *LoadExpectation {
 	l.line.Props["failed"] = value
 	return l
 }
 
-// Lost: so many were acknowledged and are not in the log of their partition's leader.
+// Lost: the number of acknowledged records that are missing from the leader's log.
 func (l *LoadExpectation) Lost(value int) *LoadExpectation {
 	l.line.Props["lost"] = value
 	return l
 }
 
-// Position: The offset that a consumer reads next.
+// Position: Checks a consumer's position, which is the next offset that it reads.
 //
 //   - consumer: a name
 //   - partition: a partition, such as t-0
-//   - offset: a number from 0
+//   - offset: a non-negative integer
 func Position(consumer string, partition string, offset int) *PositionExpectation {
 	return &PositionExpectation{line.New("position", consumer, partition, offset)}
 }
 
-// PositionExpectation is the line that [Position] makes.
+// PositionExpectation is the line that [Position] returns.
 type PositionExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *PositionExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Member: A consumer's place in its group, as it sees itself.
+// Member: Checks a consumer's own view of its group membership.
 //
 //   - consumer: a name
 func Member(consumer string) *MemberExpectation {
 	return &MemberExpectation{line.New("member", consumer)}
 }
 
-// MemberExpectation is the line that [Member] makes.
+// MemberExpectation is the line that [Member] returns.
 type MemberExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *MemberExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Generation: the generation, or member epoch, it is in; -1 for none.
+// Generation: the member's generation or member epoch; -1 if it has none.
 func (l *MemberExpectation) Generation(value int) *MemberExpectation {
 	l.line.Props["generation"] = value
 	return l
 }
 
-// Leads: whether it leads the group.
+// Leads: whether the member is the group leader.
 func (l *MemberExpectation) Leads(value bool) *MemberExpectation {
 	l.line.Props["leads"] = value
 	return l
 }
 
-// Coordinator: the broker that it believes to be the coordinator: a node's id, or -1 for none.
+// Coordinator: the coordinator known to the member: a node id, or -1 for none.
 func (l *MemberExpectation) Coordinator(value int) *MemberExpectation {
 	l.line.Props["coordinator"] = line.NodeOrNone(value)
 	return l
 }
 
-// Assigned: its partitions, such as "t-0 t-1", or none.
+// Assigned: the assigned partitions, such as "t-0 t-1", or none.
 func (l *MemberExpectation) Assigned(value string) *MemberExpectation {
 	l.line.Props["assigned"] = value
 	return l
 }
 
-// Acquired: The records that a consumer of a share group was given and has not acknowledged, in order of their offsets.
+// Acquired: Checks the records that a share consumer has acquired and not yet acknowledged, in offset order.
 //
 //   - shareConsumer: a name
-//   - record: text
+//   - record: a string
 func Acquired(shareConsumer string, record ...string) *AcquiredExpectation {
 	return &AcquiredExpectation{line.New("acquired", shareConsumer, line.Any(record))}
 }
 
-// AcquiredExpectation is the line that [Acquired] makes.
+// AcquiredExpectation is the line that [Acquired] returns.
 type AcquiredExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *AcquiredExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Of: the partition; may be left out where the file has only one: a partition, such as t-0.
+// Of: the partition; optional if the scenario has only one: a partition, such as t-0.
 func (l *AcquiredExpectation) Of(value string) *AcquiredExpectation {
 	l.line.Props["of"] = value
 	return l
 }
 
-// Deliveries: how often each was delivered, to whomever.
+// Deliveries: the delivery count of each record, across all consumers.
 func (l *AcquiredExpectation) Deliveries(value int) *AcquiredExpectation {
 	l.line.Props["deliveries"] = value
 	return l
 }
 
-// Partition: A partition, as the controller has it; log end and high watermark as its leader has them.
+// Partition: Checks a partition's state according to the controller. Offsets are read from the leader.
 //
-//   - partition: a partition, such as t-0, or nothing
+//   - partition: a partition, such as t-0 (optional)
 func Partition(partition ...string) *PartitionExpectation {
 	return &PartitionExpectation{line.New("partition", line.Any(partition))}
 }
 
-// PartitionExpectation is the line that [Partition] makes.
+// PartitionExpectation is the line that [Partition] returns.
 type PartitionExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *PartitionExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Leader: the leader: a node's id, or -1 for none.
+// Leader: the leader's node id: a node id, or -1 for none.
 func (l *PartitionExpectation) Leader(value int) *PartitionExpectation {
 	l.line.Props["leader"] = line.NodeOrNone(value)
 	return l
 }
 
-// LeaderEpoch: the leader's epoch.
+// LeaderEpoch: the leader epoch.
 func (l *PartitionExpectation) LeaderEpoch(value int) *PartitionExpectation {
 	l.line.Props["leader-epoch"] = value
 	return l
 }
 
-// PartitionEpoch: the partition's epoch.
+// PartitionEpoch: the partition epoch.
 func (l *PartitionExpectation) PartitionEpoch(value int) *PartitionExpectation {
 	l.line.Props["partition-epoch"] = value
 	return l
 }
 
-// ISR: the in-sync replicas, in any order: the nodes' ids; none for none.
+// ISR: the in-sync replicas, in any order: node ids, or no arguments for an empty list.
 func (l *PartitionExpectation) ISR(value ...int) *PartitionExpectation {
 	l.line.Props["isr"] = line.Nodes(value...)
 	return l
 }
 
-// ELR: the eligible leader replicas, in any order: the nodes' ids; none for none.
+// ELR: the eligible leader replicas, in any order: node ids, or no arguments for an empty list.
 func (l *PartitionExpectation) ELR(value ...int) *PartitionExpectation {
 	l.line.Props["elr"] = line.Nodes(value...)
 	return l
 }
 
-// LastKnownLeader: the last leader, kept while ISR and ELR are empty: a node's id, or -1 for none.
+// LastKnownLeader: the last known leader, which is kept while the ISR and ELR are empty: a node id, or -1 for none.
 func (l *PartitionExpectation) LastKnownLeader(value int) *PartitionExpectation {
 	l.line.Props["last-known-leader"] = line.NodeOrNone(value)
 	return l
 }
 
-// Replicas: the replicas, the preferred leader first: the nodes' ids; none for none.
+// Replicas: the replicas in assignment order, starting with the preferred leader: node ids, or no arguments for an empty list.
 func (l *PartitionExpectation) Replicas(value ...int) *PartitionExpectation {
 	l.line.Props["replicas"] = line.Nodes(value...)
 	return l
 }
 
-// Adding: the replicas that a reassignment brings in: the nodes' ids; none for none.
+// Adding: the replicas that a reassignment is adding: node ids, or no arguments for an empty list.
 func (l *PartitionExpectation) Adding(value ...int) *PartitionExpectation {
 	l.line.Props["adding"] = line.Nodes(value...)
 	return l
 }
 
-// Removing: the replicas that a reassignment takes away: the nodes' ids; none for none.
+// Removing: the replicas that a reassignment is removing: node ids, or no arguments for an empty list.
 func (l *PartitionExpectation) Removing(value ...int) *PartitionExpectation {
 	l.line.Props["removing"] = line.Nodes(value...)
 	return l
 }
 
-// Recovering: whether the leader recovers from an unclean election.
+// Recovering: whether the leader is recovering from an unclean election.
 func (l *PartitionExpectation) Recovering(value bool) *PartitionExpectation {
 	l.line.Props["recovering"] = value
 	return l
 }
 
-// LogEnd: the leader's log end.
+// LogEnd: the leader's log end offset.
 func (l *PartitionExpectation) LogEnd(value int) *PartitionExpectation {
 	l.line.Props["log-end"] = value
 	return l
@@ -229,508 +229,512 @@ func (l *PartitionExpectation) HighWatermark(value int) *PartitionExpectation {
 	return l
 }
 
-// LastStableOffset: where the first open transaction begins on the leader, or its high watermark.
+// LastStableOffset: the leader's last stable offset: the start of the first open transaction, or else the high watermark.
 func (l *PartitionExpectation) LastStableOffset(value int) *PartitionExpectation {
 	l.line.Props["last-stable-offset"] = value
 	return l
 }
 
-// Replica: A replica of a partition, as its broker has it; of several brokers, each.
+// Replica: Checks a partition's replica on each of the given brokers.
 //
-//   - broker: a node's id
+//   - broker: a node id
 func Replica(broker ...int) *ReplicaExpectation {
 	return &ReplicaExpectation{line.New("replica", line.Any(broker))}
 }
 
-// ReplicaExpectation is the line that [Replica] makes.
+// ReplicaExpectation is the line that [Replica] returns.
 type ReplicaExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *ReplicaExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Of: the partition; may be left out where the file has only one: a partition, such as t-0.
+// Of: the partition; optional if the scenario has only one: a partition, such as t-0.
 func (l *ReplicaExpectation) Of(value string) *ReplicaExpectation {
 	l.line.Props["of"] = value
 	return l
 }
 
-// LogStart: the first offset of the log.
+// LogStart: the log start offset.
 func (l *ReplicaExpectation) LogStart(value int) *ReplicaExpectation {
 	l.line.Props["log-start"] = value
 	return l
 }
 
-// LogEnd: the next offset of the log.
+// LogEnd: the log end offset.
 func (l *ReplicaExpectation) LogEnd(value int) *ReplicaExpectation {
 	l.line.Props["log-end"] = value
 	return l
 }
 
-// HighWatermark: its high watermark.
+// HighWatermark: the replica's high watermark.
 func (l *ReplicaExpectation) HighWatermark(value int) *ReplicaExpectation {
 	l.line.Props["high-watermark"] = value
 	return l
 }
 
-// LastStableOffset: where the first open transaction begins in it, or its high watermark.
+// LastStableOffset: the replica's last stable offset: the start of the first open transaction, or else the high watermark.
 func (l *ReplicaExpectation) LastStableOffset(value int) *ReplicaExpectation {
 	l.line.Props["last-stable-offset"] = value
 	return l
 }
 
-// LeaderEpoch: the leader's epoch that the broker knows.
+// LeaderEpoch: the leader epoch known to this broker.
 func (l *ReplicaExpectation) LeaderEpoch(value int) *ReplicaExpectation {
 	l.line.Props["leader-epoch"] = value
 	return l
 }
 
-// Epochs: the leader-epoch cache: epoch@offset each, such as "0@0 1@10".
+// Epochs: the leader epoch cache as epoch@offset entries, such as "0@0 1@10".
 func (l *ReplicaExpectation) Epochs(value string) *ReplicaExpectation {
 	l.line.Props["epochs"] = value
 	return l
 }
 
-// Hosted: whether the broker runs and has the replica at all.
+// Hosted: whether the broker is running and hosts the replica.
 func (l *ReplicaExpectation) Hosted(value bool) *ReplicaExpectation {
 	l.line.Props["hosted"] = value
 	return l
 }
 
-// Log: The whole log of a replica (of several brokers, each): every record by its value, with the leader epoch of its batch after
-// an @. r0..r9@0 is ten records, and (marker) the end of a transaction. A record without @ may have any epoch.
+// Log: Checks the complete log of a replica on each of the given brokers. Write each record as its value, optionally followed by
+// @ and the leader epoch of its batch. r0..r9@0 is a range of ten records, and (marker) is a transaction marker. A record without
+// @ matches any epoch.
 //
-//   - broker: a node's id
-//   - record: text
+//   - broker: a node id
+//   - record: a string
 func Log(broker []int, record ...string) *LogExpectation {
 	return &LogExpectation{line.New("log", line.Any(broker), line.Any(record))}
 }
 
-// LogExpectation is the line that [Log] makes.
+// LogExpectation is the line that [Log] returns.
 type LogExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *LogExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Of: the partition; may be left out where the file has only one: a partition, such as t-0.
+// Of: the partition; optional if the scenario has only one: a partition, such as t-0.
 func (l *LogExpectation) Of(value string) *LogExpectation {
 	l.line.Props["of"] = value
 	return l
 }
 
-// From: only the log from this offset on (its start).
+// From: compare only the records from this offset on (default: the log start offset).
 func (l *LogExpectation) From(value int) *LogExpectation {
 	l.line.Props["from"] = value
 	return l
 }
 
-// SameLogs: These brokers' replicas hold the same records with the same epochs.
+// SameLogs: Checks that the replicas on these brokers contain the same records with the same leader epochs.
 //
-//   - broker: a node's id
+//   - broker: a node id
 func SameLogs(broker ...int) *SameLogsExpectation {
 	return &SameLogsExpectation{line.New("same-logs", line.Any(broker))}
 }
 
-// SameLogsExpectation is the line that [SameLogs] makes.
+// SameLogsExpectation is the line that [SameLogs] returns.
 type SameLogsExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *SameLogsExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Of: the partition; may be left out where the file has only one: a partition, such as t-0.
+// Of: the partition; optional if the scenario has only one: a partition, such as t-0.
 func (l *SameLogsExpectation) Of(value string) *SameLogsExpectation {
 	l.line.Props["of"] = value
 	return l
 }
 
-// Result: What came of records that were sent.
+// Result: Checks the results of records that a producer has sent.
 //
 //   - producer: a name
-//   - record: text
+//   - record: a string
 func Result(producer string, record ...string) *ResultExpectation {
 	return &ResultExpectation{line.New("result", producer, line.Any(record))}
 }
 
-// ResultExpectation is the line that [Result] makes.
+// ResultExpectation is the line that [Result] returns.
 type ResultExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *ResultExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Error: the result by Kafka's name, NONE for success, PENDING for none yet: Kafka's name of an error, such as
+// Error: the expected error: NONE for success, or PENDING if there is no result yet: a Kafka error name, such as
 // NOT_LEADER_OR_FOLLOWER.
 func (l *ResultExpectation) Error(value string) *ResultExpectation {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Offset: the offset that the broker told; of several records, the first's, the others follow on.
+// Offset: the offset returned for the first record; the other records must follow consecutively.
 func (l *ResultExpectation) Offset(value int) *ResultExpectation {
 	l.line.Props["offset"] = value
 	return l
 }
 
-// Throttle: for how long the broker says that it has the producer wait; 0s for not at all.
+// Throttle: the throttle time in the response; 0s if the producer was not throttled.
 func (l *ResultExpectation) Throttle(value time.Duration) *ResultExpectation {
 	l.line.Props["throttle"] = line.Time(value)
 	return l
 }
 
-// Disconnected: How often a broker closed a producer's connection instead of an answer, or where none is due (acks=0).
+// Disconnected: Checks how many times a broker closed a producer's connection instead of responding, including after requests
+// with acks=0, which have no response.
 //
 //   - producer: a name
-//   - times: a number from 0
+//   - times: a non-negative integer
 func Disconnected(producer string, times int) *DisconnectedExpectation {
 	return &DisconnectedExpectation{line.New("disconnected", producer, times)}
 }
 
-// DisconnectedExpectation is the line that [Disconnected] makes.
+// DisconnectedExpectation is the line that [Disconnected] returns.
 type DisconnectedExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *DisconnectedExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Consumed: Every record that a consumer has read of a partition, in order.
+// Consumed: Checks all records that a consumer has read from a partition, in order.
 //
 //   - consumer: a name
-//   - record: text
+//   - record: a string
 func Consumed(consumer string, record ...string) *ConsumedExpectation {
 	return &ConsumedExpectation{line.New("consumed", consumer, line.Any(record))}
 }
 
-// ConsumedExpectation is the line that [Consumed] makes.
+// ConsumedExpectation is the line that [Consumed] returns.
 type ConsumedExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *ConsumedExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Of: the partition; may be left out where the file has only one: a partition, such as t-0.
+// Of: the partition; optional if the scenario has only one: a partition, such as t-0.
 func (l *ConsumedExpectation) Of(value string) *ConsumedExpectation {
 	l.line.Props["of"] = value
 	return l
 }
 
-// Error: what the last consume ended in: Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the error that the last consume ended with: a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *ConsumedExpectation) Error(value string) *ConsumedExpectation {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Broker: A broker; of several, each.
+// Broker: Checks the state of each of the given brokers.
 //
-//   - broker: a node's id
+//   - broker: a node id
 func Broker(broker ...int) *BrokerExpectation {
 	return &BrokerExpectation{line.New("broker", line.Any(broker))}
 }
 
-// BrokerExpectation is the line that [Broker] makes.
+// BrokerExpectation is the line that [Broker] returns.
 type BrokerExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *BrokerExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Up: whether its process runs.
+// Up: whether the broker's process is running.
 func (l *BrokerExpectation) Up(value bool) *BrokerExpectation {
 	l.line.Props["up"] = value
 	return l
 }
 
-// Fenced: whether the controller has fenced it.
+// Fenced: whether the controller has fenced the broker.
 func (l *BrokerExpectation) Fenced(value bool) *BrokerExpectation {
 	l.line.Props["fenced"] = value
 	return l
 }
 
-// Registered: whether the controller knows it.
+// Registered: whether the broker is registered with the controller.
 func (l *BrokerExpectation) Registered(value bool) *BrokerExpectation {
 	l.line.Props["registered"] = value
 	return l
 }
 
-// ShuttingDown: whether it is in controlled shutdown.
+// ShuttingDown: whether the broker is in controlled shutdown.
 func (l *BrokerExpectation) ShuttingDown(value bool) *BrokerExpectation {
 	l.line.Props["shutting-down"] = value
 	return l
 }
 
-// Controller: A controller, as it sees itself and the metadata quorum; of several, each.
+// Controller: Checks each given controller's own view of its state and of the metadata quorum.
 //
-//   - controller: a node's id
+//   - controller: a node id
 func Controller(controller ...int) *ControllerExpectation {
 	return &ControllerExpectation{line.New("controller", line.Any(controller))}
 }
 
-// ControllerExpectation is the line that [Controller] makes.
+// ControllerExpectation is the line that [Controller] returns.
 type ControllerExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *ControllerExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Up: whether its process runs.
+// Up: whether the controller's process is running.
 func (l *ControllerExpectation) Up(value bool) *ControllerExpectation {
 	l.line.Props["up"] = value
 	return l
 }
 
-// Active: whether it decides for the cluster.
+// Active: whether it is the active controller.
 func (l *ControllerExpectation) Active(value bool) *ControllerExpectation {
 	l.line.Props["active"] = value
 	return l
 }
 
-// State: Unattached, Prospective, Candidate, Leader, Follower or Resigned.
+// State: the Raft state: Unattached, Prospective, Candidate, Leader, Follower or Resigned.
 func (l *ControllerExpectation) State(value string) *ControllerExpectation {
 	l.line.Props["state"] = value
 	return l
 }
 
-// Epoch: the epoch of the quorum that it knows.
+// Epoch: the quorum epoch known to this controller.
 func (l *ControllerExpectation) Epoch(value int) *ControllerExpectation {
 	l.line.Props["epoch"] = value
 	return l
 }
 
-// Leader: the leader of the quorum that it knows: a node's id, or -1 for none.
+// Leader: the quorum leader known to this controller: a node id, or -1 for none.
 func (l *ControllerExpectation) Leader(value int) *ControllerExpectation {
 	l.line.Props["leader"] = line.NodeOrNone(value)
 	return l
 }
 
-// LogEnd: the end of its metadata log.
+// LogEnd: the end offset of its metadata log.
 func (l *ControllerExpectation) LogEnd(value int) *ControllerExpectation {
 	l.line.Props["log-end"] = value
 	return l
 }
 
-// HighWatermark: the end of what it knows to be committed.
+// HighWatermark: the high watermark of its metadata log.
 func (l *ControllerExpectation) HighWatermark(value int) *ControllerExpectation {
 	l.line.Props["high-watermark"] = value
 	return l
 }
 
-// Topic: A topic, as the controller has it.
+// Topic: Checks a topic according to the controller.
 //
 //   - name: a name
 func Topic(name string) *TopicExpectation {
 	return &TopicExpectation{line.New("topic", name)}
 }
 
-// TopicExpectation is the line that [Topic] makes.
+// TopicExpectation is the line that [Topic] returns.
 type TopicExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *TopicExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Exists: whether the controller knows it.
+// Exists: whether the topic exists.
 func (l *TopicExpectation) Exists(value bool) *TopicExpectation {
 	l.line.Props["exists"] = value
 	return l
 }
 
-// Partitions: how many it has.
+// Partitions: the number of partitions.
 func (l *TopicExpectation) Partitions(value int) *TopicExpectation {
 	l.line.Props["partitions"] = value
 	return l
 }
 
-// Group: A group, as its coordinator has it.
+// Group: Checks a group according to its coordinator.
 //
-//   - group: text
+//   - group: a string
 func Group(group string) *GroupExpectation {
 	return &GroupExpectation{line.New("group", group)}
 }
 
-// GroupExpectation is the line that [Group] makes.
+// GroupExpectation is the line that [Group] returns.
 type GroupExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *GroupExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// State: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead.
+// State: the group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead, Assigning or Reconciling.
 func (l *GroupExpectation) State(value string) *GroupExpectation {
 	l.line.Props["state"] = value
 	return l
 }
 
-// Generation: its generation.
+// Generation: the group's generation.
 func (l *GroupExpectation) Generation(value int) *GroupExpectation {
 	l.line.Props["generation"] = value
 	return l
 }
 
-// Members: how many it has.
+// Members: the number of members.
 func (l *GroupExpectation) Members(value int) *GroupExpectation {
 	l.line.Props["members"] = value
 	return l
 }
 
-// Coordinator: the broker that coordinates it.
+// Coordinator: the broker that coordinates the group.
 func (l *GroupExpectation) Coordinator(value int) *GroupExpectation {
 	l.line.Props["coordinator"] = value
 	return l
 }
 
-// Committed: The offset that a group has committed; without one, that it has committed nothing.
+// Committed: Checks a group's committed offset for a partition. Omit the offset to check that none is committed.
 //
-//   - group: text
+//   - group: a string
 //   - partition: a partition, such as t-0
-//   - offset: a number from 0, or nothing
+//   - offset: a non-negative integer (optional)
 func Committed(group string, partition string, offset ...int) *CommittedExpectation {
 	return &CommittedExpectation{line.New("committed", group, partition, line.Any(offset))}
 }
 
-// CommittedExpectation is the line that [Committed] makes.
+// CommittedExpectation is the line that [Committed] returns.
 type CommittedExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *CommittedExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Fired: A fault has fired.
+// Fired: Checks that a named fault has fired.
 //
 //   - fault: a name
 func Fired(fault string) *FiredExpectation {
 	return &FiredExpectation{line.New("fired", fault)}
 }
 
-// FiredExpectation is the line that [Fired] makes.
+// FiredExpectation is the line that [Fired] returns.
 type FiredExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *FiredExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Times: exactly so often (at least once).
+// Times: the exact number of times (default: at least once).
 func (l *FiredExpectation) Times(value int) *FiredExpectation {
 	l.line.Props["times"] = value
 	return l
 }
 
-// Happened: A trace event of this kind, since the first step, whose line has the text in it. The kinds are those of the trace:
-// LeaderElected, IsrChanged, LogTruncated … (klamm trace --json shows them).
+// Happened: Checks that a trace event of this kind has occurred since the first step. If a text is given, the event's description
+// must contain it. Event kinds include LeaderElected, IsrChanged and LogTruncated; klamm trace --json shows the kind of each
+// event.
 //
-//   - event: text
-//   - text: text, or nothing
+//   - event: a string
+//   - text: a string (optional)
 func Happened(event string, text ...string) *HappenedExpectation {
 	return &HappenedExpectation{line.New("happened", event, line.Any(text))}
 }
 
-// HappenedExpectation is the line that [Happened] makes.
+// HappenedExpectation is the line that [Happened] returns.
 type HappenedExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *HappenedExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Of: about this partition: a partition, such as t-0.
+// Of: match only events about this partition: a partition, such as t-0.
 func (l *HappenedExpectation) Of(value string) *HappenedExpectation {
 	l.line.Props["of"] = value
 	return l
 }
 
-// Node: the node that decided it.
+// Node: match only events on this node.
 func (l *HappenedExpectation) Node(value int) *HappenedExpectation {
 	l.line.Props["node"] = value
 	return l
 }
 
-// Times: exactly so often.
+// Times: the exact number of matching events (default: at least one).
 func (l *HappenedExpectation) Times(value int) *HappenedExpectation {
 	l.line.Props["times"] = value
 	return l
 }
 
-// HappenedBefore: Two trace events, each a kind and perhaps a text that its line has: the first such one before the first such
-// other.
+// HappenedBefore: Checks the order of two trace events. Give each as a kind, optionally followed by a text that its description
+// must contain. The first match of the first event must precede the first match of the second.
 //
-//   - event: text
+//   - event: a string
 func HappenedBefore(event ...string) *HappenedBeforeExpectation {
 	return &HappenedBeforeExpectation{line.New("happened-before", line.Any(event))}
 }
 
-// HappenedBeforeExpectation is the line that [HappenedBefore] makes.
+// HappenedBeforeExpectation is the line that [HappenedBefore] returns.
 type HappenedBeforeExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *HappenedBeforeExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Never: There was no trace event of this kind, with this text in its line, since the first step.
+// Never: Checks that no trace event of this kind has occurred since the first step. If a text is given, only events whose
+// description contains it count.
 //
-//   - event: text
-//   - text: text, or nothing
+//   - event: a string
+//   - text: a string (optional)
 func Never(event string, text ...string) *NeverExpectation {
 	return &NeverExpectation{line.New("never", event, line.Any(text))}
 }
 
-// NeverExpectation is the line that [Never] makes.
+// NeverExpectation is the line that [Never] returns.
 type NeverExpectation struct {
 	line *line.Line
 }
 
-// Expectation is it as the control API takes it.
+// Expectation returns the line in the control API's format.
 func (l *NeverExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// Of: about this partition: a partition, such as t-0.
+// Of: match only events about this partition: a partition, such as t-0.
 func (l *NeverExpectation) Of(value string) *NeverExpectation {
 	l.line.Props["of"] = value
 	return l
 }
 
-// Node: the node that decided it.
+// Node: match only events on this node.
 func (l *NeverExpectation) Node(value int) *NeverExpectation {
 	l.line.Props["node"] = value
 	return l

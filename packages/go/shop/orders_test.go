@@ -74,7 +74,7 @@ func TestOrdersArrive(t *testing.T) {
 func TestLostAcknowledgementDoesNotDuplicateOrder(t *testing.T) {
 	t.Parallel()
 	cluster := start(t)
-	lost := cluster.On("Produce").Topic("orders").Nth(1).DropAnswer()
+	lost := cluster.On("Produce").Topic("orders").Nth(1).DropResponse()
 	order(t, connect(t, cluster), "tea")
 	if lost.Fired() != 1 || lost.Armed() {
 		t.Error(lost)

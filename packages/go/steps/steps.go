@@ -1,6 +1,6 @@
-// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.
+// Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.
 
-// Package steps has every step of the scenario language, for klamm.Cluster.Do.
+// Package steps provides every step of the scenario language, for use with klamm.Cluster.Do.
 package steps
 
 import (
@@ -10,139 +10,140 @@ import (
 	"klamm/internal/line"
 )
 
-// Step is something that is done to a cluster, or that must hold.
+// Step is an action on a cluster or a check of its state.
 type Step interface {
-	// Step is it as the control API takes it.
+	// Step returns the line in the control API's format.
 	Step() *line.Line
 }
 
-// Keep is what a power loss leaves of a partition.
+// Keep is the part of a partition's log that survives a power loss.
 type Keep interface {
-	// Keep is it as the control API takes it.
+	// Keep returns the line in the control API's format.
 	Keep() *line.Line
 }
 
-// Placement is where the replicas of a partition are.
+// Placement is the replica placement of a partition.
 type Placement interface {
-	// Placement is it as the control API takes it.
+	// Placement returns the line in the control API's format.
 	Placement() *line.Line
 }
 
-// Producer: A producer that is told step by step what to send. It tries once unless retries says otherwise, so that each error
-// can be seen.
+// Producer: Declares a producer, which sends records only when a step requests it. By default it does not retry, so that every
+// error is visible.
 //
 //   - name: a name
 func Producer(name string) *ProducerStep {
 	return &ProducerStep{line.New("producer", name)}
 }
 
-// ProducerStep is the line that [Producer] makes.
+// ProducerStep is the line that [Producer] returns.
 type ProducerStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ProducerStep) Step() *line.Line {
 	return l.line
 }
 
-// Acks: acks (all).
+// Acks: acks (default: all).
 func (l *ProducerStep) Acks(value string) *ProducerStep {
 	l.line.Props["acks"] = line.Number(value)
 	return l
 }
 
-// Idempotence: enable.idempotence (true with acks=all, else false).
+// Idempotence: enable.idempotence (default: true with acks=all, otherwise false).
 func (l *ProducerStep) Idempotence(value bool) *ProducerStep {
 	l.line.Props["idempotence"] = value
 	return l
 }
 
-// Retries: how often a send is tried again after a retriable error (0).
+// Retries: the number of retries after a retriable error (default: 0).
 func (l *ProducerStep) Retries(value int) *ProducerStep {
 	l.line.Props["retries"] = value
 	return l
 }
 
-// RetryBackoff: retry.backoff.ms (100ms).
+// RetryBackoff: retry.backoff.ms (default: 100ms).
 func (l *ProducerStep) RetryBackoff(value time.Duration) *ProducerStep {
 	l.line.Props["retry-backoff"] = line.Time(value)
 	return l
 }
 
-// RequestTimeout: request.timeout.ms (30s).
+// RequestTimeout: request.timeout.ms (default: 30s).
 func (l *ProducerStep) RequestTimeout(value time.Duration) *ProducerStep {
 	l.line.Props["request-timeout"] = line.Time(value)
 	return l
 }
 
-// DeliveryTimeout: delivery.timeout.ms (2m).
+// DeliveryTimeout: delivery.timeout.ms (default: 2m).
 func (l *ProducerStep) DeliveryTimeout(value time.Duration) *ProducerStep {
 	l.line.Props["delivery-timeout"] = line.Time(value)
 	return l
 }
 
-// TransactionalID: transactional.id: it sends in transactions.
+// TransactionalID: transactional.id, which makes the producer transactional.
 func (l *ProducerStep) TransactionalID(value string) *ProducerStep {
 	l.line.Props["transactional-id"] = value
 	return l
 }
 
-// TransactionTimeout: transaction.timeout.ms (1m).
+// TransactionTimeout: transaction.timeout.ms (default: 1m).
 func (l *ProducerStep) TransactionTimeout(value time.Duration) *ProducerStep {
 	l.line.Props["transaction-timeout"] = line.Time(value)
 	return l
 }
 
-// TransactionVersion: the protocol of its transactions: 2 (KIP-890), or 1 as clients before 4.0 have it (2 from release 4.0 on).
+// TransactionVersion: the transaction protocol: 2 (KIP-890), or 1 as in clients before 4.0 (default: 2 for Kafka 4.0 and later,
+// otherwise 1).
 func (l *ProducerStep) TransactionVersion(value int) *ProducerStep {
 	l.line.Props["transaction-version"] = value
 	return l
 }
 
-// User: logs in as this user (nobody: it comes by a listener without logins).
+// User: authenticate as this user with SASL (default: connect without authentication).
 func (l *ProducerStep) User(value string) *ProducerStep {
 	l.line.Props["user"] = value
 	return l
 }
 
-// Password: its password (the one that the user has at this line).
+// Password: the password (default: the user's password at this point of the scenario).
 func (l *ProducerStep) Password(value string) *ProducerStep {
 	l.line.Props["password"] = value
 	return l
 }
 
-// Mechanism: sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (SCRAM-SHA-256).
+// Mechanism: sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default: SCRAM-SHA-256).
 func (l *ProducerStep) Mechanism(value string) *ProducerStep {
 	l.line.Props["mechanism"] = value
 	return l
 }
 
-// Renews: logs in again before its session ends, as clients do since Kafka 2.2 (true).
+// Renews: re-authenticate before the session expires, as clients do since Kafka 2.2 (default: true).
 func (l *ProducerStep) Renews(value bool) *ProducerStep {
 	l.line.Props["renews"] = value
 	return l
 }
 
-// Consumer: A consumer that is told step by step what to do. consume has it send nothing but fetches, so that each error can be
-// seen; with assign, subscribe and poll it behaves as Kafka's consumer.
+// Consumer: Declares a consumer, which acts only when a step requests it. With consume, it sends plain fetches, so that every
+// error is visible. With assign, subscribe and poll, it behaves like Kafka's consumer.
 //
 //   - name: a name
 func Consumer(name string) *ConsumerStep {
 	return &ConsumerStep{line.New("consumer", name)}
 }
 
-// ConsumerStep is the line that [Consumer] makes.
+// ConsumerStep is the line that [Consumer] returns.
 type ConsumerStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ConsumerStep) Step() *line.Line {
 	return l.line
 }
 
-// Isolation: isolation.level: read_uncommitted or read_committed (read_uncommitted).
+// Isolation: isolation.level: read_uncommitted or read_committed (default: read_uncommitted).
 func (l *ConsumerStep) Isolation(value string) *ConsumerStep {
 	l.line.Props["isolation"] = value
 	return l
@@ -154,7 +155,7 @@ func (l *ConsumerStep) Rack(value string) *ConsumerStep {
 	return l
 }
 
-// Reset: auto.offset.reset: latest, earliest or none (latest).
+// Reset: auto.offset.reset: latest, earliest or none (default: latest).
 func (l *ConsumerStep) Reset(value string) *ConsumerStep {
 	l.line.Props["reset"] = value
 	return l
@@ -172,556 +173,558 @@ func (l *ConsumerStep) Instance(value string) *ConsumerStep {
 	return l
 }
 
-// Protocol: group.protocol: classic or consumer (classic).
+// Protocol: group.protocol: classic or consumer (default: classic).
 func (l *ConsumerStep) Protocol(value string) *ConsumerStep {
 	l.line.Props["protocol"] = value
 	return l
 }
 
-// SessionTimeout: session.timeout.ms (45s); with protocol=consumer it is the broker's.
+// SessionTimeout: session.timeout.ms (default: 45s); with protocol=consumer, the broker sets it.
 func (l *ConsumerStep) SessionTimeout(value time.Duration) *ConsumerStep {
 	l.line.Props["session-timeout"] = line.Time(value)
 	return l
 }
 
-// Heartbeat: heartbeat.interval.ms (3s); with protocol=consumer it is the broker's.
+// Heartbeat: heartbeat.interval.ms (default: 3s); with protocol=consumer, the broker sets it.
 func (l *ConsumerStep) Heartbeat(value time.Duration) *ConsumerStep {
 	l.line.Props["heartbeat"] = line.Time(value)
 	return l
 }
 
-// MaxPollInterval: max.poll.interval.ms (5m).
+// MaxPollInterval: max.poll.interval.ms (default: 5m).
 func (l *ConsumerStep) MaxPollInterval(value time.Duration) *ConsumerStep {
 	l.line.Props["max-poll-interval"] = line.Time(value)
 	return l
 }
 
-// Assignor: range or cooperative-sticky (range); with protocol=consumer group.remote.assignor: uniform or range (uniform).
+// Assignor: the assignor: range (default) or cooperative-sticky; with protocol=consumer, group.remote.assignor: uniform (default)
+// or range.
 func (l *ConsumerStep) Assignor(value string) *ConsumerStep {
 	l.line.Props["assignor"] = value
 	return l
 }
 
-// RequestTimeout: request.timeout.ms (30s).
+// RequestTimeout: request.timeout.ms (default: 30s).
 func (l *ConsumerStep) RequestTimeout(value time.Duration) *ConsumerStep {
 	l.line.Props["request-timeout"] = line.Time(value)
 	return l
 }
 
-// User: logs in as this user (nobody: it comes by a listener without logins).
+// User: authenticate as this user with SASL (default: connect without authentication).
 func (l *ConsumerStep) User(value string) *ConsumerStep {
 	l.line.Props["user"] = value
 	return l
 }
 
-// Password: its password (the one that the user has at this line).
+// Password: the password (default: the user's password at this point of the scenario).
 func (l *ConsumerStep) Password(value string) *ConsumerStep {
 	l.line.Props["password"] = value
 	return l
 }
 
-// Mechanism: sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (SCRAM-SHA-256).
+// Mechanism: sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default: SCRAM-SHA-256).
 func (l *ConsumerStep) Mechanism(value string) *ConsumerStep {
 	l.line.Props["mechanism"] = value
 	return l
 }
 
-// Renews: logs in again before its session ends, as clients do since Kafka 2.2 (true).
+// Renews: re-authenticate before the session expires, as clients do since Kafka 2.2 (default: true).
 func (l *ConsumerStep) Renews(value bool) *ConsumerStep {
 	l.line.Props["renews"] = value
 	return l
 }
 
-// Note: Prose. It stands in every report. A line of nothing but a quoted text is a note as well.
+// Note: Adds a note to the report. A line that consists only of a quoted string is also a note.
 //
-//   - prose: text
+//   - prose: a string
 func Note(prose ...string) *NoteStep {
 	return &NoteStep{line.New("note", line.Any(prose))}
 }
 
-// NoteStep is the line that [Note] makes.
+// NoteStep is the line that [Note] returns.
 type NoteStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *NoteStep) Step() *line.Line {
 	return l.line
 }
 
-// AlterUser: Gives a user another password for SCRAM; who is not there yet is from then on. Clients keep the password that they
-// began with, and PLAIN goes by the passwords that the cluster began with.
+// AlterUser: Sets a user's SCRAM password, creating the user if necessary. Existing clients keep their old password, and PLAIN
+// keeps the passwords that the cluster started with.
 //
-//   - user: text
+//   - user: a string
 func AlterUser(user string) *AlterUserStep {
 	return &AlterUserStep{line.New("alter-user", user)}
 }
 
-// AlterUserStep is the line that [AlterUser] makes.
+// AlterUserStep is the line that [AlterUser] returns.
 type AlterUserStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AlterUserStep) Step() *line.Line {
 	return l.line
 }
 
-// Password: the new password (required); no report shows it.
+// Password: the new password (required); it is hidden in reports.
 func (l *AlterUserStep) Password(value string) *AlterUserStep {
 	l.line.Props["password"] = value
 	return l
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *AlterUserStep) Error(value string) *AlterUserStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// DeleteUser: Deletes a user's passwords for SCRAM. Who is logged in stays so until the session ends.
+// DeleteUser: Deletes a user's SCRAM credentials. Authenticated connections remain valid until their sessions expire.
 //
-//   - user: text
+//   - user: a string
 func DeleteUser(user string) *DeleteUserStep {
 	return &DeleteUserStep{line.New("delete-user", user)}
 }
 
-// DeleteUserStep is the line that [DeleteUser] makes.
+// DeleteUserStep is the line that [DeleteUser] returns.
 type DeleteUserStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *DeleteUserStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *DeleteUserStep) Error(value string) *DeleteUserStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// CreateAcl: Creates ACLs, as acl says them.
+// CreateAcl: Creates ACLs, with the same syntax as acl.
 //
-//   - permission: text
-//   - user: text
-//   - operation: text
+//   - permission: a string
+//   - user: a string
+//   - operation: a string
 func CreateAcl(permission string, user string, operation ...string) *CreateAclStep {
 	return &CreateAclStep{line.New("create-acl", permission, user, line.Any(operation))}
 }
 
-// CreateAclStep is the line that [CreateAcl] makes.
+// CreateAclStep is the line that [CreateAcl] returns.
 type CreateAclStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *CreateAclStep) Step() *line.Line {
 	return l.line
 }
 
-// Topic: about this topic; "*" for all.
+// Topic: apply to this topic, or "*" for all topics.
 func (l *CreateAclStep) Topic(value string) *CreateAclStep {
 	l.line.Props["topic"] = value
 	return l
 }
 
-// Group: about this group.
+// Group: apply to this group.
 func (l *CreateAclStep) Group(value string) *CreateAclStep {
 	l.line.Props["group"] = value
 	return l
 }
 
-// TransactionalID: about this transactional id.
+// TransactionalID: apply to this transactional id.
 func (l *CreateAclStep) TransactionalID(value string) *CreateAclStep {
 	l.line.Props["transactional-id"] = value
 	return l
 }
 
-// Cluster: about the cluster itself.
+// Cluster: apply to the cluster resource.
 func (l *CreateAclStep) Cluster(value bool) *CreateAclStep {
 	l.line.Props["cluster"] = value
 	return l
 }
 
-// Prefixed: about all whose names begin so (false).
+// Prefixed: match all resources whose names start with the given name (default: false).
 func (l *CreateAclStep) Prefixed(value bool) *CreateAclStep {
 	l.line.Props["prefixed"] = value
 	return l
 }
 
-// Host: for whoever comes from this address or network (from anywhere).
+// Host: apply only to clients from this address or network (default: any host).
 func (l *CreateAclStep) Host(value string) *CreateAclStep {
 	l.line.Props["host"] = value
 	return l
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *CreateAclStep) Error(value string) *CreateAclStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// DeleteAcl: Deletes ACLs that are there, said as they were created.
+// DeleteAcl: Deletes existing ACLs. Specify them exactly as they were created.
 //
-//   - permission: text
-//   - user: text
-//   - operation: text
+//   - permission: a string
+//   - user: a string
+//   - operation: a string
 func DeleteAcl(permission string, user string, operation ...string) *DeleteAclStep {
 	return &DeleteAclStep{line.New("delete-acl", permission, user, line.Any(operation))}
 }
 
-// DeleteAclStep is the line that [DeleteAcl] makes.
+// DeleteAclStep is the line that [DeleteAcl] returns.
 type DeleteAclStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *DeleteAclStep) Step() *line.Line {
 	return l.line
 }
 
-// Topic: about this topic; "*" for all.
+// Topic: apply to this topic, or "*" for all topics.
 func (l *DeleteAclStep) Topic(value string) *DeleteAclStep {
 	l.line.Props["topic"] = value
 	return l
 }
 
-// Group: about this group.
+// Group: apply to this group.
 func (l *DeleteAclStep) Group(value string) *DeleteAclStep {
 	l.line.Props["group"] = value
 	return l
 }
 
-// TransactionalID: about this transactional id.
+// TransactionalID: apply to this transactional id.
 func (l *DeleteAclStep) TransactionalID(value string) *DeleteAclStep {
 	l.line.Props["transactional-id"] = value
 	return l
 }
 
-// Cluster: about the cluster itself.
+// Cluster: apply to the cluster resource.
 func (l *DeleteAclStep) Cluster(value bool) *DeleteAclStep {
 	l.line.Props["cluster"] = value
 	return l
 }
 
-// Prefixed: about all whose names begin so (false).
+// Prefixed: match all resources whose names start with the given name (default: false).
 func (l *DeleteAclStep) Prefixed(value bool) *DeleteAclStep {
 	l.line.Props["prefixed"] = value
 	return l
 }
 
-// Host: for whoever comes from this address or network (from anywhere).
+// Host: apply only to clients from this address or network (default: any host).
 func (l *DeleteAclStep) Host(value string) *DeleteAclStep {
 	l.line.Props["host"] = value
 	return l
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *DeleteAclStep) Error(value string) *DeleteAclStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Send: Sends records, and does not wait for their results. A record is its value, which is also the name that await and expect
-// result know it by; the next record leaves when it was sent, not when it was answered.
+// Send: Sends records without waiting for their results. Each record is given as its value, which is also its name in await and
+// in the result expectation. A record is sent as soon as the previous one has been sent, without waiting for its response.
 //
 //   - producer: a name
-//   - record: text
+//   - record: a string
 func Send(producer string, record ...string) *SendStep {
 	return &SendStep{line.New("send", producer, line.Any(record))}
 }
 
-// SendStep is the line that [Send] makes.
+// SendStep is the line that [Send] returns.
 type SendStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *SendStep) Step() *line.Line {
 	return l.line
 }
 
-// To: the partition; may be left out where the file has only one: a partition, such as t-0.
+// To: the partition; optional if the scenario has only one: a partition, such as t-0.
 func (l *SendStep) To(value string) *SendStep {
 	l.line.Props["to"] = value
 	return l
 }
 
-// Count: sends so many records, named by prefix and a number from 0.
+// Count: send this many generated records, named with prefix and numbered from 0.
 func (l *SendStep) Count(value int) *SendStep {
 	l.line.Props["count"] = value
 	return l
 }
 
-// Prefix: what the names of count records begin with (r).
+// Prefix: with count: the prefix of the record names (default: r).
 func (l *SendStep) Prefix(value string) *SendStep {
 	l.line.Props["prefix"] = value
 	return l
 }
 
-// Acks: other than the producer's.
+// Acks: override the producer's acks.
 func (l *SendStep) Acks(value string) *SendStep {
 	l.line.Props["acks"] = line.Number(value)
 	return l
 }
 
-// Broker: asks this broker, whoever leads: a producer whose metadata is stale.
+// Broker: send to this broker even if it is not the leader, to simulate stale metadata.
 func (l *SendStep) Broker(value int) *SendStep {
 	l.line.Props["broker"] = value
 	return l
 }
 
-// Batch: all in one batch (false: one batch a record).
+// Batch: send all records in one batch (default: false, one batch per record).
 func (l *SendStep) Batch(value bool) *SendStep {
 	l.line.Props["batch"] = value
 	return l
 }
 
-// Key: the records' key; without to, it says which partition they go to, as in Kafka's own producer.
+// Key: the key of the records; without to, it selects the partition as in Kafka's producer.
 func (l *SendStep) Key(value string) *SendStep {
 	l.line.Props["key"] = value
 	return l
 }
 
-// Age: how long ago the records were made, by their timestamp (0s).
+// Age: set the record timestamps this far in the past (default: 0s).
 func (l *SendStep) Age(value time.Duration) *SendStep {
 	l.line.Props["age"] = line.Time(value)
 	return l
 }
 
-// Ahead: how far in the future the records were made, by their timestamp (0s).
+// Ahead: set the record timestamps this far in the future (default: 0s).
 func (l *SendStep) Ahead(value time.Duration) *SendStep {
 	l.line.Props["ahead"] = line.Time(value)
 	return l
 }
 
-// Tombstone: the records have no value: their key is deleted (false).
+// Tombstone: send null values, which delete the key (default: false).
 func (l *SendStep) Tombstone(value bool) *SendStep {
 	l.line.Props["tombstone"] = value
 	return l
 }
 
-// Sequence: claims this sequence for the first record, and leaves the producer's own count alone.
+// Sequence: use this sequence number for the first record, without changing the producer's own sequence.
 func (l *SendStep) Sequence(value int) *SendStep {
 	l.line.Props["sequence"] = value
 	return l
 }
 
-// ProducerEpoch: claims this producer epoch.
+// ProducerEpoch: send this producer epoch instead of the producer's own.
 func (l *SendStep) ProducerEpoch(value int) *SendStep {
 	l.line.Props["producer-epoch"] = value
 	return l
 }
 
-// Produce: Sends records, one batch each, and waits for each result, which must be NONE unless error says otherwise.
+// Produce: Sends records, by default one per batch, and waits for their results. Every record must succeed unless error is given.
 //
 //   - producer: a name
-//   - record: text
+//   - record: a string
 func Produce(producer string, record ...string) *ProduceStep {
 	return &ProduceStep{line.New("produce", producer, line.Any(record))}
 }
 
-// ProduceStep is the line that [Produce] makes.
+// ProduceStep is the line that [Produce] returns.
 type ProduceStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ProduceStep) Step() *line.Line {
 	return l.line
 }
 
-// To: the partition; may be left out where the file has only one: a partition, such as t-0.
+// To: the partition; optional if the scenario has only one: a partition, such as t-0.
 func (l *ProduceStep) To(value string) *ProduceStep {
 	l.line.Props["to"] = value
 	return l
 }
 
-// Count: sends so many records, named by prefix and a number from 0.
+// Count: send this many generated records, named with prefix and numbered from 0.
 func (l *ProduceStep) Count(value int) *ProduceStep {
 	l.line.Props["count"] = value
 	return l
 }
 
-// Prefix: what the names of count records begin with (r).
+// Prefix: with count: the prefix of the record names (default: r).
 func (l *ProduceStep) Prefix(value string) *ProduceStep {
 	l.line.Props["prefix"] = value
 	return l
 }
 
-// Acks: other than the producer's.
+// Acks: override the producer's acks.
 func (l *ProduceStep) Acks(value string) *ProduceStep {
 	l.line.Props["acks"] = line.Number(value)
 	return l
 }
 
-// Broker: asks this broker, whoever leads: a producer whose metadata is stale.
+// Broker: send to this broker even if it is not the leader, to simulate stale metadata.
 func (l *ProduceStep) Broker(value int) *ProduceStep {
 	l.line.Props["broker"] = value
 	return l
 }
 
-// Batch: all in one batch (false: one batch a record).
+// Batch: send all records in one batch (default: false, one batch per record).
 func (l *ProduceStep) Batch(value bool) *ProduceStep {
 	l.line.Props["batch"] = value
 	return l
 }
 
-// Key: the records' key; without to, it says which partition they go to, as in Kafka's own producer.
+// Key: the key of the records; without to, it selects the partition as in Kafka's producer.
 func (l *ProduceStep) Key(value string) *ProduceStep {
 	l.line.Props["key"] = value
 	return l
 }
 
-// Age: how long ago the records were made, by their timestamp (0s).
+// Age: set the record timestamps this far in the past (default: 0s).
 func (l *ProduceStep) Age(value time.Duration) *ProduceStep {
 	l.line.Props["age"] = line.Time(value)
 	return l
 }
 
-// Ahead: how far in the future the records were made, by their timestamp (0s).
+// Ahead: set the record timestamps this far in the future (default: 0s).
 func (l *ProduceStep) Ahead(value time.Duration) *ProduceStep {
 	l.line.Props["ahead"] = line.Time(value)
 	return l
 }
 
-// Tombstone: the records have no value: their key is deleted (false).
+// Tombstone: send null values, which delete the key (default: false).
 func (l *ProduceStep) Tombstone(value bool) *ProduceStep {
 	l.line.Props["tombstone"] = value
 	return l
 }
 
-// Sequence: claims this sequence for the first record, and leaves the producer's own count alone.
+// Sequence: use this sequence number for the first record, without changing the producer's own sequence.
 func (l *ProduceStep) Sequence(value int) *ProduceStep {
 	l.line.Props["sequence"] = value
 	return l
 }
 
-// ProducerEpoch: claims this producer epoch.
+// ProducerEpoch: send this producer epoch instead of the producer's own.
 func (l *ProduceStep) ProducerEpoch(value int) *ProduceStep {
 	l.line.Props["producer-epoch"] = value
 	return l
 }
 
-// Error: each result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error for every record (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *ProduceStep) Error(value string) *ProduceStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Offset: the first record's offset must be this.
+// Offset: the expected offset of the first record.
 func (l *ProduceStep) Offset(value int) *ProduceStep {
 	l.line.Props["offset"] = value
 	return l
 }
 
-// Within: how long to wait for the results (the producer's delivery timeout).
+// Within: the maximum time to wait for the results (default: the producer's delivery timeout).
 func (l *ProduceStep) Within(value time.Duration) *ProduceStep {
 	l.line.Props["within"] = line.Time(value)
 	return l
 }
 
-// Await: Waits for the results of records that were sent; of all that are pending, when none is named.
+// Await: Waits for the results of the given records, or of all pending records if none are given.
 //
 //   - producer: a name
-//   - record: text
+//   - record: a string
 func Await(producer string, record ...string) *AwaitStep {
 	return &AwaitStep{line.New("await", producer, line.Any(record))}
 }
 
-// AwaitStep is the line that [Await] makes.
+// AwaitStep is the line that [Await] returns.
 type AwaitStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AwaitStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: each result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error for every record (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *AwaitStep) Error(value string) *AwaitStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Offset: the first record's offset must be this.
+// Offset: the expected offset of the first record.
 func (l *AwaitStep) Offset(value int) *AwaitStep {
 	l.line.Props["offset"] = value
 	return l
 }
 
-// Within: how long to wait (the producer's delivery timeout).
+// Within: the maximum time to wait (default: the producer's delivery timeout).
 func (l *AwaitStep) Within(value time.Duration) *AwaitStep {
 	l.line.Props["within"] = line.Time(value)
 	return l
 }
 
-// Transaction: Has a producer with a transactional-id do its part: init asks for its id and epoch, and fences who had it; begin
-// begins a transaction, to which what it sends from then on belongs; commit and abort wait for what was sent, and end it.
+// Transaction: Runs a transaction operation on a producer with a transactional-id. init gets a producer id and epoch, and fences
+// earlier producers with the same transactional id. begin starts a transaction, which includes all records sent afterwards.
+// commit and abort wait for the pending records and end the transaction.
 //
 //   - producer: a name
-//   - what: text
+//   - what: a string
 func Transaction(producer string, what string) *TransactionStep {
 	return &TransactionStep{line.New("transaction", producer, what)}
 }
 
-// TransactionStep is the line that [Transaction] makes.
+// TransactionStep is the line that [Transaction] returns.
 type TransactionStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *TransactionStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *TransactionStep) Error(value string) *TransactionStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Retry: tries again after a retriable error (true).
+// Retry: retry after a retriable error (default: true).
 func (l *TransactionStep) Retry(value bool) *TransactionStep {
 	l.line.Props["retry"] = value
 	return l
 }
 
-// Wait: waits for the result; else only sends the request (true).
+// Wait: wait for the result; if false, only send the request (default: true).
 func (l *TransactionStep) Wait(value bool) *TransactionStep {
 	l.line.Props["wait"] = value
 	return l
 }
 
-// Within: how long it may take (60s).
+// Within: the maximum time to wait (default: 60s).
 func (l *TransactionStep) Within(value time.Duration) *TransactionStep {
 	l.line.Props["within"] = line.Time(value)
 	return l
 }
 
-// ProducerEpoch: claims this producer epoch.
+// ProducerEpoch: send this producer epoch instead of the producer's own.
 func (l *TransactionStep) ProducerEpoch(value int) *TransactionStep {
 	l.line.Props["producer-epoch"] = value
 	return l
 }
 
-// SendOffset: Commits a position of a group in a producer's transaction.
+// SendOffset: Commits a group's offset as part of a producer's transaction.
 //
 //   - producer: a name
-//   - partition: a partition, such as t-0, or nothing
+//   - partition: a partition, such as t-0 (optional)
 func SendOffset(producer string, partition ...string) *SendOffsetStep {
 	return &SendOffsetStep{line.New("send-offset", producer, line.Any(partition))}
 }
 
-// SendOffsetStep is the line that [SendOffset] makes.
+// SendOffsetStep is the line that [SendOffset] returns.
 type SendOffsetStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *SendOffsetStep) Step() *line.Line {
 	return l.line
 }
@@ -732,239 +735,240 @@ func (l *SendOffsetStep) Group(value string) *SendOffsetStep {
 	return l
 }
 
-// Offset: the offset to read from next (required).
+// Offset: the offset to commit, which is the next offset to read (required).
 func (l *SendOffsetStep) Offset(value int) *SendOffsetStep {
 	l.line.Props["offset"] = value
 	return l
 }
 
-// As: a consumer of the group: with its generation, member id and instance (groupMetadata).
+// As: use the generation, member id and instance id of this consumer (groupMetadata).
 func (l *SendOffsetStep) As(value string) *SendOffsetStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// Generation: the generation, or member epoch, of the member that has read up to there (-1).
+// Generation: the generation or member epoch of the member that consumed the records (default: -1).
 func (l *SendOffsetStep) Generation(value int) *SendOffsetStep {
 	l.line.Props["generation"] = value
 	return l
 }
 
-// Member: that member's id.
+// Member: the id of the member that consumed the records.
 func (l *SendOffsetStep) Member(value string) *SendOffsetStep {
 	l.line.Props["member"] = value
 	return l
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *SendOffsetStep) Error(value string) *SendOffsetStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Retry: tries again after a retriable error (true).
+// Retry: retry after a retriable error (default: true).
 func (l *SendOffsetStep) Retry(value bool) *SendOffsetStep {
 	l.line.Props["retry"] = value
 	return l
 }
 
-// Within: how long it may take (60s).
+// Within: the maximum time to wait (default: 60s).
 func (l *SendOffsetStep) Within(value time.Duration) *SendOffsetStep {
 	l.line.Props["within"] = line.Time(value)
 	return l
 }
 
-// WriteEpoch: Writes into __transaction_state, as an administrator can, that the producer of a transactional id has this epoch.
-// Its coordinator finds it when it loads its log the next time. It stands for as many transactions.
+// WriteEpoch: Writes a record with this producer epoch for the producer's transactional id directly to __transaction_state, as an
+// admin client can. The coordinator picks it up the next time that it loads its log. Use it to reach a high epoch without running
+// that many transactions.
 //
 //   - producer: a name
-//   - epoch: a number from 0
+//   - epoch: a non-negative integer
 func WriteEpoch(producer string, epoch int) *WriteEpochStep {
 	return &WriteEpochStep{line.New("write-epoch", producer, epoch)}
 }
 
-// WriteEpochStep is the line that [WriteEpoch] makes.
+// WriteEpochStep is the line that [WriteEpoch] returns.
 type WriteEpochStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *WriteEpochStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *WriteEpochStep) Error(value string) *WriteEpochStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Consume: Reads a partition to the end that the broker shows it.
+// Consume: Reads a partition up to the last offset that is visible to the consumer.
 //
 //   - consumer: a name
-//   - partition: a partition, such as t-0, or nothing
+//   - partition: a partition, such as t-0 (optional)
 func Consume(consumer string, partition ...string) *ConsumeStep {
 	return &ConsumeStep{line.New("consume", consumer, line.Any(partition))}
 }
 
-// ConsumeStep is the line that [Consume] makes.
+// ConsumeStep is the line that [Consume] returns.
 type ConsumeStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ConsumeStep) Step() *line.Line {
 	return l.line
 }
 
-// From: the offset to read from (where it stopped; first 0).
+// From: the offset to fetch from (default: where the last consume stopped, initially 0).
 func (l *ConsumeStep) From(value int) *ConsumeStep {
 	l.line.Props["from"] = value
 	return l
 }
 
-// Broker: asks this broker, whoever leads.
+// Broker: fetch from this broker even if it is not the leader.
 func (l *ConsumeStep) Broker(value int) *ConsumeStep {
 	l.line.Props["broker"] = value
 	return l
 }
 
-// Epoch: the leader epoch that it claims to know.
+// Epoch: the current leader epoch to send in the request.
 func (l *ConsumeStep) Epoch(value int) *ConsumeStep {
 	l.line.Props["epoch"] = value
 	return l
 }
 
-// LastEpoch: the epoch of the record before: where the log says otherwise, it is told where that epoch ended (DIVERGING_EPOCH).
+// LastEpoch: the epoch of the last fetched record; if the log diverges, the result is DIVERGING_EPOCH with the end offset of that
+// epoch.
 func (l *ConsumeStep) LastEpoch(value int) *ConsumeStep {
 	l.line.Props["last-epoch"] = value
 	return l
 }
 
-// MaxWait: how long the broker may wait for a record (0s).
+// MaxWait: the maximum time that the broker waits for records (default: 0s).
 func (l *ConsumeStep) MaxWait(value time.Duration) *ConsumeStep {
 	l.line.Props["max-wait"] = line.Time(value)
 	return l
 }
 
-// Wait: waits until it is over; else consumed tells how it ended (true).
+// Wait: wait for the read to finish; if false, check the result later with consumed (default: true).
 func (l *ConsumeStep) Wait(value bool) *ConsumeStep {
 	l.line.Props["wait"] = value
 	return l
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *ConsumeStep) Error(value string) *ConsumeStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// ListOffsets: Asks a partition's leader for an offset (ListOffsets), as offsetsForTimes, beginningOffsets, endOffsets and
-// kafka-get-offsets.sh do. The log ends at the high watermark; for a consumer with isolation=read_committed, at the last stable
-// offset.
+// ListOffsets: Looks up an offset at a partition's leader (ListOffsets), like offsetsForTimes, beginningOffsets, endOffsets and
+// kafka-get-offsets.sh. The latest offset is the high watermark, or the last stable offset for a consumer with
+// isolation=read_committed.
 //
 //   - consumer: a name
-//   - partition: a partition, such as t-0, or nothing
+//   - partition: a partition, such as t-0 (optional)
 func ListOffsets(consumer string, partition ...string) *ListOffsetsStep {
 	return &ListOffsetsStep{line.New("list-offsets", consumer, line.Any(partition))}
 }
 
-// ListOffsetsStep is the line that [ListOffsets] makes.
+// ListOffsetsStep is the line that [ListOffsets] returns.
 type ListOffsetsStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ListOffsetsStep) Step() *line.Line {
 	return l.line
 }
 
-// Time: which offset: where the log begins or ends, the record with the largest timestamp, or the first record whose timestamp is
-// at most so long ago (latest): earliest, latest, max-timestamp, or a time ago, such as 30s.
+// Time: the offset to look up: the earliest, the latest, that of the record with the largest timestamp, or that of the first
+// record no older than a duration (default: latest): earliest, latest, max-timestamp, or an age, such as 30s.
 func (l *ListOffsetsStep) Time(value string) *ListOffsetsStep {
 	l.line.Props["time"] = value
 	return l
 }
 
-// Offset: the answer must be this; -1 for no such record.
+// Offset: the expected offset; -1 if no record matches.
 func (l *ListOffsetsStep) Offset(value int) *ListOffsetsStep {
 	l.line.Props["offset"] = value
 	return l
 }
 
-// Broker: asks this broker, whoever leads.
+// Broker: send to this broker even if it is not the leader.
 func (l *ListOffsetsStep) Broker(value int) *ListOffsetsStep {
 	l.line.Props["broker"] = value
 	return l
 }
 
-// Epoch: the leader epoch that it claims to know.
+// Epoch: the current leader epoch to send in the request.
 func (l *ListOffsetsStep) Epoch(value int) *ListOffsetsStep {
 	l.line.Props["epoch"] = value
 	return l
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *ListOffsetsStep) Error(value string) *ListOffsetsStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Advance: Lets time pass. Of ten minutes or more, stretches are passed over in which nothing happens but what always does:
-// fetches without an answer, heartbeats, checks that find nothing.
+// Advance: Advances time. For ten minutes or more, it skips idle periods that contain only routine activity, such as empty
+// fetches, heartbeats and periodic checks.
 //
-//   - time: a time
+//   - time: a duration
 func Advance(time time.Duration) *AdvanceStep {
 	return &AdvanceStep{line.New("advance", line.Time(time))}
 }
 
-// AdvanceStep is the line that [Advance] makes.
+// AdvanceStep is the line that [Advance] returns.
 type AdvanceStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AdvanceStep) Step() *line.Line {
 	return l.line
 }
 
-// Settle: Lets time pass until every replica that runs is in sync and all of them have what the leader has, its high watermark
-// included.
+// Settle: Waits until every running replica is in sync and has the same log end offset and high watermark as its leader.
 func Settle() *SettleStep {
 	return &SettleStep{line.New("settle")}
 }
 
-// SettleStep is the line that [Settle] makes.
+// SettleStep is the line that [Settle] returns.
 type SettleStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *SettleStep) Step() *line.Line {
 	return l.line
 }
 
-// Within: how long it may take (60s).
+// Within: the maximum time to wait (default: 60s).
 func (l *SettleStep) Within(value time.Duration) *SettleStep {
 	l.line.Props["within"] = line.Time(value)
 	return l
 }
 
-// At: Lets time pass until this long after the first step, and then carries the block out.
+// At: Advances time until this long after the first step, then runs the block.
 //
-//   - time: a time
+//   - time: a duration
 func At(time time.Duration, block ...Step) *AtStep {
 	made := &AtStep{line.New("at", line.Time(time))}
 	made.hold(block)
 	return made
 }
 
-// AtStep is the line that [At] makes.
+// AtStep is the line that [At] returns.
 type AtStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AtStep) Step() *line.Line {
 	return l.line
 }
@@ -984,53 +988,53 @@ func CreateTopic(name string, block ...Placement) *CreateTopicStep {
 	return made
 }
 
-// CreateTopicStep is the line that [CreateTopic] makes.
+// CreateTopicStep is the line that [CreateTopic] returns.
 type CreateTopicStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *CreateTopicStep) Step() *line.Line {
 	return l.line
 }
 
-// Partitions: how many (1).
+// Partitions: the number of partitions (default: 1).
 func (l *CreateTopicStep) Partitions(value int) *CreateTopicStep {
 	l.line.Props["partitions"] = value
 	return l
 }
 
-// ReplicationFactor: how many replicas each has, placed by the controller.
+// ReplicationFactor: the number of replicas per partition, placed by the controller.
 func (l *CreateTopicStep) ReplicationFactor(value int) *CreateTopicStep {
 	l.line.Props["replication-factor"] = value
 	return l
 }
 
-// Replicas: the replicas of each partition, the preferred leader first: the nodes' ids; none for none.
+// Replicas: the replicas of every partition, starting with the preferred leader: node ids, or no arguments for an empty list.
 func (l *CreateTopicStep) Replicas(value ...int) *CreateTopicStep {
 	l.line.Props["replicas"] = line.Nodes(value...)
 	return l
 }
 
-// ApiVersion: the version of CreateTopics, as an older client speaks it (7).
+// ApiVersion: the CreateTopics version to use, to simulate an older client (default: 7).
 func (l *CreateTopicStep) ApiVersion(value int) *CreateTopicStep {
 	l.line.Props["api-version"] = value
 	return l
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *CreateTopicStep) Error(value string) *CreateTopicStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Wait: waits for the result; else only sends the request (true).
+// Wait: wait for the result; if false, only send the request (default: true).
 func (l *CreateTopicStep) Wait(value bool) *CreateTopicStep {
 	l.line.Props["wait"] = value
 	return l
 }
 
-// Config: a configuration key by Kafka's name.
+// Config: sets a config, using Kafka's name for it.
 func (l *CreateTopicStep) Config(key string, value any) *CreateTopicStep {
 	l.line.Props[key] = value
 	return l
@@ -1049,335 +1053,335 @@ func DeleteTopic(name string) *DeleteTopicStep {
 	return &DeleteTopicStep{line.New("delete-topic", name)}
 }
 
-// DeleteTopicStep is the line that [DeleteTopic] makes.
+// DeleteTopicStep is the line that [DeleteTopic] returns.
 type DeleteTopicStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *DeleteTopicStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *DeleteTopicStep) Error(value string) *DeleteTopicStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// AlterConfig: Sets configuration keys of a topic, of a group, of one broker, or else of all brokers.
+// AlterConfig: Sets configuration keys of a topic, a group or one broker. If none of these is given, sets them for all brokers.
 //
-//   - topic: a name, or nothing
+//   - topic: a name (optional)
 func AlterConfig(topic ...string) *AlterConfigStep {
 	return &AlterConfigStep{line.New("alter-config", line.Any(topic))}
 }
 
-// AlterConfigStep is the line that [AlterConfig] makes.
+// AlterConfigStep is the line that [AlterConfig] returns.
 type AlterConfigStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AlterConfigStep) Step() *line.Line {
 	return l.line
 }
 
-// Broker: of this broker, not of a topic.
+// Broker: alter the configuration of this broker.
 func (l *AlterConfigStep) Broker(value int) *AlterConfigStep {
 	l.line.Props["broker"] = value
 	return l
 }
 
-// Group: of this group, which need not be there yet.
+// Group: alter the configuration of this group, which does not have to exist yet.
 func (l *AlterConfigStep) Group(value string) *AlterConfigStep {
 	l.line.Props["group"] = value
 	return l
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *AlterConfigStep) Error(value string) *AlterConfigStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Config: a configuration key by Kafka's name.
+// Config: sets a config, using Kafka's name for it.
 func (l *AlterConfigStep) Config(key string, value any) *AlterConfigStep {
 	l.line.Props[key] = value
 	return l
 }
 
-// AlterQuota: Sets quotas of a user, of a client, or of a client of a user's; 0 removes one. Clients that do not log in are the
-// user ANONYMOUS, and an administrator's client.id is klamm.
+// AlterQuota: Sets the quotas of a user, a client id, or a combination of both. A value of 0 removes the quota. Unauthenticated
+// clients are the user ANONYMOUS, and admin steps use the client.id klamm.
 func AlterQuota() *AlterQuotaStep {
 	return &AlterQuotaStep{line.New("alter-quota")}
 }
 
-// AlterQuotaStep is the line that [AlterQuota] makes.
+// AlterQuotaStep is the line that [AlterQuota] returns.
 type AlterQuotaStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AlterQuotaStep) Step() *line.Line {
 	return l.line
 }
 
-// User: of this user, or of each that has none of its own: <default>.
+// User: the user, or <default> for every user without a specific quota.
 func (l *AlterQuotaStep) User(value string) *AlterQuotaStep {
 	l.line.Props["user"] = value
 	return l
 }
 
-// ClientID: of this client, by its name in the file; or <default>.
+// ClientID: the client id, which is the client's name in the scenario, or <default>.
 func (l *AlterQuotaStep) ClientID(value string) *AlterQuotaStep {
 	l.line.Props["client-id"] = value
 	return l
 }
 
-// ProducerByteRate: bytes that it may produce, a second, at each broker.
+// ProducerByteRate: the produce limit in bytes per second, per broker.
 func (l *AlterQuotaStep) ProducerByteRate(value int) *AlterQuotaStep {
 	l.line.Props["producer_byte_rate"] = value
 	return l
 }
 
-// ConsumerByteRate: bytes that it may fetch, a second, at each broker.
+// ConsumerByteRate: the fetch limit in bytes per second, per broker.
 func (l *AlterQuotaStep) ConsumerByteRate(value int) *AlterQuotaStep {
 	l.line.Props["consumer_byte_rate"] = value
 	return l
 }
 
-// ControllerMutationRate: partitions that it may create and delete, a second.
+// ControllerMutationRate: the limit on partitions created and deleted per second.
 func (l *AlterQuotaStep) ControllerMutationRate(value int) *AlterQuotaStep {
 	l.line.Props["controller_mutation_rate"] = value
 	return l
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *AlterQuotaStep) Error(value string) *AlterQuotaStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// AddPartitions: Gives a topic more partitions, so that it has this many.
+// AddPartitions: Increases a topic's partition count to the given total.
 //
 //   - topic: a name
-//   - count: a number from 0
+//   - count: a non-negative integer
 func AddPartitions(topic string, count int) *AddPartitionsStep {
 	return &AddPartitionsStep{line.New("add-partitions", topic, count)}
 }
 
-// AddPartitionsStep is the line that [AddPartitions] makes.
+// AddPartitionsStep is the line that [AddPartitions] returns.
 type AddPartitionsStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AddPartitionsStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *AddPartitionsStep) Error(value string) *AddPartitionsStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Metadata: Asks a broker who leads a topic's partitions, as clients do before they produce or fetch.
+// Metadata: Requests a topic's metadata from a broker, as clients do to find the leaders before they produce or fetch.
 //
 //   - topic: a name
 func Metadata(topic string) *MetadataStep {
 	return &MetadataStep{line.New("metadata", topic)}
 }
 
-// MetadataStep is the line that [Metadata] makes.
+// MetadataStep is the line that [Metadata] returns.
 type MetadataStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *MetadataStep) Step() *line.Line {
 	return l.line
 }
 
-// Create: has the topic created where there is none (false).
+// Create: auto-create the topic if it does not exist (default: false).
 func (l *MetadataStep) Create(value bool) *MetadataStep {
 	l.line.Props["create"] = value
 	return l
 }
 
-// Broker: asks this broker (the first that answers).
+// Broker: the broker to query (default: the first that responds).
 func (l *MetadataStep) Broker(value int) *MetadataStep {
 	l.line.Props["broker"] = value
 	return l
 }
 
-// Error: the result must be this (NONE); a topic's error, else the first that one of its partitions has: Kafka's name of an
-// error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error: the topic's error, or else the first partition error (default: NONE): a Kafka error name, such as
+// NOT_LEADER_OR_FOLLOWER.
 func (l *MetadataStep) Error(value string) *MetadataStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// DeleteRecords: Deletes the records below an offset.
+// DeleteRecords: Deletes the records of a partition below an offset.
 //
 //   - partition: a partition, such as t-0
 func DeleteRecords(partition string) *DeleteRecordsStep {
 	return &DeleteRecordsStep{line.New("delete-records", partition)}
 }
 
-// DeleteRecordsStep is the line that [DeleteRecords] makes.
+// DeleteRecordsStep is the line that [DeleteRecords] returns.
 type DeleteRecordsStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *DeleteRecordsStep) Step() *line.Line {
 	return l.line
 }
 
-// Before: the first offset that stays (the high watermark).
+// Before: the first offset to keep (default: the high watermark).
 func (l *DeleteRecordsStep) Before(value int) *DeleteRecordsStep {
 	l.line.Props["before"] = value
 	return l
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *DeleteRecordsStep) Error(value string) *DeleteRecordsStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// AbortTransaction: Ends a transaction in one partition by hand, as kafka-transactions.sh abort does (KIP-664): the leader tells
-// whose it is, and is sent the marker for which it waits. The transaction's coordinator is not asked.
+// AbortTransaction: Manually aborts a transaction in one partition, like kafka-transactions.sh abort (KIP-664). It looks up the
+// producer at the partition's leader and writes an abort marker there, bypassing the transaction coordinator.
 //
-//   - partition: a partition, such as t-0, or nothing
+//   - partition: a partition, such as t-0 (optional)
 func AbortTransaction(partition ...string) *AbortTransactionStep {
 	return &AbortTransactionStep{line.New("abort-transaction", line.Any(partition))}
 }
 
-// AbortTransactionStep is the line that [AbortTransaction] makes.
+// AbortTransactionStep is the line that [AbortTransaction] returns.
 type AbortTransactionStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AbortTransactionStep) Step() *line.Line {
 	return l.line
 }
 
-// Start: the offset that it begins at (the first that is open).
+// Start: the start offset of the transaction (default: the earliest open transaction).
 func (l *AbortTransactionStep) Start(value int) *AbortTransactionStep {
 	l.line.Props["start"] = value
 	return l
 }
 
-// Error: the result must be this (NONE); INVALID_TXN_STATE where none is open: Kafka's name of an error, such as
+// Error: the expected error, which is INVALID_TXN_STATE if no transaction is open (default: NONE): a Kafka error name, such as
 // NOT_LEADER_OR_FOLLOWER.
 func (l *AbortTransactionStep) Error(value string) *AbortTransactionStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Elect: Asks for an election: preferred or unclean.
+// Elect: Triggers a leader election of the given type: preferred or unclean.
 //
-//   - how: text
-//   - partition: a partition, such as t-0, or nothing
+//   - how: a string
+//   - partition: a partition, such as t-0 (optional)
 func Elect(how string, partition ...string) *ElectStep {
 	return &ElectStep{line.New("elect", how, line.Any(partition))}
 }
 
-// ElectStep is the line that [Elect] makes.
+// ElectStep is the line that [Elect] returns.
 type ElectStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ElectStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *ElectStep) Error(value string) *ElectStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Reassign: Begins to move a partition's replicas, or cancels it.
+// Reassign: Starts or cancels a partition reassignment.
 //
-//   - partition: a partition, such as t-0, or nothing
+//   - partition: a partition, such as t-0 (optional)
 func Reassign(partition ...string) *ReassignStep {
 	return &ReassignStep{line.New("reassign", line.Any(partition))}
 }
 
-// ReassignStep is the line that [Reassign] makes.
+// ReassignStep is the line that [Reassign] returns.
 type ReassignStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ReassignStep) Step() *line.Line {
 	return l.line
 }
 
-// To: the new replicas, the preferred leader first: the nodes' ids; none for none.
+// To: the target replicas, starting with the preferred leader: node ids, or no arguments for an empty list.
 func (l *ReassignStep) To(value ...int) *ReassignStep {
 	l.line.Props["to"] = line.Nodes(value...)
 	return l
 }
 
-// Cancel: cancels the reassignment that is going on instead (false).
+// Cancel: cancel the ongoing reassignment instead (default: false).
 func (l *ReassignStep) Cancel(value bool) *ReassignStep {
 	l.line.Props["cancel"] = value
 	return l
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *ReassignStep) Error(value string) *ReassignStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Unregister: Removes a broker's registration.
+// Unregister: Unregisters a broker from the cluster.
 //
-//   - broker: a node's id
+//   - broker: a node id
 func Unregister(broker int) *UnregisterStep {
 	return &UnregisterStep{line.New("unregister", broker)}
 }
 
-// UnregisterStep is the line that [Unregister] makes.
+// UnregisterStep is the line that [Unregister] returns.
 type UnregisterStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *UnregisterStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *UnregisterStep) Error(value string) *UnregisterStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Profile: The block belongs only to runs with one of these releases: "3.6", ">=3.7", "<4.0".
+// Profile: Applies the block only to runs whose Kafka version matches one of the conditions, such as "3.6", ">=3.7" or "<4.0".
 //
-//   - release: a Kafka release in quotes, such as "3.6"
+//   - release: a Kafka version in quotes, such as "3.6"
 func Profile(release ...string) *ProfileStep {
 	return &ProfileStep{line.New("profile", line.Any(release))}
 }
 
-// ProfileStep is the line that [Profile] makes.
+// ProfileStep is the line that [Profile] returns.
 type ProfileStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ProfileStep) Step() *line.Line {
 	return l.line
 }
 
-// Block: the lines in its block.
+// Block: adds nested lines.
 func (l *ProfileStep) Block(lines ...Step) *ProfileStep {
 	l.hold(lines)
 	return l
@@ -1389,19 +1393,19 @@ func (l *ProfileStep) hold(lines []Step) {
 	}
 }
 
-// Expect: What must hold now.
+// Expect: Checks that all expectations in the block pass now.
 func Expect(block ...expected.Expectation) *ExpectStep {
 	made := &ExpectStep{line.New("expect")}
 	made.hold(block)
 	return made
 }
 
-// ExpectStep is the line that [Expect] makes.
+// ExpectStep is the line that [Expect] returns.
 type ExpectStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ExpectStep) Step() *line.Line {
 	return l.line
 }
@@ -1412,30 +1416,30 @@ func (l *ExpectStep) hold(lines []expected.Expectation) {
 	}
 }
 
-// ExpectEventually: Lets time pass until all of it holds at once.
+// ExpectEventually: Waits until all expectations in the block pass at the same time.
 func ExpectEventually(block ...expected.Expectation) *ExpectEventuallyStep {
 	made := &ExpectEventuallyStep{line.New("expect-eventually")}
 	made.hold(block)
 	return made
 }
 
-// ExpectEventuallyStep is the line that [ExpectEventually] makes.
+// ExpectEventuallyStep is the line that [ExpectEventually] returns.
 type ExpectEventuallyStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ExpectEventuallyStep) Step() *line.Line {
 	return l.line
 }
 
-// Within: how long it may take (60s).
+// Within: the maximum time to wait (default: 60s).
 func (l *ExpectEventuallyStep) Within(value time.Duration) *ExpectEventuallyStep {
 	l.line.Props["within"] = line.Time(value)
 	return l
 }
 
-// NotBefore: how long it must take at least.
+// NotBefore: the minimum time before the expectations may pass.
 func (l *ExpectEventuallyStep) NotBefore(value time.Duration) *ExpectEventuallyStep {
 	l.line.Props["not-before"] = line.Time(value)
 	return l
@@ -1447,24 +1451,24 @@ func (l *ExpectEventuallyStep) hold(lines []expected.Expectation) {
 	}
 }
 
-// ExpectAlways: Lets time pass, during which all of it must hold at every moment.
+// ExpectAlways: Advances time, and checks that all expectations in the block pass at every moment.
 func ExpectAlways(block ...expected.Expectation) *ExpectAlwaysStep {
 	made := &ExpectAlwaysStep{line.New("expect-always")}
 	made.hold(block)
 	return made
 }
 
-// ExpectAlwaysStep is the line that [ExpectAlways] makes.
+// ExpectAlwaysStep is the line that [ExpectAlways] returns.
 type ExpectAlwaysStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ExpectAlwaysStep) Step() *line.Line {
 	return l.line
 }
 
-// During: how long (required).
+// During: the duration of the check (required).
 func (l *ExpectAlwaysStep) During(value time.Duration) *ExpectAlwaysStep {
 	l.line.Props["during"] = line.Time(value)
 	return l
@@ -1476,73 +1480,73 @@ func (l *ExpectAlwaysStep) hold(lines []expected.Expectation) {
 	}
 }
 
-// Load: A producer sends at a steady pace from here on, while the steps go on: a record a batch, none in a transaction. While 100
-// of them wait for their results it sends no more. How it goes is one line of each step in the report. Said again, it goes on at
-// the new pace. settle needs it to have ended.
+// Load: Starts producing at a fixed rate in the background while the following steps run. Each record is sent in its own batch,
+// outside any transaction. The load pauses while 100 records are pending. The report summarizes its results in one line per step.
+// Repeat the step to change the rate. The load must end before settle.
 //
 //   - producer: a name
 func Load(producer string) *LoadStep {
 	return &LoadStep{line.New("load", producer)}
 }
 
-// LoadStep is the line that [Load] makes.
+// LoadStep is the line that [Load] returns.
 type LoadStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *LoadStep) Step() *line.Line {
 	return l.line
 }
 
-// To: the partition; may be left out where the file has only one: a partition, such as t-0.
+// To: the partition; optional if the scenario has only one: a partition, such as t-0.
 func (l *LoadStep) To(value string) *LoadStep {
 	l.line.Props["to"] = value
 	return l
 }
 
-// Every: how long from one record to the next, 1ms or more (100ms).
+// Every: the interval between records, at least 1ms (default: 100ms).
 func (l *LoadStep) Every(value time.Duration) *LoadStep {
 	l.line.Props["every"] = line.Time(value)
 	return l
 }
 
-// During: for how long (until end-load, or the end of the file).
+// During: the duration of the load (default: until end-load or the end of the scenario).
 func (l *LoadStep) During(value time.Duration) *LoadStep {
 	l.line.Props["during"] = line.Time(value)
 	return l
 }
 
-// Prefix: what the records begin with, before a number from 0 (load).
+// Prefix: the prefix of the record values, which are numbered from 0 (default: load).
 func (l *LoadStep) Prefix(value string) *LoadStep {
 	l.line.Props["prefix"] = value
 	return l
 }
 
-// EndLoad: Ends what a producer sends in the background, and waits until each of its records has a result, whatever that is.
+// EndLoad: Stops a producer's background load, and waits until each of its records has succeeded or failed.
 //
 //   - producer: a name
 func EndLoad(producer string) *EndLoadStep {
 	return &EndLoadStep{line.New("end-load", producer)}
 }
 
-// EndLoadStep is the line that [EndLoad] makes.
+// EndLoadStep is the line that [EndLoad] returns.
 type EndLoadStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *EndLoadStep) Step() *line.Line {
 	return l.line
 }
 
-// Within: how long to wait for the results (the producer's delivery timeout).
+// Within: the maximum time to wait for the results (default: the producer's delivery timeout).
 func (l *EndLoadStep) Within(value time.Duration) *EndLoadStep {
 	l.line.Props["within"] = line.Time(value)
 	return l
 }
 
-// Subscribe: Subscribes a consumer with a group to topics. It joins while it polls.
+// Subscribe: Subscribes a consumer to topics. The consumer must have a group, which it joins during poll.
 //
 //   - consumer: a name
 //   - topic: a name
@@ -1550,34 +1554,34 @@ func Subscribe(consumer string, topic ...string) *SubscribeStep {
 	return &SubscribeStep{line.New("subscribe", consumer, line.Any(topic))}
 }
 
-// SubscribeStep is the line that [Subscribe] makes.
+// SubscribeStep is the line that [Subscribe] returns.
 type SubscribeStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *SubscribeStep) Step() *line.Line {
 	return l.line
 }
 
-// Unsubscribe: The consumer leaves its group in order.
+// Unsubscribe: Unsubscribes a consumer, which leaves its group gracefully.
 //
 //   - consumer: a name
 func Unsubscribe(consumer string) *UnsubscribeStep {
 	return &UnsubscribeStep{line.New("unsubscribe", consumer)}
 }
 
-// UnsubscribeStep is the line that [Unsubscribe] makes.
+// UnsubscribeStep is the line that [Unsubscribe] returns.
 type UnsubscribeStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *UnsubscribeStep) Step() *line.Line {
 	return l.line
 }
 
-// Assign: Gives a consumer partitions to read, without a group's help.
+// Assign: Assigns partitions to a consumer manually, without group management.
 //
 //   - consumer: a name
 //   - partition: a partition, such as t-0
@@ -1585,215 +1589,215 @@ func Assign(consumer string, partition ...string) *AssignStep {
 	return &AssignStep{line.New("assign", consumer, line.Any(partition))}
 }
 
-// AssignStep is the line that [Assign] makes.
+// AssignStep is the line that [Assign] returns.
 type AssignStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AssignStep) Step() *line.Line {
 	return l.line
 }
 
-// Poll: A consumer that was subscribed or assigned reads on, as Kafka's consumer does: it looks its position up, validates it
-// after an election, resets it, joins and heartbeats.
+// Poll: Polls a consumer that has a subscription or an assignment. Like Kafka's consumer, it joins its group, sends heartbeats,
+// looks up its positions, validates them after a leader change and resets them if necessary.
 //
 //   - consumer: a name
 func Poll(consumer string) *PollStep {
 	return &PollStep{line.New("poll", consumer)}
 }
 
-// PollStep is the line that [Poll] makes.
+// PollStep is the line that [Poll] returns.
 type PollStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *PollStep) Step() *line.Line {
 	return l.line
 }
 
-// AtLeast: it is over with so many records (0: it lasts for the whole time).
+// AtLeast: return as soon as this many records are read (default: 0, which polls for the whole duration).
 func (l *PollStep) AtLeast(value int) *PollStep {
 	l.line.Props["at-least"] = value
 	return l
 }
 
-// Within: how long it may take (5s).
+// Within: the maximum time to poll (default: 5s).
 func (l *PollStep) Within(value time.Duration) *PollStep {
 	l.line.Props["within"] = line.Time(value)
 	return l
 }
 
-// Error: what it ends in: Kafka's name of an error, LOG_TRUNCATION, NO_OFFSET_FOR_PARTITION (NONE).
+// Error: the expected error: a Kafka error name, LOG_TRUNCATION or NO_OFFSET_FOR_PARTITION (default: NONE).
 func (l *PollStep) Error(value string) *PollStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Wait: whether the next step waits for its end (true).
+// Wait: wait for the poll to finish before the next step (default: true).
 func (l *PollStep) Wait(value bool) *PollStep {
 	l.line.Props["wait"] = value
 	return l
 }
 
-// Seek: Moves a consumer's position.
+// Seek: Sets a consumer's position in a partition.
 //
 //   - consumer: a name
-//   - partition: a partition, such as t-0, or nothing
+//   - partition: a partition, such as t-0 (optional)
 func Seek(consumer string, partition ...string) *SeekStep {
 	return &SeekStep{line.New("seek", consumer, line.Any(partition))}
 }
 
-// SeekStep is the line that [Seek] makes.
+// SeekStep is the line that [Seek] returns.
 type SeekStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *SeekStep) Step() *line.Line {
 	return l.line
 }
 
-// To: beginning or end.
+// To: seek to the beginning or the end.
 func (l *SeekStep) To(value string) *SeekStep {
 	l.line.Props["to"] = value
 	return l
 }
 
-// Offset: or an offset.
+// Offset: seek to this offset.
 func (l *SeekStep) Offset(value int) *SeekStep {
 	l.line.Props["offset"] = value
 	return l
 }
 
-// Epoch: with offset: the leader epoch of the record before it, by which it is validated.
+// Epoch: with offset: the leader epoch of the previous record, used to validate the position.
 func (l *SeekStep) Epoch(value int) *SeekStep {
 	l.line.Props["epoch"] = value
 	return l
 }
 
-// Commit: A consumer commits for its group.
+// Commit: Commits offsets for a consumer's group.
 //
 //   - consumer: a name
-//   - partition: a partition, such as t-0, or nothing
+//   - partition: a partition, such as t-0 (optional)
 func Commit(consumer string, partition ...string) *CommitStep {
 	return &CommitStep{line.New("commit", consumer, line.Any(partition))}
 }
 
-// CommitStep is the line that [Commit] makes.
+// CommitStep is the line that [Commit] returns.
 type CommitStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *CommitStep) Step() *line.Line {
 	return l.line
 }
 
-// Offset: this offset of the partition (its positions, when there is none).
+// Offset: the offset to commit for the partition (default: the consumer's current positions).
 func (l *CommitStep) Offset(value int) *CommitStep {
 	l.line.Props["offset"] = value
 	return l
 }
 
-// Generation: claims to be in this generation, or member epoch, whatever the consumer itself knows by now.
+// Generation: send this generation or member epoch instead of the consumer's own.
 func (l *CommitStep) Generation(value int) *CommitStep {
 	l.line.Props["generation"] = value
 	return l
 }
 
-// Error: what it ends in: Kafka's name of an error, or COMMIT_FAILED (NONE).
+// Error: the expected error: a Kafka error name or COMMIT_FAILED (default: NONE).
 func (l *CommitStep) Error(value string) *CommitStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Wait: whether the next step waits for its end (true).
+// Wait: wait for the commit to finish before the next step (default: true).
 func (l *CommitStep) Wait(value bool) *CommitStep {
 	l.line.Props["wait"] = value
 	return l
 }
 
-// Heartbeat: A heartbeat of the classic protocol in a member's name, besides those that it sends by itself: shows what the
-// coordinator answers.
+// Heartbeat: Sends an extra classic-protocol heartbeat on behalf of a member, and checks the coordinator's response.
 //
 //   - consumer: a name
 func Heartbeat(consumer string) *HeartbeatStep {
 	return &HeartbeatStep{line.New("heartbeat", consumer)}
 }
 
-// HeartbeatStep is the line that [Heartbeat] makes.
+// HeartbeatStep is the line that [Heartbeat] returns.
 type HeartbeatStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *HeartbeatStep) Step() *line.Line {
 	return l.line
 }
 
-// Generation: claims to be in this generation (the one that it is in).
+// Generation: the generation to send (default: the member's current generation).
 func (l *HeartbeatStep) Generation(value int) *HeartbeatStep {
 	l.line.Props["generation"] = value
 	return l
 }
 
-// Error: the answer must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *HeartbeatStep) Error(value string) *HeartbeatStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// FetchFrom: A consumer reads from this broker, whoever leads; from the leader again, when there is none.
+// FetchFrom: Makes a consumer fetch from the given broker, even if it is not the leader. Omit the broker to fetch from the leader
+// again.
 //
 //   - consumer: a name
-//   - broker: a node's id, or nothing
+//   - broker: a node id (optional)
 func FetchFrom(consumer string, broker ...int) *FetchFromStep {
 	return &FetchFromStep{line.New("fetch-from", consumer, line.Any(broker))}
 }
 
-// FetchFromStep is the line that [FetchFrom] makes.
+// FetchFromStep is the line that [FetchFrom] returns.
 type FetchFromStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *FetchFromStep) Step() *line.Line {
 	return l.line
 }
 
-// End: A consumer's process dies: it leaves no group in order.
+// End: Kills a consumer's process, so that it does not leave its group gracefully.
 //
 //   - consumer: a name
 func End(consumer string) *EndStep {
 	return &EndStep{line.New("end", consumer)}
 }
 
-// EndStep is the line that [End] makes.
+// EndStep is the line that [End] returns.
 type EndStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *EndStep) Step() *line.Line {
 	return l.line
 }
 
-// ShareConsumer: A consumer of a share group (KIP-932) that is told step by step what to do. Its name is its member id. It sends
-// a heartbeat with each of its steps, and none between them.
+// ShareConsumer: Declares a share consumer (KIP-932), which acts only when a step requests it. Its name is its member id. It
+// sends a heartbeat with each of its steps, and none in between.
 //
 //   - name: a name
 func ShareConsumer(name string) *ShareConsumerStep {
 	return &ShareConsumerStep{line.New("share-consumer", name)}
 }
 
-// ShareConsumerStep is the line that [ShareConsumer] makes.
+// ShareConsumerStep is the line that [ShareConsumer] returns.
 type ShareConsumerStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ShareConsumerStep) Step() *line.Line {
 	return l.line
 }
@@ -1804,32 +1808,32 @@ func (l *ShareConsumerStep) Group(value string) *ShareConsumerStep {
 	return l
 }
 
-// User: logs in as this user (nobody: it comes by a listener without logins).
+// User: authenticate as this user with SASL (default: connect without authentication).
 func (l *ShareConsumerStep) User(value string) *ShareConsumerStep {
 	l.line.Props["user"] = value
 	return l
 }
 
-// Password: its password (the one that the user has at this line).
+// Password: the password (default: the user's password at this point of the scenario).
 func (l *ShareConsumerStep) Password(value string) *ShareConsumerStep {
 	l.line.Props["password"] = value
 	return l
 }
 
-// Mechanism: sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (SCRAM-SHA-256).
+// Mechanism: sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default: SCRAM-SHA-256).
 func (l *ShareConsumerStep) Mechanism(value string) *ShareConsumerStep {
 	l.line.Props["mechanism"] = value
 	return l
 }
 
-// Renews: logs in again before its session ends, as clients do since Kafka 2.2 (true).
+// Renews: re-authenticate before the session expires, as clients do since Kafka 2.2 (default: true).
 func (l *ShareConsumerStep) Renews(value bool) *ShareConsumerStep {
 	l.line.Props["renews"] = value
 	return l
 }
 
-// ShareJoin: Joins its share group for these topics, and waits until it may read a partition. A new group begins where the log
-// ends when somebody first asks for records.
+// ShareJoin: Joins the share group with a subscription to these topics, and waits until a partition is assigned. A new group
+// starts at the end of the log as of its first fetch.
 //
 //   - shareConsumer: a name
 //   - topic: a name
@@ -1837,212 +1841,213 @@ func ShareJoin(shareConsumer string, topic ...string) *ShareJoinStep {
 	return &ShareJoinStep{line.New("share-join", shareConsumer, line.Any(topic))}
 }
 
-// ShareJoinStep is the line that [ShareJoin] makes.
+// ShareJoinStep is the line that [ShareJoin] returns.
 type ShareJoinStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ShareJoinStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *ShareJoinStep) Error(value string) *ShareJoinStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Within: how long it may take (60s).
+// Within: the maximum time to wait (default: 60s).
 func (l *ShareJoinStep) Within(value time.Duration) *ShareJoinStep {
 	l.line.Props["within"] = line.Time(value)
 	return l
 }
 
-// SharePoll: Asks a partition's leader for records. Those that it is given are its own until it acknowledges them or their lock
-// expires (group.share.record.lock.duration.ms).
+// SharePoll: Acquires records from a partition's leader. They stay locked for this consumer until it acknowledges them or the
+// lock expires (group.share.record.lock.duration.ms).
 //
 //   - shareConsumer: a name
-//   - partition: a partition, such as t-0, or nothing
+//   - partition: a partition, such as t-0 (optional)
 func SharePoll(shareConsumer string, partition ...string) *SharePollStep {
 	return &SharePollStep{line.New("share-poll", shareConsumer, line.Any(partition))}
 }
 
-// SharePollStep is the line that [SharePoll] makes.
+// SharePollStep is the line that [SharePoll] returns.
 type SharePollStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *SharePollStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *SharePollStep) Error(value string) *SharePollStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Acknowledge: Says what became of records that it was given, of all of them when none is named: accept (done), release (somebody
-// may try again), reject (nobody shall). With renew it keeps them, and their locks begin anew.
+// Acknowledge: Acknowledges the given acquired records, or all of them if none are given. The types are accept (processed),
+// release (available for redelivery), reject (never redelivered) and renew (keep the records and extend their locks).
 //
 //   - shareConsumer: a name
-//   - how: text
-//   - record: text
+//   - how: a string
+//   - record: a string
 func Acknowledge(shareConsumer string, how string, record ...string) *AcknowledgeStep {
 	return &AcknowledgeStep{line.New("acknowledge", shareConsumer, how, line.Any(record))}
 }
 
-// AcknowledgeStep is the line that [Acknowledge] makes.
+// AcknowledgeStep is the line that [Acknowledge] returns.
 type AcknowledgeStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AcknowledgeStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *AcknowledgeStep) Error(value string) *AcknowledgeStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// ShareLeave: Leaves its share group in order.
+// ShareLeave: Leaves the share group gracefully.
 //
 //   - shareConsumer: a name
 func ShareLeave(shareConsumer string) *ShareLeaveStep {
 	return &ShareLeaveStep{line.New("share-leave", shareConsumer)}
 }
 
-// ShareLeaveStep is the line that [ShareLeave] makes.
+// ShareLeaveStep is the line that [ShareLeave] returns.
 type ShareLeaveStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ShareLeaveStep) Step() *line.Line {
 	return l.line
 }
 
-// Error: the result must be this (NONE): Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *ShareLeaveStep) Error(value string) *ShareLeaveStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Start: Starts nodes that are down, on the disks that they left behind.
+// Start: Starts nodes that are down, with the data left on their disks.
 //
-//   - node: a node's id
+//   - node: a node id
 func Start(node ...int) *StartStep {
 	return &StartStep{line.New("start", line.Any(node))}
 }
 
-// StartStep is the line that [Start] makes.
+// StartStep is the line that [Start] returns.
 type StartStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *StartStep) Step() *line.Line {
 	return l.line
 }
 
-// Stop: Stops nodes in order. A broker hands its leaderships over first (controlled shutdown); the step waits for its end.
+// Stop: Shuts nodes down gracefully and waits until they have stopped. A broker first hands over its leaderships (controlled
+// shutdown).
 //
-//   - node: a node's id
+//   - node: a node id
 func Stop(node ...int) *StopStep {
 	return &StopStep{line.New("stop", line.Any(node))}
 }
 
-// StopStep is the line that [Stop] makes.
+// StopStep is the line that [Stop] returns.
 type StopStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *StopStep) Step() *line.Line {
 	return l.line
 }
 
-// BeginStop: As stop, but does not wait for the end.
+// BeginStop: Starts a graceful shutdown like stop, but does not wait for it to finish.
 //
-//   - node: a node's id
+//   - node: a node id
 func BeginStop(node ...int) *BeginStopStep {
 	return &BeginStopStep{line.New("begin-stop", line.Any(node))}
 }
 
-// BeginStopStep is the line that [BeginStop] makes.
+// BeginStopStep is the line that [BeginStop] returns.
 type BeginStopStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *BeginStopStep) Step() *line.Line {
 	return l.line
 }
 
-// Restart: Stops nodes in order, and starts them again.
+// Restart: Shuts nodes down gracefully and starts them again.
 //
-//   - node: a node's id
+//   - node: a node id
 func Restart(node ...int) *RestartStep {
 	return &RestartStep{line.New("restart", line.Any(node))}
 }
 
-// RestartStep is the line that [Restart] makes.
+// RestartStep is the line that [Restart] returns.
 type RestartStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *RestartStep) Step() *line.Line {
 	return l.line
 }
 
-// Crash: Kills the processes of nodes. What they had written stays.
+// Crash: Kills the processes of nodes. Data that they have written survives.
 //
-//   - node: a node's id
+//   - node: a node id
 func Crash(node ...int) *CrashStep {
 	return &CrashStep{line.New("crash", line.Any(node))}
 }
 
-// CrashStep is the line that [Crash] makes.
+// CrashStep is the line that [Crash] returns.
 type CrashStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *CrashStep) Step() *line.Line {
 	return l.line
 }
 
-// PowerLoss: Cuts the power of nodes. What they had flushed stays; of the rest what is said here, else a part that is drawn from
-// the seed.
+// PowerLoss: Simulates a power failure on nodes. Flushed data survives. Use keeps to choose which unflushed data survives; by
+// default it is a random part, determined by the seed.
 //
-//   - node: a node's id
+//   - node: a node id
 func PowerLoss(node ...int) *PowerLossStep {
 	return &PowerLossStep{line.New("power-loss", line.Any(node))}
 }
 
-// PowerLossStep is the line that [PowerLoss] makes.
+// PowerLossStep is the line that [PowerLoss] returns.
 type PowerLossStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *PowerLossStep) Step() *line.Line {
 	return l.line
 }
 
-// Keeps: nothing or everything of what was not flushed, where the block does not say.
+// Keeps: the unflushed data that survives in partitions not listed in the block: nothing or everything.
 func (l *PowerLossStep) Keeps(value string) *PowerLossStep {
 	l.line.Props["keeps"] = value
 	return l
 }
 
-// Block: the lines in its block.
+// Block: adds nested lines.
 func (l *PowerLossStep) Block(lines ...Keep) *PowerLossStep {
 	l.hold(lines)
 	return l
@@ -2054,984 +2059,1004 @@ func (l *PowerLossStep) hold(lines []Keep) {
 	}
 }
 
-// Pause: Stops the processes of nodes as SIGSTOP does: their connections stay open, nothing moves. Zombies.
+// Pause: Suspends the processes of nodes, like SIGSTOP. Their connections stay open, but they do nothing until resume. Use it to
+// create zombies.
 //
-//   - node: a node's id
+//   - node: a node id
 func Pause(node ...int) *PauseStep {
 	return &PauseStep{line.New("pause", line.Any(node))}
 }
 
-// PauseStep is the line that [Pause] makes.
+// PauseStep is the line that [Pause] returns.
 type PauseStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *PauseStep) Step() *line.Line {
 	return l.line
 }
 
-// Resume: Lets paused nodes go on; everything that waited for them arrives.
+// Resume: Resumes paused nodes. They then receive everything that was queued for them.
 //
-//   - node: a node's id
+//   - node: a node id
 func Resume(node ...int) *ResumeStep {
 	return &ResumeStep{line.New("resume", line.Any(node))}
 }
 
-// ResumeStep is the line that [Resume] makes.
+// ResumeStep is the line that [Resume] returns.
 type ResumeStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ResumeStep) Step() *line.Line {
 	return l.line
 }
 
-// Fence: The controller fences a broker, and hears none of its heartbeats until this is healed.
+// Fence: Makes the controller fence a broker and ignore its heartbeats until the fault is healed.
 //
-//   - broker: a node's id
+//   - broker: a node id
 func Fence(broker int) *FenceStep {
 	return &FenceStep{line.New("fence", broker)}
 }
 
-// FenceStep is the line that [Fence] makes.
+// FenceStep is the line that [Fence] returns.
 type FenceStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *FenceStep) Step() *line.Line {
 	return l.line
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (l *FenceStep) As(value string) *FenceStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// ExpireSession: The controller finds a broker's session expired, once: it fences it; the next heartbeat may unfence it.
+// ExpireSession: Expires a broker's session once. The controller fences the broker, and its next heartbeat can unfence it.
 //
-//   - broker: a node's id
+//   - broker: a node id
 func ExpireSession(broker int) *ExpireSessionStep {
 	return &ExpireSessionStep{line.New("expire-session", broker)}
 }
 
-// ExpireSessionStep is the line that [ExpireSession] makes.
+// ExpireSessionStep is the line that [ExpireSession] returns.
 type ExpireSessionStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ExpireSessionStep) Step() *line.Line {
 	return l.line
 }
 
-// WrongCertificate: Clients that connect to a broker are shown a wrong certificate, until healed: one of an unknown-authority, or
-// one for an other-host. Only a served cluster with certificates of klamm's own has any (klamm serve --secure ssl): no client of
-// a file speaks TLS.
+// WrongCertificate: Makes a broker present an invalid TLS certificate to new client connections until the fault is healed:
+// unknown-authority (an untrusted CA) or other-host (a hostname mismatch). Requires a running cluster with certificates generated
+// by klamm (klamm serve --secure ssl), because the clients in a scenario file do not use TLS.
 //
-//   - broker: a node's id
-//   - what: text
+//   - broker: a node id
+//   - what: a string
 func WrongCertificate(broker int, what string) *WrongCertificateStep {
 	return &WrongCertificateStep{line.New("wrong-certificate", broker, what)}
 }
 
-// WrongCertificateStep is the line that [WrongCertificate] makes.
+// WrongCertificateStep is the line that [WrongCertificate] returns.
 type WrongCertificateStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *WrongCertificateStep) Step() *line.Line {
 	return l.line
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (l *WrongCertificateStep) As(value string) *WrongCertificateStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// MayNotFire: it is no failure that the fault never fires (false).
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
 func (l *WrongCertificateStep) MayNotFire(value bool) *WrongCertificateStep {
 	l.line.Props["may-not-fire"] = value
 	return l
 }
 
-// Slow: A slow machine, until healed.
+// Slow: Slows a node down until the fault is healed.
 //
-//   - node: a node's id
+//   - node: a node id
 func Slow(node int) *SlowStep {
 	return &SlowStep{line.New("slow", node)}
 }
 
-// SlowStep is the line that [Slow] makes.
+// SlowStep is the line that [Slow] returns.
 type SlowStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *SlowStep) Step() *line.Line {
 	return l.line
 }
 
-// By: how much longer each of its steps takes.
+// By: the delay added to each processing step of the node.
 func (l *SlowStep) By(value time.Duration) *SlowStep {
 	l.line.Props["by"] = line.Time(value)
 	return l
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (l *SlowStep) As(value string) *SlowStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// Skew: Sets a node's wall clock off; healed, it is right again.
+// Skew: Skews a node's wall clock until the fault is healed.
 //
-//   - node: a node's id
+//   - node: a node id
 func Skew(node int) *SkewStep {
 	return &SkewStep{line.New("skew", node)}
 }
 
-// SkewStep is the line that [Skew] makes.
+// SkewStep is the line that [Skew] returns.
 type SkewStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *SkewStep) Step() *line.Line {
 	return l.line
 }
 
-// Ahead: how far its wall clock is set ahead.
+// Ahead: set the wall clock ahead by this duration.
 func (l *SkewStep) Ahead(value time.Duration) *SkewStep {
 	l.line.Props["ahead"] = line.Time(value)
 	return l
 }
 
-// Behind: how far its wall clock is set behind.
+// Behind: set the wall clock back by this duration.
 func (l *SkewStep) Behind(value time.Duration) *SkewStep {
 	l.line.Props["behind"] = line.Time(value)
 	return l
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (l *SkewStep) As(value string) *SkewStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// Jump: A node's monotonic clock jumps ahead, as after its machine was suspended.
+// Jump: Moves a node's monotonic clock forward, as if its machine had been suspended.
 //
-//   - node: a node's id
+//   - node: a node id
 func Jump(node int) *JumpStep {
 	return &JumpStep{line.New("jump", node)}
 }
 
-// JumpStep is the line that [Jump] makes.
+// JumpStep is the line that [Jump] returns.
 type JumpStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *JumpStep) Step() *line.Line {
 	return l.line
 }
 
-// By: how far.
+// By: the size of the jump.
 func (l *JumpStep) By(value time.Duration) *JumpStep {
 	l.line.Props["by"] = line.Time(value)
 	return l
 }
 
-// Drift: A node's clocks run too fast or too slow, until healed.
+// Drift: Makes a node's clocks run fast or slow until the fault is healed.
 //
-//   - node: a node's id
+//   - node: a node id
 func Drift(node int) *DriftStep {
 	return &DriftStep{line.New("drift", node)}
 }
 
-// DriftStep is the line that [Drift] makes.
+// DriftStep is the line that [Drift] returns.
 type DriftStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *DriftStep) Step() *line.Line {
 	return l.line
 }
 
-// Ppm: millionths that its clocks are too fast; negative for too slow.
+// Ppm: the drift in parts per million; positive is fast, negative is slow.
 func (l *DriftStep) Ppm(value int) *DriftStep {
 	l.line.Props["ppm"] = value
 	return l
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (l *DriftStep) As(value string) *DriftStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// Link: Changes how messages travel between two nodes, for good.
+// Link: Permanently sets the latency of the link between two nodes.
 //
-//   - from: a node's id
-//   - to: a node's id
+//   - from: a node id
+//   - to: a node id
 func Link(from int, to int) *LinkStep {
 	return &LinkStep{line.New("link", from, to)}
 }
 
-// LinkStep is the line that [Link] makes.
+// LinkStep is the line that [Link] returns.
 type LinkStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *LinkStep) Step() *line.Line {
 	return l.line
 }
 
-// Latency: how long a message takes (0s).
+// Latency: the latency of each message (default: 0s).
 func (l *LinkStep) Latency(value time.Duration) *LinkStep {
 	l.line.Props["latency"] = line.Time(value)
 	return l
 }
 
-// Jitter: how much longer it may take, drawn evenly (0s).
+// Jitter: the maximum extra latency, uniformly distributed (default: 0s).
 func (l *LinkStep) Jitter(value time.Duration) *LinkStep {
 	l.line.Props["jitter"] = line.Time(value)
 	return l
 }
 
-// OneWay: only from the first to the second (false).
+// OneWay: apply only from the first node to the second (default: false).
 func (l *LinkStep) OneWay(value bool) *LinkStep {
 	l.line.Props["one-way"] = value
 	return l
 }
 
-// Cut: Messages do not get through between the first and each of the others, and nobody is told. A peer is a node's id, clients,
-// or anyone.
+// Cut: Blocks messages between the first peer and each of the others, without closing their connections or notifying either side.
+// A peer is a node id, clients or anyone.
 //
-//   - from: a node's id, Clients or Anyone
-//   - to: a node's id, Clients or Anyone
+//   - from: a node id, Clients or Anyone
+//   - to: a node id, Clients or Anyone
 func Cut(from Peer, to ...Peer) *CutStep {
 	return &CutStep{line.New("cut", from, line.Any(to))}
 }
 
-// CutStep is the line that [Cut] makes.
+// CutStep is the line that [Cut] returns.
 type CutStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *CutStep) Step() *line.Line {
 	return l.line
 }
 
-// OneWay: only from the first to the others (false).
+// OneWay: block only messages from the first peer to the others (default: false).
 func (l *CutStep) OneWay(value bool) *CutStep {
 	l.line.Props["one-way"] = value
 	return l
 }
 
-// Messages: only requests, or only answers.
+// Messages: block only one kind of message: requests, or answers for responses (default: all).
 func (l *CutStep) Messages(value string) *CutStep {
 	l.line.Props["messages"] = value
 	return l
 }
 
-// Lost: messages are gone for good; else they wait until it is healed (false).
+// Lost: drop the messages instead of holding them until the fault is healed (default: false).
 func (l *CutStep) Lost(value bool) *CutStep {
 	l.line.Props["lost"] = value
 	return l
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (l *CutStep) As(value string) *CutStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// MayNotFire: it is no failure that the fault never fires (false).
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
 func (l *CutStep) MayNotFire(value bool) *CutStep {
 	l.line.Props["may-not-fire"] = value
 	return l
 }
 
-// PartitionNetwork: Nothing gets from one group of nodes to another.
+// PartitionNetwork: Creates a network partition that blocks all messages between the given groups of nodes.
 //
-//   - group: the nodes' ids; none for none
+//   - group: node ids, or no arguments for an empty list
 func PartitionNetwork(group ...[]int) *PartitionNetworkStep {
 	return &PartitionNetworkStep{line.New("partition-network", line.Groups(group...))}
 }
 
-// PartitionNetworkStep is the line that [PartitionNetwork] makes.
+// PartitionNetworkStep is the line that [PartitionNetwork] returns.
 type PartitionNetworkStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *PartitionNetworkStep) Step() *line.Line {
 	return l.line
 }
 
-// Lost: messages are gone for good; else they wait until it is healed (false).
+// Lost: drop the messages instead of holding them until the fault is healed (default: false).
 func (l *PartitionNetworkStep) Lost(value bool) *PartitionNetworkStep {
 	l.line.Props["lost"] = value
 	return l
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (l *PartitionNetworkStep) As(value string) *PartitionNetworkStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// MayNotFire: it is no failure that the fault never fires (false).
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
 func (l *PartitionNetworkStep) MayNotFire(value bool) *PartitionNetworkStep {
 	l.line.Props["may-not-fire"] = value
 	return l
 }
 
-// DelayLink: A slow link, until healed: one of latency, jitter and bytes-per-second.
+// DelayLink: Slows a link down until the fault is healed. Specify exactly one of latency, jitter and bytes-per-second.
 //
-//   - from: a node's id, Clients or Anyone
-//   - to: a node's id, Clients or Anyone
+//   - from: a node id, Clients or Anyone
+//   - to: a node id, Clients or Anyone
 func DelayLink(from Peer, to Peer) *DelayLinkStep {
 	return &DelayLinkStep{line.New("delay-link", from, to)}
 }
 
-// DelayLinkStep is the line that [DelayLink] makes.
+// DelayLinkStep is the line that [DelayLink] returns.
 type DelayLinkStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *DelayLinkStep) Step() *line.Line {
 	return l.line
 }
 
-// Latency: how much longer each message takes.
+// Latency: the latency added to each message.
 func (l *DelayLinkStep) Latency(value time.Duration) *DelayLinkStep {
 	l.line.Props["latency"] = line.Time(value)
 	return l
 }
 
-// Jitter: how much longer each may take, drawn evenly.
+// Jitter: the maximum random latency added to each message, uniformly distributed.
 func (l *DelayLinkStep) Jitter(value time.Duration) *DelayLinkStep {
 	l.line.Props["jitter"] = line.Time(value)
 	return l
 }
 
-// BytesPerSecond: how much gets through.
+// BytesPerSecond: the bandwidth limit.
 func (l *DelayLinkStep) BytesPerSecond(value int) *DelayLinkStep {
 	l.line.Props["bytes-per-second"] = value
 	return l
 }
 
-// OneWay: only from the first to the second (false).
+// OneWay: apply only from the first peer to the second (default: false).
 func (l *DelayLinkStep) OneWay(value bool) *DelayLinkStep {
 	l.line.Props["one-way"] = value
 	return l
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (l *DelayLinkStep) As(value string) *DelayLinkStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// MayNotFire: it is no failure that the fault never fires (false).
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
 func (l *DelayLinkStep) MayNotFire(value bool) *DelayLinkStep {
 	l.line.Props["may-not-fire"] = value
 	return l
 }
 
-// Reset: Every connection between the two is reset, once; both are told.
+// Reset: Resets all connections between two peers once. Both sides see the disconnect.
 //
-//   - from: a node's id, Clients or Anyone
-//   - to: a node's id, Clients or Anyone
+//   - from: a node id, Clients or Anyone
+//   - to: a node id, Clients or Anyone
 func Reset(from Peer, to Peer) *ResetStep {
 	return &ResetStep{line.New("reset", from, to)}
 }
 
-// ResetStep is the line that [Reset] makes.
+// ResetStep is the line that [Reset] returns.
 type ResetStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ResetStep) Step() *line.Line {
 	return l.line
 }
 
-// MayNotFire: it is no failure that the fault never fires (false).
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
 func (l *ResetStep) MayNotFire(value bool) *ResetStep {
 	l.line.Props["may-not-fire"] = value
 	return l
 }
 
-// HoldFetches: The fetches that these brokers send to leaders wait on their way until release-fetches. A fetch that the leader
-// has already is answered as ever: let a second pass first. Heartbeats and metadata flow on.
+// HoldFetches: Holds the replica fetches that these brokers send to leaders until release-fetches. A fetch that has already
+// reached the leader still gets its response, so advance one second first. Heartbeats and metadata fetches are not affected.
 //
-//   - follower: a node's id
+//   - follower: a node id
 func HoldFetches(follower ...int) *HoldFetchesStep {
 	return &HoldFetchesStep{line.New("hold-fetches", line.Any(follower))}
 }
 
-// HoldFetchesStep is the line that [HoldFetches] makes.
+// HoldFetchesStep is the line that [HoldFetches] returns.
 type HoldFetchesStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *HoldFetchesStep) Step() *line.Line {
 	return l.line
 }
 
-// MayNotFire: it is no failure that the fault never fires (false).
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
 func (l *HoldFetchesStep) MayNotFire(value bool) *HoldFetchesStep {
 	l.line.Props["may-not-fire"] = value
 	return l
 }
 
-// ReleaseFetches: Lets held fetches go; of all brokers, when none is named.
+// ReleaseFetches: Releases the held fetches of these brokers, or of all brokers if none are given.
 //
-//   - follower: a node's id
+//   - follower: a node id
 func ReleaseFetches(follower ...int) *ReleaseFetchesStep {
 	return &ReleaseFetchesStep{line.New("release-fetches", line.Any(follower))}
 }
 
-// ReleaseFetchesStep is the line that [ReleaseFetches] makes.
+// ReleaseFetchesStep is the line that [ReleaseFetches] returns.
 type ReleaseFetchesStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ReleaseFetchesStep) Step() *line.Line {
 	return l.line
 }
 
-// Fault: Something happens to requests that fit all that is said: exactly one of do, answer, delay, delay-answer, truncate,
-// corrupt and throttle. The API is named as Kafka does: Produce, Fetch, AlterPartition; none is any.
+// Fault: Injects a fault into the requests that match every given filter. Specify exactly one action: do, answer, delay,
+// delay-response, truncate-response, corrupt-response or throttle. Name the API as Kafka does, such as Produce, Fetch or
+// AlterPartition, or omit it to match all APIs.
 //
-//   - api: text, or nothing
+//   - api: a string (optional)
 func Fault(api ...string) *FaultStep {
 	return &FaultStep{line.New("fault", line.Any(api))}
 }
 
-// FaultStep is the line that [Fault] makes.
+// FaultStep is the line that [Fault] returns.
 type FaultStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *FaultStep) Step() *line.Line {
 	return l.line
 }
 
-// From: from clients, nodes or one node.
+// From: match requests from clients, from nodes or from one node id.
 func (l *FaultStep) From(value string) *FaultStep {
 	l.line.Props["from"] = value
 	return l
 }
 
-// To: to this node.
+// To: match requests sent to this node.
 func (l *FaultStep) To(value int) *FaultStep {
 	l.line.Props["to"] = value
 	return l
 }
 
-// Client: with this client.id.
+// Client: match requests with this client.id.
 func (l *FaultStep) Client(value string) *FaultStep {
 	l.line.Props["client"] = value
 	return l
 }
 
-// Topic: about this topic.
+// Topic: match requests for this topic.
 func (l *FaultStep) Topic(value string) *FaultStep {
 	l.line.Props["topic"] = value
 	return l
 }
 
-// Of: about this partition: a partition, such as t-0.
+// Of: match requests for this partition: a partition, such as t-0.
 func (l *FaultStep) Of(value string) *FaultStep {
 	l.line.Props["of"] = value
 	return l
 }
 
-// Nth: only the nth that fits.
+// Nth: affect only the nth matching request, counting from 1.
 func (l *FaultStep) Nth(value int) *FaultStep {
 	l.line.Props["nth"] = value
 	return l
 }
 
-// Skip: so many that fit pass first.
+// Skip: skip this many matching requests first.
 func (l *FaultStep) Skip(value int) *FaultStep {
 	l.line.Props["skip"] = value
 	return l
 }
 
-// First: so many are hit (all).
+// First: affect only this many matching requests (default: all).
 func (l *FaultStep) First(value int) *FaultStep {
 	l.line.Props["first"] = value
 	return l
 }
 
-// Chance: each is hit with this chance: a number from 0 to 1.
+// Chance: affect each matching request with this probability: a number from 0 to 1.
 func (l *FaultStep) Chance(value float64) *FaultStep {
 	l.line.Props["chance"] = value
 	return l
 }
 
-// Do: drop, drop-answer, hold, hold-answer, close-before or close-after.
+// Do: drop, drop-response, hold, hold-response, close-before or close-after.
 func (l *FaultStep) Do(value string) *FaultStep {
 	l.line.Props["do"] = value
 	return l
 }
 
-// Answer: it is not handled, and answered with this error: Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER.
+// Answer: respond with this error without processing the request: a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *FaultStep) Answer(value string) *FaultStep {
 	l.line.Props["answer"] = value
 	return l
 }
 
-// Delay: it arrives so much later.
+// Delay: delay the request by this duration.
 func (l *FaultStep) Delay(value time.Duration) *FaultStep {
 	l.line.Props["delay"] = line.Time(value)
 	return l
 }
 
-// DelayAnswer: its answer leaves so much later.
+// DelayResponse: delay the response by this duration.
+func (l *FaultStep) DelayResponse(value time.Duration) *FaultStep {
+	l.line.Props["delay-response"] = line.Time(value)
+	return l
+}
+
+// DelayAnswer: an alias of delay-response.
 func (l *FaultStep) DelayAnswer(value time.Duration) *FaultStep {
 	l.line.Props["delay-answer"] = line.Time(value)
 	return l
 }
 
-// Truncate: only so many bytes of its answer arrive; then its connection is closed.
+// TruncateResponse: deliver only this many bytes of the response, then close the connection.
+func (l *FaultStep) TruncateResponse(value int) *FaultStep {
+	l.line.Props["truncate-response"] = value
+	return l
+}
+
+// Truncate: an alias of truncate-response.
 func (l *FaultStep) Truncate(value int) *FaultStep {
 	l.line.Props["truncate"] = value
 	return l
 }
 
-// Corrupt: this byte of its answer is flipped.
+// CorruptResponse: flip the byte at this position in the response.
+func (l *FaultStep) CorruptResponse(value int) *FaultStep {
+	l.line.Props["corrupt-response"] = value
+	return l
+}
+
+// Corrupt: an alias of corrupt-response.
 func (l *FaultStep) Corrupt(value int) *FaultStep {
 	l.line.Props["corrupt"] = value
 	return l
 }
 
-// Throttle: its answer says that the client was throttled for so long.
+// Throttle: throttle the client for this duration, and report that in the response.
 func (l *FaultStep) Throttle(value time.Duration) *FaultStep {
 	l.line.Props["throttle"] = line.Time(value)
 	return l
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (l *FaultStep) As(value string) *FaultStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// MayNotFire: it is no failure that the fault never fires (false).
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
 func (l *FaultStep) MayNotFire(value bool) *FaultStep {
 	l.line.Props["may-not-fire"] = value
 	return l
 }
 
-// Disk: Something happens to a node's disk, until healed: exactly one of full, error, slow, lost and rot.
+// Disk: Injects a disk fault on a node until it is healed. Specify exactly one of full, error, slow, lost and rot.
 //
-//   - node: a node's id
+//   - node: a node id
 func Disk(node int) *DiskStep {
 	return &DiskStep{line.New("disk", node)}
 }
 
-// DiskStep is the line that [Disk] makes.
+// DiskStep is the line that [Disk] returns.
 type DiskStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *DiskStep) Step() *line.Line {
 	return l.line
 }
 
-// Full: writes fail for want of room.
+// Full: fail writes because the disk is full.
 func (l *DiskStep) Full(value bool) *DiskStep {
 	l.line.Props["full"] = value
 	return l
 }
 
-// AfterBytes: with full: only after so many bytes more.
+// AfterBytes: with full: accept this many more bytes first.
 func (l *DiskStep) AfterBytes(value int) *DiskStep {
 	l.line.Props["after-bytes"] = value
 	return l
 }
 
-// Error: this fails: read, write or flush.
+// Error: fail this operation with an I/O error: read, write or flush.
 func (l *DiskStep) Error(value string) *DiskStep {
 	l.line.Props["error"] = value
 	return l
 }
 
-// Times: with error: so often.
+// Times: with error: the number of operations to fail.
 func (l *DiskStep) Times(value int) *DiskStep {
 	l.line.Props["times"] = value
 	return l
 }
 
-// Slow: an operation takes so much longer.
+// Slow: delay an operation by this duration.
 func (l *DiskStep) Slow(value time.Duration) *DiskStep {
 	l.line.Props["slow"] = line.Time(value)
 	return l
 }
 
-// On: with slow: read, write or flush.
+// On: with slow: the operation to delay: read, write or flush (default: write).
 func (l *DiskStep) On(value string) *DiskStep {
 	l.line.Props["on"] = value
 	return l
 }
 
-// Lost: the directory cannot be reached.
+// Lost: make the directory inaccessible.
 func (l *DiskStep) Lost(value bool) *DiskStep {
 	l.line.Props["lost"] = value
 	return l
 }
 
-// Rot: bits of the batch that holds this offset of the partition are flipped.
+// Rot: flip bits in the batch that contains this offset of the partition (bit rot).
 func (l *DiskStep) Rot(value int) *DiskStep {
 	l.line.Props["rot"] = value
 	return l
 }
 
-// Byte: with rot: which byte of the batch (61, the first behind its header).
+// Byte: with rot: the position of the byte in the batch (default: 61, the first byte after the header).
 func (l *DiskStep) Byte(value int) *DiskStep {
 	l.line.Props["byte"] = value
 	return l
 }
 
-// Mask: with rot: which bits (255).
+// Mask: with rot: the mask of the bits to flip (default: 255).
 func (l *DiskStep) Mask(value int) *DiskStep {
 	l.line.Props["mask"] = value
 	return l
 }
 
-// Of: only the files of this partition: a partition, such as t-0.
+// Of: affect only the files of this partition: a partition, such as t-0.
 func (l *DiskStep) Of(value string) *DiskStep {
 	l.line.Props["of"] = value
 	return l
 }
 
-// Path: only this file, or files under this directory.
+// Path: affect only this file, or the files under this directory.
 func (l *DiskStep) Path(value string) *DiskStep {
 	l.line.Props["path"] = value
 	return l
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (l *DiskStep) As(value string) *DiskStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// MayNotFire: it is no failure that the fault never fires (false).
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
 func (l *DiskStep) MayNotFire(value bool) *DiskStep {
 	l.line.Props["may-not-fire"] = value
 	return l
 }
 
-// MoveLeader: The controller makes another in-sync replica the leader, now.
+// MoveLeader: Makes the controller immediately move a partition's leadership to another in-sync replica.
 //
 //   - partition: a partition, such as t-0
-//   - to: a node's id
+//   - to: a node id
 func MoveLeader(partition string, to int) *MoveLeaderStep {
 	return &MoveLeaderStep{line.New("move-leader", partition, to)}
 }
 
-// MoveLeaderStep is the line that [MoveLeader] makes.
+// MoveLeaderStep is the line that [MoveLeader] returns.
 type MoveLeaderStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *MoveLeaderStep) Step() *line.Line {
 	return l.line
 }
 
-// HoldISR: The partition's ISR stays as it is, until healed: its leader's proposals do not reach the controller.
+// HoldISR: Freezes a partition's ISR until the fault is healed. The leader's ISR change requests do not reach the controller.
 //
 //   - partition: a partition, such as t-0
 func HoldISR(partition string) *HoldISRStep {
 	return &HoldISRStep{line.New("hold-isr", partition)}
 }
 
-// HoldISRStep is the line that [HoldISR] makes.
+// HoldISRStep is the line that [HoldISR] returns.
 type HoldISRStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *HoldISRStep) Step() *line.Line {
 	return l.line
 }
 
-// As: its name, for heal and fired.
+// As: a name for the fault, for use with heal and fired.
 func (l *HoldISRStep) As(value string) *HoldISRStep {
 	l.line.Props["as"] = value
 	return l
 }
 
-// MayNotFire: it is no failure that the fault never fires (false).
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
 func (l *HoldISRStep) MayNotFire(value bool) *HoldISRStep {
 	l.line.Props["may-not-fire"] = value
 	return l
 }
 
-// SetISR: The controller sets a partition's ISR, whatever the replicas hold.
+// SetISR: Makes the controller set a partition's ISR, regardless of which records the replicas have.
 //
 //   - partition: a partition, such as t-0
-//   - isr: the nodes' ids; none for none
+//   - isr: node ids, or no arguments for an empty list
 func SetISR(partition string, isr ...int) *SetISRStep {
 	return &SetISRStep{line.New("set-isr", partition, line.Nodes(isr...))}
 }
 
-// SetISRStep is the line that [SetISR] makes.
+// SetISRStep is the line that [SetISR] returns.
 type SetISRStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *SetISRStep) Step() *line.Line {
 	return l.line
 }
 
-// Roll: Every broker that holds the partition begins a new segment of its log, unless the last one is empty.
+// Roll: Rolls a new log segment on every replica of a partition, unless the active segment is empty.
 //
 //   - partition: a partition, such as t-0
 func Roll(partition string) *RollStep {
 	return &RollStep{line.New("roll", partition)}
 }
 
-// RollStep is the line that [Roll] makes.
+// RollStep is the line that [Roll] returns.
 type RollStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *RollStep) Step() *line.Line {
 	return l.line
 }
 
-// ApplyRetention: Every broker that holds the partition deletes at once what retention lets go.
+// ApplyRetention: Immediately deletes the data that is eligible under the retention settings, on every replica of a partition.
 //
 //   - partition: a partition, such as t-0
 func ApplyRetention(partition string) *ApplyRetentionStep {
 	return &ApplyRetentionStep{line.New("apply-retention", partition)}
 }
 
-// ApplyRetentionStep is the line that [ApplyRetention] makes.
+// ApplyRetentionStep is the line that [ApplyRetention] returns.
 type ApplyRetentionStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ApplyRetentionStep) Step() *line.Line {
 	return l.line
 }
 
-// Compact: Every broker that holds the partition, which must be of a compacted topic, compacts its log but for the last segment,
-// however little of it is dirty.
+// Compact: Compacts every replica of a partition, except for the active segment, regardless of the dirty ratio. The topic must be
+// compacted.
 //
 //   - partition: a partition, such as t-0
 func Compact(partition string) *CompactStep {
 	return &CompactStep{line.New("compact", partition)}
 }
 
-// CompactStep is the line that [Compact] makes.
+// CompactStep is the line that [Compact] returns.
 type CompactStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *CompactStep) Step() *line.Line {
 	return l.line
 }
 
-// MoveCoordinator: The controller makes another broker a group's coordinator, now.
+// MoveCoordinator: Makes the controller immediately move a group's coordinator to another broker.
 //
-//   - group: text
-//   - to: a node's id
+//   - group: a string
+//   - to: a node id
 func MoveCoordinator(group string, to int) *MoveCoordinatorStep {
 	return &MoveCoordinatorStep{line.New("move-coordinator", group, to)}
 }
 
-// MoveCoordinatorStep is the line that [MoveCoordinator] makes.
+// MoveCoordinatorStep is the line that [MoveCoordinator] returns.
 type MoveCoordinatorStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *MoveCoordinatorStep) Step() *line.Line {
 	return l.line
 }
 
-// AddController: Starts a controller that was not there. It follows until a client makes it a voter.
+// AddController: Starts a new controller. It follows the metadata log until a client adds it as a voter.
 //
-//   - controller: a node's id
+//   - controller: a node id
 func AddController(controller int) *AddControllerStep {
 	return &AddControllerStep{line.New("add-controller", controller)}
 }
 
-// AddControllerStep is the line that [AddController] makes.
+// AddControllerStep is the line that [AddController] returns.
 type AddControllerStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AddControllerStep) Step() *line.Line {
 	return l.line
 }
 
-// ForceRebalance: A group's coordinator begins a rebalance.
+// ForceRebalance: Makes a group's coordinator start a rebalance.
 //
-//   - group: text
+//   - group: a string
 func ForceRebalance(group string) *ForceRebalanceStep {
 	return &ForceRebalanceStep{line.New("force-rebalance", group)}
 }
 
-// ForceRebalanceStep is the line that [ForceRebalance] makes.
+// ForceRebalanceStep is the line that [ForceRebalance] returns.
 type ForceRebalanceStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ForceRebalanceStep) Step() *line.Line {
 	return l.line
 }
 
-// ExpireMember: A group's coordinator finds a member's session expired. The member goes by its id or its client.id.
+// ExpireMember: Makes a group's coordinator expire a member's session. Identify the member by its member id or its client.id.
 //
-//   - group: text
-//   - member: text
+//   - group: a string
+//   - member: a string
 func ExpireMember(group string, member string) *ExpireMemberStep {
 	return &ExpireMemberStep{line.New("expire-member", group, member)}
 }
 
-// ExpireMemberStep is the line that [ExpireMember] makes.
+// ExpireMemberStep is the line that [ExpireMember] returns.
 type ExpireMemberStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *ExpireMemberStep) Step() *line.Line {
 	return l.line
 }
 
-// Breakpoint: Holds a node at a named point until heal: after_append_before_ack, after_hw_advance_before_purgatory,
-// alterpartition_inflight, alterpartition_answer_inflight, between_truncate_and_fetch, follower_fetch_answer_inflight,
-// coordinator_loading, after_metadata_append_before_replication.
+// Breakpoint: Suspends a node at a named point in its processing until heal. The points are: after_append_before_ack,
+// after_hw_advance_before_purgatory, alterpartition_inflight, alterpartition_answer_inflight, between_truncate_and_fetch,
+// follower_fetch_answer_inflight, coordinator_loading, after_metadata_append_before_replication.
 //
 //   - name: a name
-//   - point: text
+//   - point: a string
 func Breakpoint(name string, point string) *BreakpointStep {
 	return &BreakpointStep{line.New("breakpoint", name, point)}
 }
 
-// BreakpointStep is the line that [Breakpoint] makes.
+// BreakpointStep is the line that [Breakpoint] returns.
 type BreakpointStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *BreakpointStep) Step() *line.Line {
 	return l.line
 }
 
-// Node: on this node only.
+// Node: trigger only on this node.
 func (l *BreakpointStep) Node(value int) *BreakpointStep {
 	l.line.Props["node"] = value
 	return l
 }
 
-// Of: for this partition only: a partition, such as t-0.
+// Of: trigger only for this partition: a partition, such as t-0.
 func (l *BreakpointStep) Of(value string) *BreakpointStep {
 	l.line.Props["of"] = value
 	return l
 }
 
-// Nth: the nth arrival (1).
+// Nth: trigger on the nth hit (default: 1).
 func (l *BreakpointStep) Nth(value int) *BreakpointStep {
 	l.line.Props["nth"] = value
 	return l
 }
 
-// MayNotFire: it is no failure that the fault never fires (false).
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
 func (l *BreakpointStep) MayNotFire(value bool) *BreakpointStep {
 	l.line.Props["may-not-fire"] = value
 	return l
 }
 
-// AwaitFired: Lets time pass until a fault or breakpoint has fired.
+// AwaitFired: Waits until a named fault or breakpoint has fired.
 //
 //   - fault: a name
 func AwaitFired(fault string) *AwaitFiredStep {
 	return &AwaitFiredStep{line.New("await-fired", fault)}
 }
 
-// AwaitFiredStep is the line that [AwaitFired] makes.
+// AwaitFiredStep is the line that [AwaitFired] returns.
 type AwaitFiredStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *AwaitFiredStep) Step() *line.Line {
 	return l.line
 }
 
-// Times: so often in all (1).
+// Times: the total number of times that it must have fired (default: 1).
 func (l *AwaitFiredStep) Times(value int) *AwaitFiredStep {
 	l.line.Props["times"] = value
 	return l
 }
 
-// Within: how long it may take (60s).
+// Within: the maximum time to wait (default: 60s).
 func (l *AwaitFiredStep) Within(value time.Duration) *AwaitFiredStep {
 	l.line.Props["within"] = line.Time(value)
 	return l
 }
 
-// Heal: Ends faults, and lets go what they hold; all of them, when none is named.
+// Heal: Heals the named faults, or all faults if none are given, and releases anything that they hold.
 //
 //   - fault: a name
 func Heal(fault ...string) *HealStep {
 	return &HealStep{line.New("heal", line.Any(fault))}
 }
 
-// HealStep is the line that [Heal] makes.
+// HealStep is the line that [Heal] returns.
 type HealStep struct {
 	line *line.Line
 }
 
-// Step is it as the control API takes it.
+// Step returns the line in the control API's format.
 func (l *HealStep) Step() *line.Line {
 	return l.line
 }
 
-// Keeps: What a power loss leaves of a partition: the records below an offset.
+// Keeps: Specifies the records of a partition that survive the power loss: those below an offset.
 //
 //   - partition: a partition, such as t-0
 func Keeps(partition string) *KeepsKeep {
 	return &KeepsKeep{line.New("keeps", partition)}
 }
 
-// KeepsKeep is the line that [Keeps] makes.
+// KeepsKeep is the line that [Keeps] returns.
 type KeepsKeep struct {
 	line *line.Line
 }
 
-// Keep is it as the control API takes it.
+// Keep returns the line in the control API's format.
 func (l *KeepsKeep) Keep() *line.Line {
 	return l.line
 }
@@ -3042,30 +3067,30 @@ func (l *KeepsKeep) Below(value int) *KeepsKeep {
 	return l
 }
 
-// TornBytes: so many bytes of the batch behind stay too: a torn write.
+// TornBytes: also keep this many bytes of the next batch, to simulate a torn write.
 func (l *KeepsKeep) TornBytes(value int) *KeepsKeep {
 	l.line.Props["torn-bytes"] = value
 	return l
 }
 
-// Partition: One partition's replicas.
+// Partition: Assigns the replicas of one partition.
 //
-//   - index: a number from 0
+//   - index: a non-negative integer
 func Partition(index int) *PartitionPlacement {
 	return &PartitionPlacement{line.New("partition", index)}
 }
 
-// PartitionPlacement is the line that [Partition] makes.
+// PartitionPlacement is the line that [Partition] returns.
 type PartitionPlacement struct {
 	line *line.Line
 }
 
-// Placement is it as the control API takes it.
+// Placement returns the line in the control API's format.
 func (l *PartitionPlacement) Placement() *line.Line {
 	return l.line
 }
 
-// Replicas: its replicas, the preferred leader first: the nodes' ids; none for none.
+// Replicas: the replicas, starting with the preferred leader: node ids, or no arguments for an empty list.
 func (l *PartitionPlacement) Replicas(value ...int) *PartitionPlacement {
 	l.line.Props["replicas"] = line.Nodes(value...)
 	return l

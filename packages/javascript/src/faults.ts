@@ -1,8 +1,8 @@
 // Fault injection and fault handles.
 
 import type { Api } from "./api.js";
+import { RequestWords } from "./generated.js";
 import { Line, type Scalar } from "./line.js";
-import { RequestWords } from "./words.js";
 
 interface FaultState {
   id: number;

@@ -6,13 +6,13 @@ export { Clock } from "./clock.js";
 export { Cluster } from "./cluster.js";
 export * from "./errors.js";
 export { Fault, Faults, Requests } from "./faults.js";
+export type * from "./generated.js";
+export { Expected as expected, Kept as kept, Placed as placed } from "./generated.js";
 export { Line, type Many, type Nodes, type Peer, type Scalar, type Time } from "./line.js";
 export { Node } from "./node.js";
 export type { TestContext } from "./runner.js";
 export type { Settings } from "./settings.js";
 export type * from "./state.js";
-export type * from "./words.js";
-export { Expected as expected, Kept as kept, Placed as placed } from "./words.js";
 
 /** Builds steps without running them, for nested blocks: `at("10s", step.crash(1))`. */
 export const step = new StepLines();

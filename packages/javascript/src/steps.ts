@@ -1,8 +1,8 @@
 // Step methods that either run a step or build a line for a nested block.
 
 import type { Row } from "./errors.js";
+import { Steps } from "./generated.js";
 import { Line } from "./line.js";
-import { Steps } from "./words.js";
 
 /** Step methods that return a line without running it. */
 export class StepLines extends Steps<Line> {

@@ -129,7 +129,7 @@ test("an unfired fault fails unless it is optional", async () => {
   const cluster = await Cluster.start({ topics: ["orders"] });
   await cluster.on("Produce").mayNotFire().drop();
   await cluster.end();
-  await cluster.on("Produce").topic("orders").first(2).delay("1s");
+  await cluster.on("Produce").topic("orders").first(2).delayResponse("1s");
   await assert.rejects(cluster[Symbol.asyncDispose](), /never fired/);
   await assert.rejects(async () => cluster.topic("orders"), klamm.ClusterDeadError);
 });

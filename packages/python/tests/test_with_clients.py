@@ -16,7 +16,7 @@ def test_produced_records_are_consumed(klamm, clients):
 
 
 def test_lost_acknowledgement_does_not_duplicate_record(klamm, clients):
-    lost = klamm.on("Produce").topic("orders").nth(1).drop_answer()
+    lost = klamm.on("Produce").topic("orders").nth(1).drop_response()
     assert (lost.fired, lost.armed) == (0, True)
     assert clients.send(clients.producer(klamm), "orders", "a") is None
     assert lost.fired == 1

@@ -3,6 +3,8 @@
 //! versions, and the tables that bound requests before decoding and locate addresses in responses.
 //!
 //! Only names, types, versions and defaults are copied. The source tree is never committed.
+//!
+//! `cargo xtask codegen packages` runs the generator in `xtask/packages` instead.
 
 mod addresses;
 mod limits;
@@ -20,7 +22,23 @@ use schema::Message;
 
 /// Arguments of `cargo xtask codegen`.
 #[derive(clap::Args)]
+#[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct Arguments {
+    #[command(subcommand)]
+    target: Option<Target>,
+    #[command(flatten)]
+    schemas: Option<SchemaArguments>,
+}
+
+#[derive(clap::Subcommand)]
+enum Target {
+    /// Generate the step and fault methods of the language packages from the scenario grammar.
+    Packages,
+}
+
+/// The arguments for generating Kafka's schemas.
+#[derive(clap::Args)]
+struct SchemaArguments {
     /// The root of a Kafka source tree.
     kafka: PathBuf,
     /// The root of a Kafka 3.9 source tree, the last with the API versions that Kafka 4 removed.
@@ -147,6 +165,25 @@ fn is_of(requests: &[&str], message: &str) -> bool {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
+    match (&arguments.target, &arguments.schemas) {
+        (Some(Target::Packages), _) => generate_packages(),
+        (None, Some(schemas)) => generate_schemas(schemas),
+        (None, None) => bail!("specify `packages`, or the two Kafka source trees"),
+    }
+}
+
+fn generate_packages() -> Result<()> {
+    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo
+        .args(["run", "--quiet", "-p", "klamm-packages-codegen"])
+        .current_dir(klamm_tests::workspace::root());
+    if !cargo.status().context("cannot run cargo")?.success() {
+        bail!("the generator in xtask/packages failed");
+    }
+    Ok(())
+}
+
+fn generate_schemas(arguments: &SchemaArguments) -> Result<()> {
     for group in SCHEMA_GROUPS {
         let mut messages = arguments.messages(group.source)?;
         messages.retain(|message| (group.wanted)(&message.name));
@@ -165,7 +202,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     write(&arguments.out.join("limits/table.rs"), &limits::table(&arguments.messages(REQUESTS)?)?)
 }
 
-impl Arguments {
+impl SchemaArguments {
     /// Reads the messages in a directory of Kafka's tree, with every version that klamm supports.
     fn messages(&self, directory: &str) -> Result<Vec<Message>> {
         let mut messages = read_messages(&self.kafka.join(directory))?;

@@ -1,5 +1,4 @@
-//! Integration tests of the control API, and the generators for the code and docs derived from its
-//! tables.
+//! Integration tests of the control API, and the generators for the docs derived from its tables.
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails its test")]
 
 mod alerts;
@@ -10,4 +9,3 @@ mod openapi;
 mod reference;
 mod sasl;
 mod timeline;
-mod words;

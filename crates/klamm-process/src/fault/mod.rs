@@ -3,16 +3,16 @@
 mod breakpoint;
 mod cluster;
 mod handle;
-mod names;
+mod names_generated;
 mod network;
 mod node;
 mod request;
-mod words;
+mod request_generated;
 
 pub use self::breakpoint::{ArmedBreakpoint, BreakpointBuilder};
 pub use self::cluster::Faults;
 pub use self::handle::{FaultHandle, FaultId, FaultStatus};
-pub use self::names::{ApiKey, ErrorCode};
+pub use self::names_generated::{ApiKey, ErrorCode};
 pub use self::network::Network;
 pub use self::node::{Node, WrongCertificate};
 pub use self::request::RequestRule;

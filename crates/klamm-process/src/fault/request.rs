@@ -1,4 +1,4 @@
-//! The builder for request faults. Its filters and actions are generated into `words.rs`.
+//! The builder for request faults. Its filters and actions are in `request_generated.rs`.
 
 use std::fmt::Display;
 

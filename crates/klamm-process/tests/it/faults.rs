@@ -37,7 +37,7 @@ fn error_fault_fails_requests_until_healed() -> Result<(), Error> {
 #[test]
 fn unfired_fault_panics_with_faults_must_fire() -> Result<(), Error> {
     let cluster = local_binary::cluster().topic("t", 1, 3).faults_must_fire().start_blocking()?;
-    let _ = cluster.faults().on(ApiKey::Produce).topic("t").drop_answer()?;
+    let _ = cluster.faults().on(ApiKey::Produce).topic("t").drop_response()?;
     let _ = cluster.faults().on(ApiKey::Fetch).client_id("nobody").may_not_fire().drop_request()?;
     assert!(cluster.expect("partition t-0 high-watermark=7").is_err());
     let message = panic_message(|| drop(cluster));
@@ -54,7 +54,7 @@ fn unfired_fault_panics_with_faults_must_fire() -> Result<(), Error> {
 #[test]
 fn unfired_fault_is_allowed_by_default() -> Result<(), Error> {
     let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
-    let _ = cluster.faults().on(ApiKey::Produce).topic("t").drop_answer()?;
+    let _ = cluster.faults().on(ApiKey::Produce).topic("t").drop_response()?;
     Ok(())
 }
 

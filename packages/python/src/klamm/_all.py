@@ -25,6 +25,9 @@ from klamm._errors import (
     UnknownTopicOrPartitionError,
 )
 from klamm._faults import Fault, Faults, Requests
+from klamm._generated import Expected as expected
+from klamm._generated import Kept as kept
+from klamm._generated import Placed as placed
 from klamm._line import Line
 from klamm._node import Node
 from klamm._state import (
@@ -41,9 +44,6 @@ from klamm._state import (
     TopicPartition,
 )
 from klamm._steps import StepLines
-from klamm._words import Expected as expected
-from klamm._words import Kept as kept
-from klamm._words import Placed as placed
 
 #: Builds steps without running them, for nested blocks: `at("10s", step.crash(1))`.
 step = StepLines()

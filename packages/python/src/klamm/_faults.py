@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from klamm._api import Api
+from klamm._generated import RequestWords
 from klamm._line import Line, Scalar
-from klamm._words import RequestWords
 
 __tracebackhide__ = True
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from klamm._generated import Steps
 from klamm._line import Line, Scalar
-from klamm._words import Steps
 
 __tracebackhide__ = True
 

@@ -1,15 +1,15 @@
-// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.
+// Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.
 package klamm;
 
 import java.time.Duration;
 import java.util.List;
 
-/** Everything that can be expected of a cluster, for {@link Klamm#expect(Expectation...)}. */
+/** Every expectation of the scenario language, for {@link Klamm#expect(Expectation...)}. */
 public final class Expected {
   private Expected() {}
 
   /**
-   * What came of the records that a producer has sent in the background, of all its loads together.
+   * Checks the combined results of all background loads of a producer.
    *
    * @param producer a name
    * @return the line
@@ -19,11 +19,11 @@ public final class Expected {
   }
 
   /**
-   * The offset that a consumer reads next.
+   * Checks a consumer's position, which is the next offset that it reads.
    *
    * @param consumer a name
    * @param partition a partition, such as t-0
-   * @param offset a number from 0
+   * @param offset a non-negative integer
    * @return the line
    */
   public static Expectation position(String consumer, String partition, long offset) {
@@ -31,7 +31,7 @@ public final class Expected {
   }
 
   /**
-   * A consumer's place in its group, as it sees itself.
+   * Checks a consumer's own view of its group membership.
    *
    * @param consumer a name
    * @return the line
@@ -41,10 +41,10 @@ public final class Expected {
   }
 
   /**
-   * The records that a consumer of a share group was given and has not acknowledged, in order of their offsets.
+   * Checks the records that a share consumer has acquired and not yet acknowledged, in offset order.
    *
    * @param shareConsumer a name
-   * @param record text
+   * @param record a string
    * @return the line
    */
   public static Acquired acquired(String shareConsumer, String... record) {
@@ -52,7 +52,7 @@ public final class Expected {
   }
 
   /**
-   * A partition, as the controller has it; log end and high watermark as its leader has them.
+   * Checks a partition's state according to the controller. Offsets are read from the leader.
    *
    * @return the line
    */
@@ -61,7 +61,7 @@ public final class Expected {
   }
 
   /**
-   * A partition, as the controller has it; log end and high watermark as its leader has them.
+   * Checks a partition's state according to the controller. Offsets are read from the leader.
    *
    * @param partition a partition, such as t-0
    * @return the line
@@ -71,9 +71,9 @@ public final class Expected {
   }
 
   /**
-   * A replica of a partition, as its broker has it; of several brokers, each.
+   * Checks a partition's replica on each of the given brokers.
    *
-   * @param broker a node's id
+   * @param broker a node id
    * @return the line
    */
   public static Replica replica(int... broker) {
@@ -81,12 +81,12 @@ public final class Expected {
   }
 
   /**
-   * The whole log of a replica (of several brokers, each): every record by its value, with the leader epoch of its
-   * batch after an {@code @}. {@code r0..r9@0} is ten records, and {@code (marker)} the end of a transaction. A
-   * record without {@code @} may have any epoch.
+   * Checks the complete log of a replica on each of the given brokers. Write each record as its value, optionally
+   * followed by {@code @} and the leader epoch of its batch. {@code r0..r9@0} is a range of ten records, and {@code
+   * (marker)} is a transaction marker. A record without {@code @} matches any epoch.
    *
-   * @param broker a node's id
-   * @param record text
+   * @param broker a node id
+   * @param record a string
    * @return the line
    */
   public static Log log(int broker, String... record) {
@@ -94,12 +94,12 @@ public final class Expected {
   }
 
   /**
-   * The whole log of a replica (of several brokers, each): every record by its value, with the leader epoch of its
-   * batch after an {@code @}. {@code r0..r9@0} is ten records, and {@code (marker)} the end of a transaction. A
-   * record without {@code @} may have any epoch.
+   * Checks the complete log of a replica on each of the given brokers. Write each record as its value, optionally
+   * followed by {@code @} and the leader epoch of its batch. {@code r0..r9@0} is a range of ten records, and {@code
+   * (marker)} is a transaction marker. A record without {@code @} matches any epoch.
    *
-   * @param broker a node's id
-   * @param record text
+   * @param broker a node id
+   * @param record a string
    * @return the line
    */
   public static Log log(List<Integer> broker, String... record) {
@@ -107,9 +107,9 @@ public final class Expected {
   }
 
   /**
-   * These brokers' replicas hold the same records with the same epochs.
+   * Checks that the replicas on these brokers contain the same records with the same leader epochs.
    *
-   * @param broker a node's id
+   * @param broker a node id
    * @return the line
    */
   public static SameLogs sameLogs(int... broker) {
@@ -117,10 +117,10 @@ public final class Expected {
   }
 
   /**
-   * What came of records that were sent.
+   * Checks the results of records that a producer has sent.
    *
    * @param producer a name
-   * @param record text
+   * @param record a string
    * @return the line
    */
   public static Result result(String producer, String... record) {
@@ -128,10 +128,11 @@ public final class Expected {
   }
 
   /**
-   * How often a broker closed a producer's connection instead of an answer, or where none is due (acks=0).
+   * Checks how many times a broker closed a producer's connection instead of responding, including after requests
+   * with acks=0, which have no response.
    *
    * @param producer a name
-   * @param times a number from 0
+   * @param times a non-negative integer
    * @return the line
    */
   public static Expectation disconnected(String producer, long times) {
@@ -139,10 +140,10 @@ public final class Expected {
   }
 
   /**
-   * Every record that a consumer has read of a partition, in order.
+   * Checks all records that a consumer has read from a partition, in order.
    *
    * @param consumer a name
-   * @param record text
+   * @param record a string
    * @return the line
    */
   public static Consumed consumed(String consumer, String... record) {
@@ -150,9 +151,9 @@ public final class Expected {
   }
 
   /**
-   * A broker; of several, each.
+   * Checks the state of each of the given brokers.
    *
-   * @param broker a node's id
+   * @param broker a node id
    * @return the line
    */
   public static Broker broker(int... broker) {
@@ -160,9 +161,9 @@ public final class Expected {
   }
 
   /**
-   * A controller, as it sees itself and the metadata quorum; of several, each.
+   * Checks each given controller's own view of its state and of the metadata quorum.
    *
-   * @param controller a node's id
+   * @param controller a node id
    * @return the line
    */
   public static Controller controller(int... controller) {
@@ -170,7 +171,7 @@ public final class Expected {
   }
 
   /**
-   * A topic, as the controller has it.
+   * Checks a topic according to the controller.
    *
    * @param name a name
    * @return the line
@@ -180,9 +181,9 @@ public final class Expected {
   }
 
   /**
-   * A group, as its coordinator has it.
+   * Checks a group according to its coordinator.
    *
-   * @param group text
+   * @param group a string
    * @return the line
    */
   public static Group group(String group) {
@@ -190,9 +191,9 @@ public final class Expected {
   }
 
   /**
-   * The offset that a group has committed; without one, that it has committed nothing.
+   * Checks a group's committed offset for a partition. Omit the offset to check that none is committed.
    *
-   * @param group text
+   * @param group a string
    * @param partition a partition, such as t-0
    * @return the line
    */
@@ -201,11 +202,11 @@ public final class Expected {
   }
 
   /**
-   * The offset that a group has committed; without one, that it has committed nothing.
+   * Checks a group's committed offset for a partition. Omit the offset to check that none is committed.
    *
-   * @param group text
+   * @param group a string
    * @param partition a partition, such as t-0
-   * @param offset a number from 0
+   * @param offset a non-negative integer
    * @return the line
    */
   public static Expectation committed(String group, String partition, long offset) {
@@ -213,7 +214,7 @@ public final class Expected {
   }
 
   /**
-   * A fault has fired.
+   * Checks that a named fault has fired.
    *
    * @param fault a name
    * @return the line
@@ -223,10 +224,11 @@ public final class Expected {
   }
 
   /**
-   * A trace event of this kind, since the first step, whose line has the text in it. The kinds are those of the
-   * trace: LeaderElected, IsrChanged, LogTruncated … ({@code klamm trace --json} shows them).
+   * Checks that a trace event of this kind has occurred since the first step. If a text is given, the event's
+   * description must contain it. Event kinds include LeaderElected, IsrChanged and LogTruncated; {@code klamm trace
+   * --json} shows the kind of each event.
    *
-   * @param event text
+   * @param event a string
    * @return the line
    */
   public static Happened happened(String event) {
@@ -234,11 +236,12 @@ public final class Expected {
   }
 
   /**
-   * A trace event of this kind, since the first step, whose line has the text in it. The kinds are those of the
-   * trace: LeaderElected, IsrChanged, LogTruncated … ({@code klamm trace --json} shows them).
+   * Checks that a trace event of this kind has occurred since the first step. If a text is given, the event's
+   * description must contain it. Event kinds include LeaderElected, IsrChanged and LogTruncated; {@code klamm trace
+   * --json} shows the kind of each event.
    *
-   * @param event text
-   * @param text text
+   * @param event a string
+   * @param text a string
    * @return the line
    */
   public static Happened happened(String event, String text) {
@@ -246,10 +249,10 @@ public final class Expected {
   }
 
   /**
-   * Two trace events, each a kind and perhaps a text that its line has: the first such one before the first such
-   * other.
+   * Checks the order of two trace events. Give each as a kind, optionally followed by a text that its description
+   * must contain. The first match of the first event must precede the first match of the second.
    *
-   * @param event text
+   * @param event a string
    * @return the line
    */
   public static Expectation happenedBefore(String... event) {
@@ -257,9 +260,10 @@ public final class Expected {
   }
 
   /**
-   * There was no trace event of this kind, with this text in its line, since the first step.
+   * Checks that no trace event of this kind has occurred since the first step. If a text is given, only events whose
+   * description contains it count.
    *
-   * @param event text
+   * @param event a string
    * @return the line
    */
   public static Never never(String event) {
@@ -267,26 +271,27 @@ public final class Expected {
   }
 
   /**
-   * There was no trace event of this kind, with this text in its line, since the first step.
+   * Checks that no trace event of this kind has occurred since the first step. If a text is given, only events whose
+   * description contains it count.
    *
-   * @param event text
-   * @param text text
+   * @param event a string
+   * @param text a string
    * @return the line
    */
   public static Never never(String event, String text) {
     return new Never(event, text);
   }
 
-  /** {@code load}, and what more can be said of it. */
+  /** A {@code load} line, with methods to set its options. */
   public static final class Load extends Expectation {
     private Load(Object... args) {
       super("load", args);
     }
 
     /**
-     * So many of its records were acknowledged, or more.
+     * The minimum number of acknowledged records.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Load atLeast(long value) {
@@ -295,9 +300,9 @@ public final class Expected {
     }
 
     /**
-     * So many failed.
+     * The number of failed records.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Load failed(long value) {
@@ -306,9 +311,9 @@ public final class Expected {
     }
 
     /**
-     * So many were acknowledged and are not in the log of their partition's leader.
+     * The number of acknowledged records that are missing from the leader's log.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Load lost(long value) {
@@ -317,16 +322,16 @@ public final class Expected {
     }
   }
 
-  /** {@code member}, and what more can be said of it. */
+  /** A {@code member} line, with methods to set its options. */
   public static final class Member extends Expectation {
     private Member(Object... args) {
       super("member", args);
     }
 
     /**
-     * The generation, or member epoch, it is in; -1 for none.
+     * The member's generation or member epoch; -1 if it has none.
      *
-     * @param value a whole number
+     * @param value an integer
      * @return this line
      */
     public Member generation(long value) {
@@ -335,7 +340,7 @@ public final class Expected {
     }
 
     /**
-     * Whether it leads the group.
+     * Whether the member is the group leader.
      *
      * @param value true or false
      * @return this line
@@ -346,9 +351,9 @@ public final class Expected {
     }
 
     /**
-     * The broker that it believes to be the coordinator.
+     * The coordinator known to the member.
      *
-     * @param value a node's id, or none
+     * @param value a node id, or none
      * @return this line
      */
     public Member coordinator(int value) {
@@ -357,9 +362,9 @@ public final class Expected {
     }
 
     /**
-     * The broker that it believes to be the coordinator.
+     * The coordinator known to the member.
      *
-     * @param value a node's id, or none
+     * @param value a node id, or none
      * @return this line
      */
     public Member coordinator(String value) {
@@ -368,9 +373,9 @@ public final class Expected {
     }
 
     /**
-     * Its partitions, such as "t-0 t-1", or none.
+     * The assigned partitions, such as "t-0 t-1", or none.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Member assigned(String value) {
@@ -379,14 +384,14 @@ public final class Expected {
     }
   }
 
-  /** {@code acquired}, and what more can be said of it. */
+  /** A {@code acquired} line, with methods to set its options. */
   public static final class Acquired extends Expectation {
     private Acquired(Object... args) {
       super("acquired", args);
     }
 
     /**
-     * The partition; may be left out where the file has only one.
+     * The partition; optional if the scenario has only one.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -397,9 +402,9 @@ public final class Expected {
     }
 
     /**
-     * How often each was delivered, to whomever.
+     * The delivery count of each record, across all consumers.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Acquired deliveries(long value) {
@@ -408,16 +413,16 @@ public final class Expected {
     }
   }
 
-  /** {@code partition}, and what more can be said of it. */
+  /** A {@code partition} line, with methods to set its options. */
   public static final class Partition extends Expectation {
     private Partition(Object... args) {
       super("partition", args);
     }
 
     /**
-     * The leader.
+     * The leader's node id.
      *
-     * @param value a node's id, or none
+     * @param value a node id, or none
      * @return this line
      */
     public Partition leader(int value) {
@@ -426,9 +431,9 @@ public final class Expected {
     }
 
     /**
-     * The leader.
+     * The leader's node id.
      *
-     * @param value a node's id, or none
+     * @param value a node id, or none
      * @return this line
      */
     public Partition leader(String value) {
@@ -437,9 +442,9 @@ public final class Expected {
     }
 
     /**
-     * The leader's epoch.
+     * The leader epoch.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Partition leaderEpoch(long value) {
@@ -448,9 +453,9 @@ public final class Expected {
     }
 
     /**
-     * The partition's epoch.
+     * The partition epoch.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Partition partitionEpoch(long value) {
@@ -472,7 +477,7 @@ public final class Expected {
     /**
      * The in-sync replicas, in any order.
      *
-     * @param ids the nodes' ids; none for none
+     * @param ids node ids, or no arguments for an empty list
      * @return this line
      */
     public Partition isr(int... ids) {
@@ -494,7 +499,7 @@ public final class Expected {
     /**
      * The eligible leader replicas, in any order.
      *
-     * @param ids the nodes' ids; none for none
+     * @param ids node ids, or no arguments for an empty list
      * @return this line
      */
     public Partition elr(int... ids) {
@@ -503,9 +508,9 @@ public final class Expected {
     }
 
     /**
-     * The last leader, kept while ISR and ELR are empty.
+     * The last known leader, which is kept while the ISR and ELR are empty.
      *
-     * @param value a node's id, or none
+     * @param value a node id, or none
      * @return this line
      */
     public Partition lastKnownLeader(int value) {
@@ -514,9 +519,9 @@ public final class Expected {
     }
 
     /**
-     * The last leader, kept while ISR and ELR are empty.
+     * The last known leader, which is kept while the ISR and ELR are empty.
      *
-     * @param value a node's id, or none
+     * @param value a node id, or none
      * @return this line
      */
     public Partition lastKnownLeader(String value) {
@@ -525,7 +530,7 @@ public final class Expected {
     }
 
     /**
-     * The replicas, the preferred leader first.
+     * The replicas in assignment order, starting with the preferred leader.
      *
      * @param value node ids, such as "1,2,3", or none
      * @return this line
@@ -536,9 +541,9 @@ public final class Expected {
     }
 
     /**
-     * The replicas, the preferred leader first.
+     * The replicas in assignment order, starting with the preferred leader.
      *
-     * @param ids the nodes' ids; none for none
+     * @param ids node ids, or no arguments for an empty list
      * @return this line
      */
     public Partition replicas(int... ids) {
@@ -547,7 +552,7 @@ public final class Expected {
     }
 
     /**
-     * The replicas that a reassignment brings in.
+     * The replicas that a reassignment is adding.
      *
      * @param value node ids, such as "1,2,3", or none
      * @return this line
@@ -558,9 +563,9 @@ public final class Expected {
     }
 
     /**
-     * The replicas that a reassignment brings in.
+     * The replicas that a reassignment is adding.
      *
-     * @param ids the nodes' ids; none for none
+     * @param ids node ids, or no arguments for an empty list
      * @return this line
      */
     public Partition adding(int... ids) {
@@ -569,7 +574,7 @@ public final class Expected {
     }
 
     /**
-     * The replicas that a reassignment takes away.
+     * The replicas that a reassignment is removing.
      *
      * @param value node ids, such as "1,2,3", or none
      * @return this line
@@ -580,9 +585,9 @@ public final class Expected {
     }
 
     /**
-     * The replicas that a reassignment takes away.
+     * The replicas that a reassignment is removing.
      *
-     * @param ids the nodes' ids; none for none
+     * @param ids node ids, or no arguments for an empty list
      * @return this line
      */
     public Partition removing(int... ids) {
@@ -591,7 +596,7 @@ public final class Expected {
     }
 
     /**
-     * Whether the leader recovers from an unclean election.
+     * Whether the leader is recovering from an unclean election.
      *
      * @param value true or false
      * @return this line
@@ -602,9 +607,9 @@ public final class Expected {
     }
 
     /**
-     * The leader's log end.
+     * The leader's log end offset.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Partition logEnd(long value) {
@@ -615,7 +620,7 @@ public final class Expected {
     /**
      * The leader's high watermark.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Partition highWatermark(long value) {
@@ -624,9 +629,9 @@ public final class Expected {
     }
 
     /**
-     * Where the first open transaction begins on the leader, or its high watermark.
+     * The leader's last stable offset: the start of the first open transaction, or else the high watermark.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Partition lastStableOffset(long value) {
@@ -635,14 +640,14 @@ public final class Expected {
     }
   }
 
-  /** {@code replica}, and what more can be said of it. */
+  /** A {@code replica} line, with methods to set its options. */
   public static final class Replica extends Expectation {
     private Replica(Object... args) {
       super("replica", args);
     }
 
     /**
-     * The partition; may be left out where the file has only one.
+     * The partition; optional if the scenario has only one.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -653,9 +658,9 @@ public final class Expected {
     }
 
     /**
-     * The first offset of the log.
+     * The log start offset.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Replica logStart(long value) {
@@ -664,9 +669,9 @@ public final class Expected {
     }
 
     /**
-     * The next offset of the log.
+     * The log end offset.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Replica logEnd(long value) {
@@ -675,9 +680,9 @@ public final class Expected {
     }
 
     /**
-     * Its high watermark.
+     * The replica's high watermark.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Replica highWatermark(long value) {
@@ -686,9 +691,9 @@ public final class Expected {
     }
 
     /**
-     * Where the first open transaction begins in it, or its high watermark.
+     * The replica's last stable offset: the start of the first open transaction, or else the high watermark.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Replica lastStableOffset(long value) {
@@ -697,9 +702,9 @@ public final class Expected {
     }
 
     /**
-     * The leader's epoch that the broker knows.
+     * The leader epoch known to this broker.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Replica leaderEpoch(long value) {
@@ -708,9 +713,9 @@ public final class Expected {
     }
 
     /**
-     * The leader-epoch cache: {@code epoch@offset} each, such as "0@0 1@10".
+     * The leader epoch cache as {@code epoch@offset} entries, such as "0@0 1@10".
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Replica epochs(String value) {
@@ -719,7 +724,7 @@ public final class Expected {
     }
 
     /**
-     * Whether the broker runs and has the replica at all.
+     * Whether the broker is running and hosts the replica.
      *
      * @param value true or false
      * @return this line
@@ -730,14 +735,14 @@ public final class Expected {
     }
   }
 
-  /** {@code log}, and what more can be said of it. */
+  /** A {@code log} line, with methods to set its options. */
   public static final class Log extends Expectation {
     private Log(Object... args) {
       super("log", args);
     }
 
     /**
-     * The partition; may be left out where the file has only one.
+     * The partition; optional if the scenario has only one.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -748,9 +753,9 @@ public final class Expected {
     }
 
     /**
-     * Only the log from this offset on (its start).
+     * Compare only the records from this offset on (default: the log start offset).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Log from(long value) {
@@ -759,14 +764,14 @@ public final class Expected {
     }
   }
 
-  /** {@code same-logs}, and what more can be said of it. */
+  /** A {@code same-logs} line, with methods to set its options. */
   public static final class SameLogs extends Expectation {
     private SameLogs(Object... args) {
       super("same-logs", args);
     }
 
     /**
-     * The partition; may be left out where the file has only one.
+     * The partition; optional if the scenario has only one.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -777,16 +782,16 @@ public final class Expected {
     }
   }
 
-  /** {@code result}, and what more can be said of it. */
+  /** A {@code result} line, with methods to set its options. */
   public static final class Result extends Expectation {
     private Result(Object... args) {
       super("result", args);
     }
 
     /**
-     * The result by Kafka's name, NONE for success, PENDING for none yet.
+     * The expected error: NONE for success, or PENDING if there is no result yet.
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Result error(String value) {
@@ -795,9 +800,9 @@ public final class Expected {
     }
 
     /**
-     * The offset that the broker told; of several records, the first's, the others follow on.
+     * The offset returned for the first record; the other records must follow consecutively.
      *
-     * @param value a whole number
+     * @param value an integer
      * @return this line
      */
     public Result offset(long value) {
@@ -806,9 +811,9 @@ public final class Expected {
     }
 
     /**
-     * For how long the broker says that it has the producer wait; 0s for not at all.
+     * The throttle time in the response; 0s if the producer was not throttled.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Result throttle(String value) {
@@ -817,9 +822,9 @@ public final class Expected {
     }
 
     /**
-     * For how long the broker says that it has the producer wait; 0s for not at all.
+     * The throttle time in the response; 0s if the producer was not throttled.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Result throttle(Duration value) {
@@ -828,14 +833,14 @@ public final class Expected {
     }
   }
 
-  /** {@code consumed}, and what more can be said of it. */
+  /** A {@code consumed} line, with methods to set its options. */
   public static final class Consumed extends Expectation {
     private Consumed(Object... args) {
       super("consumed", args);
     }
 
     /**
-     * The partition; may be left out where the file has only one.
+     * The partition; optional if the scenario has only one.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -846,9 +851,9 @@ public final class Expected {
     }
 
     /**
-     * What the last {@code consume} ended in.
+     * The error that the last {@code consume} ended with.
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Consumed error(String value) {
@@ -857,14 +862,14 @@ public final class Expected {
     }
   }
 
-  /** {@code broker}, and what more can be said of it. */
+  /** A {@code broker} line, with methods to set its options. */
   public static final class Broker extends Expectation {
     private Broker(Object... args) {
       super("broker", args);
     }
 
     /**
-     * Whether its process runs.
+     * Whether the broker's process is running.
      *
      * @param value true or false
      * @return this line
@@ -875,7 +880,7 @@ public final class Expected {
     }
 
     /**
-     * Whether the controller has fenced it.
+     * Whether the controller has fenced the broker.
      *
      * @param value true or false
      * @return this line
@@ -886,7 +891,7 @@ public final class Expected {
     }
 
     /**
-     * Whether the controller knows it.
+     * Whether the broker is registered with the controller.
      *
      * @param value true or false
      * @return this line
@@ -897,7 +902,7 @@ public final class Expected {
     }
 
     /**
-     * Whether it is in controlled shutdown.
+     * Whether the broker is in controlled shutdown.
      *
      * @param value true or false
      * @return this line
@@ -908,14 +913,14 @@ public final class Expected {
     }
   }
 
-  /** {@code controller}, and what more can be said of it. */
+  /** A {@code controller} line, with methods to set its options. */
   public static final class Controller extends Expectation {
     private Controller(Object... args) {
       super("controller", args);
     }
 
     /**
-     * Whether its process runs.
+     * Whether the controller's process is running.
      *
      * @param value true or false
      * @return this line
@@ -926,7 +931,7 @@ public final class Expected {
     }
 
     /**
-     * Whether it decides for the cluster.
+     * Whether it is the active controller.
      *
      * @param value true or false
      * @return this line
@@ -937,9 +942,9 @@ public final class Expected {
     }
 
     /**
-     * Unattached, Prospective, Candidate, Leader, Follower or Resigned.
+     * The Raft state: Unattached, Prospective, Candidate, Leader, Follower or Resigned.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Controller state(String value) {
@@ -948,9 +953,9 @@ public final class Expected {
     }
 
     /**
-     * The epoch of the quorum that it knows.
+     * The quorum epoch known to this controller.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Controller epoch(long value) {
@@ -959,9 +964,9 @@ public final class Expected {
     }
 
     /**
-     * The leader of the quorum that it knows.
+     * The quorum leader known to this controller.
      *
-     * @param value a node's id, or none
+     * @param value a node id, or none
      * @return this line
      */
     public Controller leader(int value) {
@@ -970,9 +975,9 @@ public final class Expected {
     }
 
     /**
-     * The leader of the quorum that it knows.
+     * The quorum leader known to this controller.
      *
-     * @param value a node's id, or none
+     * @param value a node id, or none
      * @return this line
      */
     public Controller leader(String value) {
@@ -981,9 +986,9 @@ public final class Expected {
     }
 
     /**
-     * The end of its metadata log.
+     * The end offset of its metadata log.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Controller logEnd(long value) {
@@ -992,9 +997,9 @@ public final class Expected {
     }
 
     /**
-     * The end of what it knows to be committed.
+     * The high watermark of its metadata log.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Controller highWatermark(long value) {
@@ -1003,14 +1008,14 @@ public final class Expected {
     }
   }
 
-  /** {@code topic}, and what more can be said of it. */
+  /** A {@code topic} line, with methods to set its options. */
   public static final class Topic extends Expectation {
     private Topic(Object... args) {
       super("topic", args);
     }
 
     /**
-     * Whether the controller knows it.
+     * Whether the topic exists.
      *
      * @param value true or false
      * @return this line
@@ -1021,9 +1026,9 @@ public final class Expected {
     }
 
     /**
-     * How many it has.
+     * The number of partitions.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Topic partitions(long value) {
@@ -1032,16 +1037,16 @@ public final class Expected {
     }
   }
 
-  /** {@code group}, and what more can be said of it. */
+  /** A {@code group} line, with methods to set its options. */
   public static final class Group extends Expectation {
     private Group(Object... args) {
       super("group", args);
     }
 
     /**
-     * Empty, PreparingRebalance, CompletingRebalance, Stable, Dead.
+     * The group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead, Assigning or Reconciling.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Group state(String value) {
@@ -1050,9 +1055,9 @@ public final class Expected {
     }
 
     /**
-     * Its generation.
+     * The group's generation.
      *
-     * @param value a whole number
+     * @param value an integer
      * @return this line
      */
     public Group generation(long value) {
@@ -1061,9 +1066,9 @@ public final class Expected {
     }
 
     /**
-     * How many it has.
+     * The number of members.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Group members(long value) {
@@ -1072,9 +1077,9 @@ public final class Expected {
     }
 
     /**
-     * The broker that coordinates it.
+     * The broker that coordinates the group.
      *
-     * @param value a node's id
+     * @param value a node id
      * @return this line
      */
     public Group coordinator(int value) {
@@ -1083,16 +1088,16 @@ public final class Expected {
     }
   }
 
-  /** {@code fired}, and what more can be said of it. */
+  /** A {@code fired} line, with methods to set its options. */
   public static final class Fired extends Expectation {
     private Fired(Object... args) {
       super("fired", args);
     }
 
     /**
-     * Exactly so often (at least once).
+     * The exact number of times (default: at least once).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Fired times(long value) {
@@ -1101,14 +1106,14 @@ public final class Expected {
     }
   }
 
-  /** {@code happened}, and what more can be said of it. */
+  /** A {@code happened} line, with methods to set its options. */
   public static final class Happened extends Expectation {
     private Happened(Object... args) {
       super("happened", args);
     }
 
     /**
-     * About this partition.
+     * Match only events about this partition.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -1119,9 +1124,9 @@ public final class Expected {
     }
 
     /**
-     * The node that decided it.
+     * Match only events on this node.
      *
-     * @param value a node's id
+     * @param value a node id
      * @return this line
      */
     public Happened node(int value) {
@@ -1130,9 +1135,9 @@ public final class Expected {
     }
 
     /**
-     * Exactly so often.
+     * The exact number of matching events (default: at least one).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Happened times(long value) {
@@ -1141,14 +1146,14 @@ public final class Expected {
     }
   }
 
-  /** {@code never}, and what more can be said of it. */
+  /** A {@code never} line, with methods to set its options. */
   public static final class Never extends Expectation {
     private Never(Object... args) {
       super("never", args);
     }
 
     /**
-     * About this partition.
+     * Match only events about this partition.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -1159,9 +1164,9 @@ public final class Expected {
     }
 
     /**
-     * The node that decided it.
+     * Match only events on this node.
      *
-     * @param value a node's id
+     * @param value a node id
      * @return this line
      */
     public Never node(int value) {

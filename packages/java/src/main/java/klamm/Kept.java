@@ -1,12 +1,12 @@
-// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.
+// Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.
 package klamm;
 
-/** What a power loss leaves, for {@link Steps#powerLoss}. */
+/** The data that survives a power loss, for {@link Steps#powerLoss}. */
 public final class Kept {
   private Kept() {}
 
   /**
-   * What a power loss leaves of a partition: the records below an offset.
+   * Specifies the records of a partition that survive the power loss: those below an offset.
    *
    * @param partition a partition, such as t-0
    * @return the line
@@ -15,7 +15,7 @@ public final class Kept {
     return new Keeps(partition);
   }
 
-  /** {@code keeps}, and what more can be said of it. */
+  /** A {@code keeps} line, with methods to set its options. */
   public static final class Keeps extends Keep {
     private Keeps(Object... args) {
       super("keeps", args);
@@ -24,7 +24,7 @@ public final class Kept {
     /**
      * The first offset that is lost.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Keeps below(long value) {
@@ -33,9 +33,9 @@ public final class Kept {
     }
 
     /**
-     * So many bytes of the batch behind stay too: a torn write.
+     * Also keep this many bytes of the next batch, to simulate a torn write.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Keeps tornBytes(long value) {

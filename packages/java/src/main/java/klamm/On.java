@@ -1,11 +1,11 @@
-// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.
+// Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.
 package klamm;
 
 import java.time.Duration;
 
 /**
- * Which requests are meant, and what happens to them: {@code on("Produce").topic("orders").nth(1).dropAnswer()}.
- * Whatever happens ends the chain, and begins at once.
+ * A request fault builder: {@code on("Produce").topic("orders").nth(1).dropResponse()}. Add filters, then call an
+ * action, which injects the fault immediately.
  */
 public final class On extends RequestFault {
   On(Api api, String name) {
@@ -13,10 +13,10 @@ public final class On extends RequestFault {
   }
 
   /**
-   * From {@code clients}, {@code nodes} or one node.
+   * Match requests from {@code clients}, from {@code nodes} or from one node id.
    *
-   * @param value text
-   * @return this chain
+   * @param value a string
+   * @return this builder
    */
   public On from(int value) {
     put("from", value);
@@ -24,10 +24,10 @@ public final class On extends RequestFault {
   }
 
   /**
-   * From {@code clients}, {@code nodes} or one node.
+   * Match requests from {@code clients}, from {@code nodes} or from one node id.
    *
-   * @param value text
-   * @return this chain
+   * @param value a string
+   * @return this builder
    */
   public On from(String value) {
     put("from", Values.node(value));
@@ -35,10 +35,10 @@ public final class On extends RequestFault {
   }
 
   /**
-   * To this node.
+   * Match requests sent to this node.
    *
-   * @param value a node's id
-   * @return this chain
+   * @param value a node id
+   * @return this builder
    */
   public On to(int value) {
     put("to", value);
@@ -46,10 +46,10 @@ public final class On extends RequestFault {
   }
 
   /**
-   * With this client.id.
+   * Match requests with this client.id.
    *
    * @param value a name
-   * @return this chain
+   * @return this builder
    */
   public On client(String value) {
     put("client", value);
@@ -57,10 +57,10 @@ public final class On extends RequestFault {
   }
 
   /**
-   * About this topic.
+   * Match requests for this topic.
    *
    * @param value a name
-   * @return this chain
+   * @return this builder
    */
   public On topic(String value) {
     put("topic", value);
@@ -68,11 +68,11 @@ public final class On extends RequestFault {
   }
 
   /**
-   * About this partition.
+   * Match requests for this partition.
    *
-   * @param topic its topic
-   * @param partition its number, from 0
-   * @return this chain
+   * @param topic the topic name
+   * @param partition the partition index, starting at 0
+   * @return this builder
    */
   public On partition(String topic, int partition) {
     put("of", topic + "-" + partition);
@@ -80,10 +80,10 @@ public final class On extends RequestFault {
   }
 
   /**
-   * Only the nth that fits.
+   * Affect only the nth matching request, counting from 1.
    *
-   * @param value a number from 0
-   * @return this chain
+   * @param value a non-negative integer
+   * @return this builder
    */
   public On nth(long value) {
     put("nth", value);
@@ -91,10 +91,10 @@ public final class On extends RequestFault {
   }
 
   /**
-   * So many that fit pass first.
+   * Skip this many matching requests first.
    *
-   * @param value a number from 0
-   * @return this chain
+   * @param value a non-negative integer
+   * @return this builder
    */
   public On skip(long value) {
     put("skip", value);
@@ -102,10 +102,10 @@ public final class On extends RequestFault {
   }
 
   /**
-   * So many are hit (all).
+   * Affect only this many matching requests (default: all).
    *
-   * @param value a number from 0
-   * @return this chain
+   * @param value a non-negative integer
+   * @return this builder
    */
   public On first(long value) {
     put("first", value);
@@ -113,10 +113,10 @@ public final class On extends RequestFault {
   }
 
   /**
-   * Each is hit with this chance.
+   * Affect each matching request with this probability.
    *
    * @param value a number from 0 to 1
-   * @return this chain
+   * @return this builder
    */
   public On chance(double value) {
     put("chance", value);
@@ -124,7 +124,7 @@ public final class On extends RequestFault {
   }
 
   /**
-   * They never arrive, and their connections have gone silent.
+   * Drop the request without processing it; the connection goes silent.
    *
    * @return the fault
    */
@@ -133,16 +133,16 @@ public final class On extends RequestFault {
   }
 
   /**
-   * They are handled, and their answers are lost: a lost acknowledgement.
+   * Process the request but drop the response, like a lost acknowledgement.
    *
    * @return the fault
    */
-  public Fault dropAnswer() {
-    return happen("do", "drop-answer");
+  public Fault dropResponse() {
+    return happen("do", "drop-response");
   }
 
   /**
-   * They wait until the fault is healed, and then arrive.
+   * Hold the request until the fault is healed.
    *
    * @return the fault
    */
@@ -151,16 +151,16 @@ public final class On extends RequestFault {
   }
 
   /**
-   * They are handled, and their answers wait until the fault is healed.
+   * Process the request but hold the response until the fault is healed.
    *
    * @return the fault
    */
-  public Fault holdAnswer() {
-    return happen("do", "hold-answer");
+  public Fault holdResponse() {
+    return happen("do", "hold-response");
   }
 
   /**
-   * Their connections are closed before they are handled.
+   * Close the connection without processing the request.
    *
    * @return the fault
    */
@@ -169,7 +169,7 @@ public final class On extends RequestFault {
   }
 
   /**
-   * Their connections are closed after they are handled, without an answer.
+   * Process the request, then close the connection instead of responding.
    *
    * @return the fault
    */
@@ -178,9 +178,29 @@ public final class On extends RequestFault {
   }
 
   /**
-   * It is not handled, and answered with this error.
+   * An alias of `drop-response`.
    *
-   * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+   * @return the fault
+   * @hidden
+   */
+  public Fault dropAnswer() {
+    return happen("do", "drop-answer");
+  }
+
+  /**
+   * An alias of `hold-response`.
+   *
+   * @return the fault
+   * @hidden
+   */
+  public Fault holdAnswer() {
+    return happen("do", "hold-answer");
+  }
+
+  /**
+   * Respond with this error without processing the request.
+   *
+   * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
    * @return the fault
    */
   public Fault error(String value) {
@@ -188,9 +208,9 @@ public final class On extends RequestFault {
   }
 
   /**
-   * It arrives so much later.
+   * Delay the request by this duration.
    *
-   * @param value a time with its unit, such as 30s or 250ms
+   * @param value a duration, such as 30s or 250ms
    * @return the fault
    */
   public Fault delay(String value) {
@@ -198,9 +218,9 @@ public final class On extends RequestFault {
   }
 
   /**
-   * It arrives so much later.
+   * Delay the request by this duration.
    *
-   * @param value a time with its unit, such as 30s or 250ms
+   * @param value a duration, such as 30s or 250ms
    * @return the fault
    */
   public Fault delay(Duration value) {
@@ -208,49 +228,93 @@ public final class On extends RequestFault {
   }
 
   /**
-   * Its answer leaves so much later.
+   * Delay the response by this duration.
    *
-   * @param value a time with its unit, such as 30s or 250ms
+   * @param value a duration, such as 30s or 250ms
    * @return the fault
+   */
+  public Fault delayResponse(String value) {
+    return happen("delay-response", value);
+  }
+
+  /**
+   * Delay the response by this duration.
+   *
+   * @param value a duration, such as 30s or 250ms
+   * @return the fault
+   */
+  public Fault delayResponse(Duration value) {
+    return happen("delay-response", Values.time(value));
+  }
+
+  /**
+   * An alias of {@code delay-response}.
+   *
+   * @param value a duration, such as 30s or 250ms
+   * @return the fault
+   * @hidden
    */
   public Fault delayAnswer(String value) {
     return happen("delay-answer", value);
   }
 
   /**
-   * Its answer leaves so much later.
+   * An alias of {@code delay-response}.
    *
-   * @param value a time with its unit, such as 30s or 250ms
+   * @param value a duration, such as 30s or 250ms
    * @return the fault
+   * @hidden
    */
   public Fault delayAnswer(Duration value) {
     return happen("delay-answer", Values.time(value));
   }
 
   /**
-   * Only so many bytes of its answer arrive; then its connection is closed.
+   * Deliver only this many bytes of the response, then close the connection.
    *
-   * @param value a number from 0
+   * @param value a non-negative integer
    * @return the fault
+   */
+  public Fault truncateResponse(long value) {
+    return happen("truncate-response", value);
+  }
+
+  /**
+   * An alias of {@code truncate-response}.
+   *
+   * @param value a non-negative integer
+   * @return the fault
+   * @hidden
    */
   public Fault truncate(long value) {
     return happen("truncate", value);
   }
 
   /**
-   * This byte of its answer is flipped.
+   * Flip the byte at this position in the response.
    *
-   * @param value a number from 0
+   * @param value a non-negative integer
    * @return the fault
+   */
+  public Fault corruptResponse(long value) {
+    return happen("corrupt-response", value);
+  }
+
+  /**
+   * An alias of {@code corrupt-response}.
+   *
+   * @param value a non-negative integer
+   * @return the fault
+   * @hidden
    */
   public Fault corrupt(long value) {
     return happen("corrupt", value);
   }
 
   /**
-   * Its answer says that the client was throttled for so long.
+   * Throttle the client for this duration, and report that in the response.
    *
-   * @param value a time with its unit, such as 30s or 250ms
+   * @param value a duration, such as 30s or 250ms
    * @return the fault
    */
   public Fault throttle(String value) {
@@ -258,9 +322,9 @@ public final class On extends RequestFault {
   }
 
   /**
-   * Its answer says that the client was throttled for so long.
+   * Throttle the client for this duration, and report that in the response.
    *
-   * @param value a time with its unit, such as 30s or 250ms
+   * @param value a duration, such as 30s or 250ms
    * @return the fault
    */
   public Fault throttle(Duration value) {
@@ -268,10 +332,10 @@ public final class On extends RequestFault {
   }
 
   /**
-   * Its name, for {@code heal} and {@code fired}.
+   * A name for the fault, for use with {@code heal} and {@code fired}.
    *
    * @param value a name
-   * @return this chain
+   * @return this builder
    */
   public On as(String value) {
     put("as", value);
@@ -279,9 +343,9 @@ public final class On extends RequestFault {
   }
 
   /**
-   * It is no failure that it never fires.
+   * Allow the fault to never fire without failing the test.
    *
-   * @return this chain
+   * @return this builder
    */
   public On mayNotFire() {
     put("may-not-fire", true);

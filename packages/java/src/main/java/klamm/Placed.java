@@ -1,28 +1,28 @@
-// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.
+// Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.
 package klamm;
 
-/** Where replicas are, for {@link Steps#createTopic}. */
+/** The replica placement of partitions, for {@link Steps#createTopic}. */
 public final class Placed {
   private Placed() {}
 
   /**
-   * One partition's replicas.
+   * Assigns the replicas of one partition.
    *
-   * @param index a number from 0
+   * @param index a non-negative integer
    * @return the line
    */
   public static Partition partition(long index) {
     return new Partition(index);
   }
 
-  /** {@code partition}, and what more can be said of it. */
+  /** A {@code partition} line, with methods to set its options. */
   public static final class Partition extends Placement {
     private Partition(Object... args) {
       super("partition", args);
     }
 
     /**
-     * Its replicas, the preferred leader first.
+     * The replicas, starting with the preferred leader.
      *
      * @param value node ids, such as "1,2,3", or none
      * @return this line
@@ -33,9 +33,9 @@ public final class Placed {
     }
 
     /**
-     * Its replicas, the preferred leader first.
+     * The replicas, starting with the preferred leader.
      *
-     * @param ids the nodes' ids; none for none
+     * @param ids node ids, or no arguments for an empty list
      * @return this line
      */
     public Partition replicas(int... ids) {

@@ -1,4 +1,4 @@
-// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.
+// Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.
 package klamm;
 
 import java.time.Duration;
@@ -8,8 +8,8 @@ public final class Steps {
   private Steps() {}
 
   /**
-   * A producer that is told step by step what to send. It tries once unless {@code retries} says otherwise, so that
-   * each error can be seen.
+   * Declares a producer, which sends records only when a step requests it. By default it does not retry, so that
+   * every error is visible.
    *
    * @param name a name
    * @return the line
@@ -19,8 +19,9 @@ public final class Steps {
   }
 
   /**
-   * A consumer that is told step by step what to do. {@code consume} has it send nothing but fetches, so that each
-   * error can be seen; with {@code assign}, {@code subscribe} and {@code poll} it behaves as Kafka's consumer.
+   * Declares a consumer, which acts only when a step requests it. With {@code consume}, it sends plain fetches, so
+   * that every error is visible. With {@code assign}, {@code subscribe} and {@code poll}, it behaves like Kafka's
+   * consumer.
    *
    * @param name a name
    * @return the line
@@ -30,9 +31,9 @@ public final class Steps {
   }
 
   /**
-   * Prose. It stands in every report. A line of nothing but a quoted text is a note as well.
+   * Adds a note to the report. A line that consists only of a quoted string is also a note.
    *
-   * @param prose text
+   * @param prose a string
    * @return the line
    */
   public static Step note(String... prose) {
@@ -40,10 +41,10 @@ public final class Steps {
   }
 
   /**
-   * Gives a user another password for SCRAM; who is not there yet is from then on. Clients keep the password that
-   * they began with, and PLAIN goes by the passwords that the cluster began with.
+   * Sets a user's SCRAM password, creating the user if necessary. Existing clients keep their old password, and PLAIN
+   * keeps the passwords that the cluster started with.
    *
-   * @param user text
+   * @param user a string
    * @return the line
    */
   public static AlterUser alterUser(String user) {
@@ -51,9 +52,9 @@ public final class Steps {
   }
 
   /**
-   * Deletes a user's passwords for SCRAM. Who is logged in stays so until the session ends.
+   * Deletes a user's SCRAM credentials. Authenticated connections remain valid until their sessions expire.
    *
-   * @param user text
+   * @param user a string
    * @return the line
    */
   public static DeleteUser deleteUser(String user) {
@@ -61,11 +62,11 @@ public final class Steps {
   }
 
   /**
-   * Creates ACLs, as {@code acl} says them.
+   * Creates ACLs, with the same syntax as {@code acl}.
    *
-   * @param permission text
-   * @param user text
-   * @param operation text
+   * @param permission a string
+   * @param user a string
+   * @param operation a string
    * @return the line
    */
   public static CreateAcl createAcl(String permission, String user, String... operation) {
@@ -73,11 +74,11 @@ public final class Steps {
   }
 
   /**
-   * Deletes ACLs that are there, said as they were created.
+   * Deletes existing ACLs. Specify them exactly as they were created.
    *
-   * @param permission text
-   * @param user text
-   * @param operation text
+   * @param permission a string
+   * @param user a string
+   * @param operation a string
    * @return the line
    */
   public static DeleteAcl deleteAcl(String permission, String user, String... operation) {
@@ -85,11 +86,12 @@ public final class Steps {
   }
 
   /**
-   * Sends records, and does not wait for their results. A record is its value, which is also the name that {@code
-   * await} and {@code expect result} know it by; the next record leaves when it was sent, not when it was answered.
+   * Sends records without waiting for their results. Each record is given as its value, which is also its name in
+   * {@code await} and in the {@code result} expectation. A record is sent as soon as the previous one has been sent,
+   * without waiting for its response.
    *
    * @param producer a name
-   * @param record text
+   * @param record a string
    * @return the line
    */
   public static Send send(String producer, String... record) {
@@ -97,10 +99,11 @@ public final class Steps {
   }
 
   /**
-   * Sends records, one batch each, and waits for each result, which must be NONE unless {@code error} says otherwise.
+   * Sends records, by default one per batch, and waits for their results. Every record must succeed unless {@code
+   * error} is given.
    *
    * @param producer a name
-   * @param record text
+   * @param record a string
    * @return the line
    */
   public static Produce produce(String producer, String... record) {
@@ -108,10 +111,10 @@ public final class Steps {
   }
 
   /**
-   * Waits for the results of records that were sent; of all that are pending, when none is named.
+   * Waits for the results of the given records, or of all pending records if none are given.
    *
    * @param producer a name
-   * @param record text
+   * @param record a string
    * @return the line
    */
   public static Await await(String producer, String... record) {
@@ -119,12 +122,13 @@ public final class Steps {
   }
 
   /**
-   * Has a producer with a {@code transactional-id} do its part: {@code init} asks for its id and epoch, and fences
-   * who had it; {@code begin} begins a transaction, to which what it sends from then on belongs; {@code commit} and
-   * {@code abort} wait for what was sent, and end it.
+   * Runs a transaction operation on a producer with a {@code transactional-id}. {@code init} gets a producer id and
+   * epoch, and fences earlier producers with the same transactional id. {@code begin} starts a transaction, which
+   * includes all records sent afterwards. {@code commit} and {@code abort} wait for the pending records and end the
+   * transaction.
    *
    * @param producer a name
-   * @param what text
+   * @param what a string
    * @return the line
    */
   public static Transaction transaction(String producer, String what) {
@@ -132,7 +136,7 @@ public final class Steps {
   }
 
   /**
-   * Commits a position of a group in a producer's transaction.
+   * Commits a group's offset as part of a producer's transaction.
    *
    * @param producer a name
    * @return the line
@@ -142,7 +146,7 @@ public final class Steps {
   }
 
   /**
-   * Commits a position of a group in a producer's transaction.
+   * Commits a group's offset as part of a producer's transaction.
    *
    * @param producer a name
    * @param partition a partition, such as t-0
@@ -153,11 +157,12 @@ public final class Steps {
   }
 
   /**
-   * Writes into {@code __transaction_state}, as an administrator can, that the producer of a transactional id has
-   * this epoch. Its coordinator finds it when it loads its log the next time. It stands for as many transactions.
+   * Writes a record with this producer epoch for the producer's transactional id directly to {@code
+   * __transaction_state}, as an admin client can. The coordinator picks it up the next time that it loads its log.
+   * Use it to reach a high epoch without running that many transactions.
    *
    * @param producer a name
-   * @param epoch a number from 0
+   * @param epoch a non-negative integer
    * @return the line
    */
   public static WriteEpoch writeEpoch(String producer, long epoch) {
@@ -165,7 +170,7 @@ public final class Steps {
   }
 
   /**
-   * Reads a partition to the end that the broker shows it.
+   * Reads a partition up to the last offset that is visible to the consumer.
    *
    * @param consumer a name
    * @return the line
@@ -175,7 +180,7 @@ public final class Steps {
   }
 
   /**
-   * Reads a partition to the end that the broker shows it.
+   * Reads a partition up to the last offset that is visible to the consumer.
    *
    * @param consumer a name
    * @param partition a partition, such as t-0
@@ -186,9 +191,9 @@ public final class Steps {
   }
 
   /**
-   * Asks a partition's leader for an offset (ListOffsets), as {@code offsetsForTimes}, {@code beginningOffsets},
-   * {@code endOffsets} and {@code kafka-get-offsets.sh} do. The log ends at the high watermark; for a consumer with
-   * isolation=read_committed, at the last stable offset.
+   * Looks up an offset at a partition's leader (ListOffsets), like {@code offsetsForTimes}, {@code beginningOffsets},
+   * {@code endOffsets} and {@code kafka-get-offsets.sh}. The latest offset is the high watermark, or the last stable
+   * offset for a consumer with isolation=read_committed.
    *
    * @param consumer a name
    * @return the line
@@ -198,9 +203,9 @@ public final class Steps {
   }
 
   /**
-   * Asks a partition's leader for an offset (ListOffsets), as {@code offsetsForTimes}, {@code beginningOffsets},
-   * {@code endOffsets} and {@code kafka-get-offsets.sh} do. The log ends at the high watermark; for a consumer with
-   * isolation=read_committed, at the last stable offset.
+   * Looks up an offset at a partition's leader (ListOffsets), like {@code offsetsForTimes}, {@code beginningOffsets},
+   * {@code endOffsets} and {@code kafka-get-offsets.sh}. The latest offset is the high watermark, or the last stable
+   * offset for a consumer with isolation=read_committed.
    *
    * @param consumer a name
    * @param partition a partition, such as t-0
@@ -211,10 +216,10 @@ public final class Steps {
   }
 
   /**
-   * Lets time pass. Of ten minutes or more, stretches are passed over in which nothing happens but what always does:
-   * fetches without an answer, heartbeats, checks that find nothing.
+   * Advances time. For ten minutes or more, it skips idle periods that contain only routine activity, such as empty
+   * fetches, heartbeats and periodic checks.
    *
-   * @param time a time with its unit, such as 30s or 250ms
+   * @param time a duration, such as 30s or 250ms
    * @return the line
    */
   public static Step advance(String time) {
@@ -222,10 +227,10 @@ public final class Steps {
   }
 
   /**
-   * Lets time pass. Of ten minutes or more, stretches are passed over in which nothing happens but what always does:
-   * fetches without an answer, heartbeats, checks that find nothing.
+   * Advances time. For ten minutes or more, it skips idle periods that contain only routine activity, such as empty
+   * fetches, heartbeats and periodic checks.
    *
-   * @param time a time with its unit, such as 30s or 250ms
+   * @param time a duration, such as 30s or 250ms
    * @return the line
    */
   public static Step advance(Duration time) {
@@ -233,8 +238,7 @@ public final class Steps {
   }
 
   /**
-   * Lets time pass until every replica that runs is in sync and all of them have what the leader has, its high
-   * watermark included.
+   * Waits until every running replica is in sync and has the same log end offset and high watermark as its leader.
    *
    * @return the line
    */
@@ -243,10 +247,10 @@ public final class Steps {
   }
 
   /**
-   * Lets time pass until this long after the first step, and then carries the block out.
+   * Advances time until this long after the first step, then runs the block.
    *
-   * @param time a time with its unit, such as 30s or 250ms
-   * @param block the lines in its block
+   * @param time a duration, such as 30s or 250ms
+   * @param block the nested lines
    * @return the line
    */
   public static Step at(String time, Step... block) {
@@ -256,10 +260,10 @@ public final class Steps {
   }
 
   /**
-   * Lets time pass until this long after the first step, and then carries the block out.
+   * Advances time until this long after the first step, then runs the block.
    *
-   * @param time a time with its unit, such as 30s or 250ms
-   * @param block the lines in its block
+   * @param time a duration, such as 30s or 250ms
+   * @param block the nested lines
    * @return the line
    */
   public static Step at(Duration time, Step... block) {
@@ -272,7 +276,7 @@ public final class Steps {
    * Creates a topic.
    *
    * @param name a name
-   * @param block the lines in its block
+   * @param block the nested lines
    * @return the line
    */
   public static CreateTopic createTopic(String name, Placement... block) {
@@ -292,7 +296,7 @@ public final class Steps {
   }
 
   /**
-   * Sets configuration keys of a topic, of a group, of one broker, or else of all brokers.
+   * Sets configuration keys of a topic, a group or one broker. If none of these is given, sets them for all brokers.
    *
    * @return the line
    */
@@ -301,7 +305,7 @@ public final class Steps {
   }
 
   /**
-   * Sets configuration keys of a topic, of a group, of one broker, or else of all brokers.
+   * Sets configuration keys of a topic, a group or one broker. If none of these is given, sets them for all brokers.
    *
    * @param topic a name
    * @return the line
@@ -311,8 +315,8 @@ public final class Steps {
   }
 
   /**
-   * Sets quotas of a user, of a client, or of a client of a user's; 0 removes one. Clients that do not log in are the
-   * user ANONYMOUS, and an administrator's {@code client.id} is klamm.
+   * Sets the quotas of a user, a client id, or a combination of both. A value of 0 removes the quota. Unauthenticated
+   * clients are the user ANONYMOUS, and admin steps use the {@code client.id} klamm.
    *
    * @return the line
    */
@@ -321,10 +325,10 @@ public final class Steps {
   }
 
   /**
-   * Gives a topic more partitions, so that it has this many.
+   * Increases a topic's partition count to the given total.
    *
    * @param topic a name
-   * @param count a number from 0
+   * @param count a non-negative integer
    * @return the line
    */
   public static AddPartitions addPartitions(String topic, long count) {
@@ -332,7 +336,7 @@ public final class Steps {
   }
 
   /**
-   * Asks a broker who leads a topic's partitions, as clients do before they produce or fetch.
+   * Requests a topic's metadata from a broker, as clients do to find the leaders before they produce or fetch.
    *
    * @param topic a name
    * @return the line
@@ -342,7 +346,7 @@ public final class Steps {
   }
 
   /**
-   * Deletes the records below an offset.
+   * Deletes the records of a partition below an offset.
    *
    * @param partition a partition, such as t-0
    * @return the line
@@ -352,8 +356,8 @@ public final class Steps {
   }
 
   /**
-   * Ends a transaction in one partition by hand, as {@code kafka-transactions.sh abort} does (KIP-664): the leader
-   * tells whose it is, and is sent the marker for which it waits. The transaction's coordinator is not asked.
+   * Manually aborts a transaction in one partition, like {@code kafka-transactions.sh abort} (KIP-664). It looks up
+   * the producer at the partition's leader and writes an abort marker there, bypassing the transaction coordinator.
    *
    * @return the line
    */
@@ -362,8 +366,8 @@ public final class Steps {
   }
 
   /**
-   * Ends a transaction in one partition by hand, as {@code kafka-transactions.sh abort} does (KIP-664): the leader
-   * tells whose it is, and is sent the marker for which it waits. The transaction's coordinator is not asked.
+   * Manually aborts a transaction in one partition, like {@code kafka-transactions.sh abort} (KIP-664). It looks up
+   * the producer at the partition's leader and writes an abort marker there, bypassing the transaction coordinator.
    *
    * @param partition a partition, such as t-0
    * @return the line
@@ -373,9 +377,9 @@ public final class Steps {
   }
 
   /**
-   * Asks for an election: {@code preferred} or {@code unclean}.
+   * Triggers a leader election of the given type: {@code preferred} or {@code unclean}.
    *
-   * @param how text
+   * @param how a string
    * @return the line
    */
   public static Elect elect(String how) {
@@ -383,9 +387,9 @@ public final class Steps {
   }
 
   /**
-   * Asks for an election: {@code preferred} or {@code unclean}.
+   * Triggers a leader election of the given type: {@code preferred} or {@code unclean}.
    *
-   * @param how text
+   * @param how a string
    * @param partition a partition, such as t-0
    * @return the line
    */
@@ -394,7 +398,7 @@ public final class Steps {
   }
 
   /**
-   * Begins to move a partition's replicas, or cancels it.
+   * Starts or cancels a partition reassignment.
    *
    * @return the line
    */
@@ -403,7 +407,7 @@ public final class Steps {
   }
 
   /**
-   * Begins to move a partition's replicas, or cancels it.
+   * Starts or cancels a partition reassignment.
    *
    * @param partition a partition, such as t-0
    * @return the line
@@ -413,9 +417,9 @@ public final class Steps {
   }
 
   /**
-   * Removes a broker's registration.
+   * Unregisters a broker from the cluster.
    *
-   * @param broker a node's id
+   * @param broker a node id
    * @return the line
    */
   public static Unregister unregister(int broker) {
@@ -423,9 +427,10 @@ public final class Steps {
   }
 
   /**
-   * The block belongs only to runs with one of these releases: "3.6", "&gt;=3.7", "&lt;4.0".
+   * Applies the block only to runs whose Kafka version matches one of the conditions, such as "3.6", "&gt;=3.7" or
+   * "&lt;4.0".
    *
-   * @param release a Kafka release in quotes, such as "3.6"
+   * @param release a Kafka version in quotes, such as "3.6"
    * @return the line
    */
   public static Profile profile(String... release) {
@@ -433,9 +438,9 @@ public final class Steps {
   }
 
   /**
-   * What must hold now.
+   * Checks that all expectations in the block pass now.
    *
-   * @param block the lines in its block
+   * @param block the nested lines
    * @return the line
    */
   public static Step expect(Expectation... block) {
@@ -445,9 +450,9 @@ public final class Steps {
   }
 
   /**
-   * Lets time pass until all of it holds at once.
+   * Waits until all expectations in the block pass at the same time.
    *
-   * @param block the lines in its block
+   * @param block the nested lines
    * @return the line
    */
   public static ExpectEventually expectEventually(Expectation... block) {
@@ -457,9 +462,9 @@ public final class Steps {
   }
 
   /**
-   * Lets time pass, during which all of it must hold at every moment.
+   * Advances time, and checks that all expectations in the block pass at every moment.
    *
-   * @param block the lines in its block
+   * @param block the nested lines
    * @return the line
    */
   public static ExpectAlways expectAlways(Expectation... block) {
@@ -469,9 +474,9 @@ public final class Steps {
   }
 
   /**
-   * A producer sends at a steady pace from here on, while the steps go on: a record a batch, none in a transaction.
-   * While 100 of them wait for their results it sends no more. How it goes is one line of each step in the report.
-   * Said again, it goes on at the new pace. {@code settle} needs it to have ended.
+   * Starts producing at a fixed rate in the background while the following steps run. Each record is sent in its own
+   * batch, outside any transaction. The load pauses while 100 records are pending. The report summarizes its results
+   * in one line per step. Repeat the step to change the rate. The load must end before {@code settle}.
    *
    * @param producer a name
    * @return the line
@@ -481,7 +486,7 @@ public final class Steps {
   }
 
   /**
-   * Ends what a producer sends in the background, and waits until each of its records has a result, whatever that is.
+   * Stops a producer's background load, and waits until each of its records has succeeded or failed.
    *
    * @param producer a name
    * @return the line
@@ -491,7 +496,7 @@ public final class Steps {
   }
 
   /**
-   * Subscribes a consumer with a group to topics. It joins while it polls.
+   * Subscribes a consumer to topics. The consumer must have a group, which it joins during {@code poll}.
    *
    * @param consumer a name
    * @param topic a name
@@ -502,7 +507,7 @@ public final class Steps {
   }
 
   /**
-   * The consumer leaves its group in order.
+   * Unsubscribes a consumer, which leaves its group gracefully.
    *
    * @param consumer a name
    * @return the line
@@ -512,7 +517,7 @@ public final class Steps {
   }
 
   /**
-   * Gives a consumer partitions to read, without a group's help.
+   * Assigns partitions to a consumer manually, without group management.
    *
    * @param consumer a name
    * @param partition a partition, such as t-0
@@ -523,8 +528,8 @@ public final class Steps {
   }
 
   /**
-   * A consumer that was subscribed or assigned reads on, as Kafka's consumer does: it looks its position up,
-   * validates it after an election, resets it, joins and heartbeats.
+   * Polls a consumer that has a subscription or an assignment. Like Kafka's consumer, it joins its group, sends
+   * heartbeats, looks up its positions, validates them after a leader change and resets them if necessary.
    *
    * @param consumer a name
    * @return the line
@@ -534,7 +539,7 @@ public final class Steps {
   }
 
   /**
-   * Moves a consumer's position.
+   * Sets a consumer's position in a partition.
    *
    * @param consumer a name
    * @return the line
@@ -544,7 +549,7 @@ public final class Steps {
   }
 
   /**
-   * Moves a consumer's position.
+   * Sets a consumer's position in a partition.
    *
    * @param consumer a name
    * @param partition a partition, such as t-0
@@ -555,7 +560,7 @@ public final class Steps {
   }
 
   /**
-   * A consumer commits for its group.
+   * Commits offsets for a consumer's group.
    *
    * @param consumer a name
    * @return the line
@@ -565,7 +570,7 @@ public final class Steps {
   }
 
   /**
-   * A consumer commits for its group.
+   * Commits offsets for a consumer's group.
    *
    * @param consumer a name
    * @param partition a partition, such as t-0
@@ -576,8 +581,7 @@ public final class Steps {
   }
 
   /**
-   * A heartbeat of the classic protocol in a member's name, besides those that it sends by itself: shows what the
-   * coordinator answers.
+   * Sends an extra classic-protocol heartbeat on behalf of a member, and checks the coordinator's response.
    *
    * @param consumer a name
    * @return the line
@@ -587,7 +591,8 @@ public final class Steps {
   }
 
   /**
-   * A consumer reads from this broker, whoever leads; from the leader again, when there is none.
+   * Makes a consumer fetch from the given broker, even if it is not the leader. Omit the broker to fetch from the
+   * leader again.
    *
    * @param consumer a name
    * @return the line
@@ -597,10 +602,11 @@ public final class Steps {
   }
 
   /**
-   * A consumer reads from this broker, whoever leads; from the leader again, when there is none.
+   * Makes a consumer fetch from the given broker, even if it is not the leader. Omit the broker to fetch from the
+   * leader again.
    *
    * @param consumer a name
-   * @param broker a node's id
+   * @param broker a node id
    * @return the line
    */
   public static Step fetchFrom(String consumer, int broker) {
@@ -608,7 +614,7 @@ public final class Steps {
   }
 
   /**
-   * A consumer's process dies: it leaves no group in order.
+   * Kills a consumer's process, so that it does not leave its group gracefully.
    *
    * @param consumer a name
    * @return the line
@@ -618,8 +624,8 @@ public final class Steps {
   }
 
   /**
-   * A consumer of a share group (KIP-932) that is told step by step what to do. Its name is its member id. It sends a
-   * heartbeat with each of its steps, and none between them.
+   * Declares a share consumer (KIP-932), which acts only when a step requests it. Its name is its member id. It sends
+   * a heartbeat with each of its steps, and none in between.
    *
    * @param name a name
    * @return the line
@@ -629,8 +635,8 @@ public final class Steps {
   }
 
   /**
-   * Joins its share group for these topics, and waits until it may read a partition. A new group begins where the log
-   * ends when somebody first asks for records.
+   * Joins the share group with a subscription to these topics, and waits until a partition is assigned. A new group
+   * starts at the end of the log as of its first fetch.
    *
    * @param shareConsumer a name
    * @param topic a name
@@ -641,7 +647,7 @@ public final class Steps {
   }
 
   /**
-   * Asks a partition's leader for records. Those that it is given are its own until it acknowledges them or their
+   * Acquires records from a partition's leader. They stay locked for this consumer until it acknowledges them or the
    * lock expires ({@code group.share.record.lock.duration.ms}).
    *
    * @param shareConsumer a name
@@ -652,7 +658,7 @@ public final class Steps {
   }
 
   /**
-   * Asks a partition's leader for records. Those that it is given are its own until it acknowledges them or their
+   * Acquires records from a partition's leader. They stay locked for this consumer until it acknowledges them or the
    * lock expires ({@code group.share.record.lock.duration.ms}).
    *
    * @param shareConsumer a name
@@ -664,13 +670,13 @@ public final class Steps {
   }
 
   /**
-   * Says what became of records that it was given, of all of them when none is named: {@code accept} (done), {@code
-   * release} (somebody may try again), {@code reject} (nobody shall). With {@code renew} it keeps them, and their
-   * locks begin anew.
+   * Acknowledges the given acquired records, or all of them if none are given. The types are {@code accept}
+   * (processed), {@code release} (available for redelivery), {@code reject} (never redelivered) and {@code renew}
+   * (keep the records and extend their locks).
    *
    * @param shareConsumer a name
-   * @param how text
-   * @param record text
+   * @param how a string
+   * @param record a string
    * @return the line
    */
   public static Acknowledge acknowledge(String shareConsumer, String how, String... record) {
@@ -678,7 +684,7 @@ public final class Steps {
   }
 
   /**
-   * Leaves its share group in order.
+   * Leaves the share group gracefully.
    *
    * @param shareConsumer a name
    * @return the line
@@ -688,9 +694,9 @@ public final class Steps {
   }
 
   /**
-   * Starts nodes that are down, on the disks that they left behind.
+   * Starts nodes that are down, with the data left on their disks.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Step start(int... node) {
@@ -698,10 +704,10 @@ public final class Steps {
   }
 
   /**
-   * Stops nodes in order. A broker hands its leaderships over first (controlled shutdown); the step waits for its
-   * end.
+   * Shuts nodes down gracefully and waits until they have stopped. A broker first hands over its leaderships
+   * (controlled shutdown).
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Step stop(int... node) {
@@ -709,9 +715,9 @@ public final class Steps {
   }
 
   /**
-   * As {@code stop}, but does not wait for the end.
+   * Starts a graceful shutdown like {@code stop}, but does not wait for it to finish.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Step beginStop(int... node) {
@@ -719,9 +725,9 @@ public final class Steps {
   }
 
   /**
-   * Stops nodes in order, and starts them again.
+   * Shuts nodes down gracefully and starts them again.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Step restart(int... node) {
@@ -729,9 +735,9 @@ public final class Steps {
   }
 
   /**
-   * Kills the processes of nodes. What they had written stays.
+   * Kills the processes of nodes. Data that they have written survives.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Step crash(int... node) {
@@ -739,10 +745,10 @@ public final class Steps {
   }
 
   /**
-   * Cuts the power of nodes. What they had flushed stays; of the rest what is said here, else a part that is drawn
-   * from the seed.
+   * Simulates a power failure on nodes. Flushed data survives. Use {@code keeps} to choose which unflushed data
+   * survives; by default it is a random part, determined by the seed.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static PowerLoss powerLoss(int... node) {
@@ -750,9 +756,10 @@ public final class Steps {
   }
 
   /**
-   * Stops the processes of nodes as SIGSTOP does: their connections stay open, nothing moves. Zombies.
+   * Suspends the processes of nodes, like SIGSTOP. Their connections stay open, but they do nothing until {@code
+   * resume}. Use it to create zombies.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Step pause(int... node) {
@@ -760,9 +767,9 @@ public final class Steps {
   }
 
   /**
-   * Lets paused nodes go on; everything that waited for them arrives.
+   * Resumes paused nodes. They then receive everything that was queued for them.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Step resume(int... node) {
@@ -770,9 +777,9 @@ public final class Steps {
   }
 
   /**
-   * The controller fences a broker, and hears none of its heartbeats until this is healed.
+   * Makes the controller fence a broker and ignore its heartbeats until the fault is healed.
    *
-   * @param broker a node's id
+   * @param broker a node id
    * @return the line
    */
   public static Fence fence(int broker) {
@@ -780,9 +787,9 @@ public final class Steps {
   }
 
   /**
-   * The controller finds a broker's session expired, once: it fences it; the next heartbeat may unfence it.
+   * Expires a broker's session once. The controller fences the broker, and its next heartbeat can unfence it.
    *
-   * @param broker a node's id
+   * @param broker a node id
    * @return the line
    */
   public static Step expireSession(int broker) {
@@ -790,12 +797,13 @@ public final class Steps {
   }
 
   /**
-   * Clients that connect to a broker are shown a wrong certificate, until healed: one of an {@code
-   * unknown-authority}, or one for an {@code other-host}. Only a served cluster with certificates of klamm's own has
-   * any ({@code klamm serve --secure ssl}): no client of a file speaks TLS.
+   * Makes a broker present an invalid TLS certificate to new client connections until the fault is healed: {@code
+   * unknown-authority} (an untrusted CA) or {@code other-host} (a hostname mismatch). Requires a running cluster with
+   * certificates generated by klamm ({@code klamm serve --secure ssl}), because the clients in a scenario file do not
+   * use TLS.
    *
-   * @param broker a node's id
-   * @param what text
+   * @param broker a node id
+   * @param what a string
    * @return the line
    */
   public static WrongCertificate wrongCertificate(int broker, String what) {
@@ -803,9 +811,9 @@ public final class Steps {
   }
 
   /**
-   * A slow machine, until healed.
+   * Slows a node down until the fault is healed.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Slow slow(int node) {
@@ -813,9 +821,9 @@ public final class Steps {
   }
 
   /**
-   * Sets a node's wall clock off; healed, it is right again.
+   * Skews a node's wall clock until the fault is healed.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Skew skew(int node) {
@@ -823,9 +831,9 @@ public final class Steps {
   }
 
   /**
-   * A node's monotonic clock jumps ahead, as after its machine was suspended.
+   * Moves a node's monotonic clock forward, as if its machine had been suspended.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Jump jump(int node) {
@@ -833,9 +841,9 @@ public final class Steps {
   }
 
   /**
-   * A node's clocks run too fast or too slow, until healed.
+   * Makes a node's clocks run fast or slow until the fault is healed.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Drift drift(int node) {
@@ -843,10 +851,10 @@ public final class Steps {
   }
 
   /**
-   * Changes how messages travel between two nodes, for good.
+   * Permanently sets the latency of the link between two nodes.
    *
-   * @param from a node's id
-   * @param to a node's id
+   * @param from a node id
+   * @param to a node id
    * @return the line
    */
   public static Link link(int from, int to) {
@@ -854,11 +862,11 @@ public final class Steps {
   }
 
   /**
-   * Messages do not get through between the first and each of the others, and nobody is told. A peer is a node's id,
-   * {@code clients}, or {@code anyone}.
+   * Blocks messages between the first peer and each of the others, without closing their connections or notifying
+   * either side. A peer is a node id, {@code clients} or {@code anyone}.
    *
-   * @param from a node's id, clients or anyone
-   * @param to a node's id, clients or anyone
+   * @param from a node id, clients or anyone
+   * @param to a node id, clients or anyone
    * @return the line
    */
   public static Cut cut(int from, int... to) {
@@ -866,11 +874,11 @@ public final class Steps {
   }
 
   /**
-   * Messages do not get through between the first and each of the others, and nobody is told. A peer is a node's id,
-   * {@code clients}, or {@code anyone}.
+   * Blocks messages between the first peer and each of the others, without closing their connections or notifying
+   * either side. A peer is a node id, {@code clients} or {@code anyone}.
    *
-   * @param from a node's id, clients or anyone
-   * @param to a node's id, clients or anyone
+   * @param from a node id, clients or anyone
+   * @param to a node id, clients or anyone
    * @return the line
    */
   public static Cut cut(String from, String... to) {
@@ -878,7 +886,7 @@ public final class Steps {
   }
 
   /**
-   * Nothing gets from one group of nodes to another.
+   * Creates a network partition that blocks all messages between the given groups of nodes.
    *
    * @param group node ids, such as "1,2,3", or none
    * @return the line
@@ -888,10 +896,11 @@ public final class Steps {
   }
 
   /**
-   * A slow link, until healed: one of latency, jitter and bytes-per-second.
+   * Slows a link down until the fault is healed. Specify exactly one of {@code latency}, {@code jitter} and {@code
+   * bytes-per-second}.
    *
-   * @param from a node's id, clients or anyone
-   * @param to a node's id, clients or anyone
+   * @param from a node id, clients or anyone
+   * @param to a node id, clients or anyone
    * @return the line
    */
   public static DelayLink delayLink(int from, int to) {
@@ -899,10 +908,11 @@ public final class Steps {
   }
 
   /**
-   * A slow link, until healed: one of latency, jitter and bytes-per-second.
+   * Slows a link down until the fault is healed. Specify exactly one of {@code latency}, {@code jitter} and {@code
+   * bytes-per-second}.
    *
-   * @param from a node's id, clients or anyone
-   * @param to a node's id, clients or anyone
+   * @param from a node id, clients or anyone
+   * @param to a node id, clients or anyone
    * @return the line
    */
   public static DelayLink delayLink(String from, String to) {
@@ -910,10 +920,10 @@ public final class Steps {
   }
 
   /**
-   * Every connection between the two is reset, once; both are told.
+   * Resets all connections between two peers once. Both sides see the disconnect.
    *
-   * @param from a node's id, clients or anyone
-   * @param to a node's id, clients or anyone
+   * @param from a node id, clients or anyone
+   * @param to a node id, clients or anyone
    * @return the line
    */
   public static Reset reset(int from, int to) {
@@ -921,10 +931,10 @@ public final class Steps {
   }
 
   /**
-   * Every connection between the two is reset, once; both are told.
+   * Resets all connections between two peers once. Both sides see the disconnect.
    *
-   * @param from a node's id, clients or anyone
-   * @param to a node's id, clients or anyone
+   * @param from a node id, clients or anyone
+   * @param to a node id, clients or anyone
    * @return the line
    */
   public static Reset reset(String from, String to) {
@@ -932,10 +942,11 @@ public final class Steps {
   }
 
   /**
-   * The fetches that these brokers send to leaders wait on their way until {@code release-fetches}. A fetch that the
-   * leader has already is answered as ever: let a second pass first. Heartbeats and metadata flow on.
+   * Holds the replica fetches that these brokers send to leaders until {@code release-fetches}. A fetch that has
+   * already reached the leader still gets its response, so advance one second first. Heartbeats and metadata fetches
+   * are not affected.
    *
-   * @param follower a node's id
+   * @param follower a node id
    * @return the line
    */
   public static HoldFetches holdFetches(int... follower) {
@@ -943,9 +954,9 @@ public final class Steps {
   }
 
   /**
-   * Lets held fetches go; of all brokers, when none is named.
+   * Releases the held fetches of these brokers, or of all brokers if none are given.
    *
-   * @param follower a node's id
+   * @param follower a node id
    * @return the line
    */
   public static Step releaseFetches(int... follower) {
@@ -953,8 +964,9 @@ public final class Steps {
   }
 
   /**
-   * Something happens to requests that fit all that is said: exactly one of do, answer, delay, delay-answer,
-   * truncate, corrupt and throttle. The API is named as Kafka does: Produce, Fetch, AlterPartition; none is any.
+   * Injects a fault into the requests that match every given filter. Specify exactly one action: {@code do}, {@code
+   * answer}, {@code delay}, {@code delay-response}, {@code truncate-response}, {@code corrupt-response} or {@code
+   * throttle}. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or omit it to match all APIs.
    *
    * @return the line
    */
@@ -963,10 +975,11 @@ public final class Steps {
   }
 
   /**
-   * Something happens to requests that fit all that is said: exactly one of do, answer, delay, delay-answer,
-   * truncate, corrupt and throttle. The API is named as Kafka does: Produce, Fetch, AlterPartition; none is any.
+   * Injects a fault into the requests that match every given filter. Specify exactly one action: {@code do}, {@code
+   * answer}, {@code delay}, {@code delay-response}, {@code truncate-response}, {@code corrupt-response} or {@code
+   * throttle}. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or omit it to match all APIs.
    *
-   * @param api text
+   * @param api a string
    * @return the line
    */
   public static Fault fault(String api) {
@@ -974,9 +987,10 @@ public final class Steps {
   }
 
   /**
-   * Something happens to a node's disk, until healed: exactly one of full, error, slow, lost and rot.
+   * Injects a disk fault on a node until it is healed. Specify exactly one of {@code full}, {@code error}, {@code
+   * slow}, {@code lost} and {@code rot}.
    *
-   * @param node a node's id
+   * @param node a node id
    * @return the line
    */
   public static Disk disk(int node) {
@@ -984,10 +998,10 @@ public final class Steps {
   }
 
   /**
-   * The controller makes another in-sync replica the leader, now.
+   * Makes the controller immediately move a partition's leadership to another in-sync replica.
    *
    * @param partition a partition, such as t-0
-   * @param to a node's id
+   * @param to a node id
    * @return the line
    */
   public static Step moveLeader(String partition, int to) {
@@ -995,7 +1009,8 @@ public final class Steps {
   }
 
   /**
-   * The partition's ISR stays as it is, until healed: its leader's proposals do not reach the controller.
+   * Freezes a partition's ISR until the fault is healed. The leader's ISR change requests do not reach the
+   * controller.
    *
    * @param partition a partition, such as t-0
    * @return the line
@@ -1005,7 +1020,7 @@ public final class Steps {
   }
 
   /**
-   * The controller sets a partition's ISR, whatever the replicas hold.
+   * Makes the controller set a partition's ISR, regardless of which records the replicas have.
    *
    * @param partition a partition, such as t-0
    * @param isr node ids, such as "1,2,3", or none
@@ -1016,7 +1031,7 @@ public final class Steps {
   }
 
   /**
-   * Every broker that holds the partition begins a new segment of its log, unless the last one is empty.
+   * Rolls a new log segment on every replica of a partition, unless the active segment is empty.
    *
    * @param partition a partition, such as t-0
    * @return the line
@@ -1026,7 +1041,7 @@ public final class Steps {
   }
 
   /**
-   * Every broker that holds the partition deletes at once what retention lets go.
+   * Immediately deletes the data that is eligible under the retention settings, on every replica of a partition.
    *
    * @param partition a partition, such as t-0
    * @return the line
@@ -1036,8 +1051,8 @@ public final class Steps {
   }
 
   /**
-   * Every broker that holds the partition, which must be of a compacted topic, compacts its log but for the last
-   * segment, however little of it is dirty.
+   * Compacts every replica of a partition, except for the active segment, regardless of the dirty ratio. The topic
+   * must be compacted.
    *
    * @param partition a partition, such as t-0
    * @return the line
@@ -1047,10 +1062,10 @@ public final class Steps {
   }
 
   /**
-   * The controller makes another broker a group's coordinator, now.
+   * Makes the controller immediately move a group's coordinator to another broker.
    *
-   * @param group text
-   * @param to a node's id
+   * @param group a string
+   * @param to a node id
    * @return the line
    */
   public static Step moveCoordinator(String group, int to) {
@@ -1058,9 +1073,9 @@ public final class Steps {
   }
 
   /**
-   * Starts a controller that was not there. It follows until a client makes it a voter.
+   * Starts a new controller. It follows the metadata log until a client adds it as a voter.
    *
-   * @param controller a node's id
+   * @param controller a node id
    * @return the line
    */
   public static Step addController(int controller) {
@@ -1068,9 +1083,9 @@ public final class Steps {
   }
 
   /**
-   * A group's coordinator begins a rebalance.
+   * Makes a group's coordinator start a rebalance.
    *
-   * @param group text
+   * @param group a string
    * @return the line
    */
   public static Step forceRebalance(String group) {
@@ -1078,10 +1093,10 @@ public final class Steps {
   }
 
   /**
-   * A group's coordinator finds a member's session expired. The member goes by its id or its client.id.
+   * Makes a group's coordinator expire a member's session. Identify the member by its member id or its client.id.
    *
-   * @param group text
-   * @param member text
+   * @param group a string
+   * @param member a string
    * @return the line
    */
   public static Step expireMember(String group, String member) {
@@ -1089,12 +1104,13 @@ public final class Steps {
   }
 
   /**
-   * Holds a node at a named point until {@code heal}: after_append_before_ack, after_hw_advance_before_purgatory,
-   * alterpartition_inflight, alterpartition_answer_inflight, between_truncate_and_fetch,
-   * follower_fetch_answer_inflight, coordinator_loading, after_metadata_append_before_replication.
+   * Suspends a node at a named point in its processing until {@code heal}. The points are: after_append_before_ack,
+   * after_hw_advance_before_purgatory, alterpartition_inflight, alterpartition_answer_inflight,
+   * between_truncate_and_fetch, follower_fetch_answer_inflight, coordinator_loading,
+   * after_metadata_append_before_replication.
    *
    * @param name a name
-   * @param point text
+   * @param point a string
    * @return the line
    */
   public static Breakpoint breakpoint(String name, String point) {
@@ -1102,7 +1118,7 @@ public final class Steps {
   }
 
   /**
-   * Lets time pass until a fault or breakpoint has fired.
+   * Waits until a named fault or breakpoint has fired.
    *
    * @param fault a name
    * @return the line
@@ -1112,7 +1128,7 @@ public final class Steps {
   }
 
   /**
-   * Ends faults, and lets go what they hold; all of them, when none is named.
+   * Heals the named faults, or all faults if none are given, and releases anything that they hold.
    *
    * @param fault a name
    * @return the line
@@ -1121,14 +1137,14 @@ public final class Steps {
     return new Step("heal", (Object) fault);
   }
 
-  /** {@code producer}, and what more can be said of it. */
+  /** A {@code producer} line, with methods to set its options. */
   public static final class Producer extends Step {
     private Producer(Object... args) {
       super("producer", args);
     }
 
     /**
-     * {@code acks} (all).
+     * {@code acks} (default: all).
      *
      * @param value 0, 1 or all
      * @return this line
@@ -1139,7 +1155,7 @@ public final class Steps {
     }
 
     /**
-     * {@code enable.idempotence} (true with acks=all, else false).
+     * {@code enable.idempotence} (default: true with acks=all, otherwise false).
      *
      * @param value true or false
      * @return this line
@@ -1150,9 +1166,9 @@ public final class Steps {
     }
 
     /**
-     * How often a send is tried again after a retriable error (0).
+     * The number of retries after a retriable error (default: 0).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Producer retries(long value) {
@@ -1161,9 +1177,9 @@ public final class Steps {
     }
 
     /**
-     * {@code retry.backoff.ms} (100ms).
+     * {@code retry.backoff.ms} (default: 100ms).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Producer retryBackoff(String value) {
@@ -1172,9 +1188,9 @@ public final class Steps {
     }
 
     /**
-     * {@code retry.backoff.ms} (100ms).
+     * {@code retry.backoff.ms} (default: 100ms).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Producer retryBackoff(Duration value) {
@@ -1183,9 +1199,9 @@ public final class Steps {
     }
 
     /**
-     * {@code request.timeout.ms} (30s).
+     * {@code request.timeout.ms} (default: 30s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Producer requestTimeout(String value) {
@@ -1194,9 +1210,9 @@ public final class Steps {
     }
 
     /**
-     * {@code request.timeout.ms} (30s).
+     * {@code request.timeout.ms} (default: 30s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Producer requestTimeout(Duration value) {
@@ -1205,9 +1221,9 @@ public final class Steps {
     }
 
     /**
-     * {@code delivery.timeout.ms} (2m).
+     * {@code delivery.timeout.ms} (default: 2m).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Producer deliveryTimeout(String value) {
@@ -1216,9 +1232,9 @@ public final class Steps {
     }
 
     /**
-     * {@code delivery.timeout.ms} (2m).
+     * {@code delivery.timeout.ms} (default: 2m).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Producer deliveryTimeout(Duration value) {
@@ -1227,9 +1243,9 @@ public final class Steps {
     }
 
     /**
-     * {@code transactional.id}: it sends in transactions.
+     * {@code transactional.id}, which makes the producer transactional.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Producer transactionalId(String value) {
@@ -1238,9 +1254,9 @@ public final class Steps {
     }
 
     /**
-     * {@code transaction.timeout.ms} (1m).
+     * {@code transaction.timeout.ms} (default: 1m).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Producer transactionTimeout(String value) {
@@ -1249,9 +1265,9 @@ public final class Steps {
     }
 
     /**
-     * {@code transaction.timeout.ms} (1m).
+     * {@code transaction.timeout.ms} (default: 1m).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Producer transactionTimeout(Duration value) {
@@ -1260,9 +1276,10 @@ public final class Steps {
     }
 
     /**
-     * The protocol of its transactions: 2 (KIP-890), or 1 as clients before 4.0 have it (2 from release 4.0 on).
+     * The transaction protocol: 2 (KIP-890), or 1 as in clients before 4.0 (default: 2 for Kafka 4.0 and later,
+     * otherwise 1).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Producer transactionVersion(long value) {
@@ -1271,9 +1288,9 @@ public final class Steps {
     }
 
     /**
-     * Logs in as this user (nobody: it comes by a listener without logins).
+     * Authenticate as this user with SASL (default: connect without authentication).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Producer user(String value) {
@@ -1282,9 +1299,9 @@ public final class Steps {
     }
 
     /**
-     * Its password (the one that the user has at this line).
+     * The password (default: the user's password at this point of the scenario).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Producer password(String value) {
@@ -1293,9 +1310,9 @@ public final class Steps {
     }
 
     /**
-     * {@code sasl.mechanism}: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (SCRAM-SHA-256).
+     * {@code sasl.mechanism}: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default: SCRAM-SHA-256).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Producer mechanism(String value) {
@@ -1304,7 +1321,7 @@ public final class Steps {
     }
 
     /**
-     * Logs in again before its session ends, as clients do since Kafka 2.2 (true).
+     * Re-authenticate before the session expires, as clients do since Kafka 2.2 (default: true).
      *
      * @param value true or false
      * @return this line
@@ -1315,16 +1332,16 @@ public final class Steps {
     }
   }
 
-  /** {@code consumer}, and what more can be said of it. */
+  /** A {@code consumer} line, with methods to set its options. */
   public static final class Consumer extends Step {
     private Consumer(Object... args) {
       super("consumer", args);
     }
 
     /**
-     * {@code isolation.level}: read_uncommitted or read_committed (read_uncommitted).
+     * {@code isolation.level}: read_uncommitted or read_committed (default: read_uncommitted).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Consumer isolation(String value) {
@@ -1335,7 +1352,7 @@ public final class Steps {
     /**
      * {@code client.rack}.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Consumer rack(String value) {
@@ -1344,9 +1361,9 @@ public final class Steps {
     }
 
     /**
-     * {@code auto.offset.reset}: latest, earliest or none (latest).
+     * {@code auto.offset.reset}: latest, earliest or none (default: latest).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Consumer reset(String value) {
@@ -1357,7 +1374,7 @@ public final class Steps {
     /**
      * {@code group.id}.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Consumer group(String value) {
@@ -1368,7 +1385,7 @@ public final class Steps {
     /**
      * {@code group.instance.id}.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Consumer instance(String value) {
@@ -1377,9 +1394,9 @@ public final class Steps {
     }
 
     /**
-     * {@code group.protocol}: classic or consumer (classic).
+     * {@code group.protocol}: classic or consumer (default: classic).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Consumer protocol(String value) {
@@ -1388,9 +1405,9 @@ public final class Steps {
     }
 
     /**
-     * {@code session.timeout.ms} (45s); with protocol=consumer it is the broker's.
+     * {@code session.timeout.ms} (default: 45s); with protocol=consumer, the broker sets it.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Consumer sessionTimeout(String value) {
@@ -1399,9 +1416,9 @@ public final class Steps {
     }
 
     /**
-     * {@code session.timeout.ms} (45s); with protocol=consumer it is the broker's.
+     * {@code session.timeout.ms} (default: 45s); with protocol=consumer, the broker sets it.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Consumer sessionTimeout(Duration value) {
@@ -1410,9 +1427,9 @@ public final class Steps {
     }
 
     /**
-     * {@code heartbeat.interval.ms} (3s); with protocol=consumer it is the broker's.
+     * {@code heartbeat.interval.ms} (default: 3s); with protocol=consumer, the broker sets it.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Consumer heartbeat(String value) {
@@ -1421,9 +1438,9 @@ public final class Steps {
     }
 
     /**
-     * {@code heartbeat.interval.ms} (3s); with protocol=consumer it is the broker's.
+     * {@code heartbeat.interval.ms} (default: 3s); with protocol=consumer, the broker sets it.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Consumer heartbeat(Duration value) {
@@ -1432,9 +1449,9 @@ public final class Steps {
     }
 
     /**
-     * {@code max.poll.interval.ms} (5m).
+     * {@code max.poll.interval.ms} (default: 5m).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Consumer maxPollInterval(String value) {
@@ -1443,9 +1460,9 @@ public final class Steps {
     }
 
     /**
-     * {@code max.poll.interval.ms} (5m).
+     * {@code max.poll.interval.ms} (default: 5m).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Consumer maxPollInterval(Duration value) {
@@ -1454,10 +1471,10 @@ public final class Steps {
     }
 
     /**
-     * Range or cooperative-sticky (range); with protocol=consumer {@code group.remote.assignor}: uniform or range
-     * (uniform).
+     * The assignor: range (default) or cooperative-sticky; with protocol=consumer, {@code group.remote.assignor}:
+     * uniform (default) or range.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Consumer assignor(String value) {
@@ -1466,9 +1483,9 @@ public final class Steps {
     }
 
     /**
-     * {@code request.timeout.ms} (30s).
+     * {@code request.timeout.ms} (default: 30s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Consumer requestTimeout(String value) {
@@ -1477,9 +1494,9 @@ public final class Steps {
     }
 
     /**
-     * {@code request.timeout.ms} (30s).
+     * {@code request.timeout.ms} (default: 30s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Consumer requestTimeout(Duration value) {
@@ -1488,9 +1505,9 @@ public final class Steps {
     }
 
     /**
-     * Logs in as this user (nobody: it comes by a listener without logins).
+     * Authenticate as this user with SASL (default: connect without authentication).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Consumer user(String value) {
@@ -1499,9 +1516,9 @@ public final class Steps {
     }
 
     /**
-     * Its password (the one that the user has at this line).
+     * The password (default: the user's password at this point of the scenario).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Consumer password(String value) {
@@ -1510,9 +1527,9 @@ public final class Steps {
     }
 
     /**
-     * {@code sasl.mechanism}: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (SCRAM-SHA-256).
+     * {@code sasl.mechanism}: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default: SCRAM-SHA-256).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Consumer mechanism(String value) {
@@ -1521,7 +1538,7 @@ public final class Steps {
     }
 
     /**
-     * Logs in again before its session ends, as clients do since Kafka 2.2 (true).
+     * Re-authenticate before the session expires, as clients do since Kafka 2.2 (default: true).
      *
      * @param value true or false
      * @return this line
@@ -1532,16 +1549,16 @@ public final class Steps {
     }
   }
 
-  /** {@code alter-user}, and what more can be said of it. */
+  /** A {@code alter-user} line, with methods to set its options. */
   public static final class AlterUser extends Step {
     private AlterUser(Object... args) {
       super("alter-user", args);
     }
 
     /**
-     * The new password (required); no report shows it.
+     * The new password (required); it is hidden in reports.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public AlterUser password(String value) {
@@ -1550,9 +1567,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public AlterUser error(String value) {
@@ -1561,16 +1578,16 @@ public final class Steps {
     }
   }
 
-  /** {@code delete-user}, and what more can be said of it. */
+  /** A {@code delete-user} line, with methods to set its options. */
   public static final class DeleteUser extends Step {
     private DeleteUser(Object... args) {
       super("delete-user", args);
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public DeleteUser error(String value) {
@@ -1579,16 +1596,16 @@ public final class Steps {
     }
   }
 
-  /** {@code create-acl}, and what more can be said of it. */
+  /** A {@code create-acl} line, with methods to set its options. */
   public static final class CreateAcl extends Step {
     private CreateAcl(Object... args) {
       super("create-acl", args);
     }
 
     /**
-     * About this topic; "*" for all.
+     * Apply to this topic, or "*" for all topics.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public CreateAcl topic(String value) {
@@ -1597,9 +1614,9 @@ public final class Steps {
     }
 
     /**
-     * About this group.
+     * Apply to this group.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public CreateAcl group(String value) {
@@ -1608,9 +1625,9 @@ public final class Steps {
     }
 
     /**
-     * About this transactional id.
+     * Apply to this transactional id.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public CreateAcl transactionalId(String value) {
@@ -1619,7 +1636,7 @@ public final class Steps {
     }
 
     /**
-     * About the cluster itself.
+     * Apply to the cluster resource.
      *
      * @param value true or false
      * @return this line
@@ -1630,7 +1647,7 @@ public final class Steps {
     }
 
     /**
-     * About all whose names begin so (false).
+     * Match all resources whose names start with the given name (default: false).
      *
      * @param value true or false
      * @return this line
@@ -1641,9 +1658,9 @@ public final class Steps {
     }
 
     /**
-     * For whoever comes from this address or network (from anywhere).
+     * Apply only to clients from this address or network (default: any host).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public CreateAcl host(String value) {
@@ -1652,9 +1669,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public CreateAcl error(String value) {
@@ -1663,16 +1680,16 @@ public final class Steps {
     }
   }
 
-  /** {@code delete-acl}, and what more can be said of it. */
+  /** A {@code delete-acl} line, with methods to set its options. */
   public static final class DeleteAcl extends Step {
     private DeleteAcl(Object... args) {
       super("delete-acl", args);
     }
 
     /**
-     * About this topic; "*" for all.
+     * Apply to this topic, or "*" for all topics.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public DeleteAcl topic(String value) {
@@ -1681,9 +1698,9 @@ public final class Steps {
     }
 
     /**
-     * About this group.
+     * Apply to this group.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public DeleteAcl group(String value) {
@@ -1692,9 +1709,9 @@ public final class Steps {
     }
 
     /**
-     * About this transactional id.
+     * Apply to this transactional id.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public DeleteAcl transactionalId(String value) {
@@ -1703,7 +1720,7 @@ public final class Steps {
     }
 
     /**
-     * About the cluster itself.
+     * Apply to the cluster resource.
      *
      * @param value true or false
      * @return this line
@@ -1714,7 +1731,7 @@ public final class Steps {
     }
 
     /**
-     * About all whose names begin so (false).
+     * Match all resources whose names start with the given name (default: false).
      *
      * @param value true or false
      * @return this line
@@ -1725,9 +1742,9 @@ public final class Steps {
     }
 
     /**
-     * For whoever comes from this address or network (from anywhere).
+     * Apply only to clients from this address or network (default: any host).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public DeleteAcl host(String value) {
@@ -1736,9 +1753,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public DeleteAcl error(String value) {
@@ -1747,14 +1764,14 @@ public final class Steps {
     }
   }
 
-  /** {@code send}, and what more can be said of it. */
+  /** A {@code send} line, with methods to set its options. */
   public static final class Send extends Step {
     private Send(Object... args) {
       super("send", args);
     }
 
     /**
-     * The partition; may be left out where the file has only one.
+     * The partition; optional if the scenario has only one.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -1765,9 +1782,9 @@ public final class Steps {
     }
 
     /**
-     * Sends so many records, named by {@code prefix} and a number from 0.
+     * Send this many generated records, named with {@code prefix} and numbered from 0.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Send count(long value) {
@@ -1776,7 +1793,7 @@ public final class Steps {
     }
 
     /**
-     * What the names of {@code count} records begin with (r).
+     * With {@code count}: the prefix of the record names (default: r).
      *
      * @param value a name
      * @return this line
@@ -1787,7 +1804,7 @@ public final class Steps {
     }
 
     /**
-     * Other than the producer's.
+     * Override the producer's {@code acks}.
      *
      * @param value 0, 1 or all
      * @return this line
@@ -1798,9 +1815,9 @@ public final class Steps {
     }
 
     /**
-     * Asks this broker, whoever leads: a producer whose metadata is stale.
+     * Send to this broker even if it is not the leader, to simulate stale metadata.
      *
-     * @param value a node's id
+     * @param value a node id
      * @return this line
      */
     public Send broker(int value) {
@@ -1809,7 +1826,7 @@ public final class Steps {
     }
 
     /**
-     * All in one batch (false: one batch a record).
+     * Send all records in one batch (default: false, one batch per record).
      *
      * @param value true or false
      * @return this line
@@ -1820,9 +1837,9 @@ public final class Steps {
     }
 
     /**
-     * The records' key; without {@code to}, it says which partition they go to, as in Kafka's own producer.
+     * The key of the records; without {@code to}, it selects the partition as in Kafka's producer.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Send key(String value) {
@@ -1831,9 +1848,9 @@ public final class Steps {
     }
 
     /**
-     * How long ago the records were made, by their timestamp (0s).
+     * Set the record timestamps this far in the past (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Send age(String value) {
@@ -1842,9 +1859,9 @@ public final class Steps {
     }
 
     /**
-     * How long ago the records were made, by their timestamp (0s).
+     * Set the record timestamps this far in the past (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Send age(Duration value) {
@@ -1853,9 +1870,9 @@ public final class Steps {
     }
 
     /**
-     * How far in the future the records were made, by their timestamp (0s).
+     * Set the record timestamps this far in the future (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Send ahead(String value) {
@@ -1864,9 +1881,9 @@ public final class Steps {
     }
 
     /**
-     * How far in the future the records were made, by their timestamp (0s).
+     * Set the record timestamps this far in the future (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Send ahead(Duration value) {
@@ -1875,7 +1892,7 @@ public final class Steps {
     }
 
     /**
-     * The records have no value: their key is deleted (false).
+     * Send null values, which delete the key (default: false).
      *
      * @param value true or false
      * @return this line
@@ -1886,9 +1903,9 @@ public final class Steps {
     }
 
     /**
-     * Claims this sequence for the first record, and leaves the producer's own count alone.
+     * Use this sequence number for the first record, without changing the producer's own sequence.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Send sequence(long value) {
@@ -1897,9 +1914,9 @@ public final class Steps {
     }
 
     /**
-     * Claims this producer epoch.
+     * Send this producer epoch instead of the producer's own.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Send producerEpoch(long value) {
@@ -1908,14 +1925,14 @@ public final class Steps {
     }
   }
 
-  /** {@code produce}, and what more can be said of it. */
+  /** A {@code produce} line, with methods to set its options. */
   public static final class Produce extends Step {
     private Produce(Object... args) {
       super("produce", args);
     }
 
     /**
-     * The partition; may be left out where the file has only one.
+     * The partition; optional if the scenario has only one.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -1926,9 +1943,9 @@ public final class Steps {
     }
 
     /**
-     * Sends so many records, named by {@code prefix} and a number from 0.
+     * Send this many generated records, named with {@code prefix} and numbered from 0.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Produce count(long value) {
@@ -1937,7 +1954,7 @@ public final class Steps {
     }
 
     /**
-     * What the names of {@code count} records begin with (r).
+     * With {@code count}: the prefix of the record names (default: r).
      *
      * @param value a name
      * @return this line
@@ -1948,7 +1965,7 @@ public final class Steps {
     }
 
     /**
-     * Other than the producer's.
+     * Override the producer's {@code acks}.
      *
      * @param value 0, 1 or all
      * @return this line
@@ -1959,9 +1976,9 @@ public final class Steps {
     }
 
     /**
-     * Asks this broker, whoever leads: a producer whose metadata is stale.
+     * Send to this broker even if it is not the leader, to simulate stale metadata.
      *
-     * @param value a node's id
+     * @param value a node id
      * @return this line
      */
     public Produce broker(int value) {
@@ -1970,7 +1987,7 @@ public final class Steps {
     }
 
     /**
-     * All in one batch (false: one batch a record).
+     * Send all records in one batch (default: false, one batch per record).
      *
      * @param value true or false
      * @return this line
@@ -1981,9 +1998,9 @@ public final class Steps {
     }
 
     /**
-     * The records' key; without {@code to}, it says which partition they go to, as in Kafka's own producer.
+     * The key of the records; without {@code to}, it selects the partition as in Kafka's producer.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Produce key(String value) {
@@ -1992,9 +2009,9 @@ public final class Steps {
     }
 
     /**
-     * How long ago the records were made, by their timestamp (0s).
+     * Set the record timestamps this far in the past (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Produce age(String value) {
@@ -2003,9 +2020,9 @@ public final class Steps {
     }
 
     /**
-     * How long ago the records were made, by their timestamp (0s).
+     * Set the record timestamps this far in the past (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Produce age(Duration value) {
@@ -2014,9 +2031,9 @@ public final class Steps {
     }
 
     /**
-     * How far in the future the records were made, by their timestamp (0s).
+     * Set the record timestamps this far in the future (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Produce ahead(String value) {
@@ -2025,9 +2042,9 @@ public final class Steps {
     }
 
     /**
-     * How far in the future the records were made, by their timestamp (0s).
+     * Set the record timestamps this far in the future (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Produce ahead(Duration value) {
@@ -2036,7 +2053,7 @@ public final class Steps {
     }
 
     /**
-     * The records have no value: their key is deleted (false).
+     * Send null values, which delete the key (default: false).
      *
      * @param value true or false
      * @return this line
@@ -2047,9 +2064,9 @@ public final class Steps {
     }
 
     /**
-     * Claims this sequence for the first record, and leaves the producer's own count alone.
+     * Use this sequence number for the first record, without changing the producer's own sequence.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Produce sequence(long value) {
@@ -2058,9 +2075,9 @@ public final class Steps {
     }
 
     /**
-     * Claims this producer epoch.
+     * Send this producer epoch instead of the producer's own.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Produce producerEpoch(long value) {
@@ -2069,9 +2086,9 @@ public final class Steps {
     }
 
     /**
-     * Each result must be this (NONE).
+     * The expected error for every record (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Produce error(String value) {
@@ -2080,9 +2097,9 @@ public final class Steps {
     }
 
     /**
-     * The first record's offset must be this.
+     * The expected offset of the first record.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Produce offset(long value) {
@@ -2091,9 +2108,9 @@ public final class Steps {
     }
 
     /**
-     * How long to wait for the results (the producer's delivery timeout).
+     * The maximum time to wait for the results (default: the producer's delivery timeout).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Produce within(String value) {
@@ -2102,9 +2119,9 @@ public final class Steps {
     }
 
     /**
-     * How long to wait for the results (the producer's delivery timeout).
+     * The maximum time to wait for the results (default: the producer's delivery timeout).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Produce within(Duration value) {
@@ -2113,16 +2130,16 @@ public final class Steps {
     }
   }
 
-  /** {@code await}, and what more can be said of it. */
+  /** A {@code await} line, with methods to set its options. */
   public static final class Await extends Step {
     private Await(Object... args) {
       super("await", args);
     }
 
     /**
-     * Each result must be this (NONE).
+     * The expected error for every record (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Await error(String value) {
@@ -2131,9 +2148,9 @@ public final class Steps {
     }
 
     /**
-     * The first record's offset must be this.
+     * The expected offset of the first record.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Await offset(long value) {
@@ -2142,9 +2159,9 @@ public final class Steps {
     }
 
     /**
-     * How long to wait (the producer's delivery timeout).
+     * The maximum time to wait (default: the producer's delivery timeout).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Await within(String value) {
@@ -2153,9 +2170,9 @@ public final class Steps {
     }
 
     /**
-     * How long to wait (the producer's delivery timeout).
+     * The maximum time to wait (default: the producer's delivery timeout).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Await within(Duration value) {
@@ -2164,16 +2181,16 @@ public final class Steps {
     }
   }
 
-  /** {@code transaction}, and what more can be said of it. */
+  /** A {@code transaction} line, with methods to set its options. */
   public static final class Transaction extends Step {
     private Transaction(Object... args) {
       super("transaction", args);
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Transaction error(String value) {
@@ -2182,7 +2199,7 @@ public final class Steps {
     }
 
     /**
-     * Tries again after a retriable error (true).
+     * Retry after a retriable error (default: true).
      *
      * @param value true or false
      * @return this line
@@ -2193,7 +2210,7 @@ public final class Steps {
     }
 
     /**
-     * Waits for the result; else only sends the request (true).
+     * Wait for the result; if false, only send the request (default: true).
      *
      * @param value true or false
      * @return this line
@@ -2204,9 +2221,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Transaction within(String value) {
@@ -2215,9 +2232,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Transaction within(Duration value) {
@@ -2226,9 +2243,9 @@ public final class Steps {
     }
 
     /**
-     * Claims this producer epoch.
+     * Send this producer epoch instead of the producer's own.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Transaction producerEpoch(long value) {
@@ -2237,7 +2254,7 @@ public final class Steps {
     }
   }
 
-  /** {@code send-offset}, and what more can be said of it. */
+  /** A {@code send-offset} line, with methods to set its options. */
   public static final class SendOffset extends Step {
     private SendOffset(Object... args) {
       super("send-offset", args);
@@ -2246,7 +2263,7 @@ public final class Steps {
     /**
      * {@code group.id} (required).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public SendOffset group(String value) {
@@ -2255,9 +2272,9 @@ public final class Steps {
     }
 
     /**
-     * The offset to read from next (required).
+     * The offset to commit, which is the next offset to read (required).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public SendOffset offset(long value) {
@@ -2266,7 +2283,7 @@ public final class Steps {
     }
 
     /**
-     * A consumer of the group: with its generation, member id and instance ({@code groupMetadata}).
+     * Use the generation, member id and instance id of this consumer ({@code groupMetadata}).
      *
      * @param value a name
      * @return this line
@@ -2277,9 +2294,9 @@ public final class Steps {
     }
 
     /**
-     * The generation, or member epoch, of the member that has read up to there (-1).
+     * The generation or member epoch of the member that consumed the records (default: -1).
      *
-     * @param value a whole number
+     * @param value an integer
      * @return this line
      */
     public SendOffset generation(long value) {
@@ -2288,9 +2305,9 @@ public final class Steps {
     }
 
     /**
-     * That member's id.
+     * The id of the member that consumed the records.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public SendOffset member(String value) {
@@ -2299,9 +2316,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public SendOffset error(String value) {
@@ -2310,7 +2327,7 @@ public final class Steps {
     }
 
     /**
-     * Tries again after a retriable error (true).
+     * Retry after a retriable error (default: true).
      *
      * @param value true or false
      * @return this line
@@ -2321,9 +2338,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public SendOffset within(String value) {
@@ -2332,9 +2349,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public SendOffset within(Duration value) {
@@ -2343,16 +2360,16 @@ public final class Steps {
     }
   }
 
-  /** {@code write-epoch}, and what more can be said of it. */
+  /** A {@code write-epoch} line, with methods to set its options. */
   public static final class WriteEpoch extends Step {
     private WriteEpoch(Object... args) {
       super("write-epoch", args);
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public WriteEpoch error(String value) {
@@ -2361,16 +2378,16 @@ public final class Steps {
     }
   }
 
-  /** {@code consume}, and what more can be said of it. */
+  /** A {@code consume} line, with methods to set its options. */
   public static final class Consume extends Step {
     private Consume(Object... args) {
       super("consume", args);
     }
 
     /**
-     * The offset to read from (where it stopped; first 0).
+     * The offset to fetch from (default: where the last {@code consume} stopped, initially 0).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Consume from(long value) {
@@ -2379,9 +2396,9 @@ public final class Steps {
     }
 
     /**
-     * Asks this broker, whoever leads.
+     * Fetch from this broker even if it is not the leader.
      *
-     * @param value a node's id
+     * @param value a node id
      * @return this line
      */
     public Consume broker(int value) {
@@ -2390,9 +2407,9 @@ public final class Steps {
     }
 
     /**
-     * The leader epoch that it claims to know.
+     * The current leader epoch to send in the request.
      *
-     * @param value a whole number
+     * @param value an integer
      * @return this line
      */
     public Consume epoch(long value) {
@@ -2401,10 +2418,10 @@ public final class Steps {
     }
 
     /**
-     * The epoch of the record before: where the log says otherwise, it is told where that epoch ended
-     * (DIVERGING_EPOCH).
+     * The epoch of the last fetched record; if the log diverges, the result is DIVERGING_EPOCH with the end offset of
+     * that epoch.
      *
-     * @param value a whole number
+     * @param value an integer
      * @return this line
      */
     public Consume lastEpoch(long value) {
@@ -2413,9 +2430,9 @@ public final class Steps {
     }
 
     /**
-     * How long the broker may wait for a record (0s).
+     * The maximum time that the broker waits for records (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Consume maxWait(String value) {
@@ -2424,9 +2441,9 @@ public final class Steps {
     }
 
     /**
-     * How long the broker may wait for a record (0s).
+     * The maximum time that the broker waits for records (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Consume maxWait(Duration value) {
@@ -2435,7 +2452,7 @@ public final class Steps {
     }
 
     /**
-     * Waits until it is over; else {@code consumed} tells how it ended (true).
+     * Wait for the read to finish; if false, check the result later with {@code consumed} (default: true).
      *
      * @param value true or false
      * @return this line
@@ -2446,9 +2463,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Consume error(String value) {
@@ -2457,17 +2474,17 @@ public final class Steps {
     }
   }
 
-  /** {@code list-offsets}, and what more can be said of it. */
+  /** A {@code list-offsets} line, with methods to set its options. */
   public static final class ListOffsets extends Step {
     private ListOffsets(Object... args) {
       super("list-offsets", args);
     }
 
     /**
-     * Which offset: where the log begins or ends, the record with the largest timestamp, or the first record whose
-     * timestamp is at most so long ago (latest).
+     * The offset to look up: the earliest, the latest, that of the record with the largest timestamp, or that of the
+     * first record no older than a duration (default: latest).
      *
-     * @param value earliest, latest, max-timestamp, or a time ago, such as 30s
+     * @param value earliest, latest, max-timestamp, or an age, such as 30s
      * @return this line
      */
     public ListOffsets time(String value) {
@@ -2476,9 +2493,9 @@ public final class Steps {
     }
 
     /**
-     * The answer must be this; -1 for no such record.
+     * The expected offset; -1 if no record matches.
      *
-     * @param value a whole number
+     * @param value an integer
      * @return this line
      */
     public ListOffsets offset(long value) {
@@ -2487,9 +2504,9 @@ public final class Steps {
     }
 
     /**
-     * Asks this broker, whoever leads.
+     * Send to this broker even if it is not the leader.
      *
-     * @param value a node's id
+     * @param value a node id
      * @return this line
      */
     public ListOffsets broker(int value) {
@@ -2498,9 +2515,9 @@ public final class Steps {
     }
 
     /**
-     * The leader epoch that it claims to know.
+     * The current leader epoch to send in the request.
      *
-     * @param value a whole number
+     * @param value an integer
      * @return this line
      */
     public ListOffsets epoch(long value) {
@@ -2509,9 +2526,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public ListOffsets error(String value) {
@@ -2520,16 +2537,16 @@ public final class Steps {
     }
   }
 
-  /** {@code settle}, and what more can be said of it. */
+  /** A {@code settle} line, with methods to set its options. */
   public static final class Settle extends Step {
     private Settle(Object... args) {
       super("settle", args);
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Settle within(String value) {
@@ -2538,9 +2555,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Settle within(Duration value) {
@@ -2549,16 +2566,16 @@ public final class Steps {
     }
   }
 
-  /** {@code create-topic}, and what more can be said of it. */
+  /** A {@code create-topic} line, with methods to set its options. */
   public static final class CreateTopic extends Step {
     private CreateTopic(Object... args) {
       super("create-topic", args);
     }
 
     /**
-     * How many (1).
+     * The number of partitions (default: 1).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public CreateTopic partitions(long value) {
@@ -2567,9 +2584,9 @@ public final class Steps {
     }
 
     /**
-     * How many replicas each has, placed by the controller.
+     * The number of replicas per partition, placed by the controller.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public CreateTopic replicationFactor(long value) {
@@ -2578,7 +2595,7 @@ public final class Steps {
     }
 
     /**
-     * The replicas of each partition, the preferred leader first.
+     * The replicas of every partition, starting with the preferred leader.
      *
      * @param value node ids, such as "1,2,3", or none
      * @return this line
@@ -2589,9 +2606,9 @@ public final class Steps {
     }
 
     /**
-     * The replicas of each partition, the preferred leader first.
+     * The replicas of every partition, starting with the preferred leader.
      *
-     * @param ids the nodes' ids; none for none
+     * @param ids node ids, or no arguments for an empty list
      * @return this line
      */
     public CreateTopic replicas(int... ids) {
@@ -2600,9 +2617,9 @@ public final class Steps {
     }
 
     /**
-     * The version of CreateTopics, as an older client speaks it (7).
+     * The CreateTopics version to use, to simulate an older client (default: 7).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public CreateTopic apiVersion(long value) {
@@ -2611,9 +2628,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public CreateTopic error(String value) {
@@ -2622,7 +2639,7 @@ public final class Steps {
     }
 
     /**
-     * Waits for the result; else only sends the request (true).
+     * Wait for the result; if false, only send the request (default: true).
      *
      * @param value true or false
      * @return this line
@@ -2633,10 +2650,10 @@ public final class Steps {
     }
 
     /**
-     * A configuration key.
+     * Sets a config.
      *
-     * @param key Kafka's name of it
-     * @param value its value
+     * @param key the Kafka config name
+     * @param value the config value
      * @return this line
      */
     public CreateTopic config(String key, Object value) {
@@ -2645,16 +2662,16 @@ public final class Steps {
     }
   }
 
-  /** {@code delete-topic}, and what more can be said of it. */
+  /** A {@code delete-topic} line, with methods to set its options. */
   public static final class DeleteTopic extends Step {
     private DeleteTopic(Object... args) {
       super("delete-topic", args);
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public DeleteTopic error(String value) {
@@ -2663,16 +2680,16 @@ public final class Steps {
     }
   }
 
-  /** {@code alter-config}, and what more can be said of it. */
+  /** A {@code alter-config} line, with methods to set its options. */
   public static final class AlterConfig extends Step {
     private AlterConfig(Object... args) {
       super("alter-config", args);
     }
 
     /**
-     * Of this broker, not of a topic.
+     * Alter the configuration of this broker.
      *
-     * @param value a node's id
+     * @param value a node id
      * @return this line
      */
     public AlterConfig broker(int value) {
@@ -2681,9 +2698,9 @@ public final class Steps {
     }
 
     /**
-     * Of this group, which need not be there yet.
+     * Alter the configuration of this group, which does not have to exist yet.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public AlterConfig group(String value) {
@@ -2692,9 +2709,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public AlterConfig error(String value) {
@@ -2703,10 +2720,10 @@ public final class Steps {
     }
 
     /**
-     * A configuration key.
+     * Sets a config.
      *
-     * @param key Kafka's name of it
-     * @param value its value
+     * @param key the Kafka config name
+     * @param value the config value
      * @return this line
      */
     public AlterConfig config(String key, Object value) {
@@ -2715,16 +2732,16 @@ public final class Steps {
     }
   }
 
-  /** {@code alter-quota}, and what more can be said of it. */
+  /** A {@code alter-quota} line, with methods to set its options. */
   public static final class AlterQuota extends Step {
     private AlterQuota(Object... args) {
       super("alter-quota", args);
     }
 
     /**
-     * Of this user, or of each that has none of its own: &lt;default&gt;.
+     * The user, or &lt;default&gt; for every user without a specific quota.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public AlterQuota user(String value) {
@@ -2733,9 +2750,9 @@ public final class Steps {
     }
 
     /**
-     * Of this client, by its name in the file; or &lt;default&gt;.
+     * The client id, which is the client's name in the scenario, or &lt;default&gt;.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public AlterQuota clientId(String value) {
@@ -2744,9 +2761,9 @@ public final class Steps {
     }
 
     /**
-     * Bytes that it may produce, a second, at each broker.
+     * The produce limit in bytes per second, per broker.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public AlterQuota producerByteRate(long value) {
@@ -2755,9 +2772,9 @@ public final class Steps {
     }
 
     /**
-     * Bytes that it may fetch, a second, at each broker.
+     * The fetch limit in bytes per second, per broker.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public AlterQuota consumerByteRate(long value) {
@@ -2766,9 +2783,9 @@ public final class Steps {
     }
 
     /**
-     * Partitions that it may create and delete, a second.
+     * The limit on partitions created and deleted per second.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public AlterQuota controllerMutationRate(long value) {
@@ -2777,9 +2794,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public AlterQuota error(String value) {
@@ -2788,16 +2805,16 @@ public final class Steps {
     }
   }
 
-  /** {@code add-partitions}, and what more can be said of it. */
+  /** A {@code add-partitions} line, with methods to set its options. */
   public static final class AddPartitions extends Step {
     private AddPartitions(Object... args) {
       super("add-partitions", args);
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public AddPartitions error(String value) {
@@ -2806,14 +2823,14 @@ public final class Steps {
     }
   }
 
-  /** {@code metadata}, and what more can be said of it. */
+  /** A {@code metadata} line, with methods to set its options. */
   public static final class Metadata extends Step {
     private Metadata(Object... args) {
       super("metadata", args);
     }
 
     /**
-     * Has the topic created where there is none (false).
+     * Auto-create the topic if it does not exist (default: false).
      *
      * @param value true or false
      * @return this line
@@ -2824,9 +2841,9 @@ public final class Steps {
     }
 
     /**
-     * Asks this broker (the first that answers).
+     * The broker to query (default: the first that responds).
      *
-     * @param value a node's id
+     * @param value a node id
      * @return this line
      */
     public Metadata broker(int value) {
@@ -2835,9 +2852,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE); a topic's error, else the first that one of its partitions has.
+     * The expected error: the topic's error, or else the first partition error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Metadata error(String value) {
@@ -2846,16 +2863,16 @@ public final class Steps {
     }
   }
 
-  /** {@code delete-records}, and what more can be said of it. */
+  /** A {@code delete-records} line, with methods to set its options. */
   public static final class DeleteRecords extends Step {
     private DeleteRecords(Object... args) {
       super("delete-records", args);
     }
 
     /**
-     * The first offset that stays (the high watermark).
+     * The first offset to keep (default: the high watermark).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public DeleteRecords before(long value) {
@@ -2864,9 +2881,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public DeleteRecords error(String value) {
@@ -2875,16 +2892,16 @@ public final class Steps {
     }
   }
 
-  /** {@code abort-transaction}, and what more can be said of it. */
+  /** A {@code abort-transaction} line, with methods to set its options. */
   public static final class AbortTransaction extends Step {
     private AbortTransaction(Object... args) {
       super("abort-transaction", args);
     }
 
     /**
-     * The offset that it begins at (the first that is open).
+     * The start offset of the transaction (default: the earliest open transaction).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public AbortTransaction start(long value) {
@@ -2893,9 +2910,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE); INVALID_TXN_STATE where none is open.
+     * The expected error, which is INVALID_TXN_STATE if no transaction is open (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public AbortTransaction error(String value) {
@@ -2904,16 +2921,16 @@ public final class Steps {
     }
   }
 
-  /** {@code elect}, and what more can be said of it. */
+  /** A {@code elect} line, with methods to set its options. */
   public static final class Elect extends Step {
     private Elect(Object... args) {
       super("elect", args);
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Elect error(String value) {
@@ -2922,14 +2939,14 @@ public final class Steps {
     }
   }
 
-  /** {@code reassign}, and what more can be said of it. */
+  /** A {@code reassign} line, with methods to set its options. */
   public static final class Reassign extends Step {
     private Reassign(Object... args) {
       super("reassign", args);
     }
 
     /**
-     * The new replicas, the preferred leader first.
+     * The target replicas, starting with the preferred leader.
      *
      * @param value node ids, such as "1,2,3", or none
      * @return this line
@@ -2940,9 +2957,9 @@ public final class Steps {
     }
 
     /**
-     * The new replicas, the preferred leader first.
+     * The target replicas, starting with the preferred leader.
      *
-     * @param ids the nodes' ids; none for none
+     * @param ids node ids, or no arguments for an empty list
      * @return this line
      */
     public Reassign to(int... ids) {
@@ -2951,7 +2968,7 @@ public final class Steps {
     }
 
     /**
-     * Cancels the reassignment that is going on instead (false).
+     * Cancel the ongoing reassignment instead (default: false).
      *
      * @param value true or false
      * @return this line
@@ -2962,9 +2979,9 @@ public final class Steps {
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Reassign error(String value) {
@@ -2973,16 +2990,16 @@ public final class Steps {
     }
   }
 
-  /** {@code unregister}, and what more can be said of it. */
+  /** A {@code unregister} line, with methods to set its options. */
   public static final class Unregister extends Step {
     private Unregister(Object... args) {
       super("unregister", args);
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Unregister error(String value) {
@@ -2991,14 +3008,14 @@ public final class Steps {
     }
   }
 
-  /** {@code profile}, and what more can be said of it. */
+  /** A {@code profile} line, with methods to set its options. */
   public static final class Profile extends Step {
     private Profile(Object... args) {
       super("profile", args);
     }
 
     /**
-     * The lines in its block.
+     * Adds nested lines.
      *
      * @param lines the lines
      * @return this line
@@ -3009,16 +3026,16 @@ public final class Steps {
     }
   }
 
-  /** {@code expect-eventually}, and what more can be said of it. */
+  /** A {@code expect-eventually} line, with methods to set its options. */
   public static final class ExpectEventually extends Step {
     private ExpectEventually(Object... args) {
       super("expect-eventually", args);
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public ExpectEventually within(String value) {
@@ -3027,9 +3044,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public ExpectEventually within(Duration value) {
@@ -3038,9 +3055,9 @@ public final class Steps {
     }
 
     /**
-     * How long it must take at least.
+     * The minimum time before the expectations may pass.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public ExpectEventually notBefore(String value) {
@@ -3049,9 +3066,9 @@ public final class Steps {
     }
 
     /**
-     * How long it must take at least.
+     * The minimum time before the expectations may pass.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public ExpectEventually notBefore(Duration value) {
@@ -3060,16 +3077,16 @@ public final class Steps {
     }
   }
 
-  /** {@code expect-always}, and what more can be said of it. */
+  /** A {@code expect-always} line, with methods to set its options. */
   public static final class ExpectAlways extends Step {
     private ExpectAlways(Object... args) {
       super("expect-always", args);
     }
 
     /**
-     * How long (required).
+     * The duration of the check (required).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public ExpectAlways during(String value) {
@@ -3078,9 +3095,9 @@ public final class Steps {
     }
 
     /**
-     * How long (required).
+     * The duration of the check (required).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public ExpectAlways during(Duration value) {
@@ -3089,14 +3106,14 @@ public final class Steps {
     }
   }
 
-  /** {@code load}, and what more can be said of it. */
+  /** A {@code load} line, with methods to set its options. */
   public static final class Load extends Step {
     private Load(Object... args) {
       super("load", args);
     }
 
     /**
-     * The partition; may be left out where the file has only one.
+     * The partition; optional if the scenario has only one.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -3107,9 +3124,9 @@ public final class Steps {
     }
 
     /**
-     * How long from one record to the next, 1ms or more (100ms).
+     * The interval between records, at least 1ms (default: 100ms).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Load every(String value) {
@@ -3118,9 +3135,9 @@ public final class Steps {
     }
 
     /**
-     * How long from one record to the next, 1ms or more (100ms).
+     * The interval between records, at least 1ms (default: 100ms).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Load every(Duration value) {
@@ -3129,9 +3146,9 @@ public final class Steps {
     }
 
     /**
-     * For how long (until {@code end-load}, or the end of the file).
+     * The duration of the load (default: until {@code end-load} or the end of the scenario).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Load during(String value) {
@@ -3140,9 +3157,9 @@ public final class Steps {
     }
 
     /**
-     * For how long (until {@code end-load}, or the end of the file).
+     * The duration of the load (default: until {@code end-load} or the end of the scenario).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Load during(Duration value) {
@@ -3151,7 +3168,7 @@ public final class Steps {
     }
 
     /**
-     * What the records begin with, before a number from 0 (load).
+     * The prefix of the record values, which are numbered from 0 (default: load).
      *
      * @param value a name
      * @return this line
@@ -3162,16 +3179,16 @@ public final class Steps {
     }
   }
 
-  /** {@code end-load}, and what more can be said of it. */
+  /** A {@code end-load} line, with methods to set its options. */
   public static final class EndLoad extends Step {
     private EndLoad(Object... args) {
       super("end-load", args);
     }
 
     /**
-     * How long to wait for the results (the producer's delivery timeout).
+     * The maximum time to wait for the results (default: the producer's delivery timeout).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public EndLoad within(String value) {
@@ -3180,9 +3197,9 @@ public final class Steps {
     }
 
     /**
-     * How long to wait for the results (the producer's delivery timeout).
+     * The maximum time to wait for the results (default: the producer's delivery timeout).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public EndLoad within(Duration value) {
@@ -3191,16 +3208,16 @@ public final class Steps {
     }
   }
 
-  /** {@code poll}, and what more can be said of it. */
+  /** A {@code poll} line, with methods to set its options. */
   public static final class Poll extends Step {
     private Poll(Object... args) {
       super("poll", args);
     }
 
     /**
-     * It is over with so many records (0: it lasts for the whole time).
+     * Return as soon as this many records are read (default: 0, which polls for the whole duration).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Poll atLeast(long value) {
@@ -3209,9 +3226,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (5s).
+     * The maximum time to poll (default: 5s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Poll within(String value) {
@@ -3220,9 +3237,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (5s).
+     * The maximum time to poll (default: 5s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Poll within(Duration value) {
@@ -3231,9 +3248,9 @@ public final class Steps {
     }
 
     /**
-     * What it ends in: Kafka's name of an error, LOG_TRUNCATION, NO_OFFSET_FOR_PARTITION (NONE).
+     * The expected error: a Kafka error name, LOG_TRUNCATION or NO_OFFSET_FOR_PARTITION (default: NONE).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Poll error(String value) {
@@ -3242,7 +3259,7 @@ public final class Steps {
     }
 
     /**
-     * Whether the next step waits for its end (true).
+     * Wait for the poll to finish before the next step (default: true).
      *
      * @param value true or false
      * @return this line
@@ -3253,16 +3270,16 @@ public final class Steps {
     }
   }
 
-  /** {@code seek}, and what more can be said of it. */
+  /** A {@code seek} line, with methods to set its options. */
   public static final class Seek extends Step {
     private Seek(Object... args) {
       super("seek", args);
     }
 
     /**
-     * Beginning or end.
+     * Seek to the beginning or the end.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Seek to(String value) {
@@ -3271,9 +3288,9 @@ public final class Steps {
     }
 
     /**
-     * Or an offset.
+     * Seek to this offset.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Seek offset(long value) {
@@ -3282,9 +3299,9 @@ public final class Steps {
     }
 
     /**
-     * With offset: the leader epoch of the record before it, by which it is validated.
+     * With {@code offset}: the leader epoch of the previous record, used to validate the position.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Seek epoch(long value) {
@@ -3293,16 +3310,16 @@ public final class Steps {
     }
   }
 
-  /** {@code commit}, and what more can be said of it. */
+  /** A {@code commit} line, with methods to set its options. */
   public static final class Commit extends Step {
     private Commit(Object... args) {
       super("commit", args);
     }
 
     /**
-     * This offset of the partition (its positions, when there is none).
+     * The offset to commit for the partition (default: the consumer's current positions).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Commit offset(long value) {
@@ -3311,9 +3328,9 @@ public final class Steps {
     }
 
     /**
-     * Claims to be in this generation, or member epoch, whatever the consumer itself knows by now.
+     * Send this generation or member epoch instead of the consumer's own.
      *
-     * @param value a whole number
+     * @param value an integer
      * @return this line
      */
     public Commit generation(long value) {
@@ -3322,9 +3339,9 @@ public final class Steps {
     }
 
     /**
-     * What it ends in: Kafka's name of an error, or COMMIT_FAILED (NONE).
+     * The expected error: a Kafka error name or COMMIT_FAILED (default: NONE).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Commit error(String value) {
@@ -3333,7 +3350,7 @@ public final class Steps {
     }
 
     /**
-     * Whether the next step waits for its end (true).
+     * Wait for the commit to finish before the next step (default: true).
      *
      * @param value true or false
      * @return this line
@@ -3344,16 +3361,16 @@ public final class Steps {
     }
   }
 
-  /** {@code heartbeat}, and what more can be said of it. */
+  /** A {@code heartbeat} line, with methods to set its options. */
   public static final class Heartbeat extends Step {
     private Heartbeat(Object... args) {
       super("heartbeat", args);
     }
 
     /**
-     * Claims to be in this generation (the one that it is in).
+     * The generation to send (default: the member's current generation).
      *
-     * @param value a whole number
+     * @param value an integer
      * @return this line
      */
     public Heartbeat generation(long value) {
@@ -3362,9 +3379,9 @@ public final class Steps {
     }
 
     /**
-     * The answer must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Heartbeat error(String value) {
@@ -3373,7 +3390,7 @@ public final class Steps {
     }
   }
 
-  /** {@code share-consumer}, and what more can be said of it. */
+  /** A {@code share-consumer} line, with methods to set its options. */
   public static final class ShareConsumer extends Step {
     private ShareConsumer(Object... args) {
       super("share-consumer", args);
@@ -3382,7 +3399,7 @@ public final class Steps {
     /**
      * {@code group.id} (required).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public ShareConsumer group(String value) {
@@ -3391,9 +3408,9 @@ public final class Steps {
     }
 
     /**
-     * Logs in as this user (nobody: it comes by a listener without logins).
+     * Authenticate as this user with SASL (default: connect without authentication).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public ShareConsumer user(String value) {
@@ -3402,9 +3419,9 @@ public final class Steps {
     }
 
     /**
-     * Its password (the one that the user has at this line).
+     * The password (default: the user's password at this point of the scenario).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public ShareConsumer password(String value) {
@@ -3413,9 +3430,9 @@ public final class Steps {
     }
 
     /**
-     * {@code sasl.mechanism}: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (SCRAM-SHA-256).
+     * {@code sasl.mechanism}: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default: SCRAM-SHA-256).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public ShareConsumer mechanism(String value) {
@@ -3424,7 +3441,7 @@ public final class Steps {
     }
 
     /**
-     * Logs in again before its session ends, as clients do since Kafka 2.2 (true).
+     * Re-authenticate before the session expires, as clients do since Kafka 2.2 (default: true).
      *
      * @param value true or false
      * @return this line
@@ -3435,16 +3452,16 @@ public final class Steps {
     }
   }
 
-  /** {@code share-join}, and what more can be said of it. */
+  /** A {@code share-join} line, with methods to set its options. */
   public static final class ShareJoin extends Step {
     private ShareJoin(Object... args) {
       super("share-join", args);
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public ShareJoin error(String value) {
@@ -3453,9 +3470,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public ShareJoin within(String value) {
@@ -3464,9 +3481,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public ShareJoin within(Duration value) {
@@ -3475,16 +3492,16 @@ public final class Steps {
     }
   }
 
-  /** {@code share-poll}, and what more can be said of it. */
+  /** A {@code share-poll} line, with methods to set its options. */
   public static final class SharePoll extends Step {
     private SharePoll(Object... args) {
       super("share-poll", args);
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public SharePoll error(String value) {
@@ -3493,16 +3510,16 @@ public final class Steps {
     }
   }
 
-  /** {@code acknowledge}, and what more can be said of it. */
+  /** A {@code acknowledge} line, with methods to set its options. */
   public static final class Acknowledge extends Step {
     private Acknowledge(Object... args) {
       super("acknowledge", args);
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Acknowledge error(String value) {
@@ -3511,16 +3528,16 @@ public final class Steps {
     }
   }
 
-  /** {@code share-leave}, and what more can be said of it. */
+  /** A {@code share-leave} line, with methods to set its options. */
   public static final class ShareLeave extends Step {
     private ShareLeave(Object... args) {
       super("share-leave", args);
     }
 
     /**
-     * The result must be this (NONE).
+     * The expected error (default: NONE).
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public ShareLeave error(String value) {
@@ -3529,16 +3546,16 @@ public final class Steps {
     }
   }
 
-  /** {@code power-loss}, and what more can be said of it. */
+  /** A {@code power-loss} line, with methods to set its options. */
   public static final class PowerLoss extends Step {
     private PowerLoss(Object... args) {
       super("power-loss", args);
     }
 
     /**
-     * Nothing or everything of what was not flushed, where the block does not say.
+     * The unflushed data that survives in partitions not listed in the block: nothing or everything.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public PowerLoss keeps(String value) {
@@ -3547,7 +3564,7 @@ public final class Steps {
     }
 
     /**
-     * The lines in its block.
+     * Adds nested lines.
      *
      * @param lines the lines
      * @return this line
@@ -3558,14 +3575,14 @@ public final class Steps {
     }
   }
 
-  /** {@code fence}, and what more can be said of it. */
+  /** A {@code fence} line, with methods to set its options. */
   public static final class Fence extends Step {
     private Fence(Object... args) {
       super("fence", args);
     }
 
     /**
-     * Its name, for {@code heal} and {@code fired}.
+     * A name for the fault, for use with {@code heal} and {@code fired}.
      *
      * @param value a name
      * @return this line
@@ -3576,14 +3593,14 @@ public final class Steps {
     }
   }
 
-  /** {@code wrong-certificate}, and what more can be said of it. */
+  /** A {@code wrong-certificate} line, with methods to set its options. */
   public static final class WrongCertificate extends Step {
     private WrongCertificate(Object... args) {
       super("wrong-certificate", args);
     }
 
     /**
-     * Its name, for {@code heal} and {@code fired}.
+     * A name for the fault, for use with {@code heal} and {@code fired}.
      *
      * @param value a name
      * @return this line
@@ -3594,7 +3611,7 @@ public final class Steps {
     }
 
     /**
-     * It is no failure that the fault never fires (false).
+     * Do not fail the scenario if the fault never fires (default: false).
      *
      * @param value true or false
      * @return this line
@@ -3605,16 +3622,16 @@ public final class Steps {
     }
   }
 
-  /** {@code slow}, and what more can be said of it. */
+  /** A {@code slow} line, with methods to set its options. */
   public static final class Slow extends Step {
     private Slow(Object... args) {
       super("slow", args);
     }
 
     /**
-     * How much longer each of its steps takes.
+     * The delay added to each processing step of the node.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Slow by(String value) {
@@ -3623,9 +3640,9 @@ public final class Steps {
     }
 
     /**
-     * How much longer each of its steps takes.
+     * The delay added to each processing step of the node.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Slow by(Duration value) {
@@ -3634,7 +3651,7 @@ public final class Steps {
     }
 
     /**
-     * Its name, for {@code heal} and {@code fired}.
+     * A name for the fault, for use with {@code heal} and {@code fired}.
      *
      * @param value a name
      * @return this line
@@ -3645,16 +3662,16 @@ public final class Steps {
     }
   }
 
-  /** {@code skew}, and what more can be said of it. */
+  /** A {@code skew} line, with methods to set its options. */
   public static final class Skew extends Step {
     private Skew(Object... args) {
       super("skew", args);
     }
 
     /**
-     * How far its wall clock is set ahead.
+     * Set the wall clock ahead by this duration.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Skew ahead(String value) {
@@ -3663,9 +3680,9 @@ public final class Steps {
     }
 
     /**
-     * How far its wall clock is set ahead.
+     * Set the wall clock ahead by this duration.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Skew ahead(Duration value) {
@@ -3674,9 +3691,9 @@ public final class Steps {
     }
 
     /**
-     * How far its wall clock is set behind.
+     * Set the wall clock back by this duration.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Skew behind(String value) {
@@ -3685,9 +3702,9 @@ public final class Steps {
     }
 
     /**
-     * How far its wall clock is set behind.
+     * Set the wall clock back by this duration.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Skew behind(Duration value) {
@@ -3696,7 +3713,7 @@ public final class Steps {
     }
 
     /**
-     * Its name, for {@code heal} and {@code fired}.
+     * A name for the fault, for use with {@code heal} and {@code fired}.
      *
      * @param value a name
      * @return this line
@@ -3707,16 +3724,16 @@ public final class Steps {
     }
   }
 
-  /** {@code jump}, and what more can be said of it. */
+  /** A {@code jump} line, with methods to set its options. */
   public static final class Jump extends Step {
     private Jump(Object... args) {
       super("jump", args);
     }
 
     /**
-     * How far.
+     * The size of the jump.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Jump by(String value) {
@@ -3725,9 +3742,9 @@ public final class Steps {
     }
 
     /**
-     * How far.
+     * The size of the jump.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Jump by(Duration value) {
@@ -3736,16 +3753,16 @@ public final class Steps {
     }
   }
 
-  /** {@code drift}, and what more can be said of it. */
+  /** A {@code drift} line, with methods to set its options. */
   public static final class Drift extends Step {
     private Drift(Object... args) {
       super("drift", args);
     }
 
     /**
-     * Millionths that its clocks are too fast; negative for too slow.
+     * The drift in parts per million; positive is fast, negative is slow.
      *
-     * @param value a whole number
+     * @param value an integer
      * @return this line
      */
     public Drift ppm(long value) {
@@ -3754,7 +3771,7 @@ public final class Steps {
     }
 
     /**
-     * Its name, for {@code heal} and {@code fired}.
+     * A name for the fault, for use with {@code heal} and {@code fired}.
      *
      * @param value a name
      * @return this line
@@ -3765,16 +3782,16 @@ public final class Steps {
     }
   }
 
-  /** {@code link}, and what more can be said of it. */
+  /** A {@code link} line, with methods to set its options. */
   public static final class Link extends Step {
     private Link(Object... args) {
       super("link", args);
     }
 
     /**
-     * How long a message takes (0s).
+     * The latency of each message (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Link latency(String value) {
@@ -3783,9 +3800,9 @@ public final class Steps {
     }
 
     /**
-     * How long a message takes (0s).
+     * The latency of each message (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Link latency(Duration value) {
@@ -3794,9 +3811,9 @@ public final class Steps {
     }
 
     /**
-     * How much longer it may take, drawn evenly (0s).
+     * The maximum extra latency, uniformly distributed (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Link jitter(String value) {
@@ -3805,9 +3822,9 @@ public final class Steps {
     }
 
     /**
-     * How much longer it may take, drawn evenly (0s).
+     * The maximum extra latency, uniformly distributed (default: 0s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Link jitter(Duration value) {
@@ -3816,7 +3833,7 @@ public final class Steps {
     }
 
     /**
-     * Only from the first to the second (false).
+     * Apply only from the first node to the second (default: false).
      *
      * @param value true or false
      * @return this line
@@ -3827,14 +3844,14 @@ public final class Steps {
     }
   }
 
-  /** {@code cut}, and what more can be said of it. */
+  /** A {@code cut} line, with methods to set its options. */
   public static final class Cut extends Step {
     private Cut(Object... args) {
       super("cut", args);
     }
 
     /**
-     * Only from the first to the others (false).
+     * Block only messages from the first peer to the others (default: false).
      *
      * @param value true or false
      * @return this line
@@ -3845,9 +3862,9 @@ public final class Steps {
     }
 
     /**
-     * Only requests, or only answers.
+     * Block only one kind of message: {@code requests}, or {@code answers} for responses (default: all).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Cut messages(String value) {
@@ -3856,7 +3873,7 @@ public final class Steps {
     }
 
     /**
-     * Messages are gone for good; else they wait until it is healed (false).
+     * Drop the messages instead of holding them until the fault is healed (default: false).
      *
      * @param value true or false
      * @return this line
@@ -3867,7 +3884,7 @@ public final class Steps {
     }
 
     /**
-     * Its name, for {@code heal} and {@code fired}.
+     * A name for the fault, for use with {@code heal} and {@code fired}.
      *
      * @param value a name
      * @return this line
@@ -3878,7 +3895,7 @@ public final class Steps {
     }
 
     /**
-     * It is no failure that the fault never fires (false).
+     * Do not fail the scenario if the fault never fires (default: false).
      *
      * @param value true or false
      * @return this line
@@ -3889,14 +3906,14 @@ public final class Steps {
     }
   }
 
-  /** {@code partition-network}, and what more can be said of it. */
+  /** A {@code partition-network} line, with methods to set its options. */
   public static final class PartitionNetwork extends Step {
     private PartitionNetwork(Object... args) {
       super("partition-network", args);
     }
 
     /**
-     * Messages are gone for good; else they wait until it is healed (false).
+     * Drop the messages instead of holding them until the fault is healed (default: false).
      *
      * @param value true or false
      * @return this line
@@ -3907,7 +3924,7 @@ public final class Steps {
     }
 
     /**
-     * Its name, for {@code heal} and {@code fired}.
+     * A name for the fault, for use with {@code heal} and {@code fired}.
      *
      * @param value a name
      * @return this line
@@ -3918,7 +3935,7 @@ public final class Steps {
     }
 
     /**
-     * It is no failure that the fault never fires (false).
+     * Do not fail the scenario if the fault never fires (default: false).
      *
      * @param value true or false
      * @return this line
@@ -3929,16 +3946,16 @@ public final class Steps {
     }
   }
 
-  /** {@code delay-link}, and what more can be said of it. */
+  /** A {@code delay-link} line, with methods to set its options. */
   public static final class DelayLink extends Step {
     private DelayLink(Object... args) {
       super("delay-link", args);
     }
 
     /**
-     * How much longer each message takes.
+     * The latency added to each message.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public DelayLink latency(String value) {
@@ -3947,9 +3964,9 @@ public final class Steps {
     }
 
     /**
-     * How much longer each message takes.
+     * The latency added to each message.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public DelayLink latency(Duration value) {
@@ -3958,9 +3975,9 @@ public final class Steps {
     }
 
     /**
-     * How much longer each may take, drawn evenly.
+     * The maximum random latency added to each message, uniformly distributed.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public DelayLink jitter(String value) {
@@ -3969,9 +3986,9 @@ public final class Steps {
     }
 
     /**
-     * How much longer each may take, drawn evenly.
+     * The maximum random latency added to each message, uniformly distributed.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public DelayLink jitter(Duration value) {
@@ -3980,9 +3997,9 @@ public final class Steps {
     }
 
     /**
-     * How much gets through.
+     * The bandwidth limit.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public DelayLink bytesPerSecond(long value) {
@@ -3991,7 +4008,7 @@ public final class Steps {
     }
 
     /**
-     * Only from the first to the second (false).
+     * Apply only from the first peer to the second (default: false).
      *
      * @param value true or false
      * @return this line
@@ -4002,7 +4019,7 @@ public final class Steps {
     }
 
     /**
-     * Its name, for {@code heal} and {@code fired}.
+     * A name for the fault, for use with {@code heal} and {@code fired}.
      *
      * @param value a name
      * @return this line
@@ -4013,7 +4030,7 @@ public final class Steps {
     }
 
     /**
-     * It is no failure that the fault never fires (false).
+     * Do not fail the scenario if the fault never fires (default: false).
      *
      * @param value true or false
      * @return this line
@@ -4024,14 +4041,14 @@ public final class Steps {
     }
   }
 
-  /** {@code reset}, and what more can be said of it. */
+  /** A {@code reset} line, with methods to set its options. */
   public static final class Reset extends Step {
     private Reset(Object... args) {
       super("reset", args);
     }
 
     /**
-     * It is no failure that the fault never fires (false).
+     * Do not fail the scenario if the fault never fires (default: false).
      *
      * @param value true or false
      * @return this line
@@ -4042,14 +4059,14 @@ public final class Steps {
     }
   }
 
-  /** {@code hold-fetches}, and what more can be said of it. */
+  /** A {@code hold-fetches} line, with methods to set its options. */
   public static final class HoldFetches extends Step {
     private HoldFetches(Object... args) {
       super("hold-fetches", args);
     }
 
     /**
-     * It is no failure that the fault never fires (false).
+     * Do not fail the scenario if the fault never fires (default: false).
      *
      * @param value true or false
      * @return this line
@@ -4060,16 +4077,16 @@ public final class Steps {
     }
   }
 
-  /** {@code fault}, and what more can be said of it. */
+  /** A {@code fault} line, with methods to set its options. */
   public static final class Fault extends Step {
     private Fault(Object... args) {
       super("fault", args);
     }
 
     /**
-     * From {@code clients}, {@code nodes} or one node.
+     * Match requests from {@code clients}, from {@code nodes} or from one node id.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Fault from(String value) {
@@ -4078,9 +4095,9 @@ public final class Steps {
     }
 
     /**
-     * To this node.
+     * Match requests sent to this node.
      *
-     * @param value a node's id
+     * @param value a node id
      * @return this line
      */
     public Fault to(int value) {
@@ -4089,7 +4106,7 @@ public final class Steps {
     }
 
     /**
-     * With this client.id.
+     * Match requests with this client.id.
      *
      * @param value a name
      * @return this line
@@ -4100,7 +4117,7 @@ public final class Steps {
     }
 
     /**
-     * About this topic.
+     * Match requests for this topic.
      *
      * @param value a name
      * @return this line
@@ -4111,7 +4128,7 @@ public final class Steps {
     }
 
     /**
-     * About this partition.
+     * Match requests for this partition.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -4122,9 +4139,9 @@ public final class Steps {
     }
 
     /**
-     * Only the nth that fits.
+     * Affect only the nth matching request, counting from 1.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Fault nth(long value) {
@@ -4133,9 +4150,9 @@ public final class Steps {
     }
 
     /**
-     * So many that fit pass first.
+     * Skip this many matching requests first.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Fault skip(long value) {
@@ -4144,9 +4161,9 @@ public final class Steps {
     }
 
     /**
-     * So many are hit (all).
+     * Affect only this many matching requests (default: all).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Fault first(long value) {
@@ -4155,7 +4172,7 @@ public final class Steps {
     }
 
     /**
-     * Each is hit with this chance.
+     * Affect each matching request with this probability.
      *
      * @param value a number from 0 to 1
      * @return this line
@@ -4166,9 +4183,9 @@ public final class Steps {
     }
 
     /**
-     * Drop, drop-answer, hold, hold-answer, close-before or close-after.
+     * Drop, drop-response, hold, hold-response, close-before or close-after.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Fault do_(String value) {
@@ -4177,9 +4194,9 @@ public final class Steps {
     }
 
     /**
-     * It is not handled, and answered with this error.
+     * Respond with this error without processing the request.
      *
-     * @param value Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
     public Fault answer(String value) {
@@ -4188,9 +4205,9 @@ public final class Steps {
     }
 
     /**
-     * It arrives so much later.
+     * Delay the request by this duration.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Fault delay(String value) {
@@ -4199,9 +4216,9 @@ public final class Steps {
     }
 
     /**
-     * It arrives so much later.
+     * Delay the request by this duration.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Fault delay(Duration value) {
@@ -4210,10 +4227,33 @@ public final class Steps {
     }
 
     /**
-     * Its answer leaves so much later.
+     * Delay the response by this duration.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
+     */
+    public Fault delayResponse(String value) {
+      put("delay-response", value);
+      return this;
+    }
+
+    /**
+     * Delay the response by this duration.
+     *
+     * @param value a duration, such as 30s or 250ms
+     * @return this line
+     */
+    public Fault delayResponse(Duration value) {
+      put("delay-response", Values.time(value));
+      return this;
+    }
+
+    /**
+     * An alias of {@code delay-response}.
+     *
+     * @param value a duration, such as 30s or 250ms
+     * @return this line
+     * @hidden
      */
     public Fault delayAnswer(String value) {
       put("delay-answer", value);
@@ -4221,10 +4261,11 @@ public final class Steps {
     }
 
     /**
-     * Its answer leaves so much later.
+     * An alias of {@code delay-response}.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
+     * @hidden
      */
     public Fault delayAnswer(Duration value) {
       put("delay-answer", Values.time(value));
@@ -4232,10 +4273,22 @@ public final class Steps {
     }
 
     /**
-     * Only so many bytes of its answer arrive; then its connection is closed.
+     * Deliver only this many bytes of the response, then close the connection.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
+     */
+    public Fault truncateResponse(long value) {
+      put("truncate-response", value);
+      return this;
+    }
+
+    /**
+     * An alias of {@code truncate-response}.
+     *
+     * @param value a non-negative integer
+     * @return this line
+     * @hidden
      */
     public Fault truncate(long value) {
       put("truncate", value);
@@ -4243,10 +4296,22 @@ public final class Steps {
     }
 
     /**
-     * This byte of its answer is flipped.
+     * Flip the byte at this position in the response.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
+     */
+    public Fault corruptResponse(long value) {
+      put("corrupt-response", value);
+      return this;
+    }
+
+    /**
+     * An alias of {@code corrupt-response}.
+     *
+     * @param value a non-negative integer
+     * @return this line
+     * @hidden
      */
     public Fault corrupt(long value) {
       put("corrupt", value);
@@ -4254,9 +4319,9 @@ public final class Steps {
     }
 
     /**
-     * Its answer says that the client was throttled for so long.
+     * Throttle the client for this duration, and report that in the response.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Fault throttle(String value) {
@@ -4265,9 +4330,9 @@ public final class Steps {
     }
 
     /**
-     * Its answer says that the client was throttled for so long.
+     * Throttle the client for this duration, and report that in the response.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Fault throttle(Duration value) {
@@ -4276,7 +4341,7 @@ public final class Steps {
     }
 
     /**
-     * Its name, for {@code heal} and {@code fired}.
+     * A name for the fault, for use with {@code heal} and {@code fired}.
      *
      * @param value a name
      * @return this line
@@ -4287,7 +4352,7 @@ public final class Steps {
     }
 
     /**
-     * It is no failure that the fault never fires (false).
+     * Do not fail the scenario if the fault never fires (default: false).
      *
      * @param value true or false
      * @return this line
@@ -4298,14 +4363,14 @@ public final class Steps {
     }
   }
 
-  /** {@code disk}, and what more can be said of it. */
+  /** A {@code disk} line, with methods to set its options. */
   public static final class Disk extends Step {
     private Disk(Object... args) {
       super("disk", args);
     }
 
     /**
-     * Writes fail for want of room.
+     * Fail writes because the disk is full.
      *
      * @param value true or false
      * @return this line
@@ -4316,9 +4381,9 @@ public final class Steps {
     }
 
     /**
-     * With full: only after so many bytes more.
+     * With {@code full}: accept this many more bytes first.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Disk afterBytes(long value) {
@@ -4327,9 +4392,9 @@ public final class Steps {
     }
 
     /**
-     * This fails: read, write or flush.
+     * Fail this operation with an I/O error: read, write or flush.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Disk error(String value) {
@@ -4338,9 +4403,9 @@ public final class Steps {
     }
 
     /**
-     * With error: so often.
+     * With {@code error}: the number of operations to fail.
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Disk times(long value) {
@@ -4349,9 +4414,9 @@ public final class Steps {
     }
 
     /**
-     * An operation takes so much longer.
+     * Delay an operation by this duration.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Disk slow(String value) {
@@ -4360,9 +4425,9 @@ public final class Steps {
     }
 
     /**
-     * An operation takes so much longer.
+     * Delay an operation by this duration.
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public Disk slow(Duration value) {
@@ -4371,9 +4436,9 @@ public final class Steps {
     }
 
     /**
-     * With slow: read, write or flush.
+     * With {@code slow}: the operation to delay: read, write or flush (default: write).
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Disk on(String value) {
@@ -4382,7 +4447,7 @@ public final class Steps {
     }
 
     /**
-     * The directory cannot be reached.
+     * Make the directory inaccessible.
      *
      * @param value true or false
      * @return this line
@@ -4393,9 +4458,9 @@ public final class Steps {
     }
 
     /**
-     * Bits of the batch that holds this offset of the partition are flipped.
+     * Flip bits in the batch that contains this offset of the partition (bit rot).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Disk rot(long value) {
@@ -4404,9 +4469,9 @@ public final class Steps {
     }
 
     /**
-     * With rot: which byte of the batch (61, the first behind its header).
+     * With {@code rot}: the position of the byte in the batch (default: 61, the first byte after the header).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Disk byte_(long value) {
@@ -4415,9 +4480,9 @@ public final class Steps {
     }
 
     /**
-     * With rot: which bits (255).
+     * With {@code rot}: the mask of the bits to flip (default: 255).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Disk mask(long value) {
@@ -4426,7 +4491,7 @@ public final class Steps {
     }
 
     /**
-     * Only the files of this partition.
+     * Affect only the files of this partition.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -4437,9 +4502,9 @@ public final class Steps {
     }
 
     /**
-     * Only this file, or files under this directory.
+     * Affect only this file, or the files under this directory.
      *
-     * @param value text
+     * @param value a string
      * @return this line
      */
     public Disk path(String value) {
@@ -4448,7 +4513,7 @@ public final class Steps {
     }
 
     /**
-     * Its name, for {@code heal} and {@code fired}.
+     * A name for the fault, for use with {@code heal} and {@code fired}.
      *
      * @param value a name
      * @return this line
@@ -4459,7 +4524,7 @@ public final class Steps {
     }
 
     /**
-     * It is no failure that the fault never fires (false).
+     * Do not fail the scenario if the fault never fires (default: false).
      *
      * @param value true or false
      * @return this line
@@ -4470,14 +4535,14 @@ public final class Steps {
     }
   }
 
-  /** {@code hold-isr}, and what more can be said of it. */
+  /** A {@code hold-isr} line, with methods to set its options. */
   public static final class HoldIsr extends Step {
     private HoldIsr(Object... args) {
       super("hold-isr", args);
     }
 
     /**
-     * Its name, for {@code heal} and {@code fired}.
+     * A name for the fault, for use with {@code heal} and {@code fired}.
      *
      * @param value a name
      * @return this line
@@ -4488,7 +4553,7 @@ public final class Steps {
     }
 
     /**
-     * It is no failure that the fault never fires (false).
+     * Do not fail the scenario if the fault never fires (default: false).
      *
      * @param value true or false
      * @return this line
@@ -4499,16 +4564,16 @@ public final class Steps {
     }
   }
 
-  /** {@code breakpoint}, and what more can be said of it. */
+  /** A {@code breakpoint} line, with methods to set its options. */
   public static final class Breakpoint extends Step {
     private Breakpoint(Object... args) {
       super("breakpoint", args);
     }
 
     /**
-     * On this node only.
+     * Trigger only on this node.
      *
-     * @param value a node's id
+     * @param value a node id
      * @return this line
      */
     public Breakpoint node(int value) {
@@ -4517,7 +4582,7 @@ public final class Steps {
     }
 
     /**
-     * For this partition only.
+     * Trigger only for this partition.
      *
      * @param value a partition, such as t-0
      * @return this line
@@ -4528,9 +4593,9 @@ public final class Steps {
     }
 
     /**
-     * The nth arrival (1).
+     * Trigger on the nth hit (default: 1).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public Breakpoint nth(long value) {
@@ -4539,7 +4604,7 @@ public final class Steps {
     }
 
     /**
-     * It is no failure that the fault never fires (false).
+     * Do not fail the scenario if the fault never fires (default: false).
      *
      * @param value true or false
      * @return this line
@@ -4550,16 +4615,16 @@ public final class Steps {
     }
   }
 
-  /** {@code await-fired}, and what more can be said of it. */
+  /** A {@code await-fired} line, with methods to set its options. */
   public static final class AwaitFired extends Step {
     private AwaitFired(Object... args) {
       super("await-fired", args);
     }
 
     /**
-     * So often in all (1).
+     * The total number of times that it must have fired (default: 1).
      *
-     * @param value a number from 0
+     * @param value a non-negative integer
      * @return this line
      */
     public AwaitFired times(long value) {
@@ -4568,9 +4633,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public AwaitFired within(String value) {
@@ -4579,9 +4644,9 @@ public final class Steps {
     }
 
     /**
-     * How long it may take (60s).
+     * The maximum time to wait (default: 60s).
      *
-     * @param value a time with its unit, such as 30s or 250ms
+     * @param value a duration, such as 30s or 250ms
      * @return this line
      */
     public AwaitFired within(Duration value) {

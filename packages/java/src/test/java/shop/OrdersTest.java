@@ -54,7 +54,7 @@ class OrdersTest {
 
   @Test
   void lostAcknowledgementDoesNotDuplicateOrder(Klamm klamm) {
-    Fault lost = klamm.on("Produce").topic("orders").nth(1).dropAnswer();
+    Fault lost = klamm.on("Produce").topic("orders").nth(1).dropResponse();
     assertTrue(lost.armed());
     try (Shop shop = new Shop(klamm.bootstrapServers())) {
       shop.order("tea");

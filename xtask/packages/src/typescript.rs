@@ -1,4 +1,4 @@
-//! Generates `packages/javascript/src/words.ts`.
+//! Generates `packages/javascript/src/generated.ts`.
 
 use std::fmt::Write as _;
 
@@ -6,18 +6,17 @@ use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope, ke
 
 use super::python::WIDTH;
 use super::shared::{
-    DO_ACTIONS, assert_up_to_date, capitalize, fault, is_action, keywords_in, sentence, wrapped,
+    File, capitalize, do_actions, fault, is_action, is_alias, keywords_in, props, sentence, wrapped,
 };
 
-const FILE: &str = "packages/javascript/src/words.ts";
+const FILE: &str = "packages/javascript/src/generated.ts";
 
 /// The line width of the package's formatter.
 const CODE_WIDTH: usize = 120;
 
 const HEAD: &str = r#"// The steps of the scenario language as methods.
 //
-// Written from the language's own table by
-// `KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words`. Do not edit.
+// Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.
 
 import { Line, type Many, type Nodes, type Peer, type Scalar, type Time } from "./line.js";
 "#;
@@ -38,9 +37,9 @@ struct Class {
     is_steps: bool,
 }
 
-#[test]
-fn javascript_package_matches_grammar() {
-    assert_up_to_date(FILE, &module());
+/// Returns the generated files.
+pub(super) fn files() -> Vec<File> {
+    vec![(FILE.to_owned(), module())]
 }
 
 fn module() -> String {
@@ -56,7 +55,7 @@ fn module() -> String {
         Class { name, doc, is_steps: false }.write(&in_scope, &mut out);
     }
     out.push_str(FAULT);
-    fault().props.iter().for_each(|prop| write_builder_method(prop, &mut out));
+    props(fault()).iter().for_each(|prop| write_builder_method(prop, &mut out));
     out.push_str("}\n");
     out
 }
@@ -90,7 +89,7 @@ impl Class {
         }
         let _ = writeln!(out, "\n/** The options of `{}`. */", keyword.name);
         let _ = writeln!(out, "export interface {} {{", self.options_of(keyword));
-        for prop in keyword.props {
+        for prop in props(keyword) {
             let _ = writeln!(out, "{}", comment(&[sentence(prop.doc)], "  "));
             let _ = writeln!(out, "  {}?: {};", name(prop.name), kind(prop.kind));
         }
@@ -184,7 +183,10 @@ fn argument(arg: &Arg) -> (String, String) {
 
 /// Formats a doc comment from a summary and further lines.
 fn comment(rows: &[String], indent: &str) -> String {
-    let rows: Vec<_> = rows.iter().map(|row| prose(row)).collect();
+    let mut rows: Vec<_> = rows.iter().map(|row| prose(row)).collect();
+    if is_alias(&rows[0]) {
+        rows.push("@hidden".to_owned());
+    }
     let one = format!("{indent}/** {} */", rows[0]);
     if rows.len() == 1 && one.len() <= WIDTH {
         return one;
@@ -207,7 +209,7 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
     let method_name = name(prop.name);
     match prop.name {
         "do" => {
-            for (value, doc) in DO_ACTIONS {
+            for (value, doc) in do_actions() {
                 add(&name(value), "", &sentence(doc), "Handle", &format!("act(\"do\", \"{value}\")"));
             }
         }

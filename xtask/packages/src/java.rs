@@ -6,13 +6,14 @@ use std::fmt::Write as _;
 use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Scope};
 
 use super::shared::{
-    DO_ACTIONS, assert_up_to_date, capitalize, fault, is_action, is_variadic, keywords_in, pascal, wrapped,
+    File, capitalize, do_actions, fault, is_action, is_alias, is_variadic, keywords_in, pascal, props,
+    wrapped,
 };
 
 /// The maximum width of a comment line.
 const WIDTH: usize = 118;
 
-const HEAD: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words`.\npackage klamm;\n\n";
+const HEAD: &str = "// Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.\npackage klamm;\n\n";
 
 /// For each scope: the factory class, the type of the lines that it creates, and its Javadoc.
 const CLASSES: [(Scope, &str, &str, &str); 4] = [
@@ -32,12 +33,10 @@ const CLASSES: [(Scope, &str, &str, &str); 4] = [
     ),
 ];
 
-#[test]
-fn java_package_matches_grammar() {
-    for (scope, class, line, doc) in CLASSES {
-        assert_up_to_date(&file(class), &factory(scope, class, line, doc));
-    }
-    assert_up_to_date(&file("On"), &request_fault_builder());
+/// Returns the generated files.
+pub(super) fn files() -> Vec<File> {
+    let classes = CLASSES.map(|(scope, class, line, doc)| (file(class), factory(scope, class, line, doc)));
+    classes.into_iter().chain([(file("On"), request_fault_builder())]).collect()
 }
 
 fn file(class: &str) -> String {
@@ -132,6 +131,9 @@ fn javadoc(text: &str, tags: &[String], indent: &str, out: &mut String) {
     for tag in tags {
         let _ = writeln!(out, "{}", wrapped(tag, &prefix, WIDTH));
     }
+    if is_alias(text) {
+        let _ = writeln!(out, "{prefix}@hidden");
+    }
     let _ = writeln!(out, "{indent} */");
 }
 
@@ -143,7 +145,7 @@ fn factory(scope: Scope, class: &str, line: &str, doc: &str) -> String {
         .for_each(|keyword| write_builder_class(keyword, line, &mut body));
     let mut out = HEAD.to_owned();
     for import in ["java.time.Duration", "java.util.List"] {
-        let class = import.rsplit('.').next().unwrap();
+        let class = import.rsplit('.').next().unwrap_or(import);
         if body.contains(&format!("{class} ")) || body.contains(&format!("{class}<")) {
             let _ = writeln!(out, "import {import};");
         }
@@ -231,7 +233,7 @@ fn write_builder_class(keyword: &Keyword, line: &str, out: &mut String) {
             typed.join(", ")
         );
     };
-    for prop in keyword.props {
+    for prop in props(keyword) {
         let (name, doc, of) = (camel(prop.name), prose(prop.doc), prose(prop.kind.describe()));
         for (typed, value) in types(prop.kind) {
             let call = format!("put(\"{}\", {})", prop.name, value.replace('$', "value"));
@@ -276,11 +278,11 @@ fn request_fault_builder() -> String {
             writeln!(out, "    put({call});\n    return this;\n  }}")
         };
     };
-    for prop in fault().props {
+    for prop in &props(fault()) {
         let (name, doc, of) = (camel(prop.name), prose(prop.doc), prose(prop.kind.describe()));
         match prop.name {
             "do" => {
-                for (value, doc) in DO_ACTIONS {
+                for (value, doc) in do_actions() {
                     method(&camel(value), doc, &[], true, &format!("\"do\", \"{value}\""));
                 }
             }

@@ -1,7 +1,6 @@
-"""The words of the scenario language as methods.
+"""The steps of the scenario language as methods.
 
-Written from the language's own table by
-`KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`: change nothing here.
+Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.
 """
 
 from __future__ import annotations
@@ -48,23 +47,25 @@ class Steps(ABC, Generic[T]):
         mechanism: str | None = None,
         renews: bool | None = None,
     ) -> T:
-        """A producer that is told step by step what to send. It tries once unless `retries` says
-        otherwise, so that each error can be seen.
+        """Declares a producer, which sends records only when a step requests it. By default it
+        does not retry, so that every error is visible.
 
-        acks: `acks` (all)
-        idempotence: `enable.idempotence` (True with acks=all, else False)
-        retries: how often a send is tried again after a retriable error (0)
-        retry_backoff: `retry.backoff.ms` (100ms)
-        request_timeout: `request.timeout.ms` (30s)
-        delivery_timeout: `delivery.timeout.ms` (2m)
-        transactional_id: `transactional.id`: it sends in transactions
-        transaction_timeout: `transaction.timeout.ms` (1m)
-        transaction_version: the protocol of its transactions: 2 (KIP-890), or 1 as clients
-            before 4.0 have it (2 from release 4.0 on)
-        user: logs in as this user (nobody: it comes by a listener without logins)
-        password: its password (the one that the user has at this line)
-        mechanism: `sasl.mechanism`: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (SCRAM-SHA-256)
-        renews: logs in again before its session ends, as clients do since Kafka 2.2 (True)
+        acks: `acks` (default: all)
+        idempotence: `enable.idempotence` (default: True with acks=all, otherwise False)
+        retries: the number of retries after a retriable error (default: 0)
+        retry_backoff: `retry.backoff.ms` (default: 100ms)
+        request_timeout: `request.timeout.ms` (default: 30s)
+        delivery_timeout: `delivery.timeout.ms` (default: 2m)
+        transactional_id: `transactional.id`, which makes the producer transactional
+        transaction_timeout: `transaction.timeout.ms` (default: 1m)
+        transaction_version: the transaction protocol: 2 (KIP-890), or 1 as in clients before
+            4.0 (default: 2 for Kafka 4.0 and later, otherwise 1)
+        user: authenticate as this user with SASL (default: connect without authentication)
+        password: the password (default: the user's password at this point of the scenario)
+        mechanism: `sasl.mechanism`: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default:
+            SCRAM-SHA-256)
+        renews: re-authenticate before the session expires, as clients do since Kafka 2.2
+            (default: True)
         """
         return self._line(
             "producer",
@@ -106,27 +107,31 @@ class Steps(ABC, Generic[T]):
         mechanism: str | None = None,
         renews: bool | None = None,
     ) -> T:
-        """A consumer that is told step by step what to do. `consume` has it send nothing but
-        fetches, so that each error can be seen; with `assign`, `subscribe` and `poll` it behaves
-        as Kafka's consumer.
+        """Declares a consumer, which acts only when a step requests it. With `consume`, it sends
+        plain fetches, so that every error is visible. With `assign`, `subscribe` and `poll`, it
+        behaves like Kafka's consumer.
 
-        isolation: `isolation.level`: read_uncommitted or read_committed (read_uncommitted)
+        isolation: `isolation.level`: read_uncommitted or read_committed (default:
+            read_uncommitted)
         rack: `client.rack`
-        reset: `auto.offset.reset`: latest, earliest or none (latest)
+        reset: `auto.offset.reset`: latest, earliest or none (default: latest)
         group: `group.id`
         instance: `group.instance.id`
-        protocol: `group.protocol`: classic or consumer (classic)
-        session_timeout: `session.timeout.ms` (45s); with protocol=consumer it is the
-            broker's
-        heartbeat: `heartbeat.interval.ms` (3s); with protocol=consumer it is the broker's
-        max_poll_interval: `max.poll.interval.ms` (5m)
-        assignor: range or cooperative-sticky (range); with protocol=consumer
-            `group.remote.assignor`: uniform or range (uniform)
-        request_timeout: `request.timeout.ms` (30s)
-        user: logs in as this user (nobody: it comes by a listener without logins)
-        password: its password (the one that the user has at this line)
-        mechanism: `sasl.mechanism`: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (SCRAM-SHA-256)
-        renews: logs in again before its session ends, as clients do since Kafka 2.2 (True)
+        protocol: `group.protocol`: classic or consumer (default: classic)
+        session_timeout: `session.timeout.ms` (default: 45s); with protocol=consumer, the
+            broker sets it
+        heartbeat: `heartbeat.interval.ms` (default: 3s); with protocol=consumer, the broker
+            sets it
+        max_poll_interval: `max.poll.interval.ms` (default: 5m)
+        assignor: the assignor: range (default) or cooperative-sticky; with
+            protocol=consumer, `group.remote.assignor`: uniform (default) or range
+        request_timeout: `request.timeout.ms` (default: 30s)
+        user: authenticate as this user with SASL (default: connect without authentication)
+        password: the password (default: the user's password at this point of the scenario)
+        mechanism: `sasl.mechanism`: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default:
+            SCRAM-SHA-256)
+        renews: re-authenticate before the session expires, as clients do since Kafka 2.2
+            (default: True)
         """
         return self._line(
             "consumer",
@@ -154,8 +159,8 @@ class Steps(ABC, Generic[T]):
         self,
         *prose: str,
     ) -> T:
-        """Prose. It stands in every report. A line of nothing but a quoted text is a note as
-        well.
+        """Adds a note to the report. A line that consists only of a quoted string is also a
+        note.
         """
         return self._line(
             "note",
@@ -170,12 +175,11 @@ class Steps(ABC, Generic[T]):
         password: str | None = None,
         error: str | None = None,
     ) -> T:
-        """Gives a user another password for SCRAM; who is not there yet is from then on. Clients
-        keep the password that they began with, and PLAIN goes by the passwords that the cluster
-        began with.
+        """Sets a user's SCRAM password, creating the user if necessary. Existing clients keep
+        their old password, and PLAIN keeps the passwords that the cluster started with.
 
-        password: the new password (required); no report shows it
-        error: the result must be this (NONE)
+        password: the new password (required); it is hidden in reports
+        error: the expected error (default: NONE)
         """
         return self._line(
             "alter-user",
@@ -192,10 +196,10 @@ class Steps(ABC, Generic[T]):
         *,
         error: str | None = None,
     ) -> T:
-        """Deletes a user's passwords for SCRAM. Who is logged in stays so until the session
-        ends.
+        """Deletes a user's SCRAM credentials. Authenticated connections remain valid until their
+        sessions expire.
 
-        error: the result must be this (NONE)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "delete-user",
@@ -218,15 +222,15 @@ class Steps(ABC, Generic[T]):
         host: str | None = None,
         error: str | None = None,
     ) -> T:
-        """Creates ACLs, as `acl` says them.
+        """Creates ACLs, with the same syntax as `acl`.
 
-        topic: about this topic; "*" for all
-        group: about this group
-        transactional_id: about this transactional id
-        cluster: about the cluster itself
-        prefixed: about all whose names begin so (False)
-        host: for whoever comes from this address or network (from anywhere)
-        error: the result must be this (NONE)
+        topic: apply to this topic, or "*" for all topics
+        group: apply to this group
+        transactional_id: apply to this transactional id
+        cluster: apply to the cluster resource
+        prefixed: match all resources whose names start with the given name (default: False)
+        host: apply only to clients from this address or network (default: any host)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "create-acl",
@@ -255,15 +259,15 @@ class Steps(ABC, Generic[T]):
         host: str | None = None,
         error: str | None = None,
     ) -> T:
-        """Deletes ACLs that are there, said as they were created.
+        """Deletes existing ACLs. Specify them exactly as they were created.
 
-        topic: about this topic; "*" for all
-        group: about this group
-        transactional_id: about this transactional id
-        cluster: about the cluster itself
-        prefixed: about all whose names begin so (False)
-        host: for whoever comes from this address or network (from anywhere)
-        error: the result must be this (NONE)
+        topic: apply to this topic, or "*" for all topics
+        group: apply to this group
+        transactional_id: apply to this transactional id
+        cluster: apply to the cluster resource
+        prefixed: match all resources whose names start with the given name (default: False)
+        host: apply only to clients from this address or network (default: any host)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "delete-acl",
@@ -296,24 +300,24 @@ class Steps(ABC, Generic[T]):
         sequence: int | None = None,
         producer_epoch: int | None = None,
     ) -> T:
-        """Sends records, and does not wait for their results. A record is its value, which is
-        also the name that `await` and `expect result` know it by; the next record leaves when it
-        was sent, not when it was answered.
+        """Sends records without waiting for their results. Each record is given as its value,
+        which is also its name in `await` and in the `result` expectation. A record is sent as
+        soon as the previous one has been sent, without waiting for its response.
 
-        to: the partition; may be left out where the file has only one
-        count: sends so many records, named by `prefix` and a number from 0
-        prefix: what the names of `count` records begin with (r)
-        acks: other than the producer's
-        broker: asks this broker, whoever leads: a producer whose metadata is stale
-        batch: all in one batch (False: one batch a record)
-        key: the records' key; without `to`, it says which partition they go to, as in
-            Kafka's own producer
-        age: how long ago the records were made, by their timestamp (0s)
-        ahead: how far in the future the records were made, by their timestamp (0s)
-        tombstone: the records have no value: their key is deleted (False)
-        sequence: claims this sequence for the first record, and leaves the producer's own
-            count alone
-        producer_epoch: claims this producer epoch
+        to: the partition; optional if the scenario has only one
+        count: send this many generated records, named with `prefix` and numbered from 0
+        prefix: with `count`: the prefix of the record names (default: r)
+        acks: override the producer's `acks`
+        broker: send to this broker even if it is not the leader, to simulate stale metadata
+        batch: send all records in one batch (default: False, one batch per record)
+        key: the key of the records; without `to`, it selects the partition as in Kafka's
+            producer
+        age: set the record timestamps this far in the past (default: 0s)
+        ahead: set the record timestamps this far in the future (default: 0s)
+        tombstone: send null values, which delete the key (default: False)
+        sequence: use this sequence number for the first record, without changing the
+            producer's own sequence
+        producer_epoch: send this producer epoch instead of the producer's own
         """
         return self._line(
             "send",
@@ -354,26 +358,27 @@ class Steps(ABC, Generic[T]):
         offset: int | None = None,
         within: Time | None = None,
     ) -> T:
-        """Sends records, one batch each, and waits for each result, which must be NONE unless
-        `error` says otherwise.
+        """Sends records, by default one per batch, and waits for their results. Every record
+        must succeed unless `error` is given.
 
-        to: the partition; may be left out where the file has only one
-        count: sends so many records, named by `prefix` and a number from 0
-        prefix: what the names of `count` records begin with (r)
-        acks: other than the producer's
-        broker: asks this broker, whoever leads: a producer whose metadata is stale
-        batch: all in one batch (False: one batch a record)
-        key: the records' key; without `to`, it says which partition they go to, as in
-            Kafka's own producer
-        age: how long ago the records were made, by their timestamp (0s)
-        ahead: how far in the future the records were made, by their timestamp (0s)
-        tombstone: the records have no value: their key is deleted (False)
-        sequence: claims this sequence for the first record, and leaves the producer's own
-            count alone
-        producer_epoch: claims this producer epoch
-        error: each result must be this (NONE)
-        offset: the first record's offset must be this
-        within: how long to wait for the results (the producer's delivery timeout)
+        to: the partition; optional if the scenario has only one
+        count: send this many generated records, named with `prefix` and numbered from 0
+        prefix: with `count`: the prefix of the record names (default: r)
+        acks: override the producer's `acks`
+        broker: send to this broker even if it is not the leader, to simulate stale metadata
+        batch: send all records in one batch (default: False, one batch per record)
+        key: the key of the records; without `to`, it selects the partition as in Kafka's
+            producer
+        age: set the record timestamps this far in the past (default: 0s)
+        ahead: set the record timestamps this far in the future (default: 0s)
+        tombstone: send null values, which delete the key (default: False)
+        sequence: use this sequence number for the first record, without changing the
+            producer's own sequence
+        producer_epoch: send this producer epoch instead of the producer's own
+        error: the expected error for every record (default: NONE)
+        offset: the expected offset of the first record
+        within: the maximum time to wait for the results (default: the producer's delivery
+            timeout)
         """
         return self._line(
             "produce",
@@ -405,12 +410,12 @@ class Steps(ABC, Generic[T]):
         offset: int | None = None,
         within: Time | None = None,
     ) -> T:
-        """Waits for the results of records that were sent; of all that are pending, when none is
-        named.
+        """Waits for the results of the given records, or of all pending records if none are
+        given.
 
-        error: each result must be this (NONE)
-        offset: the first record's offset must be this
-        within: how long to wait (the producer's delivery timeout)
+        error: the expected error for every record (default: NONE)
+        offset: the expected offset of the first record
+        within: the maximum time to wait (default: the producer's delivery timeout)
         """
         return self._line(
             "await",
@@ -433,15 +438,16 @@ class Steps(ABC, Generic[T]):
         within: Time | None = None,
         producer_epoch: int | None = None,
     ) -> T:
-        """Has a producer with a `transactional-id` do its part: `init` asks for its id and
-        epoch, and fences who had it; `begin` begins a transaction, to which what it sends from
-        then on belongs; `commit` and `abort` wait for what was sent, and end it.
+        """Runs a transaction operation on a producer with a `transactional-id`. `init` gets a
+        producer id and epoch, and fences earlier producers with the same transactional id.
+        `begin` starts a transaction, which includes all records sent afterwards. `commit` and
+        `abort` wait for the pending records and end the transaction.
 
-        error: the result must be this (NONE)
-        retry: tries again after a retriable error (True)
-        wait: waits for the result; else only sends the request (True)
-        within: how long it may take (60s)
-        producer_epoch: claims this producer epoch
+        error: the expected error (default: NONE)
+        retry: retry after a retriable error (default: True)
+        wait: wait for the result; if False, only send the request (default: True)
+        within: the maximum time to wait (default: 60s)
+        producer_epoch: send this producer epoch instead of the producer's own
         """
         return self._line(
             "transaction",
@@ -469,19 +475,18 @@ class Steps(ABC, Generic[T]):
         retry: bool | None = None,
         within: Time | None = None,
     ) -> T:
-        """Commits a position of a group in a producer's transaction.
+        """Commits a group's offset as part of a producer's transaction.
 
         partition: a partition, such as t-0
         group: `group.id` (required)
-        offset: the offset to read from next (required)
-        as_: a consumer of the group: with its generation, member id and instance
-            (`groupMetadata`)
-        generation: the generation, or member epoch, of the member that has read up to there
-            (-1)
-        member: that member's id
-        error: the result must be this (NONE)
-        retry: tries again after a retriable error (True)
-        within: how long it may take (60s)
+        offset: the offset to commit, which is the next offset to read (required)
+        as_: use the generation, member id and instance id of this consumer (`groupMetadata`)
+        generation: the generation or member epoch of the member that consumed the records
+            (default: -1)
+        member: the id of the member that consumed the records
+        error: the expected error (default: NONE)
+        retry: retry after a retriable error (default: True)
+        within: the maximum time to wait (default: 60s)
         """
         return self._line(
             "send-offset",
@@ -505,12 +510,13 @@ class Steps(ABC, Generic[T]):
         *,
         error: str | None = None,
     ) -> T:
-        """Writes into `__transaction_state`, as an administrator can, that the producer of a
-        transactional id has this epoch. Its coordinator finds it when it loads its log the next
-        time. It stands for as many transactions.
+        """Writes a record with this producer epoch for the producer's transactional id directly
+        to `__transaction_state`, as an admin client can. The coordinator picks it up the next
+        time that it loads its log. Use it to reach a high epoch without running that many
+        transactions.
 
-        epoch: a number from 0
-        error: the result must be this (NONE)
+        epoch: a non-negative integer
+        error: the expected error (default: NONE)
         """
         return self._line(
             "write-epoch",
@@ -533,17 +539,19 @@ class Steps(ABC, Generic[T]):
         wait: bool | None = None,
         error: str | None = None,
     ) -> T:
-        """Reads a partition to the end that the broker shows it.
+        """Reads a partition up to the last offset that is visible to the consumer.
 
         partition: a partition, such as t-0
-        from_: the offset to read from (where it stopped; first 0)
-        broker: asks this broker, whoever leads
-        epoch: the leader epoch that it claims to know
-        last_epoch: the epoch of the record before: where the log says otherwise, it is told
-            where that epoch ended (DIVERGING_EPOCH)
-        max_wait: how long the broker may wait for a record (0s)
-        wait: waits until it is over; else `consumed` tells how it ended (True)
-        error: the result must be this (NONE)
+        from_: the offset to fetch from (default: where the last `consume` stopped, initially
+            0)
+        broker: fetch from this broker even if it is not the leader
+        epoch: the current leader epoch to send in the request
+        last_epoch: the epoch of the last fetched record; if the log diverges, the result is
+            DIVERGING_EPOCH with the end offset of that epoch
+        max_wait: the maximum time that the broker waits for records (default: 0s)
+        wait: wait for the read to finish; if False, check the result later with `consumed`
+            (default: True)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "consume",
@@ -570,17 +578,18 @@ class Steps(ABC, Generic[T]):
         epoch: int | None = None,
         error: str | None = None,
     ) -> T:
-        """Asks a partition's leader for an offset (ListOffsets), as `offsetsForTimes`,
-        `beginningOffsets`, `endOffsets` and `kafka-get-offsets.sh` do. The log ends at the high
-        watermark; for a consumer with isolation=read_committed, at the last stable offset.
+        """Looks up an offset at a partition's leader (ListOffsets), like `offsetsForTimes`,
+        `beginningOffsets`, `endOffsets` and `kafka-get-offsets.sh`. The latest offset is the
+        high watermark, or the last stable offset for a consumer with isolation=read_committed.
 
         partition: a partition, such as t-0
-        time: which offset: where the log begins or ends, the record with the largest
-            timestamp, or the first record whose timestamp is at most so long ago (latest)
-        offset: the answer must be this; -1 for no such record
-        broker: asks this broker, whoever leads
-        epoch: the leader epoch that it claims to know
-        error: the result must be this (NONE)
+        time: the offset to look up: the earliest, the latest, that of the record with the
+            largest timestamp, or that of the first record no older than a duration (default:
+            latest)
+        offset: the expected offset; -1 if no record matches
+        broker: send to this broker even if it is not the leader
+        epoch: the current leader epoch to send in the request
+        error: the expected error (default: NONE)
         """
         return self._line(
             "list-offsets",
@@ -598,11 +607,10 @@ class Steps(ABC, Generic[T]):
         self,
         time: Time,
     ) -> T:
-        """Lets time pass. Of ten minutes or more, stretches are passed over in which nothing
-        happens but what always does: fetches without an answer, heartbeats, checks that find
-        nothing.
+        """Advances time. For ten minutes or more, it skips idle periods that contain only
+        routine activity, such as empty fetches, heartbeats and periodic checks.
 
-        time: a time with its unit, such as 30s or 250ms
+        time: a duration, such as 30s or 250ms
         """
         return self._line(
             "advance",
@@ -615,10 +623,10 @@ class Steps(ABC, Generic[T]):
         *,
         within: Time | None = None,
     ) -> T:
-        """Lets time pass until every replica that runs is in sync and all of them have what the
-        leader has, its high watermark included.
+        """Waits until every running replica is in sync and has the same log end offset and high
+        watermark as its leader.
 
-        within: how long it may take (60s)
+        within: the maximum time to wait (default: 60s)
         """
         return self._line(
             "settle",
@@ -633,9 +641,9 @@ class Steps(ABC, Generic[T]):
         time: Time,
         *block: Line,
     ) -> T:
-        """Lets time pass until this long after the first step, and then carries the block out.
+        """Advances time until this long after the first step, then runs the block.
 
-        time: a time with its unit, such as 30s or 250ms
+        time: a duration, such as 30s or 250ms
         """
         return self._line(
             "at",
@@ -658,13 +666,14 @@ class Steps(ABC, Generic[T]):
     ) -> T:
         """Creates a topic.
 
-        partitions: how many (1)
-        replication_factor: how many replicas each has, placed by the controller
-        replicas: the replicas of each partition, the preferred leader first
-        api_version: the version of CreateTopics, as an older client speaks it (7)
-        error: the result must be this (NONE)
-        wait: waits for the result; else only sends the request (True)
-        config: configuration by Kafka's names
+        partitions: the number of partitions (default: 1)
+        replication_factor: the number of replicas per partition, placed by the controller
+        replicas: the replicas of every partition, starting with the preferred leader
+        api_version: the CreateTopics version to use, to simulate an older client (default:
+            7)
+        error: the expected error (default: NONE)
+        wait: wait for the result; if False, only send the request (default: True)
+        config: configs, by their Kafka names
         """
         return self._line(
             "create-topic",
@@ -689,7 +698,7 @@ class Steps(ABC, Generic[T]):
     ) -> T:
         """Deletes a topic.
 
-        error: the result must be this (NONE)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "delete-topic",
@@ -708,12 +717,13 @@ class Steps(ABC, Generic[T]):
         error: str | None = None,
         config: Mapping[str, Scalar] | None = None,
     ) -> T:
-        """Sets configuration keys of a topic, of a group, of one broker, or else of all brokers.
+        """Sets configuration keys of a topic, a group or one broker. If none of these is given,
+        sets them for all brokers.
 
-        broker: of this broker, not of a topic
-        group: of this group, which need not be there yet
-        error: the result must be this (NONE)
-        config: configuration by Kafka's names
+        broker: alter the configuration of this broker
+        group: alter the configuration of this group, which does not have to exist yet
+        error: the expected error (default: NONE)
+        config: configs, by their Kafka names
         """
         return self._line(
             "alter-config",
@@ -736,15 +746,16 @@ class Steps(ABC, Generic[T]):
         controller_mutation_rate: int | None = None,
         error: str | None = None,
     ) -> T:
-        """Sets quotas of a user, of a client, or of a client of a user's; 0 removes one. Clients
-        that do not log in are the user ANONYMOUS, and an administrator's `client.id` is klamm.
+        """Sets the quotas of a user, a client id, or a combination of both. A value of 0 removes
+        the quota. Unauthenticated clients are the user ANONYMOUS, and admin steps use the
+        `client.id` klamm.
 
-        user: of this user, or of each that has none of its own: <default>
-        client_id: of this client, by its name in the file; or <default>
-        producer_byte_rate: bytes that it may produce, a second, at each broker
-        consumer_byte_rate: bytes that it may fetch, a second, at each broker
-        controller_mutation_rate: partitions that it may create and delete, a second
-        error: the result must be this (NONE)
+        user: the user, or <default> for every user without a specific quota
+        client_id: the client id, which is the client's name in the scenario, or <default>
+        producer_byte_rate: the produce limit in bytes per second, per broker
+        consumer_byte_rate: the fetch limit in bytes per second, per broker
+        controller_mutation_rate: the limit on partitions created and deleted per second
+        error: the expected error (default: NONE)
         """
         return self._line(
             "alter-quota",
@@ -766,10 +777,10 @@ class Steps(ABC, Generic[T]):
         *,
         error: str | None = None,
     ) -> T:
-        """Gives a topic more partitions, so that it has this many.
+        """Increases a topic's partition count to the given total.
 
-        count: a number from 0
-        error: the result must be this (NONE)
+        count: a non-negative integer
+        error: the expected error (default: NONE)
         """
         return self._line(
             "add-partitions",
@@ -787,13 +798,13 @@ class Steps(ABC, Generic[T]):
         broker: int | None = None,
         error: str | None = None,
     ) -> T:
-        """Asks a broker who leads a topic's partitions, as clients do before they produce or
-        fetch.
+        """Requests a topic's metadata from a broker, as clients do to find the leaders before
+        they produce or fetch.
 
-        create: has the topic created where there is none (False)
-        broker: asks this broker (the first that answers)
-        error: the result must be this (NONE); a topic's error, else the first that one of
-            its partitions has
+        create: auto-create the topic if it does not exist (default: False)
+        broker: the broker to query (default: the first that responds)
+        error: the expected error: the topic's error, or else the first partition error
+            (default: NONE)
         """
         return self._line(
             "metadata",
@@ -812,11 +823,11 @@ class Steps(ABC, Generic[T]):
         before: int | None = None,
         error: str | None = None,
     ) -> T:
-        """Deletes the records below an offset.
+        """Deletes the records of a partition below an offset.
 
         partition: a partition, such as t-0
-        before: the first offset that stays (the high watermark)
-        error: the result must be this (NONE)
+        before: the first offset to keep (default: the high watermark)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "delete-records",
@@ -834,13 +845,14 @@ class Steps(ABC, Generic[T]):
         start: int | None = None,
         error: str | None = None,
     ) -> T:
-        """Ends a transaction in one partition by hand, as `kafka-transactions.sh abort` does
-        (KIP-664): the leader tells whose it is, and is sent the marker for which it waits. The
-        transaction's coordinator is not asked.
+        """Manually aborts a transaction in one partition, like `kafka-transactions.sh abort`
+        (KIP-664). It looks up the producer at the partition's leader and writes an abort marker
+        there, bypassing the transaction coordinator.
 
         partition: a partition, such as t-0
-        start: the offset that it begins at (the first that is open)
-        error: the result must be this (NONE); INVALID_TXN_STATE where none is open
+        start: the start offset of the transaction (default: the earliest open transaction)
+        error: the expected error, which is INVALID_TXN_STATE if no transaction is open
+            (default: NONE)
         """
         return self._line(
             "abort-transaction",
@@ -858,10 +870,10 @@ class Steps(ABC, Generic[T]):
         *,
         error: str | None = None,
     ) -> T:
-        """Asks for an election: `preferred` or `unclean`.
+        """Triggers a leader election of the given type: `preferred` or `unclean`.
 
         partition: a partition, such as t-0
-        error: the result must be this (NONE)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "elect",
@@ -879,12 +891,12 @@ class Steps(ABC, Generic[T]):
         cancel: bool | None = None,
         error: str | None = None,
     ) -> T:
-        """Begins to move a partition's replicas, or cancels it.
+        """Starts or cancels a partition reassignment.
 
         partition: a partition, such as t-0
-        to: the new replicas, the preferred leader first
-        cancel: cancels the reassignment that is going on instead (False)
-        error: the result must be this (NONE)
+        to: the target replicas, starting with the preferred leader
+        cancel: cancel the ongoing reassignment instead (default: False)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "reassign",
@@ -902,10 +914,10 @@ class Steps(ABC, Generic[T]):
         *,
         error: str | None = None,
     ) -> T:
-        """Removes a broker's registration.
+        """Unregisters a broker from the cluster.
 
-        broker: a node's id
-        error: the result must be this (NONE)
+        broker: a node id
+        error: the expected error (default: NONE)
         """
         return self._line(
             "unregister",
@@ -920,9 +932,10 @@ class Steps(ABC, Generic[T]):
         *release: str,
         block: Sequence[Line] = (),
     ) -> T:
-        """The block belongs only to runs with one of these releases: "3.6", ">=3.7", "<4.0".
+        """Applies the block only to runs whose Kafka version matches one of the conditions, such
+        as "3.6", ">=3.7" or "<4.0".
 
-        release: a Kafka release in quotes, such as "3.6"
+        release: a Kafka version in quotes, such as "3.6"
         """
         return self._line(
             "profile",
@@ -935,7 +948,7 @@ class Steps(ABC, Generic[T]):
         self,
         *block: Line,
     ) -> T:
-        """What must hold now."""
+        """Checks that all expectations in the block pass now."""
         return self._line(
             "expect",
             [],
@@ -949,10 +962,10 @@ class Steps(ABC, Generic[T]):
         within: Time | None = None,
         not_before: Time | None = None,
     ) -> T:
-        """Lets time pass until all of it holds at once.
+        """Waits until all expectations in the block pass at the same time.
 
-        within: how long it may take (60s)
-        not_before: how long it must take at least
+        within: the maximum time to wait (default: 60s)
+        not_before: the minimum time before the expectations may pass
         """
         return self._line(
             "expect-eventually",
@@ -969,9 +982,9 @@ class Steps(ABC, Generic[T]):
         *block: Line,
         during: Time | None = None,
     ) -> T:
-        """Lets time pass, during which all of it must hold at every moment.
+        """Advances time, and checks that all expectations in the block pass at every moment.
 
-        during: how long (required)
+        during: the duration of the check (required)
         """
         return self._line(
             "expect-always",
@@ -991,15 +1004,16 @@ class Steps(ABC, Generic[T]):
         during: Time | None = None,
         prefix: str | None = None,
     ) -> T:
-        """A producer sends at a steady pace from here on, while the steps go on: a record a
-        batch, none in a transaction. While 100 of them wait for their results it sends no more.
-        How it goes is one line of each step in the report. Said again, it goes on at the new
-        pace. `settle` needs it to have ended.
+        """Starts producing at a fixed rate in the background while the following steps run. Each
+        record is sent in its own batch, outside any transaction. The load pauses while 100
+        records are pending. The report summarizes its results in one line per step. Repeat the
+        step to change the rate. The load must end before `settle`.
 
-        to: the partition; may be left out where the file has only one
-        every: how long from one record to the next, 1ms or more (100ms)
-        during: for how long (until `end-load`, or the end of the file)
-        prefix: what the records begin with, before a number from 0 (load)
+        to: the partition; optional if the scenario has only one
+        every: the interval between records, at least 1ms (default: 100ms)
+        during: the duration of the load (default: until `end-load` or the end of the
+            scenario)
+        prefix: the prefix of the record values, which are numbered from 0 (default: load)
         """
         return self._line(
             "load",
@@ -1018,10 +1032,11 @@ class Steps(ABC, Generic[T]):
         *,
         within: Time | None = None,
     ) -> T:
-        """Ends what a producer sends in the background, and waits until each of its records has
-        a result, whatever that is.
+        """Stops a producer's background load, and waits until each of its records has succeeded
+        or failed.
 
-        within: how long to wait for the results (the producer's delivery timeout)
+        within: the maximum time to wait for the results (default: the producer's delivery
+            timeout)
         """
         return self._line(
             "end-load",
@@ -1036,7 +1051,9 @@ class Steps(ABC, Generic[T]):
         consumer: str,
         *topic: str,
     ) -> T:
-        """Subscribes a consumer with a group to topics. It joins while it polls."""
+        """Subscribes a consumer to topics. The consumer must have a group, which it joins during
+        `poll`.
+        """
         return self._line(
             "subscribe",
             [consumer, *topic],
@@ -1047,7 +1064,7 @@ class Steps(ABC, Generic[T]):
         self,
         consumer: str,
     ) -> T:
-        """The consumer leaves its group in order."""
+        """Unsubscribes a consumer, which leaves its group gracefully."""
         return self._line(
             "unsubscribe",
             [consumer],
@@ -1059,7 +1076,7 @@ class Steps(ABC, Generic[T]):
         consumer: str,
         *partition: str,
     ) -> T:
-        """Gives a consumer partitions to read, without a group's help.
+        """Assigns partitions to a consumer manually, without group management.
 
         partition: a partition, such as t-0
         """
@@ -1078,14 +1095,16 @@ class Steps(ABC, Generic[T]):
         error: str | None = None,
         wait: bool | None = None,
     ) -> T:
-        """A consumer that was subscribed or assigned reads on, as Kafka's consumer does: it
-        looks its position up, validates it after an election, resets it, joins and heartbeats.
+        """Polls a consumer that has a subscription or an assignment. Like Kafka's consumer, it
+        joins its group, sends heartbeats, looks up its positions, validates them after a leader
+        change and resets them if necessary.
 
-        at_least: it is over with so many records (0: it lasts for the whole time)
-        within: how long it may take (5s)
-        error: what it ends in: Kafka's name of an error, LOG_TRUNCATION,
-            NO_OFFSET_FOR_PARTITION (NONE)
-        wait: whether the next step waits for its end (True)
+        at_least: return as soon as this many records are read (default: 0, which polls for
+            the whole duration)
+        within: the maximum time to poll (default: 5s)
+        error: the expected error: a Kafka error name, LOG_TRUNCATION or
+            NO_OFFSET_FOR_PARTITION (default: NONE)
+        wait: wait for the poll to finish before the next step (default: True)
         """
         return self._line(
             "poll",
@@ -1107,13 +1126,13 @@ class Steps(ABC, Generic[T]):
         offset: int | None = None,
         epoch: int | None = None,
     ) -> T:
-        """Moves a consumer's position.
+        """Sets a consumer's position in a partition.
 
         partition: a partition, such as t-0
-        to: beginning or end
-        offset: or an offset
-        epoch: with offset: the leader epoch of the record before it, by which it is
-            validated
+        to: seek to the beginning or the end
+        offset: seek to this offset
+        epoch: with `offset`: the leader epoch of the previous record, used to validate the
+            position
         """
         return self._line(
             "seek",
@@ -1135,14 +1154,14 @@ class Steps(ABC, Generic[T]):
         error: str | None = None,
         wait: bool | None = None,
     ) -> T:
-        """A consumer commits for its group.
+        """Commits offsets for a consumer's group.
 
         partition: a partition, such as t-0
-        offset: this offset of the partition (its positions, when there is none)
-        generation: claims to be in this generation, or member epoch, whatever the consumer
-            itself knows by now
-        error: what it ends in: Kafka's name of an error, or COMMIT_FAILED (NONE)
-        wait: whether the next step waits for its end (True)
+        offset: the offset to commit for the partition (default: the consumer's current
+            positions)
+        generation: send this generation or member epoch instead of the consumer's own
+        error: the expected error: a Kafka error name or COMMIT_FAILED (default: NONE)
+        wait: wait for the commit to finish before the next step (default: True)
         """
         return self._line(
             "commit",
@@ -1162,11 +1181,11 @@ class Steps(ABC, Generic[T]):
         generation: int | None = None,
         error: str | None = None,
     ) -> T:
-        """A heartbeat of the classic protocol in a member's name, besides those that it sends by
-        itself: shows what the coordinator answers.
+        """Sends an extra classic-protocol heartbeat on behalf of a member, and checks the
+        coordinator's response.
 
-        generation: claims to be in this generation (the one that it is in)
-        error: the answer must be this (NONE)
+        generation: the generation to send (default: the member's current generation)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "heartbeat",
@@ -1182,10 +1201,10 @@ class Steps(ABC, Generic[T]):
         consumer: str,
         broker: int | None = None,
     ) -> T:
-        """A consumer reads from this broker, whoever leads; from the leader again, when there is
-        none.
+        """Makes a consumer fetch from the given broker, even if it is not the leader. Omit the
+        broker to fetch from the leader again.
 
-        broker: a node's id
+        broker: a node id
         """
         return self._line(
             "fetch-from",
@@ -1197,7 +1216,7 @@ class Steps(ABC, Generic[T]):
         self,
         consumer: str,
     ) -> T:
-        """A consumer's process dies: it leaves no group in order."""
+        """Kills a consumer's process, so that it does not leave its group gracefully."""
         return self._line(
             "end",
             [consumer],
@@ -1214,14 +1233,16 @@ class Steps(ABC, Generic[T]):
         mechanism: str | None = None,
         renews: bool | None = None,
     ) -> T:
-        """A consumer of a share group (KIP-932) that is told step by step what to do. Its name
-        is its member id. It sends a heartbeat with each of its steps, and none between them.
+        """Declares a share consumer (KIP-932), which acts only when a step requests it. Its name
+        is its member id. It sends a heartbeat with each of its steps, and none in between.
 
         group: `group.id` (required)
-        user: logs in as this user (nobody: it comes by a listener without logins)
-        password: its password (the one that the user has at this line)
-        mechanism: `sasl.mechanism`: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (SCRAM-SHA-256)
-        renews: logs in again before its session ends, as clients do since Kafka 2.2 (True)
+        user: authenticate as this user with SASL (default: connect without authentication)
+        password: the password (default: the user's password at this point of the scenario)
+        mechanism: `sasl.mechanism`: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default:
+            SCRAM-SHA-256)
+        renews: re-authenticate before the session expires, as clients do since Kafka 2.2
+            (default: True)
         """
         return self._line(
             "share-consumer",
@@ -1242,11 +1263,11 @@ class Steps(ABC, Generic[T]):
         error: str | None = None,
         within: Time | None = None,
     ) -> T:
-        """Joins its share group for these topics, and waits until it may read a partition. A new
-        group begins where the log ends when somebody first asks for records.
+        """Joins the share group with a subscription to these topics, and waits until a partition
+        is assigned. A new group starts at the end of the log as of its first fetch.
 
-        error: the result must be this (NONE)
-        within: how long it may take (60s)
+        error: the expected error (default: NONE)
+        within: the maximum time to wait (default: 60s)
         """
         return self._line(
             "share-join",
@@ -1264,11 +1285,11 @@ class Steps(ABC, Generic[T]):
         *,
         error: str | None = None,
     ) -> T:
-        """Asks a partition's leader for records. Those that it is given are its own until it
-        acknowledges them or their lock expires (`group.share.record.lock.duration.ms`).
+        """Acquires records from a partition's leader. They stay locked for this consumer until
+        it acknowledges them or the lock expires (`group.share.record.lock.duration.ms`).
 
         partition: a partition, such as t-0
-        error: the result must be this (NONE)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "share-poll",
@@ -1285,11 +1306,11 @@ class Steps(ABC, Generic[T]):
         *record: str,
         error: str | None = None,
     ) -> T:
-        """Says what became of records that it was given, of all of them when none is named:
-        `accept` (done), `release` (somebody may try again), `reject` (nobody shall). With
-        `renew` it keeps them, and their locks begin anew.
+        """Acknowledges the given acquired records, or all of them if none are given. The types
+        are `accept` (processed), `release` (available for redelivery), `reject` (never
+        redelivered) and `renew` (keep the records and extend their locks).
 
-        error: the result must be this (NONE)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "acknowledge",
@@ -1305,9 +1326,9 @@ class Steps(ABC, Generic[T]):
         *,
         error: str | None = None,
     ) -> T:
-        """Leaves its share group in order.
+        """Leaves the share group gracefully.
 
-        error: the result must be this (NONE)
+        error: the expected error (default: NONE)
         """
         return self._line(
             "share-leave",
@@ -1321,9 +1342,9 @@ class Steps(ABC, Generic[T]):
         self,
         *node: int,
     ) -> T:
-        """Starts nodes that are down, on the disks that they left behind.
+        """Starts nodes that are down, with the data left on their disks.
 
-        node: a node's id
+        node: a node id
         """
         return self._line(
             "start",
@@ -1335,10 +1356,10 @@ class Steps(ABC, Generic[T]):
         self,
         *node: int,
     ) -> T:
-        """Stops nodes in order. A broker hands its leaderships over first (controlled shutdown);
-        the step waits for its end.
+        """Shuts nodes down gracefully and waits until they have stopped. A broker first hands
+        over its leaderships (controlled shutdown).
 
-        node: a node's id
+        node: a node id
         """
         return self._line(
             "stop",
@@ -1350,9 +1371,9 @@ class Steps(ABC, Generic[T]):
         self,
         *node: int,
     ) -> T:
-        """As `stop`, but does not wait for the end.
+        """Starts a graceful shutdown like `stop`, but does not wait for it to finish.
 
-        node: a node's id
+        node: a node id
         """
         return self._line(
             "begin-stop",
@@ -1364,9 +1385,9 @@ class Steps(ABC, Generic[T]):
         self,
         *node: int,
     ) -> T:
-        """Stops nodes in order, and starts them again.
+        """Shuts nodes down gracefully and starts them again.
 
-        node: a node's id
+        node: a node id
         """
         return self._line(
             "restart",
@@ -1378,9 +1399,9 @@ class Steps(ABC, Generic[T]):
         self,
         *node: int,
     ) -> T:
-        """Kills the processes of nodes. What they had written stays.
+        """Kills the processes of nodes. Data that they have written survives.
 
-        node: a node's id
+        node: a node id
         """
         return self._line(
             "crash",
@@ -1394,11 +1415,12 @@ class Steps(ABC, Generic[T]):
         block: Sequence[Line] = (),
         keeps: str | None = None,
     ) -> T:
-        """Cuts the power of nodes. What they had flushed stays; of the rest what is said here,
-        else a part that is drawn from the seed.
+        """Simulates a power failure on nodes. Flushed data survives. Use `keeps` to choose which
+        unflushed data survives; by default it is a random part, determined by the seed.
 
-        node: a node's id
-        keeps: nothing or everything of what was not flushed, where the block does not say
+        node: a node id
+        keeps: the unflushed data that survives in partitions not listed in the block:
+            nothing or everything
         """
         return self._line(
             "power-loss",
@@ -1413,10 +1435,10 @@ class Steps(ABC, Generic[T]):
         self,
         *node: int,
     ) -> T:
-        """Stops the processes of nodes as SIGSTOP does: their connections stay open, nothing
-        moves. Zombies.
+        """Suspends the processes of nodes, like SIGSTOP. Their connections stay open, but they
+        do nothing until `resume`. Use it to create zombies.
 
-        node: a node's id
+        node: a node id
         """
         return self._line(
             "pause",
@@ -1428,9 +1450,9 @@ class Steps(ABC, Generic[T]):
         self,
         *node: int,
     ) -> T:
-        """Lets paused nodes go on; everything that waited for them arrives.
+        """Resumes paused nodes. They then receive everything that was queued for them.
 
-        node: a node's id
+        node: a node id
         """
         return self._line(
             "resume",
@@ -1444,10 +1466,11 @@ class Steps(ABC, Generic[T]):
         *,
         as_: str | None = None,
     ) -> T:
-        """The controller fences a broker, and hears none of its heartbeats until this is healed.
+        """Makes the controller fence a broker and ignore its heartbeats until the fault is
+        healed.
 
-        broker: a node's id
-        as_: its name, for `heal` and `fired`
+        broker: a node id
+        as_: a name for the fault, for use with `heal` and `fired`
         """
         return self._line(
             "fence",
@@ -1461,10 +1484,10 @@ class Steps(ABC, Generic[T]):
         self,
         broker: int,
     ) -> T:
-        """The controller finds a broker's session expired, once: it fences it; the next
-        heartbeat may unfence it.
+        """Expires a broker's session once. The controller fences the broker, and its next
+        heartbeat can unfence it.
 
-        broker: a node's id
+        broker: a node id
         """
         return self._line(
             "expire-session",
@@ -1480,14 +1503,14 @@ class Steps(ABC, Generic[T]):
         as_: str | None = None,
         may_not_fire: bool | None = None,
     ) -> T:
-        """Clients that connect to a broker are shown a wrong certificate, until healed: one of
-        an `unknown-authority`, or one for an `other-host`. Only a served cluster with
-        certificates of klamm's own has any (`klamm serve --secure ssl`): no client of a file
-        speaks TLS.
+        """Makes a broker present an invalid TLS certificate to new client connections until the
+        fault is healed: `unknown-authority` (an untrusted CA) or `other-host` (a hostname
+        mismatch). Requires a running cluster with certificates generated by klamm (`klamm serve
+        --secure ssl`), because the clients in a scenario file do not use TLS.
 
-        broker: a node's id
-        as_: its name, for `heal` and `fired`
-        may_not_fire: it is no failure that the fault never fires (False)
+        broker: a node id
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
         """
         return self._line(
             "wrong-certificate",
@@ -1505,11 +1528,11 @@ class Steps(ABC, Generic[T]):
         by: Time | None = None,
         as_: str | None = None,
     ) -> T:
-        """A slow machine, until healed.
+        """Slows a node down until the fault is healed.
 
-        node: a node's id
-        by: how much longer each of its steps takes
-        as_: its name, for `heal` and `fired`
+        node: a node id
+        by: the delay added to each processing step of the node
+        as_: a name for the fault, for use with `heal` and `fired`
         """
         return self._line(
             "slow",
@@ -1528,12 +1551,12 @@ class Steps(ABC, Generic[T]):
         behind: Time | None = None,
         as_: str | None = None,
     ) -> T:
-        """Sets a node's wall clock off; healed, it is right again.
+        """Skews a node's wall clock until the fault is healed.
 
-        node: a node's id
-        ahead: how far its wall clock is set ahead
-        behind: how far its wall clock is set behind
-        as_: its name, for `heal` and `fired`
+        node: a node id
+        ahead: set the wall clock ahead by this duration
+        behind: set the wall clock back by this duration
+        as_: a name for the fault, for use with `heal` and `fired`
         """
         return self._line(
             "skew",
@@ -1551,10 +1574,10 @@ class Steps(ABC, Generic[T]):
         *,
         by: Time | None = None,
     ) -> T:
-        """A node's monotonic clock jumps ahead, as after its machine was suspended.
+        """Moves a node's monotonic clock forward, as if its machine had been suspended.
 
-        node: a node's id
-        by: how far
+        node: a node id
+        by: the size of the jump
         """
         return self._line(
             "jump",
@@ -1571,11 +1594,11 @@ class Steps(ABC, Generic[T]):
         ppm: int | None = None,
         as_: str | None = None,
     ) -> T:
-        """A node's clocks run too fast or too slow, until healed.
+        """Makes a node's clocks run fast or slow until the fault is healed.
 
-        node: a node's id
-        ppm: millionths that its clocks are too fast; negative for too slow
-        as_: its name, for `heal` and `fired`
+        node: a node id
+        ppm: the drift in parts per million; positive is fast, negative is slow
+        as_: a name for the fault, for use with `heal` and `fired`
         """
         return self._line(
             "drift",
@@ -1595,13 +1618,13 @@ class Steps(ABC, Generic[T]):
         jitter: Time | None = None,
         one_way: bool | None = None,
     ) -> T:
-        """Changes how messages travel between two nodes, for good.
+        """Permanently sets the latency of the link between two nodes.
 
-        from_: a node's id
-        to: a node's id
-        latency: how long a message takes (0s)
-        jitter: how much longer it may take, drawn evenly (0s)
-        one_way: only from the first to the second (False)
+        from_: a node id
+        to: a node id
+        latency: the latency of each message (default: 0s)
+        jitter: the maximum extra latency, uniformly distributed (default: 0s)
+        one_way: apply only from the first node to the second (default: False)
         """
         return self._line(
             "link",
@@ -1623,16 +1646,18 @@ class Steps(ABC, Generic[T]):
         as_: str | None = None,
         may_not_fire: bool | None = None,
     ) -> T:
-        """Messages do not get through between the first and each of the others, and nobody is
-        told. A peer is a node's id, `clients`, or `anyone`.
+        """Blocks messages between the first peer and each of the others, without closing their
+        connections or notifying either side. A peer is a node id, `clients` or `anyone`.
 
-        from_: a node's id, clients or anyone
-        to: a node's id, clients or anyone
-        one_way: only from the first to the others (False)
-        messages: only requests, or only answers
-        lost: messages are gone for good; else they wait until it is healed (False)
-        as_: its name, for `heal` and `fired`
-        may_not_fire: it is no failure that the fault never fires (False)
+        from_: a node id, clients or anyone
+        to: a node id, clients or anyone
+        one_way: block only messages from the first peer to the others (default: False)
+        messages: block only one kind of message: `requests`, or `answers` for responses
+            (default: all)
+        lost: drop the messages instead of holding them until the fault is healed (default:
+            False)
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
         """
         return self._line(
             "cut",
@@ -1653,12 +1678,14 @@ class Steps(ABC, Generic[T]):
         as_: str | None = None,
         may_not_fire: bool | None = None,
     ) -> T:
-        """Nothing gets from one group of nodes to another.
+        """Creates a network partition that blocks all messages between the given groups of
+        nodes.
 
         group: node ids, such as "1,2,3", or none
-        lost: messages are gone for good; else they wait until it is healed (False)
-        as_: its name, for `heal` and `fired`
-        may_not_fire: it is no failure that the fault never fires (False)
+        lost: drop the messages instead of holding them until the fault is healed (default:
+            False)
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
         """
         return self._line(
             "partition-network",
@@ -1682,16 +1709,17 @@ class Steps(ABC, Generic[T]):
         as_: str | None = None,
         may_not_fire: bool | None = None,
     ) -> T:
-        """A slow link, until healed: one of latency, jitter and bytes-per-second.
+        """Slows a link down until the fault is healed. Specify exactly one of `latency`,
+        `jitter` and `bytes-per-second`.
 
-        from_: a node's id, clients or anyone
-        to: a node's id, clients or anyone
-        latency: how much longer each message takes
-        jitter: how much longer each may take, drawn evenly
-        bytes_per_second: how much gets through
-        one_way: only from the first to the second (False)
-        as_: its name, for `heal` and `fired`
-        may_not_fire: it is no failure that the fault never fires (False)
+        from_: a node id, clients or anyone
+        to: a node id, clients or anyone
+        latency: the latency added to each message
+        jitter: the maximum random latency added to each message, uniformly distributed
+        bytes_per_second: the bandwidth limit
+        one_way: apply only from the first peer to the second (default: False)
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
         """
         return self._line(
             "delay-link",
@@ -1713,11 +1741,11 @@ class Steps(ABC, Generic[T]):
         *,
         may_not_fire: bool | None = None,
     ) -> T:
-        """Every connection between the two is reset, once; both are told.
+        """Resets all connections between two peers once. Both sides see the disconnect.
 
-        from_: a node's id, clients or anyone
-        to: a node's id, clients or anyone
-        may_not_fire: it is no failure that the fault never fires (False)
+        from_: a node id, clients or anyone
+        to: a node id, clients or anyone
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
         """
         return self._line(
             "reset",
@@ -1732,12 +1760,12 @@ class Steps(ABC, Generic[T]):
         *follower: int,
         may_not_fire: bool | None = None,
     ) -> T:
-        """The fetches that these brokers send to leaders wait on their way until
-        `release-fetches`. A fetch that the leader has already is answered as ever: let a second
-        pass first. Heartbeats and metadata flow on.
+        """Holds the replica fetches that these brokers send to leaders until `release-fetches`.
+        A fetch that has already reached the leader still gets its response, so advance one
+        second first. Heartbeats and metadata fetches are not affected.
 
-        follower: a node's id
-        may_not_fire: it is no failure that the fault never fires (False)
+        follower: a node id
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
         """
         return self._line(
             "hold-fetches",
@@ -1751,9 +1779,9 @@ class Steps(ABC, Generic[T]):
         self,
         *follower: int,
     ) -> T:
-        """Lets held fetches go; of all brokers, when none is named.
+        """Releases the held fetches of these brokers, or of all brokers if none are given.
 
-        follower: a node's id
+        follower: a node id
         """
         return self._line(
             "release-fetches",
@@ -1777,35 +1805,40 @@ class Steps(ABC, Generic[T]):
         do: str | None = None,
         answer: str | None = None,
         delay: Time | None = None,
+        delay_response: Time | None = None,
         delay_answer: Time | None = None,
+        truncate_response: int | None = None,
         truncate: int | None = None,
+        corrupt_response: int | None = None,
         corrupt: int | None = None,
         throttle: Time | None = None,
         as_: str | None = None,
         may_not_fire: bool | None = None,
     ) -> T:
-        """Something happens to requests that fit all that is said: exactly one of do, answer,
-        delay, delay-answer, truncate, corrupt and throttle. The API is named as Kafka does:
-        Produce, Fetch, AlterPartition; none is any.
+        """Injects a fault into the requests that match every given filter. Specify exactly one
+        action: `do`, `answer`, `delay`, `delay-response`, `truncate-response`,
+        `corrupt-response` or `throttle`. Name the API as Kafka does, such as Produce, Fetch or
+        AlterPartition, or omit it to match all APIs.
 
-        from_: from `clients`, `nodes` or one node
-        to: to this node
-        client: with this client.id
-        topic: about this topic
-        of: about this partition
-        nth: only the nth that fits
-        skip: so many that fit pass first
-        first: so many are hit (all)
-        chance: each is hit with this chance
-        do: drop, drop-answer, hold, hold-answer, close-before or close-after
-        answer: it is not handled, and answered with this error
-        delay: it arrives so much later
-        delay_answer: its answer leaves so much later
-        truncate: only so many bytes of its answer arrive; then its connection is closed
-        corrupt: this byte of its answer is flipped
-        throttle: its answer says that the client was throttled for so long
-        as_: its name, for `heal` and `fired`
-        may_not_fire: it is no failure that the fault never fires (False)
+        from_: match requests from `clients`, from `nodes` or from one node id
+        to: match requests sent to this node
+        client: match requests with this client.id
+        topic: match requests for this topic
+        of: match requests for this partition
+        nth: affect only the nth matching request, counting from 1
+        skip: skip this many matching requests first
+        first: affect only this many matching requests (default: all)
+        chance: affect each matching request with this probability
+        do: drop, drop-response, hold, hold-response, close-before or close-after
+        answer: respond with this error without processing the request
+        delay: delay the request by this duration
+        delay_response: delay the response by this duration
+        truncate_response: deliver only this many bytes of the response, then close the
+            connection
+        corrupt_response: flip the byte at this position in the response
+        throttle: throttle the client for this duration, and report that in the response
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
         """
         return self._line(
             "fault",
@@ -1823,8 +1856,11 @@ class Steps(ABC, Generic[T]):
                 "do": do,
                 "answer": answer,
                 "delay": as_time(delay),
+                "delay-response": as_time(delay_response),
                 "delay-answer": as_time(delay_answer),
+                "truncate-response": truncate_response,
                 "truncate": truncate,
+                "corrupt-response": corrupt_response,
                 "corrupt": corrupt,
                 "throttle": as_time(throttle),
                 "as": as_,
@@ -1851,24 +1887,25 @@ class Steps(ABC, Generic[T]):
         as_: str | None = None,
         may_not_fire: bool | None = None,
     ) -> T:
-        """Something happens to a node's disk, until healed: exactly one of full, error, slow,
-        lost and rot.
+        """Injects a disk fault on a node until it is healed. Specify exactly one of `full`,
+        `error`, `slow`, `lost` and `rot`.
 
-        node: a node's id
-        full: writes fail for want of room
-        after_bytes: with full: only after so many bytes more
-        error: this fails: read, write or flush
-        times: with error: so often
-        slow: an operation takes so much longer
-        on: with slow: read, write or flush
-        lost: the directory cannot be reached
-        rot: bits of the batch that holds this offset of the partition are flipped
-        byte: with rot: which byte of the batch (61, the first behind its header)
-        mask: with rot: which bits (255)
-        of: only the files of this partition
-        path: only this file, or files under this directory
-        as_: its name, for `heal` and `fired`
-        may_not_fire: it is no failure that the fault never fires (False)
+        node: a node id
+        full: fail writes because the disk is full
+        after_bytes: with `full`: accept this many more bytes first
+        error: fail this operation with an I/O error: read, write or flush
+        times: with `error`: the number of operations to fail
+        slow: delay an operation by this duration
+        on: with `slow`: the operation to delay: read, write or flush (default: write)
+        lost: make the directory inaccessible
+        rot: flip bits in the batch that contains this offset of the partition (bit rot)
+        byte: with `rot`: the position of the byte in the batch (default: 61, the first byte
+            after the header)
+        mask: with `rot`: the mask of the bits to flip (default: 255)
+        of: affect only the files of this partition
+        path: affect only this file, or the files under this directory
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
         """
         return self._line(
             "disk",
@@ -1896,10 +1933,11 @@ class Steps(ABC, Generic[T]):
         partition: str,
         to: int,
     ) -> T:
-        """The controller makes another in-sync replica the leader, now.
+        """Makes the controller immediately move a partition's leadership to another in-sync
+        replica.
 
         partition: a partition, such as t-0
-        to: a node's id
+        to: a node id
         """
         return self._line(
             "move-leader",
@@ -1914,12 +1952,12 @@ class Steps(ABC, Generic[T]):
         as_: str | None = None,
         may_not_fire: bool | None = None,
     ) -> T:
-        """The partition's ISR stays as it is, until healed: its leader's proposals do not reach
-        the controller.
+        """Freezes a partition's ISR until the fault is healed. The leader's ISR change requests
+        do not reach the controller.
 
         partition: a partition, such as t-0
-        as_: its name, for `heal` and `fired`
-        may_not_fire: it is no failure that the fault never fires (False)
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
         """
         return self._line(
             "hold-isr",
@@ -1935,7 +1973,8 @@ class Steps(ABC, Generic[T]):
         partition: str,
         isr: Nodes,
     ) -> T:
-        """The controller sets a partition's ISR, whatever the replicas hold.
+        """Makes the controller set a partition's ISR, regardless of which records the replicas
+        have.
 
         partition: a partition, such as t-0
         isr: node ids, such as "1,2,3", or none
@@ -1950,8 +1989,8 @@ class Steps(ABC, Generic[T]):
         self,
         partition: str,
     ) -> T:
-        """Every broker that holds the partition begins a new segment of its log, unless the last
-        one is empty.
+        """Rolls a new log segment on every replica of a partition, unless the active segment is
+        empty.
 
         partition: a partition, such as t-0
         """
@@ -1965,7 +2004,8 @@ class Steps(ABC, Generic[T]):
         self,
         partition: str,
     ) -> T:
-        """Every broker that holds the partition deletes at once what retention lets go.
+        """Immediately deletes the data that is eligible under the retention settings, on every
+        replica of a partition.
 
         partition: a partition, such as t-0
         """
@@ -1979,8 +2019,8 @@ class Steps(ABC, Generic[T]):
         self,
         partition: str,
     ) -> T:
-        """Every broker that holds the partition, which must be of a compacted topic, compacts
-        its log but for the last segment, however little of it is dirty.
+        """Compacts every replica of a partition, except for the active segment, regardless of
+        the dirty ratio. The topic must be compacted.
 
         partition: a partition, such as t-0
         """
@@ -1995,9 +2035,9 @@ class Steps(ABC, Generic[T]):
         group: str,
         to: int,
     ) -> T:
-        """The controller makes another broker a group's coordinator, now.
+        """Makes the controller immediately move a group's coordinator to another broker.
 
-        to: a node's id
+        to: a node id
         """
         return self._line(
             "move-coordinator",
@@ -2009,9 +2049,10 @@ class Steps(ABC, Generic[T]):
         self,
         controller: int,
     ) -> T:
-        """Starts a controller that was not there. It follows until a client makes it a voter.
+        """Starts a new controller. It follows the metadata log until a client adds it as a
+        voter.
 
-        controller: a node's id
+        controller: a node id
         """
         return self._line(
             "add-controller",
@@ -2023,7 +2064,7 @@ class Steps(ABC, Generic[T]):
         self,
         group: str,
     ) -> T:
-        """A group's coordinator begins a rebalance."""
+        """Makes a group's coordinator start a rebalance."""
         return self._line(
             "force-rebalance",
             [group],
@@ -2035,8 +2076,8 @@ class Steps(ABC, Generic[T]):
         group: str,
         member: str,
     ) -> T:
-        """A group's coordinator finds a member's session expired. The member goes by its id or
-        its client.id.
+        """Makes a group's coordinator expire a member's session. Identify the member by its
+        member id or its client.id.
         """
         return self._line(
             "expire-member",
@@ -2054,16 +2095,16 @@ class Steps(ABC, Generic[T]):
         nth: int | None = None,
         may_not_fire: bool | None = None,
     ) -> T:
-        """Holds a node at a named point until `heal`: after_append_before_ack,
-        after_hw_advance_before_purgatory, alterpartition_inflight,
+        """Suspends a node at a named point in its processing until `heal`. The points are:
+        after_append_before_ack, after_hw_advance_before_purgatory, alterpartition_inflight,
         alterpartition_answer_inflight, between_truncate_and_fetch,
         follower_fetch_answer_inflight, coordinator_loading,
         after_metadata_append_before_replication.
 
-        node: on this node only
-        of: for this partition only
-        nth: the nth arrival (1)
-        may_not_fire: it is no failure that the fault never fires (False)
+        node: trigger only on this node
+        of: trigger only for this partition
+        nth: trigger on the nth hit (default: 1)
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
         """
         return self._line(
             "breakpoint",
@@ -2083,10 +2124,10 @@ class Steps(ABC, Generic[T]):
         times: int | None = None,
         within: Time | None = None,
     ) -> T:
-        """Lets time pass until a fault or breakpoint has fired.
+        """Waits until a named fault or breakpoint has fired.
 
-        times: so often in all (1)
-        within: how long it may take (60s)
+        times: the total number of times that it must have fired (default: 1)
+        within: the maximum time to wait (default: 60s)
         """
         return self._line(
             "await-fired",
@@ -2101,7 +2142,9 @@ class Steps(ABC, Generic[T]):
         self,
         *fault: str,
     ) -> T:
-        """Ends faults, and lets go what they hold; all of them, when none is named."""
+        """Heals the named faults, or all faults if none are given, and releases anything that
+        they hold.
+        """
         return self._line(
             "heal",
             [*fault],
@@ -2110,7 +2153,7 @@ class Steps(ABC, Generic[T]):
 
 
 class Expected:
-    """What can be expected: the lines of `expect`."""
+    """The expectations to pass to `expect`."""
 
     @staticmethod
     def load(
@@ -2120,12 +2163,11 @@ class Expected:
         failed: int | None = None,
         lost: int | None = None,
     ) -> Line:
-        """What came of the records that a producer has sent in the background, of all its loads
-        together.
+        """Checks the combined results of all background loads of a producer.
 
-        at_least: so many of its records were acknowledged, or more
-        failed: so many failed
-        lost: so many were acknowledged and are not in the log of their partition's leader
+        at_least: the minimum number of acknowledged records
+        failed: the number of failed records
+        lost: the number of acknowledged records that are missing from the leader's log
         """
         return Line.of(
             "load",
@@ -2143,10 +2185,10 @@ class Expected:
         partition: str,
         offset: int,
     ) -> Line:
-        """The offset that a consumer reads next.
+        """Checks a consumer's position, which is the next offset that it reads.
 
         partition: a partition, such as t-0
-        offset: a number from 0
+        offset: a non-negative integer
         """
         return Line.of(
             "position",
@@ -2163,12 +2205,12 @@ class Expected:
         coordinator: NodeOrNone | None = None,
         assigned: str | None = None,
     ) -> Line:
-        """A consumer's place in its group, as it sees itself.
+        """Checks a consumer's own view of its group membership.
 
-        generation: the generation, or member epoch, it is in; -1 for none
-        leads: whether it leads the group
-        coordinator: the broker that it believes to be the coordinator
-        assigned: its partitions, such as "t-0 t-1", or none
+        generation: the member's generation or member epoch; -1 if it has none
+        leads: whether the member is the group leader
+        coordinator: the coordinator known to the member
+        assigned: the assigned partitions, such as "t-0 t-1", or none
         """
         return Line.of(
             "member",
@@ -2188,11 +2230,11 @@ class Expected:
         of: str | None = None,
         deliveries: int | None = None,
     ) -> Line:
-        """The records that a consumer of a share group was given and has not acknowledged, in
-        order of their offsets.
+        """Checks the records that a share consumer has acquired and not yet acknowledged, in
+        offset order.
 
-        of: the partition; may be left out where the file has only one
-        deliveries: how often each was delivered, to whomever
+        of: the partition; optional if the scenario has only one
+        deliveries: the delivery count of each record, across all consumers
         """
         return Line.of(
             "acquired",
@@ -2221,24 +2263,25 @@ class Expected:
         high_watermark: int | None = None,
         last_stable_offset: int | None = None,
     ) -> Line:
-        """A partition, as the controller has it; log end and high watermark as its leader has
-        them.
+        """Checks a partition's state according to the controller. Offsets are read from the
+        leader.
 
         partition: a partition, such as t-0
-        leader: the leader
-        leader_epoch: the leader's epoch
-        partition_epoch: the partition's epoch
+        leader: the leader's node id
+        leader_epoch: the leader epoch
+        partition_epoch: the partition epoch
         isr: the in-sync replicas, in any order
         elr: the eligible leader replicas, in any order
-        last_known_leader: the last leader, kept while ISR and ELR are empty
-        replicas: the replicas, the preferred leader first
-        adding: the replicas that a reassignment brings in
-        removing: the replicas that a reassignment takes away
-        recovering: whether the leader recovers from an unclean election
-        log_end: the leader's log end
+        last_known_leader: the last known leader, which is kept while the ISR and ELR are
+            empty
+        replicas: the replicas in assignment order, starting with the preferred leader
+        adding: the replicas that a reassignment is adding
+        removing: the replicas that a reassignment is removing
+        recovering: whether the leader is recovering from an unclean election
+        log_end: the leader's log end offset
         high_watermark: the leader's high watermark
-        last_stable_offset: where the first open transaction begins on the leader, or its
-            high watermark
+        last_stable_offset: the leader's last stable offset: the start of the first open
+            transaction, or else the high watermark
         """
         return Line.of(
             "partition",
@@ -2272,18 +2315,18 @@ class Expected:
         epochs: str | None = None,
         hosted: bool | None = None,
     ) -> Line:
-        """A replica of a partition, as its broker has it; of several brokers, each.
+        """Checks a partition's replica on each of the given brokers.
 
-        broker: a node's id
-        of: the partition; may be left out where the file has only one
-        log_start: the first offset of the log
-        log_end: the next offset of the log
-        high_watermark: its high watermark
-        last_stable_offset: where the first open transaction begins in it, or its high
-            watermark
-        leader_epoch: the leader's epoch that the broker knows
-        epochs: the leader-epoch cache: `epoch@offset` each, such as "0@0 1@10"
-        hosted: whether the broker runs and has the replica at all
+        broker: a node id
+        of: the partition; optional if the scenario has only one
+        log_start: the log start offset
+        log_end: the log end offset
+        high_watermark: the replica's high watermark
+        last_stable_offset: the replica's last stable offset: the start of the first open
+            transaction, or else the high watermark
+        leader_epoch: the leader epoch known to this broker
+        epochs: the leader epoch cache as `epoch@offset` entries, such as "0@0 1@10"
+        hosted: whether the broker is running and hosts the replica
         """
         return Line.of(
             "replica",
@@ -2307,13 +2350,14 @@ class Expected:
         of: str | None = None,
         from_: int | None = None,
     ) -> Line:
-        """The whole log of a replica (of several brokers, each): every record by its value, with
-        the leader epoch of its batch after an `@`. `r0..r9@0` is ten records, and `(marker)` the
-        end of a transaction. A record without `@` may have any epoch.
+        """Checks the complete log of a replica on each of the given brokers. Write each record
+        as its value, optionally followed by `@` and the leader epoch of its batch. `r0..r9@0` is
+        a range of ten records, and `(marker)` is a transaction marker. A record without `@`
+        matches any epoch.
 
-        broker: a node's id
-        of: the partition; may be left out where the file has only one
-        from_: only the log from this offset on (its start)
+        broker: a node id
+        of: the partition; optional if the scenario has only one
+        from_: compare only the records from this offset on (default: the log start offset)
         """
         return Line.of(
             "log",
@@ -2329,10 +2373,11 @@ class Expected:
         *broker: int,
         of: str | None = None,
     ) -> Line:
-        """These brokers' replicas hold the same records with the same epochs.
+        """Checks that the replicas on these brokers contain the same records with the same
+        leader epochs.
 
-        broker: a node's id
-        of: the partition; may be left out where the file has only one
+        broker: a node id
+        of: the partition; optional if the scenario has only one
         """
         return Line.of(
             "same-logs",
@@ -2350,13 +2395,12 @@ class Expected:
         offset: int | None = None,
         throttle: Time | None = None,
     ) -> Line:
-        """What came of records that were sent.
+        """Checks the results of records that a producer has sent.
 
-        error: the result by Kafka's name, NONE for success, PENDING for none yet
-        offset: the offset that the broker told; of several records, the first's, the others
-            follow on
-        throttle: for how long the broker says that it has the producer wait; 0s for not at
-            all
+        error: the expected error: NONE for success, or PENDING if there is no result yet
+        offset: the offset returned for the first record; the other records must follow
+            consecutively
+        throttle: the throttle time in the response; 0s if the producer was not throttled
         """
         return Line.of(
             "result",
@@ -2373,10 +2417,10 @@ class Expected:
         producer: str,
         times: int,
     ) -> Line:
-        """How often a broker closed a producer's connection instead of an answer, or where none
-        is due (acks=0).
+        """Checks how many times a broker closed a producer's connection instead of responding,
+        including after requests with acks=0, which have no response.
 
-        times: a number from 0
+        times: a non-negative integer
         """
         return Line.of(
             "disconnected",
@@ -2391,10 +2435,10 @@ class Expected:
         of: str | None = None,
         error: str | None = None,
     ) -> Line:
-        """Every record that a consumer has read of a partition, in order.
+        """Checks all records that a consumer has read from a partition, in order.
 
-        of: the partition; may be left out where the file has only one
-        error: what the last `consume` ended in
+        of: the partition; optional if the scenario has only one
+        error: the error that the last `consume` ended with
         """
         return Line.of(
             "consumed",
@@ -2413,13 +2457,13 @@ class Expected:
         registered: bool | None = None,
         shutting_down: bool | None = None,
     ) -> Line:
-        """A broker; of several, each.
+        """Checks the state of each of the given brokers.
 
-        broker: a node's id
-        up: whether its process runs
-        fenced: whether the controller has fenced it
-        registered: whether the controller knows it
-        shutting_down: whether it is in controlled shutdown
+        broker: a node id
+        up: whether the broker's process is running
+        fenced: whether the controller has fenced the broker
+        registered: whether the broker is registered with the controller
+        shutting_down: whether the broker is in controlled shutdown
         """
         return Line.of(
             "broker",
@@ -2443,16 +2487,17 @@ class Expected:
         log_end: int | None = None,
         high_watermark: int | None = None,
     ) -> Line:
-        """A controller, as it sees itself and the metadata quorum; of several, each.
+        """Checks each given controller's own view of its state and of the metadata quorum.
 
-        controller: a node's id
-        up: whether its process runs
-        active: whether it decides for the cluster
-        state: Unattached, Prospective, Candidate, Leader, Follower or Resigned
-        epoch: the epoch of the quorum that it knows
-        leader: the leader of the quorum that it knows
-        log_end: the end of its metadata log
-        high_watermark: the end of what it knows to be committed
+        controller: a node id
+        up: whether the controller's process is running
+        active: whether it is the active controller
+        state: the Raft state: Unattached, Prospective, Candidate, Leader, Follower or
+            Resigned
+        epoch: the quorum epoch known to this controller
+        leader: the quorum leader known to this controller
+        log_end: the end offset of its metadata log
+        high_watermark: the high watermark of its metadata log
         """
         return Line.of(
             "controller",
@@ -2475,10 +2520,10 @@ class Expected:
         exists: bool | None = None,
         partitions: int | None = None,
     ) -> Line:
-        """A topic, as the controller has it.
+        """Checks a topic according to the controller.
 
-        exists: whether the controller knows it
-        partitions: how many it has
+        exists: whether the topic exists
+        partitions: the number of partitions
         """
         return Line.of(
             "topic",
@@ -2498,12 +2543,13 @@ class Expected:
         members: int | None = None,
         coordinator: int | None = None,
     ) -> Line:
-        """A group, as its coordinator has it.
+        """Checks a group according to its coordinator.
 
-        state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead
-        generation: its generation
-        members: how many it has
-        coordinator: the broker that coordinates it
+        state: the group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead,
+            Assigning or Reconciling
+        generation: the group's generation
+        members: the number of members
+        coordinator: the broker that coordinates the group
         """
         return Line.of(
             "group",
@@ -2522,10 +2568,11 @@ class Expected:
         partition: str,
         offset: int | None = None,
     ) -> Line:
-        """The offset that a group has committed; without one, that it has committed nothing.
+        """Checks a group's committed offset for a partition. Omit the offset to check that none
+        is committed.
 
         partition: a partition, such as t-0
-        offset: a number from 0
+        offset: a non-negative integer
         """
         return Line.of(
             "committed",
@@ -2539,9 +2586,9 @@ class Expected:
         *,
         times: int | None = None,
     ) -> Line:
-        """A fault has fired.
+        """Checks that a named fault has fired.
 
-        times: exactly so often (at least once)
+        times: the exact number of times (default: at least once)
         """
         return Line.of(
             "fired",
@@ -2560,13 +2607,13 @@ class Expected:
         node: int | None = None,
         times: int | None = None,
     ) -> Line:
-        """A trace event of this kind, since the first step, whose line has the text in it. The
-        kinds are those of the trace: LeaderElected, IsrChanged, LogTruncated … (`klamm trace
-        --json` shows them).
+        """Checks that a trace event of this kind has occurred since the first step. If a text is
+        given, the event's description must contain it. Event kinds include LeaderElected,
+        IsrChanged and LogTruncated; `klamm trace --json` shows the kind of each event.
 
-        of: about this partition
-        node: the node that decided it
-        times: exactly so often
+        of: match only events about this partition
+        node: match only events on this node
+        times: the exact number of matching events (default: at least one)
         """
         return Line.of(
             "happened",
@@ -2580,8 +2627,9 @@ class Expected:
 
     @staticmethod
     def happened_before(*event: str) -> Line:
-        """Two trace events, each a kind and perhaps a text that its line has: the first such one
-        before the first such other.
+        """Checks the order of two trace events. Give each as a kind, optionally followed by a
+        text that its description must contain. The first match of the first event must precede
+        the first match of the second.
         """
         return Line.of(
             "happened-before",
@@ -2597,11 +2645,11 @@ class Expected:
         of: str | None = None,
         node: int | None = None,
     ) -> Line:
-        """There was no trace event of this kind, with this text in its line, since the first
-        step.
+        """Checks that no trace event of this kind has occurred since the first step. If a text
+        is given, only events whose description contains it count.
 
-        of: about this partition
-        node: the node that decided it
+        of: match only events about this partition
+        node: match only events on this node
         """
         return Line.of(
             "never",
@@ -2614,7 +2662,7 @@ class Expected:
 
 
 class Kept:
-    """What a power loss leaves: the lines of `power_loss`."""
+    """The lines to pass to `power_loss`, which specify the data that survives."""
 
     @staticmethod
     def keeps(
@@ -2623,11 +2671,12 @@ class Kept:
         below: int | None = None,
         torn_bytes: int | None = None,
     ) -> Line:
-        """What a power loss leaves of a partition: the records below an offset.
+        """Specifies the records of a partition that survive the power loss: those below an
+        offset.
 
         partition: a partition, such as t-0
         below: the first offset that is lost
-        torn_bytes: so many bytes of the batch behind stay too: a torn write
+        torn_bytes: also keep this many bytes of the next batch, to simulate a torn write
         """
         return Line.of(
             "keeps",
@@ -2640,7 +2689,7 @@ class Kept:
 
 
 class Placed:
-    """Where replicas are: the lines of `create_topic`."""
+    """The lines to pass to `create_topic`, which specify the replica placement."""
 
     @staticmethod
     def partition(
@@ -2648,10 +2697,10 @@ class Placed:
         *,
         replicas: Nodes | None = None,
     ) -> Line:
-        """One partition's replicas.
+        """Assigns the replicas of one partition.
 
-        index: a number from 0
-        replicas: its replicas, the preferred leader first
+        index: a non-negative integer
+        replicas: the replicas, starting with the preferred leader
         """
         return Line.of(
             "partition",
@@ -2663,7 +2712,7 @@ class Placed:
 
 
 class RequestWords(ABC, Generic[Chain, Handle]):
-    """What can be said of requests, and what can happen to them."""
+    """The filters and actions of a request fault."""
 
     @abstractmethod
     def _that(self, name: str, value: Scalar | None) -> Chain: ...
@@ -2672,93 +2721,113 @@ class RequestWords(ABC, Generic[Chain, Handle]):
     def _do(self, name: str, value: Scalar | None) -> Handle: ...
 
     def from_(self, value: Peer) -> Chain:
-        """From `clients`, `nodes` or one node."""
+        """Match requests from `clients`, from `nodes` or from one node id."""
         return self._that("from", value)
 
     def to(self, value: int) -> Chain:
-        """To this node."""
+        """Match requests sent to this node."""
         return self._that("to", value)
 
     def client(self, value: str) -> Chain:
-        """With this client.id."""
+        """Match requests with this client.id."""
         return self._that("client", value)
 
     def topic(self, value: str) -> Chain:
-        """About this topic."""
+        """Match requests for this topic."""
         return self._that("topic", value)
 
     def partition(self, topic: str, partition: int) -> Chain:
-        """About this partition."""
+        """Match requests for this partition."""
         return self._that("of", f"{topic}-{partition}")
 
     def nth(self, value: int) -> Chain:
-        """Only the nth that fits."""
+        """Affect only the nth matching request, counting from 1."""
         return self._that("nth", value)
 
     def skip(self, value: int) -> Chain:
-        """So many that fit pass first."""
+        """Skip this many matching requests first."""
         return self._that("skip", value)
 
     def first(self, value: int) -> Chain:
-        """So many are hit (all)."""
+        """Affect only this many matching requests (default: all)."""
         return self._that("first", value)
 
     def chance(self, value: float) -> Chain:
-        """Each is hit with this chance."""
+        """Affect each matching request with this probability."""
         return self._that("chance", value)
 
     def drop(self) -> Handle:
-        """They never arrive, and their connections have gone silent."""
+        """Drop the request without processing it; the connection goes silent."""
         return self._do("do", "drop")
 
-    def drop_answer(self) -> Handle:
-        """They are handled, and their answers are lost: a lost acknowledgement."""
-        return self._do("do", "drop-answer")
+    def drop_response(self) -> Handle:
+        """Process the request but drop the response, like a lost acknowledgement."""
+        return self._do("do", "drop-response")
 
     def hold(self) -> Handle:
-        """They wait until the fault is healed, and then arrive."""
+        """Hold the request until the fault is healed."""
         return self._do("do", "hold")
 
-    def hold_answer(self) -> Handle:
-        """They are handled, and their answers wait until the fault is healed."""
-        return self._do("do", "hold-answer")
+    def hold_response(self) -> Handle:
+        """Process the request but hold the response until the fault is healed."""
+        return self._do("do", "hold-response")
 
     def close_before(self) -> Handle:
-        """Their connections are closed before they are handled."""
+        """Close the connection without processing the request."""
         return self._do("do", "close-before")
 
     def close_after(self) -> Handle:
-        """Their connections are closed after they are handled, without an answer."""
+        """Process the request, then close the connection instead of responding."""
         return self._do("do", "close-after")
 
+    def drop_answer(self) -> Handle:
+        """An alias of `drop-response`."""
+        return self._do("do", "drop-answer")
+
+    def hold_answer(self) -> Handle:
+        """An alias of `hold-response`."""
+        return self._do("do", "hold-answer")
+
     def error(self, value: str) -> Handle:
-        """It is not handled, and answered with this error."""
+        """Respond with this error without processing the request."""
         return self._do("answer", value)
 
     def delay(self, value: Time) -> Handle:
-        """It arrives so much later."""
+        """Delay the request by this duration."""
         return self._do("delay", as_time(value))
 
+    def delay_response(self, value: Time) -> Handle:
+        """Delay the response by this duration."""
+        return self._do("delay-response", as_time(value))
+
     def delay_answer(self, value: Time) -> Handle:
-        """Its answer leaves so much later."""
+        """An alias of `delay-response`."""
         return self._do("delay-answer", as_time(value))
 
+    def truncate_response(self, value: int) -> Handle:
+        """Deliver only this many bytes of the response, then close the connection."""
+        return self._do("truncate-response", value)
+
     def truncate(self, value: int) -> Handle:
-        """Only so many bytes of its answer arrive; then its connection is closed."""
+        """An alias of `truncate-response`."""
         return self._do("truncate", value)
 
+    def corrupt_response(self, value: int) -> Handle:
+        """Flip the byte at this position in the response."""
+        return self._do("corrupt-response", value)
+
     def corrupt(self, value: int) -> Handle:
-        """This byte of its answer is flipped."""
+        """An alias of `corrupt-response`."""
         return self._do("corrupt", value)
 
     def throttle(self, value: Time) -> Handle:
-        """Its answer says that the client was throttled for so long."""
+        """Throttle the client for this duration, and report that in the response."""
         return self._do("throttle", as_time(value))
 
     def as_(self, value: str) -> Chain:
-        """Its name, for `heal` and `fired`."""
+        """A name for the fault, for use with `heal` and `fired`."""
         return self._that("as", value)
 
     def may_not_fire(self) -> Chain:
-        """It is no failure that it never fires."""
+        """Allow the fault to never fire without failing the test."""
         return self._that("may-not-fire", True)

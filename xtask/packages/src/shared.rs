@@ -1,35 +1,47 @@
 //! Helpers shared by the code generators of all languages.
-#![expect(clippy::unwrap_used, reason = "a panic in a helper fails its test")]
 
 use std::fmt::Write as _;
-use std::path::Path;
 
 use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Prop, Scope, keywords};
 
 /// The values of the `do` property of `fault`, each of which becomes a method, with their doc
 /// comments.
-pub(super) const DO_ACTIONS: [(&str, &str); 6] = [
+const DO_ACTIONS: [(&str, &str); 6] = [
     ("drop", "drop the request without processing it; the connection goes silent"),
-    ("drop-answer", "process the request but drop the response, like a lost acknowledgement"),
+    ("drop-response", "process the request but drop the response, like a lost acknowledgement"),
     ("hold", "hold the request until the fault is healed"),
-    ("hold-answer", "process the request but hold the response until the fault is healed"),
+    ("hold-response", "process the request but hold the response until the fault is healed"),
     ("close-before", "close the connection without processing the request"),
     ("close-after", "process the request, then close the connection instead of responding"),
 ];
 
-/// Asserts that a generated file in the repository is up to date, or writes it if
-/// `KLAMM_WRITE_DOCS` is set.
-pub(super) fn assert_up_to_date(file: &str, expected: &str) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(file);
-    if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
-        std::fs::write(&path, expected).unwrap();
-        return;
+/// A generated file: its path from the repository root, and its contents.
+pub(super) type File = (String, String);
+
+/// The old names of `do` values, which remain as methods, with their doc comments.
+const OLD_DO_ACTIONS: [(&str, &str); 2] =
+    [("drop-answer", "an alias of `drop-response`"), ("hold-answer", "an alias of `hold-response`")];
+
+/// Returns every value of `do` that has a method, with its doc comment.
+pub(super) fn do_actions() -> impl Iterator<Item = (&'static str, &'static str)> {
+    DO_ACTIONS.into_iter().chain(OLD_DO_ACTIONS)
+}
+
+/// Returns the properties of a keyword. Each renamed one is followed by an alias with its old name.
+pub(super) fn props(keyword: &Keyword) -> Vec<Prop> {
+    let mut props = Vec::new();
+    for prop in keyword.props {
+        props.push(Prop { ..*prop });
+        if let Some(name) = keyword.old_name_of(prop) {
+            props.push(Prop { name, kind: prop.kind, doc: format!("an alias of `{}`", prop.name).leak() });
+        }
     }
-    let text = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(
-        text == expected,
-        "{file} is out of date; run this test with KLAMM_WRITE_DOCS=1 to regenerate it"
-    );
+    props
+}
+
+/// Returns `true` if a doc comment is that of an alias, which API documentation omits.
+pub(super) fn is_alias(doc: &str) -> bool {
+    doc.to_lowercase().starts_with("an alias of ")
 }
 
 /// Returns the keywords of a scope that work on a running cluster.
@@ -44,8 +56,8 @@ pub(super) fn keywords_in(scope: Scope) -> impl Iterator<Item = &'static Keyword
 
 /// Returns the `fault` keyword, whose properties become the methods of the request fault builder.
 pub(super) fn fault() -> &'static Keyword {
-    let fault = keywords().find(|word| word.name == "fault").unwrap();
-    let values = fault.props.iter().find(|prop| prop.name == "do").unwrap().doc;
+    let fault = keywords().find(|word| word.name == "fault").expect("the grammar has `fault`");
+    let values = fault.props.iter().find(|prop| prop.name == "do").expect("`fault` has `do`").doc;
     let known = DO_ACTIONS.map(|(value, _)| value).join(", ").replace(", close-after", " or close-after");
     assert_eq!(values, known, "a value of `do` has no method");
     fault
@@ -53,7 +65,8 @@ pub(super) fn fault() -> &'static Keyword {
 
 /// Returns `true` if a property of `fault` is an action rather than a filter.
 pub(super) fn is_action(prop: &Prop) -> bool {
-    ["answer", "delay", "delay-answer", "truncate", "corrupt", "throttle"].contains(&prop.name)
+    let actions = ["answer", "delay", "delay-response", "truncate-response", "corrupt-response", "throttle"];
+    actions.contains(&prop.name) || is_alias(prop.doc)
 }
 
 /// Returns `true` if an argument is variadic.

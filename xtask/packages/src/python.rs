@@ -1,20 +1,19 @@
-//! Generates `packages/python/src/klamm/_words.py`.
+//! Generates `packages/python/src/klamm/_generated.py`.
 
 use std::fmt::Write as _;
 
 use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
 
-use super::shared::{DO_ACTIONS, assert_up_to_date, fault, is_action, keywords_in, sentence, wrapped};
+use super::shared::{File, do_actions, fault, is_action, keywords_in, props, sentence, wrapped};
 
-const FILE: &str = "packages/python/src/klamm/_words.py";
+const FILE: &str = "packages/python/src/klamm/_generated.py";
 
 /// The maximum width of a docstring line, which leaves room for the closing quotes.
 pub(super) const WIDTH: usize = 97;
 
 const HEAD: &str = r#""""The steps of the scenario language as methods.
 
-Written from the language's own table by
-`KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words`. Do not edit.
+Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.
 """
 
 from __future__ import annotations
@@ -58,9 +57,9 @@ class RequestWords(ABC, Generic[Chain, Handle]):
     def _do(self, name: str, value: Scalar | None) -> Handle: ...
 "#;
 
-#[test]
-fn python_package_matches_grammar() {
-    assert_up_to_date(FILE, &module());
+/// Returns the generated files.
+pub(super) fn files() -> Vec<File> {
+    vec![(FILE.to_owned(), module())]
 }
 
 fn module() -> String {
@@ -82,7 +81,7 @@ fn module() -> String {
             .for_each(|keyword| method(keyword, false, &mut out));
     }
     out.push_str(FAULT);
-    fault().props.iter().for_each(|prop| write_builder_method(prop, &mut out));
+    props(fault()).iter().for_each(|prop| write_builder_method(prop, &mut out));
     out
 }
 
@@ -159,7 +158,7 @@ fn method(keyword: &Keyword, is_step: bool, out: &mut String) {
     if block && takes_many {
         parameters.push("block: Sequence[Line] = ()".to_owned());
     }
-    for prop in keyword.props {
+    for prop in props(keyword) {
         parameters.push(format!("{}: {} | None = None", name(prop.name), kind(prop.kind)));
     }
     if keyword.configs {
@@ -185,7 +184,7 @@ fn method(keyword: &Keyword, is_step: bool, out: &mut String) {
         out.push_str("            {},\n");
     } else {
         out.push_str("            {\n");
-        for prop in keyword.props {
+        for prop in props(keyword) {
             let value = value(prop.kind, &name(prop.name));
             let _ = writeln!(out, "                \"{}\": {value},", prop.name);
         }
@@ -239,7 +238,7 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
     let method_name = name(prop.name);
     match prop.name {
         "do" => {
-            for (value, doc) in DO_ACTIONS {
+            for (value, doc) in do_actions() {
                 add(&name(value), "", &sentence(doc), "Handle", &format!("_do(\"do\", \"{value}\")"));
             }
         }

@@ -1,18 +1,16 @@
 //! Generates the Go packages `steps` and `expected` and the `On` builder in `packages/go`.
-#![expect(clippy::unwrap_used, reason = "a panic in a helper fails its test")]
 
 use std::fmt::Write as _;
 
 use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope};
 
-use super::shared::{
-    self, DO_ACTIONS, assert_up_to_date, fault, is_action, is_variadic, keywords_in, wrapped,
-};
+use super::shared::{self, File, do_actions, fault, is_action, is_variadic, keywords_in, props, wrapped};
 
 /// The maximum width of a comment line.
 const WIDTH: usize = 130;
 
-const HEADER: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-http words`.\n\n";
+const HEADER: &str =
+    "// Generated from the scenario grammar by `cargo xtask codegen packages`. Do not edit.\n\n";
 
 /// The Go interface for the lines of each scope, with its doc comment.
 const INTERFACES: [(Scope, &str, &str); 4] = [
@@ -22,18 +20,20 @@ const INTERFACES: [(Scope, &str, &str); 4] = [
     (Scope::Topic, "Placement", "is the replica placement of a partition."),
 ];
 
-#[test]
-fn go_module_matches_grammar() {
+/// Returns the generated files.
+pub(super) fn files() -> Vec<File> {
     let steps = "steps provides every step of the scenario language, for use with klamm.Cluster.Do.";
     let scopes = [Scope::Step, Scope::PowerLoss, Scope::Topic];
-    assert_up_to_date("packages/go/steps/steps.go", &package("steps", steps, &scopes));
     let expected = "expected provides every expectation of the scenario language, for use with steps.Expect.";
-    assert_up_to_date("packages/go/expected/expected.go", &package("expected", expected, &[Scope::Expect]));
-    assert_up_to_date("packages/go/on.go", &request_fault_builder());
+    vec![
+        ("packages/go/steps/steps.go".to_owned(), package("steps", steps, &scopes)),
+        ("packages/go/expected/expected.go".to_owned(), package("expected", expected, &[Scope::Expect])),
+        ("packages/go/on.go".to_owned(), request_fault_builder()),
+    ]
 }
 
 fn interface(scope: Scope) -> &'static str {
-    INTERFACES.iter().find(|(of, ..)| *of == scope).unwrap().1
+    INTERFACES.iter().find(|(of, ..)| *of == scope).expect("the scope has an interface").1
 }
 
 /// Converts a keyword to an exported Go name, with initialisms in upper case.
@@ -110,7 +110,8 @@ fn parameter(arg: &Arg, is_last: bool) -> (String, String) {
 fn package(name: &str, doc: &str, scopes: &[Scope]) -> String {
     let mut body = String::new();
     for scope in scopes {
-        let (_, interface, doc) = INTERFACES.iter().find(|(of, ..)| of == scope).unwrap();
+        let (_, interface, doc) =
+            INTERFACES.iter().find(|(of, ..)| of == scope).expect("the scope has an interface");
         comment(&format!("{interface} {doc}"), &mut body);
         let _ = writeln!(
             body,
@@ -180,7 +181,7 @@ fn write_keyword(keyword: &Keyword, scope: Scope, out: &mut String) {
             "func (l *{of}) {name}({parameters}) *{of} {{\n\tl.line.Props[{key}] = {value}\n\treturn l\n}}\n"
         );
     };
-    for prop in keyword.props {
+    for prop in props(keyword) {
         let (typed, value) = typed(prop.kind);
         // The other types need no description beyond their Go type.
         let needs_description = matches!(
@@ -219,7 +220,7 @@ fn request_fault_builder() -> String {
         "On builds a request fault. Add filters, then call an action, which injects the fault immediately.";
     comment(doc, &mut out);
     out.push_str("type On struct {\n\tapi  api\n\tline *line.Line\n}\n\n");
-    fault().props.iter().for_each(|prop| write_builder_method(prop, &mut out));
+    props(fault()).iter().for_each(|prop| write_builder_method(prop, &mut out));
     out.truncate(out.trim_end().len());
     out.push('\n');
     out
@@ -240,7 +241,7 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
     let name = pascal(prop.name);
     match prop.name {
         "do" => {
-            for (value, doc) in DO_ACTIONS {
+            for (value, doc) in do_actions() {
                 method(&pascal(value), doc, "", true, &format!("\"do\", \"{value}\""));
             }
         }

@@ -6,8 +6,7 @@ use std::fmt::Write as _;
 use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Scope};
 
 use super::shared::{
-    File, capitalize, do_actions, fault, is_action, is_alias, is_variadic, keywords_in, pascal, props,
-    wrapped,
+    File, capitalize, do_actions, fault, is_action, is_variadic, keywords_in, pascal, props, wrapped,
 };
 
 /// The maximum width of a comment line.
@@ -130,9 +129,6 @@ fn javadoc(text: &str, tags: &[String], indent: &str, out: &mut String) {
     }
     for tag in tags {
         let _ = writeln!(out, "{}", wrapped(tag, &prefix, WIDTH));
-    }
-    if is_alias(text) {
-        let _ = writeln!(out, "{prefix}@hidden");
     }
     let _ = writeln!(out, "{indent} */");
 }

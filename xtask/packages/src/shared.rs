@@ -39,7 +39,7 @@ pub(super) fn props(keyword: &Keyword) -> Vec<Prop> {
     props
 }
 
-/// Returns `true` if a doc comment is that of an alias, which API documentation omits.
+/// Returns `true` if a doc comment is that of an alias.
 pub(super) fn is_alias(doc: &str) -> bool {
     doc.to_lowercase().starts_with("an alias of ")
 }

@@ -1,8 +1,8 @@
 //! The grammar table: for each keyword, its arguments, properties, allowed scope, description and
 //! an example.
 //!
-//! The parser, the suggestions for misspelled keywords and the reference in `docs/reference/scenarios.md` are
-//! all driven by this table.
+//! The parser, the suggestions for misspelled keywords and the reference in
+//! `docs/reference/scenarios.md` are all driven by this table.
 
 mod expectations;
 mod faults;

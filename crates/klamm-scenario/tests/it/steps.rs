@@ -171,8 +171,8 @@ fn load_and_list_offsets_are_portable() {
 fn response_faults_accept_their_old_names() {
     let outcome = |action: &str| {
         let lines = format!("topic t\nproducer p\nfault Produce nth=1 {action} as=f\nsend p a\nadvance 5s");
-        let report = assert_passes(&lines);
-        report.entries.iter().map(|entry| entry.client_results.clone()).collect::<Vec<_>>()
+        let report = reports(&lines).remove(0);
+        (report.passed(), report.entries.into_iter().map(|entry| entry.client_results).collect::<Vec<_>>())
     };
     for (name, old) in [
         ("do=drop-response", "do=drop-answer"),

@@ -181,7 +181,6 @@ public final class On extends RequestFault {
    * An alias of `drop-response`.
    *
    * @return the fault
-   * @hidden
    */
   public Fault dropAnswer() {
     return happen("do", "drop-answer");
@@ -191,7 +190,6 @@ public final class On extends RequestFault {
    * An alias of `hold-response`.
    *
    * @return the fault
-   * @hidden
    */
   public Fault holdAnswer() {
     return happen("do", "hold-answer");
@@ -252,7 +250,6 @@ public final class On extends RequestFault {
    *
    * @param value a duration, such as 30s or 250ms
    * @return the fault
-   * @hidden
    */
   public Fault delayAnswer(String value) {
     return happen("delay-answer", value);
@@ -263,7 +260,6 @@ public final class On extends RequestFault {
    *
    * @param value a duration, such as 30s or 250ms
    * @return the fault
-   * @hidden
    */
   public Fault delayAnswer(Duration value) {
     return happen("delay-answer", Values.time(value));
@@ -284,7 +280,6 @@ public final class On extends RequestFault {
    *
    * @param value a non-negative integer
    * @return the fault
-   * @hidden
    */
   public Fault truncate(long value) {
     return happen("truncate", value);
@@ -305,7 +300,6 @@ public final class On extends RequestFault {
    *
    * @param value a non-negative integer
    * @return the fault
-   * @hidden
    */
   public Fault corrupt(long value) {
     return happen("corrupt", value);

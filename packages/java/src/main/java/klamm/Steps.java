@@ -4253,7 +4253,6 @@ public final class Steps {
      *
      * @param value a duration, such as 30s or 250ms
      * @return this line
-     * @hidden
      */
     public Fault delayAnswer(String value) {
       put("delay-answer", value);
@@ -4265,7 +4264,6 @@ public final class Steps {
      *
      * @param value a duration, such as 30s or 250ms
      * @return this line
-     * @hidden
      */
     public Fault delayAnswer(Duration value) {
       put("delay-answer", Values.time(value));
@@ -4288,7 +4286,6 @@ public final class Steps {
      *
      * @param value a non-negative integer
      * @return this line
-     * @hidden
      */
     public Fault truncate(long value) {
       put("truncate", value);
@@ -4311,7 +4308,6 @@ public final class Steps {
      *
      * @param value a non-negative integer
      * @return this line
-     * @hidden
      */
     public Fault corrupt(long value) {
       put("corrupt", value);

@@ -55,12 +55,12 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
 pub(crate) fn check_fidelity(file: &Path, fidelity: &Fidelity) -> anyhow::Result<()> {
     let name = file.display();
     match fidelity {
-        Fidelity::Matches => Ok(()),
+        Fidelity::Same => Ok(()),
         Fidelity::Unknown { .. } => {
             eprintln!("klamm: {name}: {fidelity}");
             Ok(())
         }
-        Fidelity::Diverged { after, by, .. } => {
+        Fidelity::Departed { after, by, .. } => {
             // Round up, because times are printed with microsecond precision.
             let to = Timestamp(by.0.next_multiple_of(1_000));
             let hint = format!(

@@ -189,7 +189,7 @@ fn maybe_recompress<'a>(
     config: &LogConfig,
     inspected: &'a InspectedBatch,
 ) -> Result<Cow<'a, RecordBatch>, AppendError> {
-    let InspectedBatch { batch, recompressed, .. } = inspected;
+    let InspectedBatch { batch, recoded: recompressed, .. } = inspected;
     let Some(codec) = config.codec_for(&batch.header) else { return Ok(Cow::Borrowed(batch)) };
     let batch = match recompressed {
         Some(recompressed) if recompressed.codec == codec => recompressed.batch.clone(),

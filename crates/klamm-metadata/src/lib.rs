@@ -16,6 +16,7 @@ pub mod handlers;
 pub mod image;
 pub mod publisher;
 pub mod record;
+mod released_names;
 pub mod snapshot;
 pub mod tokens;
 pub mod topic_name;

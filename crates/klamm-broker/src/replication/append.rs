@@ -115,7 +115,7 @@ impl ReplicaManager {
             min_timestamp: batch.header.base_timestamp,
             ..BatchFacts::default()
         };
-        let batches = [InspectedBatch { batch, facts, recompressed: None }];
+        let batches = [InspectedBatch { batch, facts, recoded: None }];
         let info = self.append(services, ctx, slot, &batches, append_as, true).map_err(|error| error.code)?;
         Ok(InternalAppend { base_offset: info.first_offset, next_offset: info.last_offset + 1 })
     }

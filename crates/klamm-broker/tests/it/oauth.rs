@@ -107,7 +107,7 @@ fn unsecured_token_is_validated() {
     assert!((3_590_000..3_600_000).contains(&lifetime), "{lifetime}");
     assert!(is_served(&mut c, connection));
     let trace = trace(&c);
-    assert!(trace.contains("client logged in as User:alice with OAUTHBEARER"), "{trace}");
+    assert!(trace.contains("client authenticated as User:alice with OAUTHBEARER"), "{trace}");
     assert!(!trace.contains(&good), "the token must not appear in the trace");
 
     for invalid in [

@@ -119,7 +119,7 @@ fn authenticated_client_is_served() {
     let sent = c.send_over(connection, 2, token("\0alice\0se cret"));
     assert_eq!(authenticated(&c, sent).error_code, ErrorCode::IllegalSaslState.code());
     let trace = trace(&c);
-    assert!(trace.contains("client logged in as User:alice with PLAIN"), "{trace}");
+    assert!(trace.contains("client authenticated as User:alice with PLAIN"), "{trace}");
     assert!(!trace.contains("cret"), "{trace}");
 }
 
@@ -168,7 +168,7 @@ fn invalid_password_is_reported_after_the_failure_delay() {
     );
     assert_eq!(c.outcome(queued), Some(&Outcome::Closed));
     let trace = trace(&c);
-    assert!(trace.contains("login from 127.0.0.1 refused: Authentication failed"), "{trace}");
+    assert!(trace.contains("authentication from 127.0.0.1 failed: Authentication failed"), "{trace}");
     assert!(!trace.contains("guess") && !trace.contains("cret"), "{trace}");
 }
 
@@ -357,7 +357,7 @@ fn scram_accepts_only_a_valid_proof() {
         select_mechanism(&mut c, connection, mechanism.name());
         assert_eq!(send_token(&mut c, connection, "n,,n=nobody,r=nonce"), Err(generic_error));
     }
-    assert!(trace(&c).contains("client logged in as User:carol,= with SCRAM-SHA-512"));
+    assert!(trace(&c).contains("client authenticated as User:carol,= with SCRAM-SHA-512"));
 }
 
 #[test]

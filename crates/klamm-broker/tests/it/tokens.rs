@@ -210,7 +210,7 @@ fn client_authenticates_with_a_delegation_token() {
         assert_eq!(s.authenticate_with_token(1, mechanism, "alice", &token.hmac), Err(generic_error));
     }
     let trace = trace(&s.c);
-    assert!(trace.contains("client logged in as User:alice with SCRAM-SHA-512 and a delegation token"));
+    assert!(trace.contains("client authenticated as User:alice with SCRAM-SHA-512 and a delegation token"));
     assert!(!trace.contains(&STANDARD.encode(&token.hmac)) && !trace.contains("cluster's own"), "{trace}");
 }
 
@@ -318,7 +318,7 @@ fn tokens_for_other_users_require_permission() {
     let (connection, _) =
         s.authenticate_with_token(1, ScramMechanism::Sha256, &bobs.token_id, &bobs.hmac).unwrap();
     assert!(is_served(&mut s.c, connection));
-    assert!(trace(&s.c).contains("client logged in as User:bob with SCRAM-SHA-256 and a"));
+    assert!(trace(&s.c).contains("client authenticated as User:bob with SCRAM-SHA-256 and a"));
 
     // The requester can describe the token but cannot renew it.
     assert_eq!(s.renew(alice, &bobs.hmac, -1), Err(ErrorCode::DelegationTokenOwnerMismatch));

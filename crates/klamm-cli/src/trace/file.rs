@@ -164,7 +164,7 @@ pub(crate) fn read(path: &Path, allow_truncated: bool) -> Result<(Vec<Entry>, Fi
         0 => UsageError(format!("{name} {reason}")),
         line => UsageError(format!("{name}:{line} {reason}")),
     })?;
-    Ok((entries, Fidelity::Matches))
+    Ok((entries, Fidelity::Same))
 }
 
 /// Parses a trace file. The error is the 1-based line number (0 for the whole file) and the reason.

@@ -1,4 +1,5 @@
-//! Tests that files from an older klamm release can be read, as `docs/reference/compatibility.md` promises.
+//! Tests that files from an older klamm release can be read, as `docs/reference/compatibility.md`
+//! promises.
 //!
 //! `fixtures/77211cb.tar.gz` was written by `klamm serve` at that commit, with three brokers,
 //! `--data-dir`, `--record` and `--trace-file`. Apache Kafka's Java client wrote the data that the

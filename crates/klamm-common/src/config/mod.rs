@@ -117,7 +117,8 @@ pub struct DifferentDefault {
     pub reason: &'static str,
 }
 
-/// All defaults that differ from Kafka's. `docs/reference/defaults.md` is generated from this table.
+/// All defaults that differ from Kafka's. `docs/reference/defaults.md` is generated from this
+/// table.
 pub static DIFFERENT_DEFAULTS: &[DifferentDefault] = &[
     DifferentDefault {
         name: "group.initial.rebalance.delay.ms",

@@ -14,8 +14,8 @@ impl Controller {
     /// Returns when a queued request expires. Expired requests are handled before all others.
     ///
     /// Only heartbeats and requests with their own timeout have a deadline (`ControllerApis`,
-    /// `ControllerRequestContext.requestTimeoutMsToDeadlineNs`). An empty request is never queued (`QuorumController.createTopics`
-    /// and others).
+    /// `ControllerRequestContext.requestTimeoutMsToDeadlineNs`). An empty request is never queued
+    /// (`QuorumController.createTopics` and others).
     pub fn deadline(&self, incoming: &Incoming) -> Option<Timestamp> {
         let timeout_ms = match &*incoming.request {
             Request::BrokerHeartbeat(_) => return Some(incoming.arrived? + self.heartbeat_timeout()),

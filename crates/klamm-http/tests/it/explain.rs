@@ -23,7 +23,7 @@ fn why_explains_partitions_and_events() {
     assert_eq!(
         sentences(at, "partition=t-0"),
         [format!(
-            "The high watermark of t-0 is 0, where the log of its leader, broker {leader}, ends: every record is committed."
+            "The high watermark of t-0 is 0, which equals the log end offset of its leader (broker {leader}): all records are committed."
         )]
     );
     assert_eq!(request_json(at, "POST /v1/clock/pause", "").0, 200);

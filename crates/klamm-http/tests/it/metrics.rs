@@ -54,7 +54,7 @@ fn strimzi_dashboards_and_alerts_find_their_series() {
     }
     // Read the first column of the reference's table of unsupported series, such as `jvm_*`.
     let (_, page) = read_reference();
-    let (_, unsupported) = page.split_once("| series | why not |").unwrap();
+    let (_, unsupported) = page.split_once("| Series | Reason |").unwrap();
     let unsupported: Vec<&str> = unsupported
         .lines()
         .skip(2)

@@ -45,7 +45,7 @@ fn every_step_keyword_has_a_schema() {
     let crash = &schemas["CrashStep"];
     assert_eq!(crash["required"], serde_json::json!(["word", "args"]));
     let fault = &schemas["FaultStep"]["properties"]["props"];
-    assert_eq!(fault["properties"]["delay"]["description"], "it arrives so much later");
+    assert_eq!(fault["properties"]["delay"]["description"], "delay the request by this duration");
     assert_eq!(fault["additionalProperties"], false);
 }
 

@@ -21,7 +21,7 @@ fn steps_authenticate_when_sasl_is_required() {
     assert_eq!((status, &response["held"]), (200, &true.into()), "{response}");
     let response = response.to_string();
     assert!(
-        response.contains("client logged in as User:bob") && response.contains("User:alice with PLAIN"),
+        response.contains("client authenticated as User:bob") && response.contains("User:alice with PLAIN"),
         "{response}"
     );
     assert!(["sesame", "guessed", "new word"].iter().all(|secret| !response.contains(secret)), "{response}");

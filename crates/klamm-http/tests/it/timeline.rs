@@ -18,7 +18,7 @@ fn timeline_streams_an_entry_for_each_change() {
         let found = entries.find(|line| line.contains(text)).unwrap();
         serde_json::from_str(&found).unwrap()
     };
-    let found = next("as it was found");
+    let found = next("Initial state");
     assert_eq!((&found["kind"], &found["state"]["partitions"][0]["name"]), (&"event".into(), &"t-0".into()));
 
     request_json(at, "POST /v1/steps", "producer p acks=all\nproduce p a b");
@@ -32,7 +32,7 @@ fn timeline_streams_an_entry_for_each_change() {
         messages.iter().find(|message| message["api"] == "Produce" && message["says"] == "request").unwrap();
     assert_eq!((&sent["client"], &sent["to"]), (&"p".into(), leader));
     request_json(at, "POST /v1/steps", "crash 1");
-    next("was killed");
+    next("crashed");
 }
 
 #[test]

@@ -48,7 +48,7 @@ prop_compose! {
             null_keys: small[3] + 1,
             largest_record: n[4] as u32,
         };
-        InspectedBatch { batch: RecordBatch::seal(header, Bytes::from(body)), facts, recompressed: None }
+        InspectedBatch { batch: RecordBatch::seal(header, Bytes::from(body)), facts, recoded: None }
     }
 }
 

@@ -231,5 +231,5 @@ fn only_standard_authorizer_is_supported() {
     assert_eq!(read("authorizer.class.name", "org.example.Authorizer"), Ok(false));
     assert_eq!(read("super.users", "User:a;User:b"), Ok(false));
     let error = read("super.users", "User:a;b").unwrap_err().to_string();
-    assert!(error.contains("\"b\" has no type"), "{error}");
+    assert!(error.contains("\"b\" has no principal type"), "{error}");
 }

@@ -1,5 +1,5 @@
-//! Checks that the reference in `docs/reference/scenarios.md` matches the grammar table, and that all its
-//! examples are valid.
+//! Checks that the reference in `docs/reference/scenarios.md` matches the grammar table, and that
+//! all its examples are valid.
 
 use std::path::PathBuf;
 

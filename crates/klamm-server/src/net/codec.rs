@@ -58,7 +58,7 @@ pub(crate) fn recompress_all(request: &mut ClientRequest, codecs: &Codecs) {
                 MutexGuard::unlock_fair(guard);
                 batch
             });
-            inspected.recompressed = Some(Box::new(Recompressed { codec, batch }));
+            inspected.recoded = Some(Box::new(Recompressed { codec, batch }));
         }
     }
 }

@@ -92,7 +92,7 @@ fn run(path: &Path, extent: Extent, mut observe: impl FnMut(&mut World)) -> Resu
 
 /// Returns the world, and logs a warning if the replay diverged.
 fn warn_if_diverged(replayed: Replayed) -> World {
-    if matches!(replayed.fidelity, Fidelity::Diverged { .. }) {
+    if matches!(replayed.fidelity, Fidelity::Departed { .. }) {
         tracing::warn!("{}", replayed.fidelity);
     }
     replayed.world

@@ -155,7 +155,7 @@ impl RecordedRun {
 /// Returns a note if the replay may differ from the recorded run.
 fn note(fidelity: &Fidelity) -> Option<String> {
     let mut note = match fidelity {
-        Fidelity::Matches => return None,
+        Fidelity::Same => return None,
         other => other.to_string(),
     };
     if let Some(first) = note.get_mut(..1) {

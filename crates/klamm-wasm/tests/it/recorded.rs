@@ -44,7 +44,8 @@ fn recording_is_summarized_in_short_timeline() {
     assert_eq!(run["clients"], json!(["payments-app"]));
     let entries =
         ["The cluster is up", "created topic orders", "payments-app produced 12 records to orders-0"];
-    let entries = [&entries[..], &["was killed", "named broker 2 the leader", "End of recording"]].concat();
+    let entries =
+        [&entries[..], &["Node 1 crashed", "elected broker 2 as the leader", "End of recording"]].concat();
     let positions: Vec<_> = entries.iter().map(|text| at(&run, text)).collect();
     assert!(positions.is_sorted(), "{positions:?}");
     assert!(steps(&run).len() < 15, "{run:#}");
@@ -96,13 +97,13 @@ fn truncated_or_diverging_recording_has_note() {
     let whole = recorder.recording();
     let cut = replay(&mut Engine::default(), &whole[..whole.len() - 5]);
     let notes = cut["notes"][0].as_str().unwrap();
-    assert!(notes.contains("the recording is cut short"), "{notes}");
-    assert!(at(&cut, "was killed") > 0);
+    assert!(notes.contains("the recording is truncated"), "{notes}");
+    assert!(at(&cut, "Node 1 crashed") > 0);
 
     recorder.write_bad_digest();
     let other = replay(&mut Engine::default(), &recorder.recording());
     let notes = other["notes"][0].as_str().unwrap();
-    assert!(notes.starts_with("This is not the run that was recorded"), "{notes}");
+    assert!(notes.starts_with("The replay diverges from the recorded run"), "{notes}");
 }
 
 #[test]

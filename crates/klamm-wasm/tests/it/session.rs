@@ -133,7 +133,7 @@ fn why_explains_partition_state() {
     let explanation = why(json!({ "partition": "t-0", "about": "high-watermark" }));
     let first = explanation["sentences"][0]["text"].as_str().unwrap();
     assert!(
-        first.contains("replica 2, which is in the ISR, has no record from offset 1 on"),
+        first.contains("replica 2, which is in the ISR, has not replicated offset 1 yet"),
         "{explanation}"
     );
     assert_eq!(why(json!({ "partition": "t-0" })), explanation);

@@ -40,7 +40,7 @@ pub struct InspectedBatch {
     /// The statistics of its records.
     pub facts: BatchFacts,
     /// The batch recompressed with its topic's codec, if that was done in advance.
-    pub recompressed: Option<Box<Recompressed>>,
+    pub recoded: Option<Box<Recompressed>>,
 }
 
 /// The inspection results of a Produce request, by topic and then by partition, in the request's
@@ -138,7 +138,7 @@ pub fn inspect_batches(records: &Bytes) -> Result<Vec<InspectedBatch>, RecordErr
         let batch = batch?;
         check_crc(&batch)?;
         let facts = read_facts(&batch, &mut { DECOMPRESSED_LIMIT })?.0;
-        Ok(InspectedBatch { batch, facts, recompressed: None })
+        Ok(InspectedBatch { batch, facts, recoded: None })
     };
     BatchIter::new(records.clone()).map(inspect).collect()
 }
@@ -188,11 +188,11 @@ fn check_client_header(header: &BatchHeader) -> Result<(), RecordError> {
 fn inspect_records(batch: RecordBatch, budget: &mut usize) -> Result<InspectedBatch, RecordError> {
     let (facts, in_order) = read_facts(&batch, budget)?;
     if in_order {
-        return Ok(InspectedBatch { batch, facts, recompressed: None });
+        return Ok(InspectedBatch { batch, facts, recoded: None });
     }
     let batch = renumber(&batch)?;
     let facts = read_facts(&batch, &mut { DECOMPRESSED_LIMIT })?.0;
-    Ok(InspectedBatch { batch, facts, recompressed: None })
+    Ok(InspectedBatch { batch, facts, recoded: None })
 }
 
 /// Returns the batch's statistics, and whether the offset deltas are consecutive from 0.

@@ -14,9 +14,9 @@ use crate::world::{CannotFork, World};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fidelity {
     /// All digests so far match the recording.
-    Matches,
+    Same,
     /// A digest did not match. From then on, the replay has a different history.
-    Diverged {
+    Departed {
         /// The time of the last matching digest.
         after: Timestamp,
         /// The time of the first digest that did not match.
@@ -27,7 +27,7 @@ pub enum Fidelity {
     /// The recording has no digests that this build can compute.
     Unknown {
         /// A human-readable reason.
-        reason: String,
+        why: String,
     },
 }
 
@@ -35,15 +35,15 @@ pub enum Fidelity {
 impl fmt::Display for Fidelity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Matches => f.write_str("the replay matches the recorded run"),
-            Self::Diverged { after, by, release } => write!(
+            Self::Same => f.write_str("the replay matches the recorded run"),
+            Self::Departed { after, by, release } => write!(
                 f,
                 "the replay diverges from the recorded run between {after} and {by} (recorded with \
                  klamm {release}, replayed with klamm {})",
                 RecordingOrigin::current().release
             ),
-            Self::Unknown { reason } => {
-                write!(f, "the replay cannot be verified against the recorded run: {reason}")
+            Self::Unknown { why } => {
+                write!(f, "the replay cannot be verified against the recorded run: {why}")
             }
         }
     }
@@ -66,7 +66,7 @@ impl<R: Read> Replay<R> {
     /// Starts a replay with the world in its initial state.
     pub fn start(reader: RecordingReader<R>) -> Self {
         let mut world = World::new(reader.settings().clone(), SortedMap::new());
-        let unknown = |reason| Fidelity::Unknown { reason };
+        let unknown = |why| Fidelity::Unknown { why };
         let fidelity = match reader.origin() {
             None => {
                 unknown("the recording was written by a version of klamm without trace digests".to_owned())
@@ -79,7 +79,7 @@ impl<R: Read> Replay<R> {
                 )),
                 None => {
                     world.digest_trace(|name| origin.kinds.iter().any(|kind| kind == name));
-                    Fidelity::Matches
+                    Fidelity::Same
                 }
             },
         };
@@ -167,14 +167,14 @@ impl<R: Read> Replay<R> {
     }
 
     fn compare(&mut self, now: Timestamp, digest: u64) {
-        if self.fidelity != Fidelity::Matches {
+        if self.fidelity != Fidelity::Same {
             return;
         }
         if self.world.trace().digest() == digest {
             self.last_match = now;
         } else {
             let release = self.reader.origin().map(|origin| origin.release.clone()).unwrap_or_default();
-            self.fidelity = Fidelity::Diverged { after: self.last_match, by: now, release };
+            self.fidelity = Fidelity::Departed { after: self.last_match, by: now, release };
         }
     }
 

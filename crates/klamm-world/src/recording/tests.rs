@@ -447,11 +447,11 @@ fn fidelity(file: &[u8]) -> Fidelity {
 #[test]
 fn replay_detects_divergence() {
     let same = digested(&cluster("9000"));
-    assert_eq!(fidelity(&same), Fidelity::Matches);
+    assert_eq!(fidelity(&same), Fidelity::Same);
 
     // With a different session timeout, the runs match until it matters: the crashed broker is
     // fenced later.
-    let Fidelity::Diverged { after, by, release } = fidelity(&digested(&cluster("15000"))) else { panic!() };
+    let Fidelity::Departed { after, by, release } = fidelity(&digested(&cluster("15000"))) else { panic!() };
     let second = Timestamp::from_millis;
     assert!(second(17_000) <= after && by <= second(20_000), "{after} {by}");
     assert_eq!(by.since(after), Duration::from_secs(1));
@@ -462,7 +462,7 @@ fn replay_detects_divergence() {
     newer.kinds.push("BrokerPraised".to_owned());
     let newer = digested_by(newer, &cluster("9000"));
     assert!(
-        matches!(fidelity(&newer), Fidelity::Unknown { reason } if reason.contains("`BrokerPraised`")),
+        matches!(fidelity(&newer), Fidelity::Unknown { why } if why.contains("`BrokerPraised`")),
         "the recording is still replayed"
     );
 }

@@ -118,7 +118,7 @@ fn traffic_in_skipped_idle_time_is_counted() {
         let end = harness.world.now() + 60 * MINUTE;
         if pass {
             harness.world.handle(end, Input::Pass { from: Timestamp::ZERO }, &mut Vec::new());
-            assert!(harness.trace_text().contains("nothing happens until"), "{}", harness.trace_text());
+            assert!(harness.trace_text().contains("idle time skipped until"), "{}", harness.trace_text());
         } else {
             harness.run(60 * MINUTE);
         }

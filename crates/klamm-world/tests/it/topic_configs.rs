@@ -315,8 +315,8 @@ fn dynamic_replication_config_has_same_effect_as_initial_config() {
     assert!(mismatches.is_empty(), "{mismatches}");
 }
 
-/// Every topic key is in one of the tables, or is documented in `docs/reference/differences.md` as having no
-/// effect.
+/// Every topic key is in one of the tables, or is documented in `docs/reference/differences.md` as
+/// having no effect.
 #[test]
 fn every_key_is_tested_or_documented_as_having_no_effect() {
     let differences = include_str!("../../../../docs/reference/differences.md");

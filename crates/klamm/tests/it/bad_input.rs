@@ -354,7 +354,7 @@ fn broker_serves_a_thousand_concurrent_connections() {
 #[test]
 fn invalid_controller_count_and_unknown_controller_id_are_rejected() {
     let error = Cluster::builder().controllers(2).start_blocking().unwrap_err().to_string();
-    assert!(error.ends_with("a cluster has 1 or 3 controllers, not 2"), "{error}");
+    assert!(error.ends_with("the number of controllers must be 1 or 3, not 2"), "{error}");
     let (cluster, _) = cluster();
     let error = cluster.controller(101).unwrap_err().to_string();
     assert_eq!(error, "controller 101 does not exist; the controllers are 100");

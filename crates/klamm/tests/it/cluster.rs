@@ -274,7 +274,7 @@ fn errors_include_hints() {
         error(Cluster::builder().config("min.insync.replica", "2").start_blocking()),
         "unknown config key min.insync.replica; did you mean min.insync.replicas?"
     );
-    assert_eq!(error(Cluster::builder().brokers(0).start_blocking()), "a cluster has at least one broker");
+    assert_eq!(error(Cluster::builder().brokers(0).start_blocking()), "a cluster needs at least one broker");
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port();
     let result = Cluster::builder().brokers(1).port(port).start_blocking();

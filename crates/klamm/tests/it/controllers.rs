@@ -113,7 +113,7 @@ fn controller_pause_and_crash_affect_its_connections() {
 fn added_controller_accepts_connections() {
     let cluster = Cluster::builder().brokers(1).start_blocking().unwrap();
     let error = cluster.faults().add_controller(100).unwrap_err().to_string();
-    assert!(error.contains("there is a node 100 already"), "{error}");
+    assert!(error.contains("node 100 already exists"), "{error}");
     assert_eq!(cluster.bootstrap_controllers(), cluster.controller(100).unwrap().address());
 
     cluster.faults().add_controller(103).unwrap();

@@ -142,7 +142,7 @@ fn data_directory_is_locked_by_one_cluster() {
     let start = |brokers| Cluster::builder().brokers(brokers).data_dir(dir.path()).start_blocking();
     let cluster = start(1).unwrap();
     let error = start(2).err().unwrap().to_string();
-    let expected = format!("another cluster uses it (process {})", std::process::id());
+    let expected = format!("already in use by another cluster (process {})", std::process::id());
     assert!(error.ends_with(&expected), "{error}");
     drop(cluster);
     start(2).unwrap();

@@ -228,7 +228,7 @@ fn breakpoint_holds_request_until_released() {
     assert!(matches!(client.receive(), ResponseKind::Produce(_)));
     let error = cluster.breakpoint("after_lunch").arm().unwrap_err().to_string();
     assert!(
-        error.starts_with("there is no breakpoint \"after_lunch\"; there are after_append_before_ack, "),
+        error.starts_with("unknown breakpoint \"after_lunch\"; expected one of: after_append_before_ack, "),
         "{error}"
     );
 }
@@ -243,7 +243,7 @@ fn paused_broker_keeps_connections_and_responds_after_resume() {
     assert!(is_silent(&mut client));
     assert!(pause.held() > 0);
     let twice = cluster.broker(id).unwrap().pause().unwrap_err().to_string();
-    assert_eq!(twice, format!("node {id} is paused already"));
+    assert_eq!(twice, format!("node {id} is already paused"));
     cluster.broker(id).unwrap().resume().unwrap();
     assert!(matches!(client.receive(), ResponseKind::ApiVersions(_)));
 }
@@ -283,8 +283,8 @@ fn every_fault_kind_can_be_injected_in_one_call() {
     assert!(faults.list().iter().all(|status| !status.armed));
     let error = broker.wrong_certificate(klamm::WrongCertificate::OtherHost).unwrap_err().to_string();
     assert!(error.ends_with("start the cluster with --secure ssl"), "{error}");
-    assert!(faults.move_leader("t", 7, 1).unwrap_err().to_string().contains("there is no partition t-7"));
-    assert!(faults.force_rebalance("g").unwrap_err().to_string().contains("there is no group g"));
+    assert!(faults.move_leader("t", 7, 1).unwrap_err().to_string().contains("unknown partition t-7"));
+    assert!(faults.force_rebalance("g").unwrap_err().to_string().contains("unknown group g"));
     assert!(faults.expire_member("g", "m").is_err() && faults.move_coordinator("g", 2).is_err());
     let crash = |id| Fault::Node { node: klamm::NodeId(id), fault: klamm::NodeFault::Crash };
     let _ = faults.inject(crash(3)).unwrap();

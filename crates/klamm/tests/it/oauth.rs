@@ -188,11 +188,11 @@ fn invalid_jwks_url_fails_startup() {
     std::fs::write(dir.path().join("large"), vec![b' '; 2 << 20]).unwrap();
     for (url, expected) in [
         (url("none"), "No such file"),
-        (url(""), "it is no file"),
-        (url("text"), "no JSON Web Key Set"),
-        (url("large"), "it is larger than"),
-        ("https://127.0.0.1/keys".to_owned(), "does not read that"),
-        ("http://issuer.test/keys".to_owned(), "not this machine"),
+        (url(""), "not a regular file"),
+        (url("text"), "not a valid JSON Web Key Set"),
+        (url("large"), "larger than"),
+        ("https://127.0.0.1/keys".to_owned(), "unsupported URL scheme"),
+        ("http://issuer.test/keys".to_owned(), "not a loopback address"),
     ] {
         let message = start(&url).unwrap_err().to_string();
         assert!(message.contains(expected), "{url}: {message}");
@@ -231,7 +231,7 @@ fn replay_does_not_need_jwks_source() {
     let replayed = klamm_server::replay_world(&run).unwrap();
     assert_eq!((replayed.status(), replayed.trace().hash(), replayed.trace().recorded()), live);
     let is_authentication =
-        |event: &klamm_common::TraceEvent| event.to_string().contains("logged in as User:alice");
+        |event: &klamm_common::TraceEvent| event.to_string().contains("authenticated as User:alice");
     assert!(replayed.trace().events().any(is_authentication));
 }
 

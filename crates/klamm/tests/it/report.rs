@@ -147,7 +147,7 @@ fn oversized_recording_falls_back_to_text_report() {
     let dir = work_dir.path().join("klamm-report");
     assert_eq!(files(&dir), ["report-too_much.html"], "{printed}");
     let html = std::fs::read_to_string(dir.join("report-too_much.html")).unwrap();
-    for expected in ["a &lt;b&gt; is lost", "grew over 32 MiB", "fenced broker 3", "t-0"] {
+    for expected in ["a &lt;b&gt; is lost", "exceeded 32 MiB", "fenced broker 3", "t-0"] {
         assert!(html.contains(expected), "{expected}: {html}");
     }
     assert!(!html.contains("xxx"));

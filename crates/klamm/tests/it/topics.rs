@@ -56,21 +56,21 @@ fn invalid_topic_errors_include_hints() {
     assert_eq!(
         error(TopicSpec::new("taken", 1, 1)),
         "cannot create topic taken: Topic 'taken' already exists. (TOPIC_ALREADY_EXISTS); \
-         use it as it is, or take another name"
+         use the existing topic, or choose another name"
     );
     assert_eq!(
         error(TopicSpec::new("wide", 1, 3)),
         "cannot create topic wide: Unable to replicate the partition 3 time(s): The target replication \
          factor of 3 cannot be reached because only 2 broker(s) are registered or some brokers have all \
-         their log directories cordoned. (INVALID_REPLICATION_FACTOR); ask for no more replicas than there \
-         are brokers"
+         their log directories cordoned. (INVALID_REPLICATION_FACTOR); the replication factor must not \
+         exceed the number of brokers"
     );
     assert_eq!(
         error(TopicSpec::new("a b", 1, 1)),
         "cannot create topic a b: Topic name is invalid: 'a b' contains one or more characters other than \
          ASCII alphanumerics, '.', '_' and '-' (INVALID_TOPIC_EXCEPTION)"
     );
-    assert!(error(TopicSpec::new("none", 0, 1)).ends_with("; ask for at least one partition"));
+    assert!(error(TopicSpec::new("none", 0, 1)).ends_with("; request at least one partition"));
     for (invalid, suggestion) in [
         ("retention.msx", "retention.ms"),
         ("log.retention.ms", "retention.ms"),
@@ -91,5 +91,5 @@ fn create_topic_timeout_includes_cluster_state() {
     let result = block_on(server.create_topic(&TopicSpec::new("t", 1, 1), Duration::from_millis(20)));
     let Err(StartError::Topic { topic, message }) = result else { panic!("{result:?}") };
     assert_eq!(topic, "t");
-    assert!(message.starts_with("it was not ready after 20ms; the cluster is\nbroker 1: down"), "{message}");
+    assert!(message.starts_with("not ready after 20ms; cluster state:\nbroker 1: down"), "{message}");
 }

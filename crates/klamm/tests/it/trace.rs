@@ -49,7 +49,7 @@ fn metrics_are_queried_by_kafka_names() {
     assert!((1_000.0..1_300.0).contains(&fetches), "{fetches}");
     assert_eq!(
         cluster.metric("LeadersCount").unwrap_err().to_string(),
-        "there is no metric \"LeadersCount\"; did you mean \"LeaderCount\"?"
+        "unknown metric \"LeadersCount\"; did you mean \"LeaderCount\"?"
     );
 }
 
@@ -66,7 +66,7 @@ fn trace_assertions_check_occurrence_and_order() {
 
     let error_message = |result: Result<(), Error>| result.unwrap_err().to_string();
     let text = error_message(cluster.happened_before(&fenced, &elected(down)));
-    assert!(text.starts_with("BrokerFenced that says"), "{text}");
+    assert!(text.starts_with("BrokerFenced containing"), "{text}");
     let text = error_message(cluster.happened(&TracePattern::kind(EventKind::LogTruncated)).map(drop));
     assert!(text.starts_with("LogTruncated did not happen; the latest events are:\n"), "{text}");
     let text = error_message(cluster.never_happened(&fenced));
@@ -108,5 +108,5 @@ fn cluster_with_data_dir_cannot_be_forked() {
     let dir = tempfile::tempdir().unwrap();
     let cluster = Cluster::builder().brokers(1).data_dir(dir.path()).start_blocking().unwrap();
     let text = cluster.fork().unwrap_err().to_string();
-    assert!(text.contains("keeps its log on files; fork a cluster in memory"), "{text}");
+    assert!(text.contains("stores its log in files; use an in-memory cluster"), "{text}");
 }

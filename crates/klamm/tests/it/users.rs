@@ -49,9 +49,7 @@ fn changed_password_applies_to_next_connection() {
     cluster.clock().advance(Duration::from_secs(3));
     send(&cluster).unwrap();
     cluster.delete_user("alice").unwrap();
-    assert!(
-        cluster.delete_user("alice").unwrap_err().to_string().starts_with("the user alice cannot be deleted")
-    );
+    assert!(cluster.delete_user("alice").unwrap_err().to_string().starts_with("cannot delete user alice"));
 }
 
 #[test]
@@ -72,7 +70,7 @@ fn acl_change_applies_to_next_request() {
     assert_eq!(send(&cluster), error);
     assert_eq!(
         cluster.delete_acl(&may_write).unwrap_err().to_string(),
-        "the ACL cannot be deleted: there is none such"
+        "cannot delete the ACL: no matching ACL exists"
     );
     let open = Cluster::builder().brokers(1).start_blocking().unwrap();
     let error = open.create_acl(&may_write).unwrap_err().to_string();

@@ -27,7 +27,7 @@ pub(crate) fn codecs(
         let name = TopicPartition::new(name, topic.partition_data[at].index);
         let codec =
             broker.replica_manager.replicas.by_name(&name)?.log.config().codec_for(&batch.batch.header)?;
-        batch.recompressed.is_none().then_some(codec)
+        batch.recoded.is_none().then_some(codec)
     };
     let indexes = || request.topic_data.iter().map(|topic| 0..topic.partition_data.len()).enumerate();
     if !indexes().any(|(topic, mut partitions)| partitions.any(|at| codec(topic, at).is_some())) {

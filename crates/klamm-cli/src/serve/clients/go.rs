@@ -61,7 +61,7 @@ pub(super) fn sarama(client: &ClientSettings, bootstrap: &str) -> String {
     }
     let body = format!(
         "var klammBrokers = []string{{{}}}\n\n\
-         // klammConfig returns the configuration for the cluster: sarama.NewClient(klammBrokers, klammConfig())\n\
+         // klammConfig returns the client config: sarama.NewClient(klammBrokers, klammConfig())\n\
          func klammConfig() *sarama.Config {{\n\tconfig := sarama.NewConfig()\n{settings}\treturn config\n}}\n{conversation}",
         servers(bootstrap)
     );

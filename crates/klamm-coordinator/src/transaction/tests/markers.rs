@@ -52,7 +52,7 @@ fn marker_is_abandoned_after_fatal_error() {
             if *partition == t(1) { ErrorCode::InvalidProducerEpoch } else { ErrorCode::None }
         },
     );
-    assert!(h.trace_lines().iter().any(|event| event.contains("the marker of t-1 is given up")));
+    assert!(h.trace_lines().iter().any(|event| event.contains("marker for t-1 abandoned")));
     h.advance(10_000);
     assert_eq!(h.markers_in_flight(), []);
     assert_eq!(h.state("id"), "PrepareCommit", "only a newer coordinator can complete the transaction");

@@ -51,18 +51,18 @@ fn follower_that_does_not_fetch_holds_back_high_watermark() {
         "create-topic t replicas=\"1,2,3\"\nproducer p\nproduce p a b\nsettle\nhold-fetches 3\nadvance 1s\nsend p c\nadvance 9s",
     );
     let held_back = "\
-The high watermark of t-0 is 2, because replica 3, which is in the ISR, has no record from offset 2 on. The log of the leader, broker 1, ends at 3.
-Replica 3 last had everything 10 s ago.
+The high watermark of t-0 is 2, because replica 3, which is in the ISR, has not replicated offset 2 yet. The log end offset of the leader (broker 1) is 3.
+Replica 3 was last caught up 10 s ago.
 10 s ago, fault #0 was injected: hold every Fetch request from node 3 to node 1.
-If replica 3 does not catch up, it leaves the ISR in 34.4 s: the leader finds then that it has been behind for longer than replica.lag.time.max.ms (30 s).";
+Unless replica 3 catches up, the leader will remove it from the ISR in 34.4 s, because it will have lagged for longer than replica.lag.time.max.ms (30 s).";
     assert_eq!(explanation_of(&mut session, &Question::HighWatermark(t0())), held_back);
-    let waits = "1 produce waits for the high watermark of t-0 to pass what was written. If it does not, it is answered REQUEST_TIMED_OUT in 21 s.";
+    let waits = "1 Produce request is waiting for the high watermark of t-0 to pass the written records. If it does not, it will fail with REQUEST_TIMED_OUT in 21 s.";
     assert_eq!(explanation_of(&mut session, &Question::Produce(t0())), format!("{waits}\n{held_back}"));
     let unseen = "A consumer does not see offset 2 of t-0 yet, because it reads only below the high watermark, which is 2.";
     assert_eq!(explanation_of(&mut session, &consume(2, false)), format!("{unseen}\n{held_back}"));
     assert_eq!(
         explanation_of(&mut session, &Question::Isr(t0(), None)),
-        "Every replica of t-0 is in its ISR."
+        "All replicas of t-0 are in the ISR."
     );
 
     // The prediction comes true.
@@ -72,13 +72,13 @@ If replica 3 does not catch up, it leaves the ISR in 34.4 s: the leader finds th
         explanation_of(&mut session, &Question::Isr(t0(), None)),
         "\
 Replica 3 is not in the ISR of t-0.
-0.1 s ago, broker 1 asked the controller for the ISR 1 and 2 of t-0, because a replica had been behind for longer than replica.lag.time.max.ms.
+0.1 s ago, broker 1 proposed changing the ISR of t-0 to 1 and 2, because a follower lagged for longer than replica.lag.time.max.ms.
 44.5 s ago, fault #0 was injected: hold every Fetch request from node 3 to node 1.
-Replica 3 may join when it has everything below offset 3. It last asked for offset 2."
+Replica 3 can rejoin once it has replicated up to offset 3. Its last fetch offset was 2."
     );
     assert_eq!(
         explanation_of(&mut session, &Question::HighWatermark(t0())),
-        "The high watermark of t-0 is 3, where the log of its leader, broker 1, ends: every record is committed."
+        "The high watermark of t-0 is 3, which equals the log end offset of its leader (broker 1): all records are committed."
     );
 }
 
@@ -90,22 +90,22 @@ fn high_watermark_does_not_advance_below_min_insync_replicas() {
     assert_eq!(
         explanation_of(&mut session, &Question::HighWatermark(t0())),
         "\
-The high watermark of t-0 is 1, because replica 2, which is in the ISR, has no record from offset 1 on. The log of the leader, broker 1, ends at 2.
-Replica 2 last had everything 1 s ago.
-1 s ago, broker 2 was killed.
-The controller fences broker 2 in 8.525 s, and takes it out of every ISR, if it hears nothing of it for broker.session.timeout.ms (9 s).
-The high watermark stays where it is even then, because fewer than min.insync.replicas (2) are left in the ISR."
+The high watermark of t-0 is 1, because replica 2, which is in the ISR, has not replicated offset 1 yet. The log end offset of the leader (broker 1) is 2.
+Replica 2 was last caught up 1 s ago.
+1 s ago, broker 2 crashed.
+The controller will fence broker 2 and remove it from every ISR in 8.525 s, unless it sends a heartbeat first (broker.session.timeout.ms is 9 s).
+Even after the ISR shrinks, the high watermark will not advance, because the ISR will have fewer members than min.insync.replicas (2)."
     );
     run_steps(
         &mut session,
         "expect-always during=8.5s { partition isr=\"1,2\"; }\nadvance 3.5s\nexpect { partition isr=\"1\"; }",
     );
     let gone = "\
-3.475 s ago, the controller took replica 2 out of the ISR of t-0, which is 1 now, because a broker's session ended: no heartbeat of it came for broker.session.timeout.ms.
-13 s ago, broker 2 was killed.";
-    let stays = "The high watermark of t-0 stays at 1, because only replica 1 is in the ISR, and min.insync.replicas is 2.";
+3.475 s ago, the controller removed replica 2 from the ISR of t-0 (now 1), because a broker sent no heartbeat within broker.session.timeout.ms.
+13 s ago, broker 2 crashed.";
+    let stays = "The high watermark of t-0 is stuck at 1, because only replica 1 is in the ISR and min.insync.replicas is 2.";
     assert_eq!(explanation_of(&mut session, &Question::HighWatermark(t0())), format!("{stays}\n{gone}"));
-    let rejected = "A produce to t-0 with acks=all is refused with NOT_ENOUGH_REPLICAS, because only replica 1 is in the ISR, and min.insync.replicas is 2.";
+    let rejected = "Produce requests to t-0 with acks=all are rejected with NOT_ENOUGH_REPLICAS, because only replica 1 is in the ISR and min.insync.replicas is 2.";
     assert_eq!(explanation_of(&mut session, &Question::Produce(t0())), format!("{rejected}\n{gone}"));
     run_steps(&mut session, "produce p c error=NOT_ENOUGH_REPLICAS");
 }
@@ -118,35 +118,35 @@ fn partition_is_leaderless_until_replica_with_all_committed_records_returns() {
     assert_eq!(
         explanation_of(&mut session, &Question::Leader(t0())),
         "\
-Broker 1 leads t-0, in leader epoch 0.
-15.6 s ago, the controller named broker 1 the leader of t-0, in leader epoch 0, because the topic is new.
-Just now, broker 1 was killed.
-The controller fences broker 1 in 8.035 s, and takes it out of every ISR, if it hears nothing of it for broker.session.timeout.ms (9 s)."
+Broker 1 is the leader of t-0 in leader epoch 0.
+15.6 s ago, the controller elected broker 1 as the leader of t-0 in leader epoch 0, because the topic was created.
+Just now, broker 1 crashed.
+The controller will fence broker 1 and remove it from every ISR in 8.035 s, unless it sends a heartbeat first (broker.session.timeout.ms is 9 s)."
     );
     run_steps(&mut session, "advance 15s\nstart 2\nadvance 5s");
     let no_leader = "\
-Only replica 1 is known to have every committed record.
-20 s ago, broker 1 was killed.
-Replica 2 is up, but may miss records, and unclean.leader.election.enable is false.
-The partition has a leader again as soon as broker 1 is back.";
+Only replica 1 is known to have all committed records.
+20 s ago, broker 1 crashed.
+Replica 2 is up but may be missing records, and unclean.leader.election.enable is false.
+The partition will have a leader again as soon as broker 1 is back.";
     assert_eq!(
         explanation_of(&mut session, &Question::Leader(t0())),
         format!("t-0 has no leader.\n{no_leader}")
     );
-    let write = "Nobody can write to t-0, because the partition has no leader.";
+    let write = "Producers cannot write to t-0, because the partition has no leader.";
     assert_eq!(explanation_of(&mut session, &Question::Produce(t0())), format!("{write}\n{no_leader}"));
     run_steps(&mut session, "start 1\nadvance 10s");
     assert_eq!(
         explanation_of(&mut session, &Question::Leader(t0())),
         "\
-Broker 1 leads t-0, in leader epoch 2.
-10 s ago, the controller named broker 1 the leader of t-0, in leader epoch 2, because a broker is back."
+Broker 1 is the leader of t-0 in leader epoch 2.
+10 s ago, the controller elected broker 1 as the leader of t-0 in leader epoch 2, because a broker was unfenced."
     );
     let isr = |replica| Question::Isr(t0(), Some(NodeId(replica)));
     assert_eq!(explanation_of(&mut session, &isr(2)), "Replica 2 is in the ISR of t-0.");
     assert_eq!(
         explanation_of(&mut session, &isr(3)),
-        "Broker 3 has no replica of t-0. Those are replicas 1 and 2."
+        "Broker 3 has no replica of t-0. The partition has replicas 1 and 2."
     );
 }
 
@@ -160,16 +160,16 @@ fn open_transaction_hides_later_records_from_read_committed() {
         explanation_of(&mut session, &consume(2, true)),
         "\
 A consumer with isolation.level=read_committed does not see offset 2 of t-0 yet, because it reads only below the last stable offset, which is 1.
-The transaction of T holds it back. It began 5.5 s ago, and its state is Ongoing.
-If its producer does not end it, the coordinator, broker 3, aborts it once it has been open for longer than transaction.timeout.ms (60 s)."
+The last stable offset is held back by transaction T, which started 5.5 s ago and is in state Ongoing.
+Unless the producer commits or aborts it, the coordinator (broker 3) will abort it once it has been open for longer than transaction.timeout.ms (60 s)."
     );
-    assert_eq!(explanation_of(&mut session, &consume(2, false)), "A consumer sees offset 2 of t-0.");
+    assert_eq!(explanation_of(&mut session, &consume(2, false)), "Offset 2 of t-0 is visible to consumers.");
     assert_eq!(
         explanation_of(&mut session, &consume(7, true)),
-        "There is no offset 7 in t-0 yet: the log ends at 3."
+        "Offset 7 of t-0 does not exist yet: the log end offset is 3."
     );
     run_steps(&mut session, "transaction q commit\nsettle");
-    let sees = "A consumer sees offset 2 of t-0, unless its transaction was aborted.";
+    let sees = "Offset 2 of t-0 is visible to consumers, unless its transaction was aborted.";
     assert_eq!(explanation_of(&mut session, &consume(2, true)), sees);
 }
 
@@ -182,7 +182,7 @@ fn classic_rebalance_waits_for_unresponsive_member() {
     let group = Question::Group("g".into());
     assert_eq!(
         explanation_of(&mut session, &group),
-        "Group g does not rebalance: it is Stable.\n10 s ago, group g finished its rebalance (Stable): assignment stored."
+        "Group g is not rebalancing: its state is Stable.\n10 s ago, group g completed its rebalance (Stable): assignment stored."
     );
     let silent = member(&mut session, "a");
     run_steps(
@@ -193,11 +193,11 @@ fn classic_rebalance_waits_for_unresponsive_member() {
         explanation_of(&mut session, &group),
         format!(
             "\
-Group g rebalances, and waits for its members to join.
-4 s ago, group g began to rebalance, and called its members to join again (PreparingRebalance): new member.
-Member {silent} did not send JoinGroup yet.
-The group waits for 296 s more at most.
-Member {silent} is removed in 6 s, if no heartbeat of it comes by then."
+Group g is rebalancing and waiting for its members to join.
+4 s ago, group g started a rebalance and is waiting for its members to rejoin (PreparingRebalance): new member.
+Member {silent} has not sent JoinGroup yet.
+The group will wait at most another 296 s.
+Member {silent} will be removed in 6 s unless it sends a heartbeat."
         )
     );
 }
@@ -210,8 +210,8 @@ fn isolated_leader_shrinks_isr_and_commits_nothing() {
     );
     let follower = |id: i32| {
         format!(
-            "Replica {id} last had everything 10 s ago.\n10 s ago, fault #{} was injected: cut 1 <-> {id}.\nIf replica {id} does not catch up, \
-             it leaves the ISR in 34.4 s: the leader finds then that it has been behind for longer than replica.lag.time.max.ms (30 s).",
+            "Replica {id} was last caught up 10 s ago.\n10 s ago, fault #{} was injected: cut 1 <-> {id}.\nUnless replica {id} catches up, \
+             the leader will remove it from the ISR in 34.4 s, because it will have lagged for longer than replica.lag.time.max.ms (30 s).",
             id - 2
         )
     };
@@ -219,10 +219,10 @@ fn isolated_leader_shrinks_isr_and_commits_nothing() {
         explanation_of(&mut session, &Question::HighWatermark(t0())),
         format!(
             "\
-The high watermark of t-0 is 1, because replicas 2 and 3, which are in the ISR, have no record from offset 1 on. The log of the leader, broker 1, ends at 2.
+The high watermark of t-0 is 1, because replicas 2 and 3, which are in the ISR, have not replicated offset 1 yet. The log end offset of the leader (broker 1) is 2.
 {}
 {}
-The high watermark stays where it is even then, because fewer than min.insync.replicas (2) are left in the ISR.",
+Even after the ISR shrinks, the high watermark will not advance, because the ISR will have fewer members than min.insync.replicas (2).",
             follower(2),
             follower(3)
         )
@@ -239,13 +239,16 @@ fn member_waits_for_partitions_that_another_has_not_revoked() {
     );
     let text = explanation_of(&mut session, &Question::Group("g".into()));
     let (a, b) = (member(&mut session, "a"), member(&mut session, "b"));
-    assert!(text.starts_with("Group g rebalances: not every member has what it is to have.\n"), "{text}");
     assert!(
-        text.contains(&format!("Member {a} hears what it is to have with its next heartbeat.")),
+        text.starts_with("Group g is rebalancing: not all members have reached their target assignment.\n"),
         "{text}"
     );
-    assert!(text.contains(&format!("Member {b} waits for t-")), "{text}");
-    assert!(text.contains(", which another member still has."), "{text}");
+    assert!(
+        text.contains(&format!("Member {a} will receive its assignment with its next heartbeat.")),
+        "{text}"
+    );
+    assert!(text.contains(&format!("Member {b} is waiting for t-")), "{text}");
+    assert!(text.contains(", which another member still owns."), "{text}");
 }
 
 #[test]
@@ -261,11 +264,11 @@ fn failed_expectation_includes_explanation() {
     let explanation = high_watermark.explanation.as_deref().unwrap();
     assert!(
         explanation.starts_with(
-            "The high watermark of t-0 is 1, because replica 2, which is in the ISR, has no record"
+            "The high watermark of t-0 is 1, because replica 2, which is in the ISR, has not replicated offset 1 yet"
         ),
         "{explanation}"
     );
-    assert!(explanation.contains("\nThe process of broker 2 is paused.\n"), "{explanation}");
+    assert!(explanation.contains("\nBroker 2 is paused.\n"), "{explanation}");
     let shown = crate::report::text::entries(&entries[entries.len() - 1..]);
     assert!(
         shown.contains(

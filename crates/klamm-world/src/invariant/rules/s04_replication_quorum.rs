@@ -27,8 +27,9 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
     // A leader commits nothing while its committed ISR is below `min.insync.replicas`, regardless
     // of its maximal ISR. The controller uses its own value of `min.insync.replicas` to decide
     // which replicas that leave the ISR stay eligible leaders
-    // (`ReplicationControlManager.getTopicEffectiveMinIsr`, `PartitionChangeBuilder.maybePopulateTargetElr`).
-    // If that value increases, the leader learns of it later.
+    // (`ReplicationControlManager.getTopicEffectiveMinIsr`,
+    // `PartitionChangeBuilder.maybePopulateTargetElr`). If that value increases, the leader learns
+    // of it later.
     let elr_counts = leader.view.isr.len() >= leader.view.effective_min_isr.max(partition.min_isr);
     let elr = registration.elr.iter().filter(|_| elr_counts);
     let counts = |id: &NodeId| leading.maximal_isr.contains(id) || leader.forgotten_members.contains(id);

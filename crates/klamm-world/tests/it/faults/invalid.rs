@@ -65,7 +65,7 @@ fn invalid_fault_is_rejected_with_helpful_message() {
         ),
         (
             cluster(ClusterFault::SetIsr { partition: partition(), isr: vec![NodeId(2)] }),
-            "node 1 must be in the ISR, for it is the leader of t-0",
+            "node 1 must be in the ISR because it is the leader of t-0",
         ),
         (cluster(ClusterFault::ForceRebalance { group: "g".into() }), "unknown group g; there are no groups"),
         (

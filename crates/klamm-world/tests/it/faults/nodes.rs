@@ -63,7 +63,7 @@ fn error_response_between_nodes_is_traced() {
     harness.inject(RequestMatch::api(ApiKey::BrokerHeartbeat).from_node(NodeId(2)).nth(1).then(stale));
     harness.run(5 * SECOND);
     let trace_text = harness.trace_text();
-    assert!(trace_text.contains("[2] BrokerHeartbeat refused by 100: STALE_BROKER_EPOCH"), "{trace_text}");
+    assert!(trace_text.contains("[2] BrokerHeartbeat rejected by 100: STALE_BROKER_EPOCH"), "{trace_text}");
 }
 
 #[test]

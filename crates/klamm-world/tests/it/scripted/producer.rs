@@ -251,7 +251,7 @@ fn invalid_configuration_and_unsupported_operations_are_rejected() {
     let producer = harness.producer(invalid);
     let op = harness.send(producer, "a");
     let error = harness.result(producer, op).unwrap_err();
-    assert_eq!(error, ClientError::Unsupported("enable.idempotence asks for acks=all".to_owned()));
+    assert_eq!(error, ClientError::Unsupported("enable.idempotence requires acks=all".to_owned()));
     let op = harness.start_op(harness.admin, ClientOp::Flush);
     assert_eq!(harness.result(harness.admin, op).unwrap_err().name(), "UNSUPPORTED");
     harness.command(Command::StopClient(producer));

@@ -1,5 +1,6 @@
 //! DeleteShareGroupOffsets: deletes an empty share group's state for the given topics
-//! (`GroupMetadataManager.sharePartitionsEligibleForOffsetDeletion`, `completeDeleteShareGroupOffsets`).
+//! (`GroupMetadataManager.sharePartitionsEligibleForOffsetDeletion`,
+//! `completeDeleteShareGroupOffsets`).
 
 use klamm_common::{Ctx, ReplyTo, RequestContext};
 use klamm_sorted::SortedMap;

@@ -50,7 +50,7 @@ fn unknown_release_or_legacy_behavior_fails_start() {
     };
     assert_eq!(
         why(Cluster::builder().kafka_version("2.8")),
-        "there is no profile of Kafka \"2.8\": klamm behaves as 3.3 to 4.4; the nearest is 3.3"
+        "unsupported Kafka version \"2.8\": klamm supports 3.3 to 4.4; the nearest is 3.3"
     );
     assert_eq!(
         why(Cluster::builder().era("elr=perhaps")),

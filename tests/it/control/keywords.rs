@@ -7,7 +7,7 @@ use super::Api;
 
 /// Returns the example at the end of a keyword's description.
 fn example(description: &str) -> Option<String> {
-    let (_, example) = description.split_once("In scenario syntax:\n\n")?;
+    let (_, example) = description.split_once("Example:\n\n")?;
     Some(example.lines().map(|line| line.trim_start_matches("    ")).collect::<Vec<_>>().join("\n"))
 }
 

@@ -169,7 +169,7 @@ impl fmt::Display for GroupEvent {
                 write!(f, "group {group} epoch {epoch}: {cause}")
             }
             Self::TargetAssignmentComputed { group, epoch } => {
-                write!(f, "group {group} target assignment computed for epoch {epoch}")
+                write!(f, "group {group} target of epoch {epoch} computed")
             }
             Self::MemberReconciled { group, member, epoch, state, assigned, revoking } => {
                 write!(f, "group {group} member {member} epoch {epoch} {state}: has [")?;

@@ -9,6 +9,7 @@
 mod client;
 mod digest;
 mod event;
+mod former_line;
 mod group;
 mod hash;
 mod names;

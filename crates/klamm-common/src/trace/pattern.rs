@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::former_line::line_contains;
 use super::{EventKind, TraceEvent, TraceKind};
 use crate::ids::{NodeId, TopicPartition};
 use crate::time::Timestamp;
@@ -97,13 +98,13 @@ impl TracePattern {
             && self.node.is_none_or(|node| event.node == Some(node))
             && self.matches_topic_partition(&event.kind)
             && self.kind.is_none_or(|kind| event.kind.kind() == kind)
-            && self.text.as_deref().is_none_or(|text| event.kind.to_string().contains(text))
+            && self.text.as_deref().is_none_or(|text| line_contains(&event.kind, text))
     }
 
     /// Returns whether an event fails exactly one condition: text, partition, node, time or kind. A
     /// different kind counts as a near match only if the pattern has a text and that text matches.
     pub fn nearly_matches(&self, event: &TraceEvent) -> bool {
-        let text_matches = self.text.as_deref().is_none_or(|text| event.kind.to_string().contains(text));
+        let text_matches = self.text.as_deref().is_none_or(|text| line_contains(&event.kind, text));
         let is_of_kind = self.kind.is_none_or(|kind| event.kind.kind() == kind);
         let in_time =
             self.from.is_none_or(|from| event.at >= from) && self.to.is_none_or(|to| event.at <= to);

@@ -12,7 +12,7 @@ export interface Scene {
   from?: string;
   to?: string;
   /**
-   * Whether to ask for predictions. If so, the steps before the answer are only seen when stepping
+   * Whether to ask for predictions. If so, the steps before the result are only seen when stepping
    * back.
    */
   asks: boolean;

@@ -52,7 +52,7 @@ export function App() {
     setQuestion(null);
     store.show({ at: to });
   };
-  // After an answer, show every step up to the expectation without asking again.
+  // After a prediction, show every step up to the expectation without asking again.
   const isAnswered = guessed?.branch === branch && at > guessed.from && at < guessed.quiz.row;
   const next = () => {
     const found = predicts && run && !asked && !isAnswered ? quiz(run, at) : null;

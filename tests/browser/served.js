@@ -60,7 +60,7 @@ await browse(chromium, /^(http:\/\/127\.0\.0\.1:|blob:)/, async (open, errors) =
 
   // The explanation is updated when the state changes.
   await page.getByRole("button", { name: "Explain orders-0" }).click();
-  const reasons = page.locator(".why section", { hasText: "Leader" });
+  const reasons = page.locator(".why section", { has: page.getByRole("heading", { name: "Leader", exact: true }) });
   await reasons.getByText("Broker 2 is the leader of orders-0 in leader epoch 1.").waitFor();
   await page.getByRole("button", { name: "Crash broker 2", exact: true }).click();
   await reasons.getByText("Just now, broker 2 crashed.").waitFor();

@@ -88,7 +88,7 @@ async function plays(page) {
   await page.getByRole("button", { name: "Explain orders-0" }).click();
   const reasons = page.locator(".why section", { hasText: "High watermark" });
   await reasons.getByText("have not replicated offset 3 yet").waitFor();
-  await reasons.getByText("was set: cut 1 <-> 3").waitFor();
+  await reasons.getByText("was injected: cut 1 <-> 3").waitFor();
 
   // The leader crashes, and the election has a cause. The second click does not wait for the first
   // to finish.

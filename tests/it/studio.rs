@@ -25,9 +25,12 @@ fn interactive_session_exports_runnable_scenario() {
     assert_eq!(browser::test_studio(&page, &mine).unwrap(), "OK");
     let mut klamm = Command::new(serve::binary().unwrap());
     let output = klamm.args(["scenario", "run"]).arg(&mine).output().unwrap();
-    let told = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{told}{}", String::from_utf8_lossy(&output.stderr));
-    assert!(told.contains("crash 1") && told.contains("p <i>late</i>: DISCONNECTED"), "{told}");
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{stdout}{}", String::from_utf8_lossy(&output.stderr));
+    assert!(
+        stdout.contains("crash 1") && stdout.contains("p: \"<i>late</i>\" failed with DISCONNECTED"),
+        "{stdout}"
+    );
 }
 
 #[test]

@@ -90,7 +90,7 @@ impl InFlightBatch {
         }
     }
 
-    /// Like [`Batch::runs`], with mutable states.
+    /// Like [`Self::runs`], with mutable states.
     pub(crate) fn runs_mut(&mut self) -> Vec<(i64, i64, &mut InFlightState)> {
         match &mut self.states {
             States::Shared(state) => vec![(self.first, self.last, state)],

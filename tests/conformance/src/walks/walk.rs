@@ -121,7 +121,7 @@ impl Walk {
         self.s.at(&self.label, step.version, request)
     }
 
-    /// Like [`call`](Self::ask), but lets a closure redact the response before it is recorded.
+    /// Like [`call`](Self::call), but lets a closure redact the response before it is recorded.
     pub(super) fn call_redacted<R: Request<Response: std::fmt::Debug + Clone>>(
         &mut self,
         step: &Step,

@@ -314,7 +314,7 @@ fn joined(w: &mut Walk, of: &'static str, symbol: &'static str, response: Option
 
 /// Clears the id of an unknown or fenced member, as clients do before they rejoin. Kafka returns
 /// `UNKNOWN_SERVER_ERROR` when a member joins with an instance id that it did not have before,
-/// which is a [known difference](super::super::Meant).
+/// which is a [known difference](super::super::KnownWalkDifference).
 fn reset_if_fenced(w: &mut Walk, of: &'static str, symbol: &'static str, error: Option<i16>) {
     let fatal = [ErrorCode::UnknownMemberId, ErrorCode::FencedInstanceId, ErrorCode::UnknownServerError];
     let fatal = fatal.map(ErrorCode::code);

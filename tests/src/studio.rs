@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
@@ -75,6 +76,9 @@ pub fn lint(directory: &Path) -> Result<()> {
 ///
 /// Fails if a program is missing or compilation fails.
 pub fn build(audience: BuildVariant) -> Result<PathBuf> {
+    // The tests of one process share the temporary file below.
+    static BUILDING: Mutex<()> = Mutex::new(());
+    let _guard = BUILDING.lock().unwrap_or_else(PoisonError::into_inner);
     install()?;
     let module = engine::build(audience)?;
     let page = module.with_file_name("index.html");

@@ -9,7 +9,7 @@ use std::time::Instant;
 use klamm_sorted::SortedMap;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use crate::access::SecurityConfigError;
+use crate::security_config::SecurityConfigError;
 
 /// A client's TLS configuration.
 #[derive(Debug, Clone, Copy)]

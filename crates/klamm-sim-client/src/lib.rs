@@ -3,23 +3,23 @@
 //!
 //! A [`Client`] is a state machine without sockets, clocks or threads. Its driver passes events to
 //! [`Client::step`], which returns the requests to send, the connections to close and the history
-//! entries. `klamm-world` drives clients over its simulated network; an [`StandaloneClient`] can be
+//! entries. `klamm-world` drives clients over its simulated network; a [`StandaloneClient`] can be
 //! driven against any broker.
 //!
 //! Load clients run one workload for their whole lifetime and keep a report. [`scripted`] clients
-//! run the operations that they are given and record them in a history. This crate does not depend
-//! on the broker, controller or log crates, so a client cannot read their state.
+//! run the operations that they are given and record them in a history. Both are built on [`rules`].
+//! This crate does not depend on the broker, controller or log crates, so a client cannot read
+//! their state.
 
-mod aborted;
 mod address;
 mod client;
 mod ctx;
 mod load;
 pub mod login;
+pub mod rules;
 pub mod scripted;
 mod standalone;
 
-pub use aborted::AbortedTxnFilter;
 pub use address::{ClientId, is_client, node_of, owner};
 pub use client::{Client, ClientEvent, ClientSpec};
 pub use ctx::{Actions, DELIVERY_TIMEOUT, OutgoingRequest};
@@ -27,4 +27,5 @@ pub use load::{
     Acknowledged, ConsumerReport, ConsumerSpec, ProducerReport, ProducerSpec, SeenRecord, TransactionOutcome,
     TransactionalReport, TransactionalSpec, WatcherSpec, read_key,
 };
+pub use rules::AbortedTxnFilter;
 pub use standalone::{ClientInput, ClientOutput, StandaloneClient};

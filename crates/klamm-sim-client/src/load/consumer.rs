@@ -3,17 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
 use klamm_common::{NodeId, Timestamp};
-use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
-use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
-use klamm_wire::{ApiKey, ErrorCode, RecordBatch, Request, Response, StrBytes};
+use klamm_wire::{ApiKey, ErrorCode, FetchPartition, Response, StrBytes};
 
 use super::leaders::Leaders;
-use crate::aborted::AbortedTxnFilter;
 use crate::ctx::{ClientCtx, RETRY_BACKOFF};
-
-const FETCH_VERSION: i16 = 12;
+use crate::rules::fetch::{self, FetchConfig, FetchedBatch};
 
 /// The configuration of a load consumer.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -127,10 +122,7 @@ impl Consumer {
                 continue;
             }
             match partition.error_code {
-                ErrorCode::None => {
-                    let aborted = AbortedTxnFilter::new(partition.aborted_transactions.unwrap_or_default());
-                    self.read(index, join(partition.records), partition.high_watermark, aborted);
-                }
+                ErrorCode::None => self.read(index, &partition),
                 ErrorCode::OffsetOutOfRange => {
                     self.report.resets += 1;
                     // Skip to the log start offset if the broker returned one; otherwise retry from
@@ -168,51 +160,24 @@ impl Consumer {
                 self.leaders.of(*index) == Some(broker) && partition.retry_at <= ctx.now
             })
             .map(|(index, partition)| {
-                FetchPartition::default()
-                    .with_partition(i32::try_from(index).unwrap_or(i32::MAX))
-                    .with_current_leader_epoch(-1)
-                    .with_last_fetched_epoch(-1)
-                    .with_log_start_offset(-1)
-                    .with_fetch_offset(partition.position)
-                    .with_partition_max_bytes(1 << 20)
+                let index = i32::try_from(index).unwrap_or(i32::MAX);
+                fetch::partition(index, partition.position, fetch::MAX_PARTITION_BYTES)
             })
             .collect();
         if partitions.is_empty() {
             return;
         }
-        let topic =
-            FetchTopic::default().with_topic(TopicName(self.spec.topic.clone())).with_partitions(partitions);
-        let request = FetchRequest::default()
-            .with_replica_id(BrokerId(-1))
-            .with_max_wait_ms(self.spec.max_wait_ms)
-            .with_min_bytes(1)
-            .with_max_bytes(50 << 20)
-            .with_isolation_level(self.spec.read_committed.into())
-            .with_session_id(0)
-            .with_session_epoch(-1)
-            .with_topics(vec![topic]);
-        let correlation_id = ctx.send_request(broker, ApiKey::Fetch, FETCH_VERSION, Request::Fetch(request));
+        let request = FetchConfig::new(self.spec.max_wait_ms, self.spec.read_committed)
+            .request(vec![fetch::topic(&self.spec.topic, partitions)]);
+        let correlation_id = ctx.send_request(broker, ApiKey::Fetch, fetch::TOPIC_NAME_VERSION, request);
         self.fetching.insert(correlation_id, broker);
     }
 
-    fn read(&mut self, index: usize, mut rest: Bytes, high_watermark: i64, mut aborted: AbortedTxnFilter) {
-        let partition = i32::try_from(index).unwrap_or(i32::MAX);
-        while !rest.is_empty() {
-            let batch = match RecordBatch::read(&rest) {
-                Ok(Some(batch)) => batch,
-                // A partial batch at the end of a response is fetched again in full.
-                Ok(None) => return,
-                Err(error) => {
-                    self.report_violation(format!("partition {partition}: {error}"));
-                    return;
-                }
-            };
-            rest = rest.slice(batch.size()..);
-            let hidden = if self.spec.read_committed { aborted.should_skip(&batch) } else { Ok(false) };
-            let read =
-                hidden.and_then(|hidden| self.read_batch(index, partition, &batch, high_watermark, hidden));
-            if let Err(error) = read {
-                self.report_violation(format!("partition {partition}: {error}"));
+    fn read(&mut self, index: usize, response: &FetchPartition) {
+        for fetched in fetch::batches(response, self.spec.read_committed) {
+            let fetched = fetched.map_err(|error| error.to_string());
+            if let Err(error) = fetched.and_then(|fetched| self.read_batch(index, response, &fetched)) {
+                self.report.contradictions.push(format!("partition {}: {error}", response.partition));
             }
         }
     }
@@ -220,49 +185,36 @@ impl Consumer {
     fn read_batch(
         &mut self,
         index: usize,
-        partition: i32,
-        batch: &RecordBatch,
-        high_watermark: i64,
-        hidden: bool,
+        response: &FetchPartition,
+        fetched: &FetchedBatch,
     ) -> Result<(), String> {
-        if !batch.crc_holds() {
-            return Err(format!("the batch at offset {} has an invalid CRC", batch.header.base_offset));
+        if !fetched.batch.crc_holds() {
+            return Err(format!(
+                "the batch at offset {} has an invalid CRC",
+                fetched.batch.header.base_offset
+            ));
         }
-        let records = batch.records(64 << 20).map_err(|error| error.to_string())?;
-        let seen = self.report.records.entry(partition).or_default();
-        for record in &records {
-            let record = record.map_err(|error| error.to_string())?;
-            let offset = batch.header.base_offset + i64::from(record.offset_delta);
-            let position = &mut self.partitions[index].position;
-            if offset < *position {
-                continue;
+        let seen = self.report.records.entry(response.partition).or_default();
+        let position = &mut self.partitions[index].position;
+        let (high_watermark, mut uncommitted) = (response.high_watermark, None);
+        let read = fetched.for_each_record(*position, |offset, record| {
+            if uncommitted.is_some() {
+                return;
             }
             *position = offset + 1;
-            if offset >= high_watermark {
-                return Err(format!(
-                    "offset {offset} was returned although the high watermark is {high_watermark}"
-                ));
-            }
-            if hidden || batch.header.is_control() {
-                continue;
-            }
             let client = record.key.and_then(|key| Some(u32::from_be_bytes(*key.first_chunk()?)));
             let value = record.value.and_then(|value| Some(u64::from_be_bytes(value.try_into().ok()?)));
-            let (Some(producer), Some(number)) = (client, value) else { continue };
-            seen.push(SeenRecord { offset, producer, number });
+            if offset >= high_watermark {
+                uncommitted = Some(offset);
+            } else if let (true, Some(producer), Some(number)) = (fetched.is_visible, client, value) {
+                seen.push(SeenRecord { offset, producer, number });
+            }
+        });
+        match uncommitted {
+            Some(offset) => {
+                Err(format!("offset {offset} was returned although the high watermark is {high_watermark}"))
+            }
+            None => read.map_err(|error| error.to_string()),
         }
-        Ok(())
     }
-
-    fn report_violation(&mut self, message: String) {
-        self.report.contradictions.push(message);
-    }
-}
-
-/// Concatenates the record slices of a response, as they would arrive over a socket.
-fn join(mut slices: Vec<Bytes>) -> Bytes {
-    if slices.len() == 1 {
-        return slices.remove(0);
-    }
-    slices.concat().into()
 }

@@ -1,11 +1,11 @@
 //! A client's cached partition leaders for one topic.
 
 use klamm_common::{NodeId, Timestamp};
-use klamm_wire::messages::metadata_request::MetadataRequestTopic;
-use klamm_wire::messages::{MetadataRequest, ResponseKind, TopicName};
-use klamm_wire::{ApiKey, Request, Response, StrBytes};
+use klamm_wire::messages::ResponseKind;
+use klamm_wire::{ApiKey, Response, StrBytes};
 
 use crate::ctx::{ClientCtx, RETRY_BACKOFF};
+use crate::rules::{metadata, response_kind};
 
 const VERSION: i16 = 12;
 
@@ -49,10 +49,8 @@ impl Leaders {
             return;
         }
         let Some(broker) = ctx.random_broker() else { return };
-        let topic = MetadataRequestTopic::default().with_name(Some(TopicName(self.topic.clone())));
-        let request = MetadataRequest::default().with_topics(Some(vec![topic]));
-        self.in_flight =
-            Some(ctx.send_request(broker, ApiKey::Metadata, VERSION, Request::Metadata(request)));
+        let request = metadata::request([&self.topic], true);
+        self.in_flight = Some(ctx.send_request(broker, ApiKey::Metadata, VERSION, request));
         self.refresh_at = None;
     }
 
@@ -76,8 +74,7 @@ impl Leaders {
 
     /// Updates the leaders. Returns `false` if some partition's leader is still unknown.
     fn update(&mut self, response: &Response) -> bool {
-        let Response::Other(response) = response else { return false };
-        let ResponseKind::Metadata(response) = &**response else { return false };
+        let Some(ResponseKind::Metadata(response)) = response_kind(response) else { return false };
         let Some(topic) = response.topics.first() else { return false };
         if topic.error_code != 0 || topic.partitions.is_empty() {
             return false;
@@ -85,7 +82,7 @@ impl Leaders {
         self.leaders.resize(self.leaders.len().max(topic.partitions.len()), None);
         let mut complete = true;
         for partition in &topic.partitions {
-            let leader = (partition.leader_id.0 >= 0).then_some(NodeId(partition.leader_id.0));
+            let leader = metadata::leader(partition.leader_id);
             complete &= leader.is_some();
             let known =
                 usize::try_from(partition.partition_index).ok().and_then(|index| self.leaders.get_mut(index));

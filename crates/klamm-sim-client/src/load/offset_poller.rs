@@ -4,16 +4,13 @@ use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
-use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName};
-use klamm_wire::{ApiKey, Request, Response, StrBytes};
+use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use super::leaders::Leaders;
 use crate::ctx::{ClientCtx, RETRY_BACKOFF};
+use crate::rules::{errors, offsets};
 
 const VERSION: i16 = 7;
-/// The ListOffsets timestamp for the latest offset.
-const LATEST: i64 = -1;
 
 /// The configuration of a client that polls end offsets.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,21 +57,11 @@ impl OffsetPoller {
     /// Sends ListOffsets for all partitions that a broker leads.
     fn send_list_offsets(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
         let led = (0..self.leaders.partitions()).filter(|index| self.leaders.of(*index) == Some(broker));
-        let partitions: Vec<_> = led
-            .map(|index| {
-                ListOffsetsPartition::default()
-                    .with_partition_index(i32::try_from(index).unwrap_or(i32::MAX))
-                    .with_current_leader_epoch(-1)
-                    .with_timestamp(LATEST)
-            })
-            .collect();
+        let partitions: Vec<_> = led.map(|index| (i32::try_from(index).unwrap_or(i32::MAX), -1)).collect();
         if partitions.is_empty() {
             return;
         }
-        let topic = ListOffsetsTopic::default()
-            .with_name(TopicName(self.spec.topic.clone()))
-            .with_partitions(partitions);
-        let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
+        let request = offsets::list_offsets(&self.spec.topic, partitions, offsets::LATEST, false);
         let correlation_id =
             ctx.send_request(broker, ApiKey::ListOffsets, VERSION, Request::ListOffsets(request));
         self.in_flight.insert(correlation_id, broker);
@@ -92,16 +79,7 @@ impl OffsetPoller {
         if self.in_flight.remove(&correlation_id).is_none() {
             return;
         }
-        let succeeded = match &response {
-            Some(Response::Other(kind)) => match &**kind {
-                ResponseKind::ListOffsets(response) => {
-                    response.topics.iter().flat_map(|topic| &topic.partitions).all(|p| p.error_code == 0)
-                }
-                _ => false,
-            },
-            _ => false,
-        };
-        if !succeeded {
+        if response.is_none_or(|response| errors::first_error(&response) != ErrorCode::None) {
             self.leaders.refresh(ctx.now);
             self.next_poll_at = self.next_poll_at.min(ctx.now + RETRY_BACKOFF);
         }

@@ -9,15 +9,14 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::time::Duration;
 
-use klamm_common::Timestamp;
-use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use klamm_wire::messages::{InitProducerIdRequest, ProduceRequest, ProducerId, ResponseKind, TopicName};
-use klamm_wire::record::builder::BatchBuilder;
+use klamm_common::{Timestamp, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use super::leaders::Leaders;
 use crate::address::ClientId;
 use crate::ctx::{ClientCtx, DELIVERY_TIMEOUT, RETRY_BACKOFF};
+use crate::rules::produce::{self, Produce};
+use crate::rules::{ProducerIdAndEpoch, Sequences, errors, transaction};
 
 const PRODUCE_VERSION: i16 = 11;
 const INIT_VERSION: i16 = 4;
@@ -75,8 +74,7 @@ pub(crate) struct Producer {
     client: ClientId,
     spec: ProducerSpec,
     leaders: Leaders,
-    /// Producer id and epoch.
-    id_and_epoch: Option<(i64, i16)>,
+    id_and_epoch: Option<ProducerIdAndEpoch>,
     init_in_flight: Option<i32>,
     init_retry_at: Timestamp,
     partitions: Vec<Partition>,
@@ -92,13 +90,7 @@ pub(crate) struct Producer {
 #[derive(Debug, Clone, Default)]
 struct Partition {
     unacked: VecDeque<Batch>,
-    /// The producer id and epoch that the sequence numbers belong to.
-    id_and_epoch: Option<(i64, i16)>,
-    next_sequence: i32,
-    /// The last acknowledged sequence number, or -1.
-    last_acked: i32,
-    /// The sequence number after the batches that expired with an unknown outcome.
-    unresolved: Option<i32>,
+    sequences: Sequences,
     /// Whether the sequence has a gap, which requires an epoch bump.
     has_gap: bool,
     retry_at: Timestamp,
@@ -130,17 +122,14 @@ impl Partition {
 
     /// Assigns the next sequence number to a batch that is about to be sent for the first time.
     fn assign_sequence(&mut self, at: usize) {
-        self.unacked[at].sequence = Some(self.next_sequence);
-        // Sequences wrap to 0 (`DefaultRecordBatch.incrementSequence`).
-        self.next_sequence = self.next_sequence.checked_add(self.unacked[at].records() as i32).unwrap_or(0);
+        let batch = &mut self.unacked[at];
+        batch.sequence = Some(self.sequences.take(batch.records() as i32));
     }
 
     /// Restarts the sequence at 0 and renumbers the batches that were already sent
     /// (`TxnPartitionEntry.startSequencesAtBeginning`).
-    fn restart_sequences(&mut self, id_and_epoch: Option<(i64, i16)>) {
-        self.id_and_epoch = id_and_epoch;
-        self.next_sequence = 0;
-        self.last_acked = -1;
+    fn restart_sequences(&mut self, id_and_epoch: Option<ProducerIdAndEpoch>) {
+        self.sequences = Sequences::new(id_and_epoch);
         let numbered = self.unacked.iter().take_while(|batch| batch.sequence.is_some()).count();
         for at in 0..numbered {
             self.assign_sequence(at);
@@ -152,31 +141,21 @@ impl Partition {
     fn expire(&mut self, at: Timestamp) -> Option<Batch> {
         let batch = self.unacked.pop_front_if(|batch| batch.created_at <= at)?;
         if let Some(sequence) = batch.sequence {
-            let next = sequence.saturating_add(batch.records() as i32);
-            self.unresolved = self.unresolved.max(Some(next));
+            self.sequences.mark_unresolved(sequence, batch.records() as i32);
         }
         Some(batch)
     }
 
-    /// Checks whether expired batches left a sequence gap, once no sent batch is pending
-    /// (`maybeResolveSequences`).
+    /// Checks whether expired batches left a sequence gap, once no sent batch is pending.
     fn resolve(&mut self) {
-        if self.unresolved.is_some() && !self.has_sequenced_batches() {
-            self.unresolved = None;
-            self.has_gap |= self.next_sequence.wrapping_sub(self.last_acked) != 1;
-        }
+        self.has_gap |= !self.has_sequenced_batches() && self.sequences.resolve();
     }
 
-    /// Handles `OUT_OF_ORDER_SEQUENCE_NUMBER` for a batch. It indicates a gap, unless an earlier
-    /// batch is still pending or the expected sequence is unknown (`canRetry`).
+    /// Handles `OUT_OF_ORDER_SEQUENCE_NUMBER` for a batch.
     fn out_of_order(&mut self, at: usize) {
         let batch = &self.unacked[at];
-        let Some(sequence) = batch.sequence else { return };
-        let is_next = sequence.wrapping_sub(self.last_acked) == 1;
-        self.has_gap |= match self.unresolved {
-            None => is_next && !batch.renumbered,
-            Some(unresolved) => sequence == unresolved,
-        };
+        self.has_gap |=
+            batch.sequence.is_some_and(|sequence| self.sequences.is_gap(sequence, batch.renumbered));
     }
 }
 
@@ -246,15 +225,12 @@ impl Producer {
         if self.init_in_flight == Some(correlation_id) {
             self.init_in_flight = None;
             self.init_retry_at = ctx.now + RETRY_BACKOFF;
-            if let Some(Response::Other(response)) = response
-                && let ResponseKind::InitProducerId(response) = *response
-                && response.error_code == 0
-            {
-                self.id_and_epoch = Some((response.producer_id.0, response.producer_epoch));
-            }
+            self.id_and_epoch = response.as_ref().and_then(transaction::assigned_producer);
             return;
         }
-        let (error, base_offset) = response.map_or((None, -1), |response| outcome(&response));
+        let partition = response.as_ref().and_then(produce::partition_response);
+        let error = partition.map(|partition| errors::for_code(partition.error_code));
+        let base_offset = partition.map_or(-1, |partition| partition.base_offset);
         self.on_produce_response(ctx, correlation_id, error, base_offset);
     }
 
@@ -267,16 +243,8 @@ impl Producer {
             return;
         }
         let Some(broker) = ctx.random_broker() else { return };
-        let request = InitProducerIdRequest::default()
-            .with_transactional_id(None)
-            .with_producer_id(ProducerId(-1))
-            .with_producer_epoch(-1);
-        self.init_in_flight = Some(ctx.send_request(
-            broker,
-            ApiKey::InitProducerId,
-            INIT_VERSION,
-            Request::InitProducerId(request),
-        ));
+        let request = transaction::init_idempotent_producer();
+        self.init_in_flight = Some(ctx.send_request(broker, ApiKey::InitProducerId, INIT_VERSION, request));
     }
 
     /// Expires the batches that are older than `delivery.timeout.ms`.
@@ -299,10 +267,9 @@ impl Producer {
             return;
         }
         // When the epoch is exhausted, a new producer id is requested.
-        self.id_and_epoch = self.id_and_epoch.and_then(|(id, epoch)| Some((id, epoch.checked_add(1)?)));
+        self.id_and_epoch = self.id_and_epoch.and_then(ProducerIdAndEpoch::bumped);
         for partition in self.partitions.iter_mut().filter(|partition| partition.has_gap) {
             partition.has_gap = false;
-            partition.unresolved = None;
             partition.restart_sequences(self.id_and_epoch);
         }
     }
@@ -351,19 +318,16 @@ impl Producer {
                 at += 1;
                 continue;
             }
-            if self.spec.idempotent {
-                // Follows `RecordAccumulator.shouldStopDrainBatchesForPartition`.
-                let stale = partition.id_and_epoch != self.id_and_epoch;
+            if let Some(current) = self.id_and_epoch {
+                let producer = partition.sequences.producer();
                 let has_sequenced_batches = partition.has_sequenced_batches();
                 match partition.unacked[at].sequence {
                     Some(_) if at > 0 => return,
-                    Some(_) if partition.id_and_epoch.is_none() => {
-                        partition.restart_sequences(self.id_and_epoch)
-                    }
+                    Some(_) if producer.is_none() => partition.restart_sequences(self.id_and_epoch),
                     Some(_) => {}
-                    None if partition.unresolved.is_some() || (stale && has_sequenced_batches) => return,
+                    None if partition.sequences.blocks_new_batch(current, has_sequenced_batches) => return,
                     None => {
-                        if stale {
+                        if producer != self.id_and_epoch {
                             partition.restart_sequences(self.id_and_epoch);
                         }
                         partition.assign_sequence(at);
@@ -372,11 +336,12 @@ impl Producer {
             } else if partition.unacked.range(at..).any(|batch| batch.in_flight.is_some()) {
                 return;
             }
-            let id_and_epoch = partition.id_and_epoch;
+            let id_and_epoch = partition.sequences.producer();
             let batch = &mut partition.unacked[at];
             self.report.retries += u64::from(batch.sent_before);
             (batch.sent_before, batch.renumbered) = (true, false);
-            let request = produce(&self.spec, self.client, id_and_epoch, index, batch, ctx.wall.millis());
+            let request =
+                produce_request(&self.spec, self.client, id_and_epoch, index, batch, ctx.wall.millis());
             if self.spec.acks == 0 {
                 ctx.send_without_response(leader, ApiKey::Produce, PRODUCE_VERSION, request);
                 if let Some(batch) = partition.unacked.remove(at) {
@@ -406,10 +371,9 @@ impl Producer {
         let batch = &partition.unacked[at];
         let (values, records) = (batch.values.clone(), batch.records());
         match error {
-            Some(ErrorCode::None | ErrorCode::DuplicateSequenceNumber) => {
+            Some(error) if errors::is_acknowledgement(error) => {
                 if let Some(sequence) = batch.sequence {
-                    let last = sequence.saturating_add(records as i32 - 1);
-                    partition.last_acked = partition.last_acked.max(last);
+                    partition.sequences.on_acknowledged(sequence, records as i32);
                 }
                 partition.unacked.remove(at);
                 partition.retry_at = Timestamp::ZERO;
@@ -434,43 +398,21 @@ impl Producer {
     }
 }
 
-fn produce(
+fn produce_request(
     spec: &ProducerSpec,
     client: ClientId,
-    id_and_epoch: Option<(i64, i16)>,
+    id_and_epoch: Option<ProducerIdAndEpoch>,
     partition: usize,
     batch: &Batch,
     wall: i64,
 ) -> Request {
-    let mut builder = BatchBuilder::new();
-    if let (Some((id, epoch)), Some(sequence)) = (id_and_epoch, batch.sequence) {
-        builder = builder.producer(id, epoch, sequence);
-    }
-    for value in batch.values.clone() {
-        builder.push(wall, Some(&client.0.to_be_bytes()), Some(&value.to_be_bytes()), &[]);
-    }
-    let records = builder.build().expect("uncompressed batches always build").to_bytes();
-    let data = PartitionProduceData::default()
-        .with_index(i32::try_from(partition).unwrap_or(i32::MAX))
-        .with_records(Some(records));
-    let topic =
-        TopicProduceData::default().with_name(TopicName(spec.topic.clone())).with_partition_data(vec![data]);
-    let request = ProduceRequest::default()
-        .with_transactional_id(None)
-        .with_acks(spec.acks)
-        .with_timeout_ms(30_000)
-        .with_topic_data(vec![topic]);
-    Request::Produce(request)
-}
-
-/// Returns the error and base offset of the only partition in a Produce response.
-fn outcome(response: &Response) -> (Option<ErrorCode>, i64) {
-    let Response::Other(response) = response else { return (None, -1) };
-    let ResponseKind::Produce(response) = &**response else { return (None, -1) };
-    let partition = response.responses.first().and_then(|topic| topic.partition_responses.first());
-    partition.map_or((None, -1), |partition| {
-        let error = ErrorCode::from_code(partition.error_code).unwrap_or(ErrorCode::UnknownServerError);
-        (Some(error), partition.base_offset)
+    let partition = TopicPartition::new(spec.topic.clone(), i32::try_from(partition).unwrap_or(i32::MAX));
+    let produce =
+        Produce { sequence: id_and_epoch.zip(batch.sequence), ..Produce::new(partition, spec.acks) };
+    produce.request(|builder| {
+        for value in batch.values.clone() {
+            builder.push(wall, Some(&client.0.to_be_bytes()), Some(&value.to_be_bytes()), &[]);
+        }
     })
 }
 
@@ -478,8 +420,8 @@ fn outcome(response: &Response) -> (Option<ErrorCode>, i64) {
 mod tests {
     use super::*;
 
-    const FIRST: Option<(i64, i16)> = Some((7, 0));
-    const SECOND: Option<(i64, i16)> = Some((7, 1));
+    const FIRST: Option<ProducerIdAndEpoch> = Some(ProducerIdAndEpoch { id: 7, epoch: 0 });
+    const SECOND: Option<ProducerIdAndEpoch> = Some(ProducerIdAndEpoch { id: 7, epoch: 1 });
 
     /// Returns five batches of two records each. The first three were sent in the first epoch.
     fn partition() -> Partition {
@@ -526,12 +468,12 @@ mod tests {
         partition.out_of_order(1);
         assert!(!partition.has_gap, "the second batch is sent first");
         partition.resolve();
-        assert_eq!(partition.unresolved, Some(2), "other batches are still pending");
+        assert!(partition.sequences.is_unresolved(), "other batches are still pending");
         let mut written = partition.clone();
         written.unacked.drain(..2);
-        written.last_acked = 5;
+        written.sequences.on_acknowledged(4, 2);
         written.resolve();
-        assert_eq!((written.unresolved, written.has_gap), (None, false));
+        assert_eq!((written.sequences.is_unresolved(), written.has_gap), (false, false));
         partition.out_of_order(0);
         assert!(partition.has_gap, "the batch after the expired one is rejected");
     }
@@ -541,6 +483,6 @@ mod tests {
         let mut partition = partition();
         while partition.expire(Timestamp(4)).is_some() {}
         partition.resolve();
-        assert_eq!((partition.unresolved, partition.has_gap), (None, true));
+        assert_eq!((partition.sequences.is_unresolved(), partition.has_gap), (false, true));
     }
 }

@@ -3,15 +3,15 @@
 
 use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::messages::metadata_request::MetadataRequestTopic;
+use klamm_wire::messages::ResponseKind;
 use klamm_wire::messages::metadata_response::MetadataResponseTopic;
-use klamm_wire::messages::{MetadataRequest, ResponseKind, TopicName};
-use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes, Uuid};
+use klamm_wire::{ApiKey, ErrorCode, Response, StrBytes, Uuid};
 
 use super::backoff::Backoff;
 use super::network_client::NetworkClient;
 use super::settings::ClientSettings;
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::{errors, metadata};
 
 const VERSION: i16 = 13;
 
@@ -155,13 +155,8 @@ impl Metadata {
             return;
         }
         let Some(broker) = network.least_loaded(ctx) else { return };
-        let topic =
-            |name: &StrBytes| MetadataRequestTopic::default().with_name(Some(TopicName(name.clone())));
-        let request = MetadataRequest::default()
-            .with_allow_auto_topic_creation(self.auto_create)
-            .with_topics(Some(self.requested_topics.iter().map(topic).collect()));
+        let request = metadata::request(&self.requested_topics, self.auto_create);
         let version = network.version(broker, ApiKey::Metadata, VERSION);
-        let request = Request::Metadata(request);
         self.in_flight =
             Some(ctx.send_with_timeout(broker, ApiKey::Metadata, version, request, self.request_timeout));
         self.needs_update = false;
@@ -208,7 +203,7 @@ impl Metadata {
     fn update_topic(&mut self, received: &MetadataResponseTopic) {
         let Some(name) = &received.name else { return };
         let topic = self.topics.entry(name.0.clone()).or_default();
-        let error = ErrorCode::from_code(received.error_code).unwrap_or(ErrorCode::UnknownServerError);
+        let error = errors::for_code(received.error_code);
         let recreated = !received.topic_id.is_nil() && received.topic_id != topic.id;
         self.changes += u64::from(topic.error != error || recreated);
         topic.error = error;
@@ -221,7 +216,7 @@ impl Metadata {
             topic.partitions.clear();
         }
         for partition in &received.partitions {
-            let leader = (partition.leader_id.0 >= 0).then_some(NodeId(partition.leader_id.0));
+            let leader = metadata::leader(partition.leader_id);
             let new = KnownLeader { leader, epoch: partition.leader_epoch };
             let known = topic.partitions.entry(partition.partition_index).or_insert_with(|| {
                 self.changes += 1;
@@ -233,7 +228,7 @@ impl Metadata {
             }
             self.changes += u64::from(*known != new);
             *known = new;
-            let error = ErrorCode::from_code(partition.error_code).unwrap_or(ErrorCode::UnknownServerError);
+            let error = errors::for_code(partition.error_code);
             self.needs_update |= error.is_retriable() && error != ErrorCode::ReplicaNotAvailable;
         }
     }

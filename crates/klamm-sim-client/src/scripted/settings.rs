@@ -7,6 +7,7 @@ use klamm_wire::StrBytes;
 
 use super::group::Assignor;
 use crate::login::Credentials;
+use crate::rules::offsets;
 
 /// The settings common to all scripted clients.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -213,8 +214,8 @@ impl OffsetReset {
     pub(super) const fn timestamp(self) -> Option<i64> {
         match self {
             Self::None => None,
-            Self::Earliest => Some(-2),
-            Self::Latest => Some(-1),
+            Self::Earliest => Some(offsets::EARLIEST),
+            Self::Latest => Some(offsets::LATEST),
         }
     }
 }

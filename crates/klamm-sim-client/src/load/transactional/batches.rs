@@ -1,14 +1,13 @@
 //! The batches of one transaction, and sending them to their partitions.
 
-use klamm_common::Timestamp;
+use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::SortedSet;
-use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use klamm_wire::messages::{ProduceRequest, ResponseKind, TopicName, TransactionalId};
-use klamm_wire::record::builder::BatchBuilder;
-use klamm_wire::{ApiKey, ErrorCode, Request, Response};
+use klamm_wire::{ApiKey, ErrorCode, Response};
 
-use super::{Transactional, TransactionalSpec, is_fencing_error};
+use super::{Transactional, TransactionalSpec};
 use crate::ctx::{ClientCtx, DELIVERY_TIMEOUT, RETRY_BACKOFF};
+use crate::rules::produce::{self, Produce};
+use crate::rules::{self, errors};
 
 #[derive(Debug, Clone)]
 pub(super) struct Transaction {
@@ -154,36 +153,24 @@ impl Transactional {
             let leader =
                 usize::try_from(batch.partition).ok().and_then(|index| self.output_leaders.of(index));
             let (true, Some(leader), Some(identity)) = (added, leader, self.id_and_epoch) else { continue };
-            let next = self.sequences.entry(batch.partition).or_default();
-            let sequence = *batch.sequence.get_or_insert_with(|| {
-                let sequence = *next;
-                // Sequences wrap to 0 (`DefaultRecordBatch.incrementSequence`).
-                *next = sequence.checked_add(batch.numbers.len() as i32).unwrap_or(0);
-                sequence
-            });
-            let mut builder = BatchBuilder::new().producer(identity.0, identity.1, sequence).transactional();
+            let sequences = self.sequences.entry(batch.partition).or_default();
+            let sequence = *batch.sequence.get_or_insert_with(|| sequences.take(batch.numbers.len() as i32));
             let mut key = [0; 16];
             key[..4].copy_from_slice(&self.client.0.to_be_bytes());
             key[4..12].copy_from_slice(&transaction.number.to_be_bytes());
             key[12..].copy_from_slice(&read.to_be_bytes());
-            for number in &batch.numbers {
-                builder.push(ctx.wall.millis(), Some(&key), Some(&number.to_be_bytes()), &[]);
-            }
-            let records = builder.build().expect("uncompressed batches always build").to_bytes();
-            let data =
-                PartitionProduceData::default().with_index(batch.partition).with_records(Some(records));
-            let topic = TopicProduceData::default()
-                .with_name(TopicName(self.spec.topic.clone()))
-                .with_partition_data(vec![data]);
-            let request = ProduceRequest::default()
-                .with_transactional_id(Some(TransactionalId(self.spec.id.clone())))
-                .with_acks(-1)
-                .with_timeout_ms(30_000)
-                .with_topic_data(vec![topic]);
-            // Since version 12, the leader adds its partition to the transaction.
-            let version = if self.spec.v2 { 12 } else { 11 };
-            batch.in_flight =
-                Some(ctx.send_request(leader, ApiKey::Produce, version, Request::Produce(request)));
+            let produce = Produce {
+                sequence: Some((identity, sequence)),
+                transactional_id: Some(self.spec.id.clone()),
+                ..Produce::new(TopicPartition::new(self.spec.topic.clone(), batch.partition), -1)
+            };
+            let request = produce.request(|builder| {
+                for number in &batch.numbers {
+                    builder.push(ctx.wall.millis(), Some(&key), Some(&number.to_be_bytes()), &[]);
+                }
+            });
+            let version = rules::transaction::version(ApiKey::Produce, self.spec.v2);
+            batch.in_flight = Some(ctx.send_request(leader, ApiKey::Produce, version, request));
         }
         self.transaction = Some(transaction);
     }
@@ -198,13 +185,15 @@ impl Transactional {
         let batch = transaction.batches.iter_mut().find(|batch| batch.in_flight == Some(correlation_id));
         let Some(batch) = batch else { return };
         batch.in_flight = None;
-        let error = response.map(error_of);
+        let error = response.map(|response| {
+            errors::for_code(produce::partition_response(response).map_or(-1, |it| it.error_code))
+        });
         match error {
-            Some(ErrorCode::None | ErrorCode::DuplicateSequenceNumber) => {
+            Some(error) if errors::is_acknowledgement(error) => {
                 batch.written = true;
                 self.phase_started_at = now;
             }
-            Some(error) if is_fencing_error(error) => self.on_fenced(now),
+            Some(error) if errors::is_fencing(error) => self.on_fenced(now),
             Some(ErrorCode::OutOfOrderSequenceNumber) if self.spec.hasty => {
                 batch.due = now + RETRY_BACKOFF;
             }
@@ -215,15 +204,6 @@ impl Transactional {
             }
         }
     }
-}
-
-/// Returns the error of the only partition in a Produce response.
-fn error_of(response: &Response) -> ErrorCode {
-    let Response::Other(kind) = response else { return ErrorCode::UnknownServerError };
-    let ResponseKind::Produce(response) = &**kind else { return ErrorCode::UnknownServerError };
-    let partition = response.responses.first().and_then(|topic| topic.partition_responses.first());
-    let code = partition.map_or(-1, |partition| partition.error_code);
-    ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError)
 }
 
 /// Parses the key of a record written by a transactional load producer into the client id, the

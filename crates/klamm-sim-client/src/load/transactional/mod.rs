@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use klamm_common::{NodeId, Rng, Timestamp};
-use klamm_wire::{ErrorCode, StrBytes};
+use klamm_wire::StrBytes;
 
 use self::batches::Transaction;
 pub use self::batches::read_key;
@@ -22,6 +22,7 @@ use self::requests::PendingRequest;
 use super::leaders::Leaders;
 use crate::address::ClientId;
 use crate::ctx::{ClientCtx, ClientResponse, DELIVERY_TIMEOUT, RETRY_BACKOFF};
+use crate::rules::{ProducerIdAndEpoch, Sequences};
 
 /// The configuration of a transactional load producer.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -120,10 +121,9 @@ pub(crate) struct Transactional {
     input_leaders: Option<Leaders>,
     coordinator: Option<NodeId>,
     group_coordinator: Option<NodeId>,
-    /// Producer id and epoch.
-    id_and_epoch: Option<(i64, i16)>,
-    /// The next sequence number for each partition.
-    sequences: BTreeMap<i32, i32>,
+    id_and_epoch: Option<ProducerIdAndEpoch>,
+    /// The sequence numbers of each partition.
+    sequences: BTreeMap<i32, Sequences>,
     /// The next input offset for each partition. Empty if the offsets must be fetched.
     positions: BTreeMap<i32, i64>,
     /// The input partition to read next.
@@ -346,16 +346,4 @@ impl Transactional {
     fn schedule_retry(&mut self, now: Timestamp) {
         self.retry_at = now + RETRY_BACKOFF;
     }
-}
-
-/// Returns `true` if the error means that this producer has been fenced.
-const fn is_fencing_error(error: ErrorCode) -> bool {
-    matches!(
-        error,
-        ErrorCode::InvalidProducerEpoch
-            | ErrorCode::ProducerFenced
-            | ErrorCode::InvalidProducerIdMapping
-            | ErrorCode::InvalidTxnState
-            | ErrorCode::TransactionCoordinatorFenced
-    )
 }

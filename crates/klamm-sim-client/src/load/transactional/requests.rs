@@ -1,37 +1,32 @@
 //! Requests from the transactional load producer to coordinators and to the leaders of its input
 //! topic.
 
-use klamm_common::NodeId;
-use klamm_wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
-use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
-use klamm_wire::messages::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
-use klamm_wire::messages::txn_offset_commit_request::{
-    TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
-};
-use klamm_wire::messages::{
-    AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, BrokerId, EndTxnRequest, FetchRequest,
-    FindCoordinatorRequest, GroupId, InitProducerIdRequest, OffsetFetchRequest, ProducerId, TopicName,
-    TransactionalId, TxnOffsetCommitRequest,
-};
+use klamm_common::{NodeId, TopicPartition};
+use klamm_wire::messages::GroupId;
 use klamm_wire::{ApiKey, Request, StrBytes};
 
 use super::{Phase, Transactional};
 use crate::ctx::ClientCtx;
+use crate::rules::fetch::{self, FetchConfig};
+use crate::rules::metadata::{self, CoordinatorType};
+use crate::rules::offsets;
+use crate::rules::transaction::{self, TransactionIdentity};
+
+const OFFSET_FETCH_VERSION: i16 = 8;
+/// The size limit of a Fetch response from the input topic.
+const FETCH_MAX_BYTES: i32 = 1 << 16;
 
 /// An in-flight request, with the context needed to handle its response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum PendingRequest {
-    /// FindCoordinator for the transactional id (`true`) or the group (`false`).
-    Coordinator(bool),
+    Coordinator(CoordinatorType),
     Init,
     Positions,
     Read(usize),
     AddPartitions(Vec<i32>),
     AddOffsets,
     Offsets,
-    End {
-        commit: bool,
-    },
+    End { commit: bool },
 }
 
 impl Transactional {
@@ -42,24 +37,42 @@ impl Transactional {
 
     /// Returns the transaction or group coordinator. If it is unknown, sends FindCoordinator and
     /// returns `None`.
-    fn coordinator(&mut self, ctx: &mut ClientCtx<'_>, for_transaction: bool) -> Option<NodeId> {
-        let known = if for_transaction { self.coordinator } else { self.group_coordinator };
+    fn coordinator(&mut self, ctx: &mut ClientCtx<'_>, kind: CoordinatorType) -> Option<NodeId> {
+        let (known, key) = match kind {
+            CoordinatorType::Transaction => (self.coordinator, self.spec.id.clone()),
+            CoordinatorType::Group => (self.group_coordinator, self.group()),
+        };
         if known.is_none() {
-            let (kind, key) = if for_transaction { (1, self.spec.id.clone()) } else { (0, self.group()) };
-            let request =
-                FindCoordinatorRequest::default().with_key_type(kind).with_coordinator_keys(vec![key]);
+            let version = metadata::BATCHED_FIND_COORDINATOR_VERSION;
+            let request = metadata::find_coordinator(kind, key, version);
             let broker = ctx.random_broker()?;
-            let request = Request::FindCoordinator(request);
-            self.send_request(
-                ctx,
-                broker,
-                ApiKey::FindCoordinator,
-                4,
-                request,
-                PendingRequest::Coordinator(for_transaction),
-            );
+            let pending = PendingRequest::Coordinator(kind);
+            self.send_request(ctx, broker, ApiKey::FindCoordinator, version, request, pending);
         }
         known
+    }
+
+    fn identity(&self) -> Option<TransactionIdentity> {
+        Some(TransactionIdentity { transactional_id: self.spec.id.clone(), producer: self.id_and_epoch? })
+    }
+
+    /// Sends a transactional request, or FindCoordinator if its coordinator is unknown. Returns
+    /// `true` if the request was sent.
+    fn send_to_coordinator(
+        &mut self,
+        ctx: &mut ClientCtx<'_>,
+        key: ApiKey,
+        request: Request,
+        pending: PendingRequest,
+    ) -> bool {
+        let kind = if key == ApiKey::TxnOffsetCommit {
+            CoordinatorType::Group
+        } else {
+            CoordinatorType::Transaction
+        };
+        let Some(to) = self.coordinator(ctx, kind) else { return false };
+        self.send_request(ctx, to, key, transaction::version(key, self.spec.v2), request, pending);
+        true
     }
 
     fn send_request(
@@ -89,42 +102,23 @@ impl Transactional {
     }
 
     fn send_init_producer_id(&mut self, ctx: &mut ClientCtx<'_>, recover: bool) {
-        let Some(to) = self.coordinator(ctx, true) else { return };
-        let (id, epoch) = self.id_and_epoch.filter(|_| recover).unwrap_or((-1, -1));
-        let request = InitProducerIdRequest::default()
-            .with_transactional_id(Some(TransactionalId(self.spec.id.clone())))
-            .with_transaction_timeout_ms(i32::try_from(self.spec.timeout.as_millis()).unwrap_or(i32::MAX))
-            .with_producer_id(ProducerId(id))
-            .with_producer_epoch(epoch);
-        let version = if self.spec.v2 { 5 } else { 4 };
-        self.send_request(
-            ctx,
-            to,
-            ApiKey::InitProducerId,
-            version,
-            Request::InitProducerId(request),
-            PendingRequest::Init,
-        );
+        let current = self.id_and_epoch.filter(|_| recover);
+        let request = transaction::init_producer_id(Some(self.spec.id.clone()), self.spec.timeout, current);
+        self.send_to_coordinator(ctx, ApiKey::InitProducerId, request, PendingRequest::Init);
     }
 
     fn send_offset_fetch(&mut self, ctx: &mut ClientCtx<'_>) {
-        let (Some(topic), Some(from)) = (self.spec.reads.clone(), &self.input_leaders) else { return };
-        let partitions = (0..i32::try_from(from.partitions()).unwrap_or(0)).collect();
-        let Some(to) = self.coordinator(ctx, false) else { return };
-        let topic = OffsetFetchRequestTopics::default()
-            .with_name(TopicName(topic))
-            .with_partition_indexes(partitions);
-        let group = OffsetFetchRequestGroup::default()
-            .with_group_id(GroupId(self.group()))
-            .with_member_epoch(-1)
-            .with_topics(Some(vec![topic]));
-        let request = OffsetFetchRequest::default().with_groups(vec![group]).with_require_stable(true);
+        let (Some(topic), Some(from)) = (&self.spec.reads, &self.input_leaders) else { return };
+        let indexes = 0..i32::try_from(from.partitions()).unwrap_or(0);
+        let partitions: Vec<_> = indexes.map(|index| TopicPartition::new(topic.clone(), index)).collect();
+        let Some(to) = self.coordinator(ctx, CoordinatorType::Group) else { return };
+        let request = offsets::offset_fetch(GroupId(self.group()), None, &partitions, OFFSET_FETCH_VERSION);
         self.send_request(
             ctx,
             to,
             ApiKey::OffsetFetch,
-            8,
-            Request::OffsetFetch(request),
+            OFFSET_FETCH_VERSION,
+            request,
             PendingRequest::Positions,
         );
     }
@@ -138,127 +132,47 @@ impl Transactional {
         };
         let partition = i32::try_from(index).unwrap_or(i32::MAX);
         let position = self.positions.get(&partition).copied().unwrap_or(0);
-        let pending = FetchPartition::default()
-            .with_partition(partition)
-            .with_current_leader_epoch(-1)
-            .with_last_fetched_epoch(-1)
-            .with_log_start_offset(-1)
-            .with_fetch_offset(position)
-            .with_partition_max_bytes(1 << 16);
-        let topic = FetchTopic::default().with_topic(TopicName(topic)).with_partitions(vec![pending]);
-        let request = FetchRequest::default()
-            .with_replica_id(BrokerId(-1))
-            .with_max_wait_ms(200)
-            .with_min_bytes(1)
-            .with_max_bytes(1 << 16)
-            .with_isolation_level(1)
-            .with_session_id(0)
-            .with_session_epoch(-1)
-            .with_topics(vec![topic]);
-        self.send_request(
-            ctx,
-            leader,
-            ApiKey::Fetch,
-            12,
-            Request::Fetch(request),
-            PendingRequest::Read(index),
-        );
+        let topic = fetch::topic(&topic, vec![fetch::partition(partition, position, FETCH_MAX_BYTES)]);
+        let request =
+            FetchConfig { max_bytes: FETCH_MAX_BYTES, ..FetchConfig::new(200, true) }.request(vec![topic]);
+        let pending = PendingRequest::Read(index);
+        self.send_request(ctx, leader, ApiKey::Fetch, fetch::TOPIC_NAME_VERSION, request, pending);
     }
 
     fn send_add_partitions_to_txn(&mut self, ctx: &mut ClientCtx<'_>) {
         let new = self.transaction.as_ref().map(|open| open.partitions_to_add(ctx.now)).unwrap_or_default();
-        let (false, Some(identity)) = (new.is_empty(), self.id_and_epoch) else { return };
-        let Some(to) = self.coordinator(ctx, true) else { return };
-        let topic = AddPartitionsToTxnTopic::default()
-            .with_name(TopicName(self.spec.topic.clone()))
-            .with_partitions(new.clone());
-        let request = AddPartitionsToTxnRequest::default()
-            .with_v3_and_below_transactional_id(TransactionalId(self.spec.id.clone()))
-            .with_v3_and_below_producer_id(ProducerId(identity.0))
-            .with_v3_and_below_producer_epoch(identity.1)
-            .with_v3_and_below_topics(vec![topic]);
-        let request = Request::AddPartitionsToTxn(request);
-        self.send_request(
+        let (false, Some(identity)) = (new.is_empty(), self.identity()) else { return };
+        let request = identity.add_partitions(&self.spec.topic, new.clone());
+        self.send_to_coordinator(
             ctx,
-            to,
             ApiKey::AddPartitionsToTxn,
-            3,
             request,
             PendingRequest::AddPartitions(new),
         );
     }
 
     fn send_txn_offset_commit(&mut self, ctx: &mut ClientCtx<'_>) {
-        let (Some(open), Some(identity)) = (&self.transaction, self.id_and_epoch) else { return };
+        let (Some(open), Some(identity)) = (&self.transaction, self.identity()) else { return };
         let (Some((partition, next)), Some(topic)) = (open.read, self.spec.reads.clone()) else { return };
         if !self.spec.v2 && !open.added_group {
-            let Some(to) = self.coordinator(ctx, true) else { return };
-            let request = AddOffsetsToTxnRequest::default()
-                .with_transactional_id(TransactionalId(self.spec.id.clone()))
-                .with_producer_id(ProducerId(identity.0))
-                .with_producer_epoch(identity.1)
-                .with_group_id(GroupId(self.group()));
-            let request = Request::AddOffsetsToTxn(request);
-            return self.send_request(
-                ctx,
-                to,
-                ApiKey::AddOffsetsToTxn,
-                4,
-                request,
-                PendingRequest::AddOffsets,
-            );
+            let request = identity.add_offsets(self.group());
+            self.send_to_coordinator(ctx, ApiKey::AddOffsetsToTxn, request, PendingRequest::AddOffsets);
+            return;
         }
-        let Some(to) = self.coordinator(ctx, false) else { return };
-        let position = TxnOffsetCommitRequestPartition::default()
-            .with_partition_index(partition)
-            .with_committed_offset(next)
-            .with_committed_leader_epoch(-1)
-            .with_committed_metadata(Some(StrBytes::default()));
-        let topic = TxnOffsetCommitRequestTopic::default()
-            .with_name(TopicName(topic))
-            .with_partitions(vec![position]);
-        let request = TxnOffsetCommitRequest::default()
-            .with_transactional_id(TransactionalId(self.spec.id.clone()))
-            .with_producer_id(ProducerId(identity.0))
-            .with_producer_epoch(identity.1)
-            .with_group_id(GroupId(self.group()))
-            .with_generation_id_or_member_epoch(-1)
-            .with_topics(vec![topic]);
-        // Since version 5, the group's offsets partition is added to the transaction implicitly.
-        let version = if self.spec.v2 { 5 } else { 4 };
-        self.send_request(
-            ctx,
-            to,
-            ApiKey::TxnOffsetCommit,
-            version,
-            Request::TxnOffsetCommit(request),
-            PendingRequest::Offsets,
-        );
+        let request = identity.offset_commit(self.group(), &TopicPartition::new(topic, partition), next);
+        let request = Request::TxnOffsetCommit(request);
+        self.send_to_coordinator(ctx, ApiKey::TxnOffsetCommit, request, PendingRequest::Offsets);
     }
 
     fn send_end_txn(&mut self, ctx: &mut ClientCtx<'_>, commit: bool) {
-        let Some(identity) = self.id_and_epoch else { return };
+        let Some(identity) = self.identity() else { return };
         if !self.transaction.as_ref().is_some_and(|open| open.is_known_to_coordinator(self.spec.v2)) {
             return self.finish(ctx.now, Some(false));
         }
-        let Some(to) = self.coordinator(ctx, true) else { return };
-        if let Some(open) = &mut self.transaction {
+        if self.send_to_coordinator(ctx, ApiKey::EndTxn, identity.end(commit), PendingRequest::End { commit })
+            && let Some(open) = &mut self.transaction
+        {
             open.commit_requested |= commit;
         }
-        let request = EndTxnRequest::default()
-            .with_transactional_id(TransactionalId(self.spec.id.clone()))
-            .with_producer_id(ProducerId(identity.0))
-            .with_producer_epoch(identity.1)
-            .with_committed(commit);
-        // Since version 5, the response carries the epoch for the next transaction.
-        let version = if self.spec.v2 { 5 } else { 4 };
-        self.send_request(
-            ctx,
-            to,
-            ApiKey::EndTxn,
-            version,
-            Request::EndTxn(request),
-            PendingRequest::End { commit },
-        );
     }
 }

@@ -1,14 +1,14 @@
 //! Response handling of the transactional load producer.
 
-use klamm_common::{NodeId, Timestamp};
+use klamm_common::Timestamp;
 use klamm_wire::messages::ResponseKind;
-use klamm_wire::record::batch::BatchIter;
 use klamm_wire::{ErrorCode, FetchPartition, Response};
 
 use super::requests::PendingRequest;
-use super::{Phase, Transactional, is_fencing_error};
-use crate::aborted::AbortedTxnFilter;
+use super::{Phase, Transactional};
 use crate::ctx::ClientCtx;
+use crate::rules::metadata::{self, CoordinatorType};
+use crate::rules::{errors, fetch, response_kind, transaction};
 
 impl Transactional {
     /// Handles the response to a pending request. `response` is `None` after a disconnect or a
@@ -28,21 +28,20 @@ impl Transactional {
                 None => self.on_no_response(now, &pending),
             };
         }
-        let Some(Response::Other(kind)) = response else { return self.on_no_response(now, &pending) };
-        let error = error_of(&kind);
-        match (pending, &*kind) {
-            (PendingRequest::Coordinator(of_transactions), ResponseKind::FindCoordinator(body)) => {
-                let found = body.coordinators.first().filter(|_| error == ErrorCode::None);
-                let Some(found) = found.map(|found| NodeId(found.node_id.0)) else {
-                    return self.schedule_retry(now);
-                };
-                match of_transactions {
-                    true => self.coordinator = Some(found),
-                    false => self.group_coordinator = Some(found),
+        let Some((response, kind)) = response.as_ref().and_then(|it| Some((it, response_kind(it)?))) else {
+            return self.on_no_response(now, &pending);
+        };
+        let error = errors::first_error(response);
+        match (pending, kind) {
+            (PendingRequest::Coordinator(kind), ResponseKind::FindCoordinator(_)) => {
+                match (metadata::coordinator(response), kind) {
+                    (Ok(found), CoordinatorType::Transaction) => self.coordinator = Some(found),
+                    (Ok(found), CoordinatorType::Group) => self.group_coordinator = Some(found),
+                    (Err(_), _) => self.schedule_retry(now),
                 }
             }
-            (PendingRequest::Init, ResponseKind::InitProducerId(body)) if error == ErrorCode::None => {
-                self.set_id_and_epoch(body.producer_id.0, body.producer_epoch);
+            (PendingRequest::Init, _) if error == ErrorCode::None => {
+                self.update_id_and_epoch(response);
                 self.next_at = now;
                 self.enter(now, Phase::Idle);
             }
@@ -68,10 +67,8 @@ impl Transactional {
                 let commit = self.transaction.as_ref().is_some_and(|open| open.commit);
                 self.enter(now, Phase::End { commit });
             }
-            (PendingRequest::End { commit }, ResponseKind::EndTxn(body)) if error == ErrorCode::None => {
-                if body.producer_epoch >= 0 {
-                    self.set_id_and_epoch(body.producer_id.0, body.producer_epoch);
-                }
+            (PendingRequest::End { commit }, _) if error == ErrorCode::None => {
+                self.update_id_and_epoch(response);
                 let failed = self.transaction.as_ref().is_some_and(|open| open.failed);
                 self.finish(now, Some(commit));
                 if failed && !self.spec.v2 {
@@ -83,11 +80,14 @@ impl Transactional {
         }
     }
 
-    fn set_id_and_epoch(&mut self, producer_id: i64, epoch: i16) {
-        if self.id_and_epoch != Some((producer_id, epoch)) {
+    /// Adopts the producer id and epoch that a response assigns. If they change, the sequences
+    /// restart.
+    fn update_id_and_epoch(&mut self, response: &Response) {
+        let assigned = transaction::assigned_producer(response);
+        if assigned.is_some() && assigned != self.id_and_epoch {
             self.sequences.clear();
+            self.id_and_epoch = assigned;
         }
-        self.id_and_epoch = Some((producer_id, epoch));
     }
 
     /// Handles a request that got no response.
@@ -105,10 +105,9 @@ impl Transactional {
             }
             _ => self.coordinator = None,
         }
-        let retriable = error.is_retriable() || error == ErrorCode::NetworkException;
-        if retriable {
+        if error.is_retriable() {
             self.schedule_retry(now);
-        } else if is_fencing_error(error)
+        } else if errors::is_fencing(error)
             || matches!(pending, PendingRequest::Init | PendingRequest::End { .. })
         {
             self.on_fenced(now);
@@ -134,11 +133,9 @@ impl Transactional {
         }
         let from = self.positions.get(&partition).copied().unwrap_or(0);
         let max_records = self.spec.max_records() as usize;
-        let mut filter = AbortedTxnFilter::new(body.aborted_transactions.clone().unwrap_or_default());
         let (mut offsets, mut next) = (Vec::new(), from);
-        for batch in BatchIter::new(body.records.concat().into()).flatten() {
-            let skipped = filter.should_skip(&batch).unwrap_or(true);
-            let header = &batch.header;
+        for fetched in fetch::batches(body, true).flatten() {
+            let header = &fetched.batch.header;
             if header.last_offset() < from {
                 continue;
             }
@@ -146,7 +143,7 @@ impl Transactional {
                 if offsets.len() == max_records {
                     break;
                 }
-                if !skipped && offset >= 0 {
+                if fetched.is_visible && offset >= 0 {
                     offsets.push(offset as u64);
                 }
                 next = offset + 1;
@@ -158,36 +155,4 @@ impl Transactional {
         }
         self.begin_transaction_with(now, offsets, Some((partition, next)));
     }
-}
-
-/// Returns the first error in a response.
-fn error_of(kind: &ResponseKind) -> ErrorCode {
-    let first = |mut codes: Box<dyn Iterator<Item = i16> + '_>| codes.find(|code| *code != 0).unwrap_or(0);
-    let code = match kind {
-        ResponseKind::FindCoordinator(body) => {
-            first(Box::new(body.coordinators.iter().map(|found| found.error_code)))
-        }
-        ResponseKind::InitProducerId(body) => body.error_code,
-        ResponseKind::EndTxn(body) => body.error_code,
-        ResponseKind::AddOffsetsToTxn(body) => body.error_code,
-        ResponseKind::AddPartitionsToTxn(body) => {
-            let topics = body.results_by_topic_v3_and_below.iter();
-            let partitions = topics.flat_map(|topic| &topic.results_by_partition);
-            first(Box::new(partitions.map(|partition| partition.partition_error_code)))
-        }
-        ResponseKind::TxnOffsetCommit(body) => {
-            let partitions = body.topics.iter().flat_map(|topic| &topic.partitions);
-            first(Box::new(partitions.map(|partition| partition.error_code)))
-        }
-        ResponseKind::OffsetFetch(body) => {
-            let groups = body.groups.iter();
-            let codes = groups.flat_map(|group| {
-                let partitions = group.topics.iter().flat_map(|topic| &topic.partitions);
-                [group.error_code].into_iter().chain(partitions.map(|fetched| fetched.error_code))
-            });
-            first(Box::new(codes))
-        }
-        _ => ErrorCode::UnknownServerError.code(),
-    };
-    ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError)
 }

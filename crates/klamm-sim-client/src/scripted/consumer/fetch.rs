@@ -1,20 +1,20 @@
 //! Sends Fetch requests and handles their responses (`AbstractFetch`, `FetchCollector`).
 
 use klamm_common::{NodeId, TopicPartition};
-use klamm_wire::messages::fetch_request::{FetchPartition as Requested, FetchTopic};
-use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
-use klamm_wire::{ApiKey, ErrorCode, FetchPartition, FetchResponse, Request, Response, StrBytes, Uuid};
+use klamm_wire::messages::fetch_request::FetchTopic;
+use klamm_wire::{ApiKey, ErrorCode, FetchPartition, FetchResponse, Response, Uuid};
 
 use super::subscription_state::{FetchState, Position};
 use super::{Consumer, records};
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::fetch::{self, FetchConfig, TOPIC_NAME_VERSION};
+use crate::rules::millis;
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::Member;
 
-/// The highest Fetch version, and the highest that identifies topics by name.
+/// The highest Fetch version.
 const VERSION: i16 = 18;
-const TOPIC_NAME_VERSION: i16 = 12;
 
 /// An in-flight Fetch request.
 #[derive(Debug, Clone)]
@@ -65,13 +65,9 @@ impl Consumer {
             base.network.version(to, ApiKey::Fetch, if by_id { VERSION } else { TOPIC_NAME_VERSION });
         let mut topics: Vec<FetchTopic> = Vec::new();
         for (name, id, position) in &partitions {
-            let requested = Requested::default()
-                .with_partition(name.partition)
-                .with_current_leader_epoch(position.leader.map_or(-1, |leader| leader.epoch))
-                .with_fetch_offset(position.offset)
-                .with_last_fetched_epoch(-1)
-                .with_log_start_offset(-1)
-                .with_partition_max_bytes(self.spec.max_partition_fetch_bytes);
+            let requested =
+                fetch::partition(name.partition, position.offset, self.spec.max_partition_fetch_bytes)
+                    .with_current_leader_epoch(position.leader.map_or(-1, |leader| leader.epoch));
             let same = |topic: &&mut FetchTopic| {
                 if version >= 13 { topic.topic_id == *id } else { topic.topic.0 == name.topic }
             };
@@ -80,29 +76,22 @@ impl Consumer {
                 None if version >= 13 => {
                     topics.push(FetchTopic::default().with_topic_id(*id).with_partitions(vec![requested]));
                 }
-                None => topics.push(
-                    FetchTopic::default()
-                        .with_topic(TopicName(name.topic.clone()))
-                        .with_partitions(vec![requested]),
-                ),
+                None => topics.push(fetch::topic(&name.topic, vec![requested])),
             }
             if let Some(assigned) = self.assigned.get_mut(name) {
                 assigned.in_flight = true;
             }
         }
-        let request = FetchRequest::default()
-            .with_replica_id(BrokerId(-1))
-            .with_max_wait_ms(i32::try_from(self.spec.fetch_max_wait.as_millis()).unwrap_or(i32::MAX))
-            .with_min_bytes(self.spec.fetch_min_bytes)
-            .with_max_bytes(self.spec.fetch_max_bytes)
-            .with_isolation_level(self.spec.read_committed.into())
-            .with_session_id(0)
-            .with_session_epoch(-1)
-            .with_topics(topics)
-            .with_rack_id(self.spec.rack.clone().unwrap_or_default());
+        let config = FetchConfig {
+            max_wait_ms: millis(self.spec.fetch_max_wait),
+            min_bytes: self.spec.fetch_min_bytes,
+            max_bytes: self.spec.fetch_max_bytes,
+            read_committed: self.spec.read_committed,
+            rack: self.spec.rack.clone().unwrap_or_default(),
+        };
         let timeout = base.settings.request_timeout;
         let correlation_id =
-            ctx.send_with_timeout(to, ApiKey::Fetch, version, Request::Fetch(request), timeout);
+            ctx.send_with_timeout(to, ApiKey::Fetch, version, config.request(topics), timeout);
         self.fetches.insert(correlation_id, Fetch { to, partitions });
     }
 
@@ -151,7 +140,7 @@ impl Consumer {
                 let requested = fetch.partitions.iter().find(|(name, id, _)| {
                     name.partition == partition.partition
                         && if topic.topic_id.is_nil() {
-                            same(&name.topic, &topic.topic)
+                            name.topic == topic.topic
                         } else {
                             *id == topic.topic_id
                         }
@@ -188,7 +177,7 @@ impl Consumer {
                 } else {
                     response.high_watermark
                 };
-                match records::read(name, response, position, self.spec.read_committed) {
+                match records::read(name, &response, position, self.spec.read_committed) {
                     Ok((records, next_position)) => {
                         assigned.fetched_from = (from, visible);
                         assigned.fetched = records;
@@ -226,8 +215,4 @@ impl Consumer {
             }
         }
     }
-}
-
-fn same(a: &StrBytes, b: &StrBytes) -> bool {
-    a == b
 }

@@ -29,10 +29,8 @@ use super::history::HistoryEvent;
 use super::op::{ConsumedRecord, ConsumerOp, Offsets, OpId, OpResult, OpValue, SeekTo};
 use super::settings::ScriptedConsumerSpec;
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::offsets::{EARLIEST, LATEST};
 
-/// The special timestamps for the earliest and latest offsets (`ListOffsetsRequest`).
-const EARLIEST: i64 = -2;
-const LATEST: i64 = -1;
 /// `default.api.timeout.ms`.
 const API_TIMEOUT: Duration = Duration::from_secs(60);
 

@@ -1,14 +1,12 @@
 //! ListOffsets requests, for position resets and explicit offset lookups (`OffsetFetcher`).
 
 use klamm_common::{Timestamp, TopicPartition};
-use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use klamm_wire::messages::list_offsets_response::ListOffsetsPartitionResponse;
-use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName};
-use klamm_wire::{ApiKey, ErrorCode, Request, Response};
+use klamm_wire::{ApiKey, ErrorCode, Request};
 
 use super::Consumer;
 use super::subscription_state::{FetchState, Position};
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::{millis, offsets};
 use crate::scripted::base::ClientBase;
 use crate::scripted::history::HistoryEvent;
 use crate::scripted::metadata::KnownLeader;
@@ -33,18 +31,9 @@ pub(super) fn send_list_offsets(
     if !base.network.ready(ctx, leader) {
         return None;
     }
-    let partition = ListOffsetsPartition::default()
-        .with_partition_index(name.partition)
-        .with_current_leader_epoch(epoch)
-        .with_timestamp(timestamp);
-    let topic =
-        ListOffsetsTopic::default().with_name(TopicName(name.topic.clone())).with_partitions(vec![partition]);
-    let timeout_ms = i32::try_from(base.settings.request_timeout.as_millis()).unwrap_or(i32::MAX);
+    let request = offsets::list_offsets(&name.topic, [(name.partition, epoch)], timestamp, read_committed);
+    let timeout_ms = millis(base.settings.request_timeout);
     Some(base.send_request(ctx, leader, ApiKey::ListOffsets, VERSION, |version| {
-        let request = ListOffsetsRequest::default()
-            .with_replica_id(BrokerId(-1))
-            .with_isolation_level(read_committed.into())
-            .with_topics(vec![topic]);
         Request::ListOffsets(if version >= 10 { request.with_timeout_ms(timeout_ms) } else { request })
     }))
 }
@@ -52,21 +41,13 @@ pub(super) fn send_list_offsets(
 /// Returns the offset from a response (`None` if no record has that timestamp or a later one), or
 /// the error (`None` for a lost connection).
 pub(super) fn outcome(client_response: &ClientResponse) -> Result<Option<FoundOffset>, Option<ErrorCode>> {
-    let ClientResponse::Response(Response::Other(response)) = client_response else { return Err(None) };
-    let ResponseKind::ListOffsets(response) = &**response else { return Err(None) };
-    let partition = response.topics.first().and_then(|topic| topic.partitions.first());
-    let Some(ListOffsetsPartitionResponse { error_code, offset, timestamp, leader_epoch, .. }) = partition
-    else {
-        return Err(None);
-    };
-    match ErrorCode::from_code(*error_code).unwrap_or(ErrorCode::UnknownServerError) {
-        ErrorCode::None => Ok((*offset >= 0).then_some(FoundOffset {
-            offset: *offset,
-            timestamp: *timestamp,
-            leader_epoch: *leader_epoch,
-        })),
-        error => Err(Some(error)),
-    }
+    let ClientResponse::Response(response) = client_response else { return Err(None) };
+    let found = offsets::listed_offset(response).map_err(Some)?;
+    Ok((found.offset >= 0).then_some(FoundOffset {
+        offset: found.offset,
+        timestamp: found.timestamp,
+        leader_epoch: found.leader_epoch,
+    }))
 }
 
 impl Consumer {

@@ -1,11 +1,11 @@
 //! Group coordinator discovery (`AbstractCoordinator.lookupCoordinator`).
 
 use klamm_common::{NodeId, Timestamp};
-use klamm_wire::messages::{FindCoordinatorRequest, ResponseKind};
-use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
+use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use crate::address::second_connection;
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::metadata::{self, CoordinatorType};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 
@@ -43,12 +43,7 @@ impl Coordinator {
         }
         let Some(broker) = base.network.least_loaded(ctx) else { return };
         self.in_flight = Some(base.send_request(ctx, broker, ApiKey::FindCoordinator, VERSION, |version| {
-            let request = FindCoordinatorRequest::default().with_key_type(0);
-            Request::FindCoordinator(if version >= 4 {
-                request.with_coordinator_keys(vec![group.clone()])
-            } else {
-                request.with_key(group.clone())
-            })
+            metadata::find_coordinator(CoordinatorType::Group, group.clone(), version)
         }));
     }
 
@@ -65,12 +60,16 @@ impl Coordinator {
             return None;
         }
         self.in_flight = None;
-        match outcome(client_response) {
+        let found = match client_response {
+            ClientResponse::Response(response) => metadata::coordinator(response),
+            ClientResponse::Disconnected | ClientResponse::TimedOut => Err(ErrorCode::NetworkException),
+        };
+        match found {
             Ok(node) => {
                 self.node = Some(node);
                 self.failures = 0;
             }
-            Err(Some(error)) if !error.is_retriable() => return Some(Err(ClientError::Broker(error))),
+            Err(error) if !error.is_retriable() => return Some(Err(ClientError::Broker(error))),
             Err(_) => {
                 self.retry_at = ctx.now + base.backoff.delay(ctx.rng, self.failures);
                 self.failures += 1;
@@ -81,18 +80,5 @@ impl Coordinator {
 
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
         (self.node.is_none() && self.in_flight.is_none()).then_some(self.retry_at)
-    }
-}
-
-fn outcome(client_response: &ClientResponse) -> Result<NodeId, Option<ErrorCode>> {
-    let ClientResponse::Response(Response::Other(response)) = client_response else { return Err(None) };
-    let ResponseKind::FindCoordinator(response) = &**response else { return Err(None) };
-    let (code, node) = match response.coordinators.first() {
-        Some(coordinator) => (coordinator.error_code, coordinator.node_id),
-        None => (response.error_code, response.node_id),
-    };
-    match ErrorCode::from_code(code) {
-        Some(ErrorCode::None) => Ok(NodeId(node.0)),
-        error => Err(error),
     }
 }

@@ -2,15 +2,12 @@
 
 use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
-use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
-use klamm_wire::messages::offset_fetch_request::{
-    OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,
-};
-use klamm_wire::messages::{OffsetCommitRequest, OffsetFetchRequest, ResponseKind, TopicName};
-use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
+use klamm_wire::messages::{OffsetCommitRequest, ResponseKind, TopicName};
+use klamm_wire::{ApiKey, ErrorCode, Request};
 
 use super::{CommitIdentity, Member, group_id};
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::{errors, offsets, response_kind};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::op::{CommittedOffset, Offsets};
@@ -79,25 +76,13 @@ impl PendingCommit {
         }
         member.find_coordinator(ctx, base);
         let Some(to) = member.coordinator().ready(ctx, base) else { return Ok(()) };
-        let mut by_topic: SortedMap<&StrBytes, Vec<OffsetCommitRequestPartition>> = SortedMap::new();
-        for (name, committed) in &self.offsets {
-            by_topic.entry(&name.topic).or_default().push(
-                OffsetCommitRequestPartition::default()
-                    .with_partition_index(name.partition)
-                    .with_committed_offset(committed.offset)
-                    .with_committed_metadata(Some(StrBytes::default()))
-                    .with_committed_leader_epoch(committed.leader_epoch),
-            );
-        }
-        let topic = |(name, partitions): (&StrBytes, Vec<_>)| {
-            OffsetCommitRequestTopic::default().with_name(TopicName(name.clone())).with_partitions(partitions)
-        };
+        let committed = self.offsets.iter().map(|(name, it)| (name, it.offset, it.leader_epoch));
         self.sent = member.identity();
         let request = OffsetCommitRequest::default()
             .with_group_id(group_id(member.settings()))
             .with_generation_id_or_member_epoch(self.sent.generation)
             .with_member_id(self.sent.member_id.clone())
-            .with_topics(by_topic.into_iter().map(topic).collect());
+            .with_topics(offsets::offset_commit_topics(committed));
         let instance = self.sent.instance.clone();
         self.in_flight = Some(base.send_request(ctx, to, ApiKey::OffsetCommit, COMMIT_VERSION, |version| {
             let request = if version >= 7 { request.with_group_instance_id(instance) } else { request };
@@ -118,17 +103,18 @@ impl PendingCommit {
             return OffsetsProgress::Unrelated;
         }
         self.in_flight = None;
-        let error = match commit_error(client_response) {
-            Some(ErrorCode::None) => return OffsetsProgress::Complete(Ok(())),
-            None
-            | Some(
-                ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable | ErrorCode::RequestTimedOut,
-            ) => {
+        let error = match client_response {
+            ClientResponse::Response(response) => errors::first_error(response),
+            ClientResponse::Disconnected | ClientResponse::TimedOut => ErrorCode::RequestTimedOut,
+        };
+        let error = match error {
+            ErrorCode::None => return OffsetsProgress::Complete(Ok(())),
+            error if errors::is_invalid_coordinator(error) || error == ErrorCode::RequestTimedOut => {
                 member.coordinator().mark_unknown();
                 None
             }
-            Some(ErrorCode::CoordinatorLoadInProgress | ErrorCode::UnknownTopicOrPartition) => None,
-            Some(error) => Some(member.on_commit_error(error, &self.sent)),
+            ErrorCode::CoordinatorLoadInProgress | ErrorCode::UnknownTopicOrPartition => None,
+            error => Some(member.on_commit_error(error, &self.sent)),
         };
         match error {
             Some(error) => OffsetsProgress::Complete(Err(error)),
@@ -138,16 +124,6 @@ impl PendingCommit {
             }
         }
     }
-}
-
-/// Returns the first error of any partition.
-fn commit_error(client_response: &ClientResponse) -> Option<ErrorCode> {
-    let ClientResponse::Response(Response::Other(response)) = client_response else { return None };
-    let ResponseKind::OffsetCommit(response) = &**response else { return None };
-    let codes =
-        response.topics.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.error_code);
-    let first = codes.into_iter().find(|code| *code != 0).unwrap_or(0);
-    Some(ErrorCode::from_code(first).unwrap_or(ErrorCode::UnknownServerError))
 }
 
 impl PendingOffsetFetch {
@@ -166,42 +142,14 @@ impl PendingOffsetFetch {
         }
         member.find_coordinator(ctx, base);
         let Some(to) = member.coordinator().ready(ctx, base) else { return };
-        let mut by_topic: SortedMap<&StrBytes, Vec<i32>> = SortedMap::new();
-        for TopicPartition { topic, partition } in &self.partitions {
-            by_topic.entry(topic).or_default().push(*partition);
-        }
         let group = group_id(member.settings());
         let identity = match member {
             Member::Classic(_) => None,
             Member::Modern(_) => Some(member.identity()).filter(|identity| identity.generation >= 0),
         };
+        let identity = identity.map(|identity| (identity.member_id, identity.generation));
         self.in_flight = Some(base.send_request(ctx, to, ApiKey::OffsetFetch, FETCH_VERSION, |version| {
-            let request = OffsetFetchRequest::default();
-            let request = if version >= 8 {
-                let topic = |(name, partitions): (&StrBytes, Vec<i32>)| {
-                    OffsetFetchRequestTopics::default()
-                        .with_name(TopicName(name.clone()))
-                        .with_partition_indexes(partitions)
-                };
-                let group = OffsetFetchRequestGroup::default()
-                    .with_group_id(group)
-                    .with_topics(Some(by_topic.into_iter().map(topic).collect()));
-                let group = match identity.filter(|_| version >= 9) {
-                    Some(CommitIdentity { generation, member_id, .. }) => {
-                        group.with_member_id(Some(member_id)).with_member_epoch(generation)
-                    }
-                    None => group,
-                };
-                request.with_groups(vec![group])
-            } else {
-                let topic = |(name, partitions): (&StrBytes, Vec<i32>)| {
-                    OffsetFetchRequestTopic::default()
-                        .with_name(TopicName(name.clone()))
-                        .with_partition_indexes(partitions)
-                };
-                request.with_group_id(group).with_topics(Some(by_topic.into_iter().map(topic).collect()))
-            };
-            Request::OffsetFetch(if version >= 7 { request.with_require_stable(true) } else { request })
+            offsets::offset_fetch(group, identity, &self.partitions, version)
         }));
     }
 
@@ -242,30 +190,23 @@ impl PendingOffsetFetch {
 }
 
 fn fetched(client_response: &ClientResponse) -> Result<Offsets, Option<ErrorCode>> {
-    let ClientResponse::Response(Response::Other(response)) = client_response else { return Err(None) };
-    let ResponseKind::OffsetFetch(response) = &**response else { return Err(None) };
+    let ClientResponse::Response(response) = client_response else { return Err(None) };
+    errors::first_error(response).into_result().map_err(Some)?;
+    let Some(ResponseKind::OffsetFetch(response)) = response_kind(response) else { return Err(None) };
     let mut offsets = Offsets::new();
-    let check = |code: i16| match ErrorCode::from_code(code) {
-        Some(ErrorCode::None) => Ok(()),
-        error => Err(error),
-    };
     let mut add = |topic: &TopicName, partition: i32, offset: i64, leader_epoch: i32| {
         let committed = (offset >= 0).then_some(CommittedOffset { offset, leader_epoch });
         offsets.insert(TopicPartition { topic: topic.0.clone(), partition }, committed);
     };
-    check(response.error_code)?;
     for topic in &response.topics {
         for partition in &topic.partitions {
-            check(partition.error_code)?;
             let (index, offset) = (partition.partition_index, partition.committed_offset);
             add(&topic.name, index, offset, partition.committed_leader_epoch);
         }
     }
     for group in &response.groups {
-        check(group.error_code)?;
         for topic in &group.topics {
             for partition in &topic.partitions {
-                check(partition.error_code)?;
                 let (index, offset) = (partition.partition_index, partition.committed_offset);
                 add(&topic.name, index, offset, partition.committed_leader_epoch);
             }

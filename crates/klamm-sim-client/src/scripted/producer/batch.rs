@@ -3,18 +3,11 @@
 use std::sync::Arc;
 
 use klamm_common::{NodeId, Timestamp, TopicPartition};
-use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use klamm_wire::messages::{ProduceRequest, TopicName};
-use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{Request, Uuid};
 
+use crate::rules::ProducerIdAndEpoch;
+use crate::rules::produce::Produce;
 use crate::scripted::op::{NewRecord, OpId};
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct ProducerIdAndEpoch {
-    pub(super) id: i64,
-    pub(super) epoch: i16,
-}
 
 #[derive(Debug, Clone)]
 pub(super) struct Batch {
@@ -53,11 +46,6 @@ impl Batch {
         i32::try_from(self.records.len()).unwrap_or(i32::MAX)
     }
 
-    pub(super) fn last_sequence(&self) -> Option<i32> {
-        let (_, base) = self.sequence?;
-        Some(increment(base, self.len() - 1))
-    }
-
     /// Records the leader epoch from the metadata (`maybeUpdateLeaderEpoch`).
     pub(super) const fn maybe_update_leader_epoch(&mut self, epoch: i32) {
         if epoch > self.leader_epoch {
@@ -85,34 +73,17 @@ impl Batch {
         acks: i16,
         timeout_ms: i32,
     ) -> Request {
-        let mut builder = BatchBuilder::new();
-        if let Some((ProducerIdAndEpoch { id, epoch }, sequence)) = self.sequence {
-            builder = builder.producer(id, epoch, sequence);
-        }
-        for record in &*self.records {
-            let timestamp = record.timestamp.unwrap_or(self.wall);
-            builder.push(timestamp, record.key.as_deref(), record.value.as_deref(), &[]);
-        }
-        let records = builder.build().expect("uncompressed batches always build").to_bytes();
-        let data =
-            PartitionProduceData::default().with_index(partition.partition).with_records(Some(records));
-        let topic = TopicProduceData::default().with_partition_data(vec![data]);
-        let topic = if version >= 13 {
-            topic.with_topic_id(topic_id)
-        } else {
-            topic.with_name(TopicName(partition.topic.clone()))
+        let produce = Produce {
+            topic_id: (version >= 13).then_some(topic_id),
+            timeout_ms,
+            sequence: self.sequence,
+            ..Produce::new(partition.clone(), acks)
         };
-        let request = ProduceRequest::default()
-            .with_transactional_id(None)
-            .with_acks(acks)
-            .with_timeout_ms(timeout_ms)
-            .with_topic_data(vec![topic]);
-        Request::Produce(request)
+        produce.request(|builder| {
+            for record in &*self.records {
+                let timestamp = record.timestamp.unwrap_or(self.wall);
+                builder.push(timestamp, record.key.as_deref(), record.value.as_deref(), &[]);
+            }
+        })
     }
-}
-
-/// Adds `count` to `sequence`, wrapping from `i32::MAX` to 0
-/// (`DefaultRecordBatch.incrementSequence`).
-pub(super) const fn increment(sequence: i32, count: i32) -> i32 {
-    ((sequence as i64 + count as i64) % (i32::MAX as i64 + 1)) as i32
 }

@@ -11,7 +11,6 @@ mod batch;
 mod order;
 mod outcome;
 mod producer_id;
-mod sequences;
 
 use std::collections::VecDeque;
 
@@ -22,13 +21,13 @@ use klamm_wire::{ApiKey, ErrorCode};
 use self::batch::Batch;
 use self::order::{has_sequenced, must_wait};
 use self::producer_id::ProducerIdState;
-use self::sequences::Sequences;
 use super::base::ClientBase;
 use super::error::ClientError;
 use super::history::HistoryEvent;
 use super::op::{OpId, OpValue, Produced, SendOp};
 use super::settings::ScriptedProducerSpec;
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::{ProducerIdAndEpoch, Sequences, millis};
 
 const VERSION: i16 = 13;
 
@@ -188,12 +187,12 @@ impl Producer {
         let mut batches: Vec<&mut Batch> =
             unacked.chain(&mut queue.waiting).filter(|batch| batch.sequence.is_some()).collect();
         batches.sort_by_key(|batch| batch.sequence.map(|(_, sequence)| sequence));
-        queue.sequences = Sequences { identity, ..Sequences::default() };
+        queue.sequences = Sequences::new(identity);
         for batch in batches {
             let sequence = queue.sequences.take(batch.len());
             // If the epoch is exhausted there is no producer id yet. The new one is filled in when
             // the batch is sent.
-            let identity = identity.unwrap_or(batch::ProducerIdAndEpoch { id: -1, epoch: -1 });
+            let identity = identity.unwrap_or(ProducerIdAndEpoch::NONE);
             batch.sequence = Some((identity, sequence));
             batch.sequence_was_reset = true;
         }
@@ -204,11 +203,10 @@ impl Producer {
     /// be bumped (`TransactionManager.maybeResolveSequences`).
     fn resolve_sequences(&mut self) {
         for (partition, queue) in &mut self.queues {
-            if queue.sequences.unresolved.is_none() || has_sequenced(&self.in_flight, partition, queue) {
-                continue;
-            }
-            queue.sequences.unresolved = None;
-            if !queue.sequences.is_next(queue.sequences.next) {
+            if queue.sequences.is_unresolved()
+                && !has_sequenced(&self.in_flight, partition, queue)
+                && queue.sequences.resolve()
+            {
                 self.producer_id.request_bump(partition);
             }
         }
@@ -276,8 +274,8 @@ impl Producer {
                 Some((known, _)) if known.id < 0 => *known = identity,
                 Some(_) => {}
                 None => {
-                    if queue.sequences.identity != Some(identity) {
-                        queue.sequences = Sequences { identity: Some(identity), ..Sequences::default() };
+                    if queue.sequences.producer() != Some(identity) {
+                        queue.sequences = Sequences::new(Some(identity));
                     }
                     batch.sequence = Some((identity, queue.sequences.take(batch.len())));
                 }
@@ -302,7 +300,7 @@ impl Producer {
         let max_version = if topic_id.is_nil() { VERSION - 1 } else { VERSION };
         let version = base.network.version(to, ApiKey::Produce, max_version);
         let acks = self.spec.acks;
-        let timeout_ms = i32::try_from(base.settings.request_timeout.as_millis()).unwrap_or(i32::MAX);
+        let timeout_ms = millis(base.settings.request_timeout);
         let request = batch.request(partition, topic_id, version, acks, timeout_ms);
         if acks == 0 {
             ctx.send_without_response(to, ApiKey::Produce, version, request);
@@ -348,10 +346,10 @@ impl Producer {
             };
             fail(ctx, &partition, &batch, error);
             if batch.in_retry
-                && let Some(last) = batch.last_sequence()
+                && let Some((_, sequence)) = batch.sequence
                 && let Some(queue) = self.queues.get_mut(&partition)
             {
-                queue.sequences.mark_unresolved(last);
+                queue.sequences.mark_unresolved(sequence, batch.len());
             }
         }
         any

@@ -16,10 +16,7 @@ pub(super) fn must_wait(
 ) -> bool {
     let (Some(identity), Some(first)) = (producer_id.current, queue.waiting.front()) else { return true };
     let Some((_, sequence)) = first.sequence else {
-        let stale = queue.sequences.identity.is_some_and(|known| known != identity);
-        // A batch of a new epoch must not overtake those of the old one, and no batch may follow a
-        // possible gap.
-        return queue.sequences.unresolved.is_some() || (stale && has_sequenced(in_flight, partition, queue));
+        return queue.sequences.blocks_new_batch(identity, has_sequenced(in_flight, partition, queue));
     };
     // A retried batch waits until it is the first unacknowledged one.
     let unacked = in_flight.values().filter(|it| it.partition == *partition && !it.batch.done);

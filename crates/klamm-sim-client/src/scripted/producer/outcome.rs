@@ -1,13 +1,11 @@
 //! Handles Produce responses (`Sender.completeBatch`, `TransactionManager.canRetry`).
 
 use klamm_common::NodeId;
-use klamm_wire::messages::ResponseKind;
-use klamm_wire::messages::produce_response::PartitionProduceResponse;
-use klamm_wire::{ErrorCode, Response};
+use klamm_wire::ErrorCode;
 
-use super::sequences::Sequences;
 use super::{InFlight, Producer, fail, succeed};
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::{Sequences, errors, metadata, produce};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 
@@ -37,10 +35,9 @@ impl Outcome {
         match response {
             ClientResponse::Disconnected => none(ErrorCode::NetworkException, ClientError::Disconnected),
             ClientResponse::TimedOut => none(ErrorCode::RequestTimedOut, ClientError::RequestTimedOut),
-            ClientResponse::Response(response) => match partition(response) {
+            ClientResponse::Response(response) => match produce::partition_response(response) {
                 Some(partition) => {
-                    let error =
-                        ErrorCode::from_code(partition.error_code).unwrap_or(ErrorCode::UnknownServerError);
+                    let error = errors::for_code(partition.error_code);
                     let leader = &partition.current_leader;
                     Self {
                         error,
@@ -48,8 +45,7 @@ impl Outcome {
                         base_offset: partition.base_offset,
                         log_append_time: partition.log_append_time_ms,
                         log_start_offset: partition.log_start_offset,
-                        leader: (leader.leader_id.0 >= 0)
-                            .then_some((NodeId(leader.leader_id.0), leader.leader_epoch)),
+                        leader: metadata::leader(leader.leader_id).map(|id| (id, leader.leader_epoch)),
                     }
                 }
                 None => {
@@ -58,29 +54,6 @@ impl Outcome {
             },
         }
     }
-
-    /// Returns `true` if the batch may be in the log despite the error. This includes the errors of
-    /// a leader that loses leadership while it waits for its followers: it has appended the batch,
-    /// and they may have it too.
-    const fn may_be_appended(&self) -> bool {
-        matches!(
-            self.error,
-            ErrorCode::NetworkException
-                | ErrorCode::RequestTimedOut
-                | ErrorCode::NotEnoughReplicasAfterAppend
-                | ErrorCode::UnknownServerError
-                | ErrorCode::KafkaStorageError
-                | ErrorCode::NotLeaderOrFollower
-                | ErrorCode::FencedLeaderEpoch
-                | ErrorCode::UnknownTopicOrPartition
-        )
-    }
-}
-
-fn partition(response: &Response) -> Option<&PartitionProduceResponse> {
-    let Response::Other(response) = response else { return None };
-    let ResponseKind::Produce(response) = &**response else { return None };
-    response.responses.first()?.partition_responses.first()
 }
 
 impl Producer {
@@ -95,16 +68,18 @@ impl Producer {
         let InFlight { partition, mut batch, .. } = in_flight;
         let outcome = Outcome::from_response(response);
         let error = outcome.error;
-        if matches!(error, ErrorCode::None | ErrorCode::DuplicateSequenceNumber) {
-            self.acked(&partition, &batch, outcome.base_offset);
+        if errors::is_acknowledgement(error) {
+            if let (Some((_, sequence)), Some(queue)) = (batch.sequence, self.queues.get_mut(&partition)) {
+                queue.sequences.on_acknowledged(sequence, batch.len());
+            }
             if !batch.done {
                 let base_offset = (outcome.base_offset >= 0).then_some(outcome.base_offset);
                 succeed(ctx, &partition, &batch, self.spec.acks, base_offset, outcome.log_append_time);
             }
             return;
         }
-        batch.maybe_appended |= outcome.may_be_appended();
-        if is_invalid_metadata(error) {
+        batch.maybe_appended |= errors::may_be_appended(error);
+        if errors::is_invalid_metadata(error) {
             if let Some((leader, epoch)) = outcome.leader
                 && matches!(error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch)
             {
@@ -134,7 +109,7 @@ impl Producer {
             return;
         }
         fail(ctx, &partition, &batch, outcome.client_error.clone());
-        if is_fatal(error) {
+        if errors::is_fatal_to_producer(error) {
             self.transition_to_fatal_error(ctx, &outcome.client_error);
         } else if self.spec.idempotent {
             // After the last attempt it is unknown whether the sequence was accepted, so it must
@@ -148,15 +123,6 @@ impl Producer {
             } else if error == ErrorCode::OutOfOrderSequenceNumber || !exhausted {
                 self.producer_id.request_bump(&partition);
             }
-        }
-    }
-
-    fn acked(&mut self, partition: &klamm_common::TopicPartition, batch: &super::Batch, base_offset: i64) {
-        if let Some(last_sequence) = batch.last_sequence()
-            && let Some(queue) = self.queues.get_mut(partition)
-        {
-            let last_offset = if base_offset < 0 { -1 } else { base_offset + i64::from(batch.len()) - 1 };
-            queue.sequences.acked(last_sequence, last_offset);
         }
     }
 
@@ -179,11 +145,7 @@ impl Producer {
                 true
             }
             ErrorCode::OutOfOrderSequenceNumber => {
-                let resolved = sequences.unresolved.is_none();
-                let earlier_failed = batch.sequence_was_reset || !sequences.is_next(sequence);
-                // If the next expected batch is out of order, there is a gap. Only an epoch bump
-                // recovers from it.
-                if (resolved && !earlier_failed) || sequences.is_next_after_unresolved(sequence) {
+                if sequences.is_gap(sequence, batch.sequence_was_reset) {
                     self.producer_id.request_bump(partition);
                 }
                 true
@@ -191,33 +153,4 @@ impl Producer {
             error => error.is_retriable(),
         }
     }
-}
-
-/// Returns `true` for errors that indicate stale metadata (`InvalidMetadataException`).
-const fn is_invalid_metadata(error: ErrorCode) -> bool {
-    matches!(
-        error,
-        ErrorCode::NetworkException
-            | ErrorCode::NotLeaderOrFollower
-            | ErrorCode::LeaderNotAvailable
-            | ErrorCode::UnknownTopicOrPartition
-            | ErrorCode::KafkaStorageError
-            | ErrorCode::ReplicaNotAvailable
-            | ErrorCode::FencedLeaderEpoch
-            | ErrorCode::UnknownTopicId
-            | ErrorCode::InconsistentTopicId
-            | ErrorCode::ListenerNotFound
-    )
-}
-
-/// Returns `true` for errors that are fatal to an idempotent producer
-/// (`TransactionManager.maybeTransitionToErrorState`).
-const fn is_fatal(error: ErrorCode) -> bool {
-    matches!(
-        error,
-        ErrorCode::ClusterAuthorizationFailed
-            | ErrorCode::ProducerFenced
-            | ErrorCode::UnsupportedVersion
-            | ErrorCode::InvalidProducerIdMapping
-    )
 }

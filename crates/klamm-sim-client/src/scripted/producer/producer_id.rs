@@ -3,11 +3,10 @@
 
 use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::SortedSet;
-use klamm_wire::messages::{InitProducerIdRequest, ProducerId, ResponseKind};
-use klamm_wire::{ApiKey, ErrorCode, Request, Response};
+use klamm_wire::{ApiKey, ErrorCode};
 
-use super::batch::ProducerIdAndEpoch;
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::{ProducerIdAndEpoch, errors, transaction};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 
@@ -38,13 +37,7 @@ impl ProducerIdState {
         if !std::mem::take(&mut self.bump) {
             return SortedSet::new();
         }
-        self.current = match self.current {
-            Some(ProducerIdAndEpoch { id, epoch }) if epoch < i16::MAX => {
-                Some(ProducerIdAndEpoch { id, epoch: epoch + 1 })
-            }
-            // The epoch is exhausted: request a new producer id.
-            _ => None,
-        };
+        self.current = self.current.and_then(ProducerIdAndEpoch::bumped);
         std::mem::take(&mut self.rewrite)
     }
 
@@ -54,14 +47,7 @@ impl ProducerIdState {
             return;
         }
         let Some(broker) = base.network.least_loaded(ctx) else { return };
-        let request = |_| {
-            let request = InitProducerIdRequest::default()
-                .with_transactional_id(None)
-                .with_transaction_timeout_ms(i32::MAX)
-                .with_producer_id(ProducerId(-1))
-                .with_producer_epoch(-1);
-            Request::InitProducerId(request)
-        };
+        let request = |_| transaction::init_idempotent_producer();
         self.in_flight = Some(base.send_request(ctx, broker, ApiKey::InitProducerId, VERSION, request));
     }
 
@@ -79,19 +65,15 @@ impl ProducerIdState {
         }
         self.in_flight = None;
         let error = match response {
-            ClientResponse::Response(Response::Other(response)) => match &**response {
-                ResponseKind::InitProducerId(response) if response.error_code == 0 => {
-                    let (id, epoch) = (response.producer_id.0, response.producer_epoch);
-                    self.current = Some(ProducerIdAndEpoch { id, epoch });
-                    self.failures = 0;
+            ClientResponse::Response(response) => {
+                if let Some(assigned) = transaction::assigned_producer(response) {
+                    (self.current, self.failures) = (Some(assigned), 0);
                     return Some(Ok(()));
                 }
-                ResponseKind::InitProducerId(response) => ErrorCode::from_code(response.error_code),
-                _ => None,
-            },
-            _ => Some(ErrorCode::NetworkException),
+                errors::first_error(response)
+            }
+            ClientResponse::Disconnected | ClientResponse::TimedOut => ErrorCode::NetworkException,
         };
-        let error = error.unwrap_or(ErrorCode::UnknownServerError);
         if !error.is_retriable() {
             return Some(Err(ClientError::Broker(error)));
         }

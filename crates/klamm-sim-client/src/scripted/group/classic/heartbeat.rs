@@ -6,6 +6,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
 use super::{ClassicMember, MemberState};
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::errors;
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::group_id;
@@ -106,12 +107,12 @@ impl ClassicMember {
                 false
             }
             Some(ErrorCode::FencedInstanceId) => true,
-            Some(ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable) | None => {
-                self.coordinator.mark_unknown();
+            Some(error) if !errors::is_invalid_coordinator(error) => {
+                self.fail(ClientError::Broker(error));
                 false
             }
-            Some(error) => {
-                self.fail(ClientError::Broker(error));
+            _ => {
+                self.coordinator.mark_unknown();
                 false
             }
         };

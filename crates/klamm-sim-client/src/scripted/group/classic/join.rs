@@ -15,6 +15,7 @@ use super::assignor::{self, Assignor};
 use super::protocol::{Subscription, decode_assignment, encode_assignment};
 use super::{ClassicMember, MemberState, PROTOCOL_TYPE};
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::errors;
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::group_id;
@@ -79,7 +80,7 @@ impl ClassicMember {
             self.retry_join(ctx, base);
             return;
         };
-        match ErrorCode::from_code(response.error_code).unwrap_or(ErrorCode::UnknownServerError) {
+        match errors::for_code(response.error_code) {
             ErrorCode::None => {
                 self.state = MemberState::CompletingRebalance;
                 self.generation.id = response.generation_id;
@@ -104,7 +105,7 @@ impl ClassicMember {
                 self.rejoin();
             }
             ErrorCode::RebalanceInProgress => self.rejoin(),
-            ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable => {
+            error if errors::is_invalid_coordinator(error) => {
                 self.coordinator.mark_unknown();
                 self.retry_join(ctx, base);
             }
@@ -208,7 +209,7 @@ impl ClassicMember {
                 self.reset_generation(error != ErrorCode::IllegalGeneration);
                 self.rejoin();
             }
-            ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable => {
+            error if errors::is_invalid_coordinator(error) => {
                 self.coordinator.mark_unknown();
                 self.retry_join(ctx, base);
             }

@@ -12,6 +12,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes, Uuid};
 
 use super::{LocalAssignment, MemberState, ModernMember};
 use crate::ctx::{ClientCtx, ClientResponse};
+use crate::rules::errors;
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::group_id;
@@ -156,9 +157,8 @@ impl ModernMember {
         heartbeat.retry_at = ctx.now + base.backoff.delay(ctx.rng, heartbeat.failures);
         heartbeat.failures += 1;
         match error {
-            None | Some(ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable) => {
-                self.coordinator.mark_unknown();
-            }
+            None => self.coordinator.mark_unknown(),
+            Some(error) if errors::is_invalid_coordinator(error) => self.coordinator.mark_unknown(),
             Some(ErrorCode::CoordinatorLoadInProgress) => {}
             Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId) => self.on_fenced(),
             Some(ErrorCode::TopicAuthorizationFailed) => {

@@ -6,9 +6,7 @@ use klamm_sorted::SortedSet;
 use klamm_wire::RecordBatch;
 use klamm_wire::messages::fetch_response::AbortedTransaction;
 use klamm_wire::record::control::ControlType;
-
-/// Maximum decompressed size of a batch, in bytes.
-const MAX_DECOMPRESSED_BYTES: usize = 64 << 20;
+use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 
 /// A filter for the batches of the aborted transactions listed in one fetch response.
 #[derive(Debug, Clone)]
@@ -32,7 +30,7 @@ impl AbortedTxnFilter {
             self.open.insert(next.producer_id.0);
         }
         if header.is_control() {
-            let records = batch.records(MAX_DECOMPRESSED_BYTES).map_err(|error| error.to_string())?;
+            let records = batch.records(DECOMPRESSED_LIMIT).map_err(|error| error.to_string())?;
             let first = records.iter().next().transpose().map_err(|error| error.to_string())?;
             let kind = first.and_then(|record| ControlType::from_key(record.key?));
             if kind == Some(ControlType::Abort) {

@@ -2,13 +2,11 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
-use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::fetch_response::FetchPartition;
-use klamm_wire::record::batch::BatchIter;
-use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
-use klamm_wire::{ErrorCode, Response};
+use klamm_sim_client::rules::fetch::{self, FetchConfig};
+use klamm_sim_client::rules::millis;
+use klamm_sorted::SortedMap;
+use klamm_wire::{ApiKey, ErrorCode, FetchPartition, Response};
 
 use super::requests;
 use crate::backend::{RequestOutcome, Ticket, Transport};
@@ -154,16 +152,17 @@ impl Consumer {
     fn fetch(&mut self, broker: NodeId, transport: &mut impl Transport) -> bool {
         let Some(reading) = &mut self.reading else { return false };
         let position = self.partitions.entry(reading.step_spec.partition.clone()).or_default();
-        let (key, version) = requests::FETCH;
-        let request = requests::fetch(&requests::Fetch {
-            partition: &reading.step_spec.partition,
-            offset: position.next,
-            epoch: reading.step_spec.epoch,
-            last_epoch: reading.step_spec.last_epoch,
-            max_wait: reading.step_spec.max_wait,
-            read_committed: self.spec.read_committed,
-            rack: self.spec.rack.as_deref(),
-        });
+        let Consume { partition, epoch, last_epoch, max_wait, .. } = &reading.step_spec;
+        let requested = fetch::partition(partition.partition, position.next, fetch::MAX_PARTITION_BYTES)
+            .with_current_leader_epoch(epoch.unwrap_or(-1))
+            .with_last_fetched_epoch(last_epoch.unwrap_or(-1));
+        let config = FetchConfig {
+            min_bytes: i32::from(!max_wait.is_zero()),
+            rack: self.spec.rack.clone().unwrap_or_default().into(),
+            ..FetchConfig::new(millis(*max_wait), self.spec.read_committed)
+        };
+        let request = config.request(vec![fetch::topic(&partition.topic, vec![requested])]);
+        let (key, version) = (ApiKey::Fetch, fetch::TOPIC_NAME_VERSION);
         reading.step_spec.broker = Some(broker);
         reading.state = State::Fetching(transport.send(self.client, broker, key, version, request));
         true
@@ -213,32 +212,17 @@ impl Consumer {
         let Some(reading) = &mut self.reading else { return false };
         let Some(position) = self.partitions.get_mut(&reading.step_spec.partition) else { return false };
         let before = position.next;
-        let mut aborted: Vec<_> = reply.aborted_transactions.iter().flatten().collect();
-        aborted.sort_by_key(|txn| std::cmp::Reverse(txn.first_offset));
-        // The producers with an aborted transaction, from its first offset to its marker.
-        let mut hidden = SortedSet::new();
-        let bytes: Bytes = reply.records.concat().into();
-        for batch in BatchIter::new(bytes).map_while(Result::ok) {
-            let header = &batch.header;
-            while let Some(txn) = aborted.pop_if(|txn| txn.first_offset <= header.last_offset()) {
-                hidden.insert(txn.producer_id.0);
+        for fetched in fetch::batches(reply, self.spec.read_committed).flatten() {
+            if fetched.is_visible {
+                // A record that cannot be decoded is missing from the result, which fails the
+                // scenario's expectation.
+                let _ = fetched.for_each_record(position.next, |offset, record| {
+                    let value = String::from_utf8_lossy(record.value.unwrap_or_default()).into_owned();
+                    position.records.push((offset, value));
+                    reading.read += 1;
+                });
             }
-            if header.is_control() {
-                hidden.remove(&header.producer_id);
-            }
-            let is_aborted =
-                self.spec.read_committed && header.is_transactional() && hidden.contains(&header.producer_id);
-            let records = batch.records(DECOMPRESSED_LIMIT);
-            for record in records.iter().flatten().map_while(Result::ok) {
-                let offset = header.base_offset + i64::from(record.offset_delta);
-                if offset < position.next || header.is_control() || is_aborted {
-                    continue;
-                }
-                let value = String::from_utf8_lossy(record.value.unwrap_or_default()).into_owned();
-                position.records.push((offset, value));
-                reading.read += 1;
-            }
-            position.next = position.next.max(header.next_offset());
+            position.next = position.next.max(fetched.batch.header.next_offset());
         }
         position.next > before
     }

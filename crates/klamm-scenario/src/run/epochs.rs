@@ -1,9 +1,10 @@
 //! Sets a transactional id's producer epoch, to test epoch exhaustion.
 
 use klamm_common::TopicPartition;
+use klamm_sim_client::rules::produce::Produce;
+use klamm_sim_client::rules::{ProducerIdAndEpoch, errors, millis};
 use klamm_wire::internal::Schema as _;
 use klamm_wire::internal::txn::{TransactionLogKey, TransactionLogValue, TransactionRecordKey};
-use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::{Runner, requests};
@@ -20,7 +21,7 @@ impl<T: Backend> Runner<T> {
     /// (`AdminUtils`). The coordinator sees the new epoch after it reloads its log.
     pub(super) fn write_epoch(&mut self, step: &TransactionStep, epoch: i16) -> String {
         let Some(producer) = self.producers.get(&step.client) else { return String::new() };
-        let (Some(spec), Some((producer_id, _))) =
+        let (Some(spec), Some(ProducerIdAndEpoch { id: producer_id, .. })) =
             (producer.spec().transactional.clone(), producer.id_and_epoch())
         else {
             return ErrorCode::InvalidTxnState.name().to_owned();
@@ -35,7 +36,7 @@ impl<T: Backend> Runner<T> {
         let value = TransactionLogValue {
             producer_id,
             producer_epoch: epoch,
-            transaction_timeout_ms: i32::try_from(spec.timeout.as_millis()).unwrap_or(i32::MAX),
+            transaction_timeout_ms: millis(spec.timeout),
             transaction_last_update_timestamp_ms: now,
             transaction_start_timestamp_ms: -1,
             ..TransactionLogValue::default()
@@ -44,21 +45,18 @@ impl<T: Backend> Runner<T> {
         else {
             return ErrorCode::UnknownServerError.name().to_owned();
         };
-        let mut batch = BatchBuilder::new();
-        batch.push(now, Some(&key), Some(&value), &[]);
-        let records = batch.build().expect("uncompressed batches always build").to_bytes();
-        let request = requests::produce_bytes(&at, -1, 30_000, None, records);
+        let request = Produce::new(at.clone(), -1).request(|batch| {
+            batch.push(now, Some(&key), Some(&value), &[]);
+        });
         let leader = self.backend.partition(&at.topic, at.partition).and_then(|status| status.leader);
         let Some(leader) = leader else { return ErrorCode::LeaderNotAvailable.name().to_owned() };
-        let client = self.next_client;
-        self.next_client += 1;
+        let client = self.temporary_client();
         self.backend.set_client_id(client, ADMIN_CLIENT_ID);
         let ticket = self.backend.send(client, leader, requests::PRODUCE.0, requests::PRODUCE.1, request);
         match self.await_response(ticket) {
-            Some(RequestOutcome::Response(response)) => ErrorCode::from_code(requests::produced(&response).0)
-                .unwrap_or(ErrorCode::UnknownServerError)
-                .name()
-                .to_owned(),
+            Some(RequestOutcome::Response(response)) => {
+                errors::for_code(requests::produced(&response).0).name().to_owned()
+            }
             _ => "DISCONNECTED".to_owned(),
         }
     }

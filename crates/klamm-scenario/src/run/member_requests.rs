@@ -1,13 +1,14 @@
 //! Raw requests with a member's identity that its own client would not send, such as a commit with
 //! a stale generation.
 
-use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
-use klamm_wire::messages::{GroupId, HeartbeatRequest, OffsetCommitRequest, ResponseKind, TopicName};
-use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
+use klamm_sim_client::rules::metadata::CoordinatorType;
+use klamm_sim_client::rules::{errors, offsets};
+use klamm_wire::messages::{GroupId, HeartbeatRequest, OffsetCommitRequest};
+use klamm_wire::{ApiKey, ErrorCode, Request};
 use klamm_world::scripted::GroupProtocol;
 
 use super::txn::find_coordinator;
-use super::{ADMIN_CLIENT, Runner, requests};
+use super::{ADMIN_CLIENT, Runner};
 use crate::backend::{Backend, RequestOutcome};
 use crate::report::Failure;
 use crate::step::MemberRequest;
@@ -44,20 +45,12 @@ impl<T: Backend> Runner<T> {
                 (ApiKey::Heartbeat, 4, Request::Heartbeat(request))
             }
             Some((partition, offset)) => {
-                let position = OffsetCommitRequestPartition::default()
-                    .with_partition_index(partition.partition)
-                    .with_committed_offset(*offset)
-                    .with_committed_leader_epoch(-1)
-                    .with_committed_metadata(Some(StrBytes::default()));
-                let topic = OffsetCommitRequestTopic::default()
-                    .with_name(TopicName(partition.topic.clone()))
-                    .with_partitions(vec![position]);
                 let request = OffsetCommitRequest::default()
                     .with_group_id(group_id)
                     .with_generation_id_or_member_epoch(generation)
                     .with_member_id(member_id)
                     .with_group_instance_id(group.instance_id)
-                    .with_topics(vec![topic]);
+                    .with_topics(offsets::offset_commit_topics([(partition, *offset, -1)]));
                 // From version 9 on a generation may be a member epoch (KIP-848).
                 let max_version = if group.protocol == GroupProtocol::Consumer { 9 } else { 8 };
                 let version = match self.negotiate_version(ADMIN_CLIENT, ApiKey::OffsetCommit, max_version) {
@@ -67,7 +60,8 @@ impl<T: Backend> Runner<T> {
                 (ApiKey::OffsetCommit, version, Request::OffsetCommit(request))
             }
         };
-        let coordinator = match self.coordinator_of(ADMIN_CLIENT, find_coordinator(&group.group_id, false)) {
+        let find = find_coordinator(CoordinatorType::Group, &group.group_id);
+        let coordinator = match self.coordinator_of(ADMIN_CLIENT, find) {
             Ok(coordinator) => coordinator,
             Err(error) => return failed(error),
         };
@@ -78,20 +72,8 @@ impl<T: Backend> Runner<T> {
         }
         let ticket = self.backend.send(ADMIN_CLIENT, coordinator, key, version, request);
         Some(match self.await_response(ticket) {
-            Some(RequestOutcome::Response(response)) => error(&response),
+            Some(RequestOutcome::Response(response)) => errors::first_error(&response).name().to_owned(),
             _ => "DISCONNECTED".to_owned(),
         })
     }
-}
-
-fn error(response: &Response) -> String {
-    let Response::Other(kind) = response else { return requests::error_name(-1) };
-    requests::error_name(match &**kind {
-        ResponseKind::Heartbeat(response) => response.error_code,
-        ResponseKind::OffsetCommit(response) => {
-            let partition = response.topics.first().and_then(|topic| topic.partitions.first());
-            partition.map_or(-1, |partition| partition.error_code)
-        }
-        _ => -1,
-    })
 }

@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, TopicPartition};
-use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName};
-use klamm_wire::{ApiKey, ErrorCode, Request, Response};
+use klamm_sim_client::rules::offsets;
+use klamm_wire::{ApiKey, ErrorCode, Request};
 
 use super::{Runner, requests};
 use crate::backend::{Backend, RequestOutcome, Ticket};
@@ -58,32 +57,25 @@ impl<T: Backend> Runner<T> {
             .negotiate_version(client, ApiKey::ListOffsets, VERSION)
             .map_err(|error| error.to_string())?;
         let timestamp = match spec.offset_spec {
-            OffsetSpec::Latest => -1,
-            OffsetSpec::Earliest => -2,
+            OffsetSpec::Latest => offsets::LATEST,
+            OffsetSpec::Earliest => offsets::EARLIEST,
             OffsetSpec::MaxTimestamp if version < VERSION => {
                 return Err(ErrorCode::UnsupportedVersion.name().to_owned());
             }
-            OffsetSpec::MaxTimestamp => -3,
+            OffsetSpec::MaxTimestamp => offsets::MAX_TIMESTAMP,
             OffsetSpec::Ago(ago) => {
                 let ago = i64::try_from(ago.as_millis()).unwrap_or(i64::MAX);
                 self.backend.wall_millis().saturating_sub(ago).max(0)
             }
         };
-        let partition = ListOffsetsPartition::default()
-            .with_partition_index(spec.partition.partition)
-            .with_current_leader_epoch(spec.epoch.unwrap_or(-1))
-            .with_timestamp(timestamp);
-        let topic = ListOffsetsTopic::default()
-            .with_name(TopicName(spec.partition.topic.clone()))
-            .with_partitions(vec![partition]);
-        let request = ListOffsetsRequest::default()
-            .with_replica_id(BrokerId(-1))
-            .with_isolation_level(read_committed.into())
-            .with_topics(vec![topic]);
+        let partition = (spec.partition.partition, spec.epoch.unwrap_or(-1));
+        let request = offsets::list_offsets(&spec.partition.topic, [partition], timestamp, read_committed);
         let ticket =
             self.backend.send(client, leader, ApiKey::ListOffsets, version, Request::ListOffsets(request));
         match self.await_response_within(ticket, timeout) {
-            Some(RequestOutcome::Response(response)) => offset(&response),
+            Some(RequestOutcome::Response(response)) => offsets::listed_offset(&response)
+                .map(|found| found.offset)
+                .map_err(|error| error.name().to_owned()),
             Some(_) => Err("DISCONNECTED".to_owned()),
             None => Err(ErrorCode::RequestTimedOut.name().to_owned()),
         }
@@ -126,25 +118,6 @@ impl<T: Backend> Runner<T> {
                 }
                 return response;
             }
-        }
-    }
-}
-
-/// Returns the offset of the only partition in a response.
-fn offset(response: &Response) -> Result<i64, String> {
-    let found = match response {
-        Response::Other(kind) => match &**kind {
-            ResponseKind::ListOffsets(response) => response.topics.first(),
-            _ => None,
-        },
-        Response::Fetch(_) => None,
-    };
-    let partition = found.and_then(|topic| topic.partitions.first());
-    match partition {
-        Some(partition) if partition.error_code == 0 => Ok(partition.offset),
-        Some(partition) => Err(requests::error_name(partition.error_code)),
-        None => {
-            Err(requests::error_name(requests::authentication_error(response).map_or(-1, ErrorCode::code)))
         }
     }
 }

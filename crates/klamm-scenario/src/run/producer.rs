@@ -6,6 +6,8 @@ mod load;
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp, TopicPartition};
+use klamm_sim_client::rules::produce::Produce;
+use klamm_sim_client::rules::{ProducerIdAndEpoch, Sequences, millis};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 
@@ -33,9 +35,8 @@ pub(crate) struct Outcome {
 pub(crate) struct Producer {
     spec: ProducerSpec,
     client: u32,
-    /// Producer id and epoch.
-    id_and_epoch: Option<(i64, i16)>,
-    sequences: SortedMap<TopicPartition, i32>,
+    id_and_epoch: Option<ProducerIdAndEpoch>,
+    sequences: SortedMap<TopicPartition, Sequences>,
     batches: Vec<Batch>,
     /// The background load.
     load: Load,
@@ -92,7 +93,7 @@ struct Batch {
     age_ms: i64,
     tombstone: bool,
     /// The producer id, epoch and base sequence, once the batch has been sent.
-    sequence: Option<(i64, i16, i32)>,
+    sequence: Option<(ProducerIdAndEpoch, i32)>,
     /// Overrides for the sequence and the producer epoch.
     overrides: (Option<i32>, Option<i16>),
     transactional: bool,
@@ -362,7 +363,7 @@ impl Producer {
     }
 
     /// Returns the producer id and epoch.
-    pub(super) const fn id_and_epoch(&self) -> Option<(i64, i16)> {
+    pub(super) const fn id_and_epoch(&self) -> Option<ProducerIdAndEpoch> {
         self.id_and_epoch
     }
 
@@ -372,7 +373,7 @@ impl Producer {
     }
 
     /// Sets the producer id and epoch. If they change, the sequences restart.
-    pub(super) fn set_id_and_epoch(&mut self, id_and_epoch: (i64, i16)) {
+    pub(super) fn set_id_and_epoch(&mut self, id_and_epoch: ProducerIdAndEpoch) {
         if self.id_and_epoch != Some(id_and_epoch) {
             self.sequences.clear();
         }
@@ -388,37 +389,33 @@ impl Producer {
         let now = transport.now();
         let batch = &mut self.batches[at];
         let (sequence_override, epoch_override) = batch.overrides;
-        let id_and_epoch = self.id_and_epoch.filter(|_| self.spec.idempotent).map(|(id, epoch)| {
-            if let Some(sequence) = sequence_override {
-                return (id, epoch_override.unwrap_or(epoch), sequence);
-            }
-            let next = self.sequences.entry(batch.to.clone()).or_default();
-            let (id, epoch, sequence) = *batch.sequence.get_or_insert_with(|| {
-                let sequence = *next;
-                *next += i32::try_from(batch.records.len()).unwrap_or(i32::MAX);
-                (id, epoch, sequence)
-            });
-            (id, epoch_override.unwrap_or(epoch), sequence)
+        let sequence = self.id_and_epoch.filter(|_| self.spec.idempotent).map(|current| {
+            let (producer, sequence) = match sequence_override {
+                Some(sequence) => (current, sequence),
+                None => *batch.sequence.get_or_insert_with(|| {
+                    let count = i32::try_from(batch.records.len()).unwrap_or(i32::MAX);
+                    (current, self.sequences.entry(batch.to.clone()).or_default().take(count))
+                }),
+            };
+            (txn::with_epoch(producer, epoch_override), sequence)
         });
         batch.last_broker = Some(broker);
         let timeout = self.spec.request_timeout;
-        let request = requests::produce(&requests::Produce {
-            to: &batch.to,
-            acks: batch.acks,
-            timeout_ms: i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX),
-            producer_id_and_epoch: id_and_epoch,
-            values: &batch.records,
-            tombstones: batch.tombstone,
-            key: batch.key.as_deref(),
-            wall: transport.wall_millis() - batch.age_ms,
-            transactional_id: self
-                .spec
-                .transactional
-                .as_ref()
-                .filter(|_| batch.transactional)
-                .map(|transactional| transactional.id.as_str()),
+        let transactional = self.spec.transactional.as_ref().filter(|_| batch.transactional);
+        let produce = Produce {
+            timeout_ms: millis(timeout),
+            sequence,
+            transactional_id: transactional.map(|transactional| transactional.id.clone().into()),
+            ..Produce::new(batch.to.clone(), batch.acks)
+        };
+        let timestamp = transport.wall_millis() - batch.age_ms;
+        let request = produce.request(|builder| {
+            for value in &batch.records {
+                let value = (!batch.tombstone).then_some(value.as_bytes());
+                builder.push(timestamp, batch.key.as_deref().map(str::as_bytes), value, &[]);
+            }
         });
-        let (key, version) = match self.spec.transactional.as_ref().filter(|_| batch.transactional) {
+        let (key, version) = match transactional {
             Some(transactional) => txn::produce_version(transactional),
             None => requests::PRODUCE,
         };
@@ -478,7 +475,7 @@ impl Producer {
         match earlier.state {
             State::Done(_) => false,
             State::AwaitingProduce(..) => {
-                let of = earlier.sequence.map(|(id, epoch, _)| (id, epoch));
+                let of = earlier.sequence.map(|(producer, _)| producer);
                 self.owns_sequence(earlier) && self.owns_sequence(batch) && of != self.id_and_epoch
             }
             _ => true,
@@ -490,7 +487,7 @@ impl Producer {
     /// new producer id is needed.
     fn bump_epoch(&mut self, at: usize) {
         let to = self.batches[at].to.clone();
-        self.id_and_epoch = self.id_and_epoch.and_then(|(id, epoch)| Some((id, epoch.checked_add(1)?)));
+        self.id_and_epoch = self.id_and_epoch.and_then(ProducerIdAndEpoch::bumped);
         self.sequences.clear();
         let of_partition = |batch: &&mut Batch| batch.to == to && !matches!(batch.state, State::Done(_));
         for batch in self.batches.iter_mut().filter(of_partition) {

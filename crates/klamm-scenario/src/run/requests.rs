@@ -1,10 +1,8 @@
 //! Builds the runner's requests and parses their responses.
 
-use std::time::Duration;
-
-use bytes::Bytes;
-use klamm_common::{NodeId, TopicPartition};
+use klamm_common::NodeId;
 use klamm_metadata::Acl;
+use klamm_sim_client::rules::{metadata, produce, response_kind};
 use klamm_wire::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
@@ -13,21 +11,16 @@ use klamm_wire::messages::create_topics_request::{
 };
 use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use klamm_wire::messages::elect_leaders_request::TopicPartitions;
-use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
-use klamm_wire::messages::metadata_request::MetadataRequestTopic;
-use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use klamm_wire::messages::{
     AlterClientQuotasRequest, AlterPartitionReassignmentsRequest, AlterUserScramCredentialsRequest,
     CreateAclsRequest, CreatePartitionsRequest, DeleteAclsRequest, DeleteRecordsRequest, ElectLeadersRequest,
     UnregisterBrokerRequest,
 };
 use klamm_wire::messages::{
-    BrokerId, CreateTopicsRequest, DeleteTopicsRequest, FetchRequest, IncrementalAlterConfigsRequest,
-    InitProducerIdRequest, MetadataRequest, ProduceRequest, ProducerId, ResponseKind, TopicName,
-    TransactionalId,
+    BrokerId, CreateTopicsRequest, DeleteTopicsRequest, IncrementalAlterConfigsRequest, ResponseKind,
+    TopicName,
 };
-use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use crate::backend::RequestOutcome;
@@ -48,18 +41,14 @@ pub(crate) fn error_name(code: i16) -> String {
 pub(crate) const METADATA: (ApiKey, i16) = (ApiKey::Metadata, 12);
 pub(crate) const INIT_PRODUCER_ID: (ApiKey, i16) = (ApiKey::InitProducerId, 4);
 pub(crate) const PRODUCE: (ApiKey, i16) = (ApiKey::Produce, 9);
-pub(crate) const FETCH: (ApiKey, i16) = (ApiKey::Fetch, 12);
 
 pub(crate) fn metadata(topic: &str, create: bool) -> Request {
-    let topic = MetadataRequestTopic::default().with_name(Some(topic_name(topic)));
-    Request::Metadata(
-        MetadataRequest::default().with_topics(Some(vec![topic])).with_allow_auto_topic_creation(create),
-    )
+    metadata::request([&topic_name(topic).0], create)
 }
 
 /// Returns a partition's leader from a Metadata response, or the name of the error.
 pub(crate) fn leader(response: &Response, partition: i32) -> Result<NodeId, String> {
-    let Some(ResponseKind::Metadata(response)) = kind(response) else {
+    let Some(ResponseKind::Metadata(response)) = response_kind(response) else {
         return Err(authentication_error(response).map_or("DISCONNECTED", ErrorCode::name).to_owned());
     };
     let Some(topic) = response.topics.first() else {
@@ -71,150 +60,32 @@ pub(crate) fn leader(response: &Response, partition: i32) -> Result<NodeId, Stri
     let Some(found) = topic.partitions.iter().find(|found| found.partition_index == partition) else {
         return Err(ErrorCode::UnknownTopicOrPartition.to_string());
     };
-    match found.error_code {
-        _ if found.leader_id.0 >= 0 => Ok(NodeId(found.leader_id.0)),
-        0 => Err(ErrorCode::LeaderNotAvailable.to_string()),
-        code => Err(error_name(code)),
+    match (metadata::leader(found.leader_id), found.error_code) {
+        (Some(leader), _) => Ok(leader),
+        (None, 0) => Err(ErrorCode::LeaderNotAvailable.to_string()),
+        (None, code) => Err(error_name(code)),
     }
 }
 
 /// Returns the authentication error, if the request failed before it was sent because SASL
 /// authentication failed.
 pub(crate) fn authentication_error(response: &Response) -> Option<ErrorCode> {
-    match kind(response) {
+    match response_kind(response) {
         Some(ResponseKind::SaslAuthenticate(response)) => ErrorCode::from_code(response.error_code),
         _ => None,
     }
 }
 
-fn kind(response: &Response) -> Option<&ResponseKind> {
-    match response {
-        Response::Other(kind) => Some(kind),
-        Response::Fetch(_) => None,
-    }
-}
-
-pub(crate) fn init_producer_id() -> Request {
-    Request::InitProducerId(
-        InitProducerIdRequest::default()
-            .with_transactional_id(None)
-            .with_producer_id(ProducerId(-1))
-            .with_producer_epoch(-1),
-    )
-}
-
-/// Returns the producer id and epoch from an InitProducerId response.
-pub(crate) fn producer_id_and_epoch(response: &Response) -> Result<(i64, i16), String> {
-    match kind(response) {
-        Some(ResponseKind::InitProducerId(response)) if response.error_code == 0 => {
-            Ok((response.producer_id.0, response.producer_epoch))
-        }
-        Some(ResponseKind::InitProducerId(response)) => Err(error_name(response.error_code)),
-        _ => Err("DISCONNECTED".to_owned()),
-    }
-}
-
-/// A batch to produce.
-#[derive(Debug)]
-pub(crate) struct Produce<'a> {
-    pub(crate) to: &'a TopicPartition,
-    pub(crate) acks: i16,
-    pub(crate) timeout_ms: i32,
-    /// The producer id, epoch and base sequence.
-    pub(crate) producer_id_and_epoch: Option<(i64, i16, i32)>,
-    pub(crate) values: &'a [String],
-    /// Whether to send the records with null values.
-    pub(crate) tombstones: bool,
-    pub(crate) key: Option<&'a str>,
-    /// The records' timestamp.
-    pub(crate) wall: i64,
-    /// The transactional id, for a transactional batch.
-    pub(crate) transactional_id: Option<&'a str>,
-}
-
-pub(crate) fn produce(produce: &Produce<'_>) -> Request {
-    let mut builder = BatchBuilder::new();
-    if let Some((id, epoch, sequence)) = produce.producer_id_and_epoch {
-        builder = builder.producer(id, epoch, sequence);
-    }
-    if produce.transactional_id.is_some() {
-        builder = builder.transactional();
-    }
-    for value in produce.values {
-        let value = (!produce.tombstones).then_some(value.as_bytes());
-        builder.push(produce.wall, produce.key.map(str::as_bytes), value, &[]);
-    }
-    let records = builder.build().expect("uncompressed batches always build").to_bytes();
-    produce_bytes(produce.to, produce.acks, produce.timeout_ms, produce.transactional_id, records)
-}
-
-/// Builds a Produce request for an encoded batch.
-pub(crate) fn produce_bytes(
-    to: &TopicPartition,
-    acks: i16,
-    timeout_ms: i32,
-    transactional_id: Option<&str>,
-    records: Bytes,
-) -> Request {
-    let data = PartitionProduceData::default().with_index(to.partition).with_records(Some(records));
-    let topic =
-        TopicProduceData::default().with_name(TopicName(to.topic.clone())).with_partition_data(vec![data]);
-    Request::Produce(
-        ProduceRequest::default()
-            .with_transactional_id(transactional_id.map(|id| TransactionalId(StrBytes::from(id.to_owned()))))
-            .with_acks(acks)
-            .with_timeout_ms(timeout_ms)
-            .with_topic_data(vec![topic]),
-    )
-}
-
 /// Returns the error code and base offset of the only partition in a Produce response, and the
 /// throttle time in milliseconds.
 pub(crate) fn produced(response: &Response) -> (i16, i64, i32) {
-    let Some(ResponseKind::Produce(response)) = kind(response) else {
+    let Some(ResponseKind::Produce(body)) = response_kind(response) else {
         return (authentication_error(response).map_or(-1, ErrorCode::code), -1, 0);
     };
-    let throttle_ms = response.throttle_time_ms;
-    let partition = response.responses.first().and_then(|topic| topic.partition_responses.first());
-    partition
-        .map_or((-1, -1, throttle_ms), |partition| (partition.error_code, partition.base_offset, throttle_ms))
-}
-
-/// The parameters of a Fetch request.
-#[derive(Debug)]
-pub(crate) struct Fetch<'a> {
-    pub(crate) partition: &'a TopicPartition,
-    pub(crate) offset: i64,
-    pub(crate) epoch: Option<i32>,
-    pub(crate) last_epoch: Option<i32>,
-    pub(crate) max_wait: Duration,
-    pub(crate) read_committed: bool,
-    pub(crate) rack: Option<&'a str>,
-}
-
-pub(crate) fn fetch(fetch: &Fetch<'_>) -> Request {
-    let partition = FetchPartition::default()
-        .with_partition(fetch.partition.partition)
-        .with_current_leader_epoch(fetch.epoch.unwrap_or(-1))
-        .with_last_fetched_epoch(fetch.last_epoch.unwrap_or(-1))
-        .with_log_start_offset(-1)
-        .with_fetch_offset(fetch.offset)
-        .with_partition_max_bytes(1 << 20);
-    let topic = FetchTopic::default()
-        .with_topic(TopicName(fetch.partition.topic.clone()))
-        .with_partitions(vec![partition]);
-    Request::Fetch(
-        FetchRequest::default()
-            .with_replica_id(BrokerId(-1))
-            .with_max_wait_ms(i32::try_from(fetch.max_wait.as_millis()).unwrap_or(i32::MAX))
-            .with_min_bytes(i32::from(!fetch.max_wait.is_zero()))
-            .with_max_bytes(50 << 20)
-            .with_isolation_level(fetch.read_committed.into())
-            .with_session_id(0)
-            .with_session_epoch(-1)
-            .with_rack_id(StrBytes::from(fetch.rack.unwrap_or_default().to_owned()))
-            .with_topics(vec![topic]),
-    )
+    let partition = produce::partition_response(response);
+    let (code, offset) =
+        partition.map_or((-1, -1), |partition| (partition.error_code, partition.base_offset));
+    (code, offset, body.throttle_time_ms)
 }
 
 pub(crate) fn create_topic(spec: &TopicSpec) -> Request {
@@ -360,7 +231,7 @@ pub(crate) fn admin(op: &AdminOp) -> (ApiKey, i16, Request) {
 pub(crate) fn admin_result(response: &RequestOutcome) -> (String, Option<String>) {
     let RequestOutcome::Response(response) = response else { return ("DISCONNECTED".to_owned(), None) };
     let text = |message: &Option<StrBytes>| message.as_ref().map(ToString::to_string);
-    let (code, message) = match kind(response) {
+    let (code, message) = match response_kind(response) {
         Some(ResponseKind::CreateTopics(response)) => {
             response.topics.first().map_or((0, None), |topic| (topic.error_code, text(&topic.error_message)))
         }

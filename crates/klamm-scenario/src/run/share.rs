@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, TopicPartition};
+use klamm_sim_client::rules::metadata::CoordinatorType;
+use klamm_sim_client::rules::response_kind;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::share_acknowledge_request::{
     AcknowledgePartition, AcknowledgeTopic, AcknowledgementBatch,
@@ -157,7 +159,7 @@ impl<T: Backend> Runner<T> {
         let coordinator = self.share_coordinator(client, &group)?;
         let response =
             self.share_request(client, coordinator, HEARTBEAT, Request::ShareGroupHeartbeat(request))?;
-        let Some(ResponseKind::ShareGroupHeartbeat(response)) = kind(&response) else {
+        let Some(ResponseKind::ShareGroupHeartbeat(response)) = response_kind(&response) else {
             return Err("DISCONNECTED".to_owned());
         };
         check_error(response.error_code)?;
@@ -172,7 +174,7 @@ impl<T: Backend> Runner<T> {
     fn share_coordinator(&mut self, client: u32, group: &str) -> StepResult<NodeId> {
         let until = self.backend.now() + Duration::from_secs(60);
         loop {
-            match self.coordinator_of(client, txn::find_coordinator(group, false)) {
+            match self.coordinator_of(client, txn::find_coordinator(CoordinatorType::Group, group)) {
                 Ok(coordinator) => return Ok(coordinator),
                 Err(error) if !error.is_retriable() || self.backend.now() >= until => {
                     return Err(error.name().to_owned());
@@ -206,7 +208,7 @@ impl<T: Backend> Runner<T> {
             let request = requests::metadata(&partition.topic, false);
             let Ok(response) = self.share_request(client, broker, (key, version), request) else { continue };
             let leader = requests::leader(&response, partition.partition)?;
-            let Some(ResponseKind::Metadata(response)) = kind(&response) else { continue };
+            let Some(ResponseKind::Metadata(response)) = response_kind(&response) else { continue };
             return Ok((response.topics.first().map(|topic| topic.topic_id).unwrap_or_default(), leader));
         }
         Err("DISCONNECTED".to_owned())
@@ -241,7 +243,7 @@ impl<T: Backend> Runner<T> {
                     member.sessions.remove(&leader);
                 }
             })?;
-        let Some(ResponseKind::ShareFetch(response)) = kind(&response) else {
+        let Some(ResponseKind::ShareFetch(response)) = response_kind(&response) else {
             return Err("DISCONNECTED".to_owned());
         };
         check_error(response.error_code)?;
@@ -305,7 +307,7 @@ impl<T: Backend> Runner<T> {
             *session += 1;
             let api = if ack_type == RENEW { RENEW_ACKNOWLEDGE } else { ACKNOWLEDGE };
             let response = self.share_request(client, broker, api, Request::ShareAcknowledge(request))?;
-            let Some(ResponseKind::ShareAcknowledge(response)) = kind(&response) else {
+            let Some(ResponseKind::ShareAcknowledge(response)) = response_kind(&response) else {
                 return Err("DISCONNECTED".to_owned());
             };
             check_error(response.error_code)?;
@@ -343,10 +345,6 @@ fn acquired(data: &PartitionData) -> Vec<(i64, String, i16)> {
         }
     }
     found
-}
-
-fn kind(response: &Response) -> Option<&ResponseKind> {
-    if let Response::Other(kind) = response { Some(kind) } else { None }
 }
 
 fn text(text: &str) -> StrBytes {

@@ -3,17 +3,12 @@
 
 use std::time::Duration;
 
-use klamm_common::{NodeId, TopicPartition};
+use klamm_common::NodeId;
+use klamm_sim_client::rules::metadata::{self, CoordinatorType};
+use klamm_sim_client::rules::transaction::{self, TransactionIdentity};
+use klamm_sim_client::rules::{ProducerIdAndEpoch, errors, response_kind};
 use klamm_sorted::SortedMap;
-use klamm_wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
-use klamm_wire::messages::txn_offset_commit_request::{
-    TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
-};
-use klamm_wire::messages::{
-    AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, ApiVersionsRequest, EndTxnRequest,
-    FindCoordinatorRequest, GroupId, InitProducerIdRequest, ProducerId, ResponseKind, TopicName,
-    TransactionalId, TxnOffsetCommitRequest,
-};
+use klamm_wire::messages::{ApiVersionsRequest, ResponseKind, TopicName, TxnOffsetCommitRequest};
 use klamm_wire::{Api, ApiKey, ErrorCode, KafkaVersion, Request, Response, StrBytes, Uuid};
 
 use super::{Runner, requests};
@@ -47,81 +42,33 @@ fn version(key: ApiKey, release: KafkaVersion, max_version: i16) -> i16 {
     Api::of(key).versions_in(release).map_or(max_version, |(_, max)| max_version.min(max))
 }
 
-/// Returns the Produce version for a transactional batch. Since version 12, the leader adds its
-/// partition to the transaction.
-pub(super) fn produce_version(transactional: &TransactionalSpec) -> (ApiKey, i16) {
-    let max_version = if transactional.v2 { 12 } else { 11 };
-    (ApiKey::Produce, version(ApiKey::Produce, transactional.release, max_version))
+/// Returns the Produce version for a transactional batch.
+pub(super) fn produce_version(spec: &TransactionalSpec) -> (ApiKey, i16) {
+    (ApiKey::Produce, version(ApiKey::Produce, spec.release, transaction::version(ApiKey::Produce, spec.v2)))
+}
+
+/// Adds the version that the producer's transaction protocol and Kafka release call for.
+pub(super) fn versioned(spec: &TransactionalSpec, key: ApiKey, request: Request) -> VersionedRequest {
+    (key, version(key, spec.release, transaction::version(key, spec.v2)), request)
+}
+
+pub(super) fn identity(spec: &TransactionalSpec, producer: ProducerIdAndEpoch) -> TransactionIdentity {
+    TransactionIdentity { transactional_id: text(&spec.id), producer }
+}
+
+/// Applies the epoch that a step overrides, if any.
+pub(super) fn with_epoch(producer: ProducerIdAndEpoch, epoch: Option<i16>) -> ProducerIdAndEpoch {
+    ProducerIdAndEpoch { epoch: epoch.unwrap_or(producer.epoch), ..producer }
 }
 
 /// Builds a FindCoordinator request for a transactional id or a group.
-pub(super) fn find_coordinator(key: &str, transactions: bool) -> VersionedRequest {
-    let request = FindCoordinatorRequest::default()
-        .with_key_type(transactions.into())
-        .with_coordinator_keys(vec![text(key)]);
-    (ApiKey::FindCoordinator, 4, Request::FindCoordinator(request))
+pub(super) fn find_coordinator(kind: CoordinatorType, key: &str) -> VersionedRequest {
+    let version = metadata::BATCHED_FIND_COORDINATOR_VERSION;
+    (ApiKey::FindCoordinator, version, metadata::find_coordinator(kind, text(key), version))
 }
 
-/// Returns the coordinator from a FindCoordinator response.
-pub(super) fn coordinator(response: &Response) -> Result<NodeId, ErrorCode> {
-    if let Some(error) = requests::authentication_error(response) {
-        return Err(error);
-    }
-    let found = match kind(response) {
-        Some(ResponseKind::FindCoordinator(response)) => response.coordinators.first(),
-        _ => None,
-    };
-    let found = found.ok_or(ErrorCode::UnknownServerError)?;
-    match code(found.error_code) {
-        ErrorCode::None => Ok(NodeId(found.node_id.0)),
-        error => Err(error),
-    }
-}
-
-/// Builds an AddPartitionsToTxn request, as clients before KIP-890 send it.
-pub(super) fn add_partition(id: &str, id_and_epoch: (i64, i16), to: &TopicPartition) -> VersionedRequest {
-    let topic = AddPartitionsToTxnTopic::default()
-        .with_name(TopicName(to.topic.clone()))
-        .with_partitions(vec![to.partition]);
-    let request = AddPartitionsToTxnRequest::default()
-        .with_v3_and_below_transactional_id(TransactionalId(text(id)))
-        .with_v3_and_below_producer_id(ProducerId(id_and_epoch.0))
-        .with_v3_and_below_producer_epoch(id_and_epoch.1)
-        .with_v3_and_below_topics(vec![topic]);
-    (ApiKey::AddPartitionsToTxn, 3, Request::AddPartitionsToTxn(request))
-}
-
-fn kind(response: &Response) -> Option<&ResponseKind> {
-    match response {
-        Response::Other(kind) => Some(kind),
-        Response::Fetch(_) => None,
-    }
-}
-
-fn code(code: i16) -> ErrorCode {
-    ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError)
-}
-
-/// Returns the error of a response to a transaction request.
-pub(super) fn error(response: &Response) -> ErrorCode {
-    let found = match kind(response) {
-        Some(ResponseKind::InitProducerId(response)) => Some(response.error_code),
-        Some(ResponseKind::EndTxn(response)) => Some(response.error_code),
-        Some(ResponseKind::AddOffsetsToTxn(response)) => Some(response.error_code),
-        Some(ResponseKind::AddPartitionsToTxn(response)) => {
-            let topic = response.results_by_topic_v3_and_below.first();
-            topic.and_then(|topic| Some(topic.results_by_partition.first()?.partition_error_code))
-        }
-        Some(ResponseKind::TxnOffsetCommit(response)) => {
-            response.topics.first().and_then(|topic| Some(topic.partitions.first()?.error_code))
-        }
-        _ => requests::authentication_error(response).map(ErrorCode::code),
-    };
-    code(found.unwrap_or(-1))
-}
-
-/// The kind of coordinator that a request goes to.
-enum CoordinatorType {
+/// The coordinator that a request goes to.
+enum Coordinator {
     Transactions,
     Group(String),
 }
@@ -147,7 +94,8 @@ impl<T: Backend> Runner<T> {
         };
         if let Some(producer) = self.producers.get_mut(&step.client) {
             let id_and_epoch = producer.id_and_epoch();
-            let producer_label = id_and_epoch.map(|(id, epoch)| format!(" (producer {id}, epoch {epoch})"));
+            let producer_label = id_and_epoch
+                .map(|ProducerIdAndEpoch { id, epoch }| format!(" (producer {id}, epoch {epoch})"));
             producer.report(format!("{text}: {actual}{}", producer_label.unwrap_or_default()));
         }
         if !step.wait || actual == step.error {
@@ -198,7 +146,7 @@ impl<T: Backend> Runner<T> {
         let Some(mut spec) = producer.spec().transactional.clone() else {
             return ErrorCode::UnknownServerError;
         };
-        let id_and_epoch = producer.id_and_epoch().map(|(id, epoch)| (id, step.epoch.unwrap_or(epoch)));
+        let id_and_epoch = producer.id_and_epoch().map(|current| with_epoch(current, step.epoch));
         let producer_client = producer.client();
         match &step.action {
             Transaction::Begin | Transaction::WriteEpoch(_) => ErrorCode::None,
@@ -210,7 +158,7 @@ impl<T: Backend> Runner<T> {
                     producer.set_transactional(spec.clone());
                 }
                 let request = init(&spec, None);
-                match self.send_to_coordinator(step, &spec, &CoordinatorType::Transactions, request) {
+                match self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request) {
                     Ok(response) => self.on_init_producer_id_response(step, &response),
                     Err(error) => error,
                 }
@@ -218,8 +166,8 @@ impl<T: Backend> Runner<T> {
             Transaction::End { commit } => {
                 let Some(id_and_epoch) = id_and_epoch else { return ErrorCode::InvalidTxnState };
                 let failed = producer.txn.failed;
-                let request = end(&spec, id_and_epoch, *commit);
-                match self.send_to_coordinator(step, &spec, &CoordinatorType::Transactions, request) {
+                let request = versioned(&spec, ApiKey::EndTxn, identity(&spec, id_and_epoch).end(*commit));
+                match self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request) {
                     Ok(response) => {
                         self.on_transaction_end(step, Some(&response));
                         if failed && !spec.v2 && step.wait {
@@ -228,7 +176,7 @@ impl<T: Backend> Runner<T> {
                             return match self.send_to_coordinator(
                                 step,
                                 &spec,
-                                &CoordinatorType::Transactions,
+                                &Coordinator::Transactions,
                                 request,
                             ) {
                                 Ok(response) => self.on_init_producer_id_response(step, &response),
@@ -240,22 +188,28 @@ impl<T: Backend> Runner<T> {
                     Err(error) => error,
                 }
             }
-            Transaction::SendOffset { group, .. } => {
+            Transaction::SendOffset { partition, group, offset, of } => {
                 let Some(id_and_epoch) = id_and_epoch else { return ErrorCode::InvalidTxnState };
                 if !spec.v2 && !producer.txn.groups.contains(group) {
-                    let request = add_offsets(&spec, id_and_epoch, group);
+                    let request = identity(&spec, id_and_epoch).add_offsets(text(group));
+                    let request = versioned(&spec, ApiKey::AddOffsetsToTxn, request);
                     if let Err(error) =
-                        self.send_to_coordinator(step, &spec, &CoordinatorType::Transactions, request)
+                        self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request)
                     {
                         return error;
                     }
                     self.record_group_added(step, group);
                 }
-                let request = match self.commit_offset(producer_client, &spec, id_and_epoch, &step.action) {
+                let request = identity(&spec, id_and_epoch)
+                    .offset_commit(text(group), partition, *offset)
+                    .with_generation_id_or_member_epoch(of.generation.unwrap_or(-1))
+                    .with_member_id(text(of.member.as_deref().unwrap_or_default()))
+                    .with_group_instance_id(of.instance.as_deref().map(text));
+                let request = match self.versioned_offset_commit(producer_client, &spec, request) {
                     Ok(request) => request,
                     Err(error) => return error,
                 };
-                match self.send_to_coordinator(step, &spec, &CoordinatorType::Group(group.clone()), request) {
+                match self.send_to_coordinator(step, &spec, &Coordinator::Group(group.clone()), request) {
                     Ok(_) => {
                         self.record_group_added(step, group);
                         ErrorCode::None
@@ -285,25 +239,24 @@ impl<T: Backend> Runner<T> {
         }
     }
 
-    /// Builds a TxnOffsetCommit request. Since version 6, it identifies topics by id.
-    fn commit_offset(
+    /// Selects the version of a TxnOffsetCommit request. Version 6 identifies topics by id, and has
+    /// more specific error codes than version 5.
+    fn versioned_offset_commit(
         &mut self,
         client: u32,
         spec: &TransactionalSpec,
-        id_and_epoch: (i64, i16),
-        action: &Transaction,
+        mut request: TxnOffsetCommitRequest,
     ) -> Result<VersionedRequest, ErrorCode> {
-        let (key, version, mut request) = commit_offset(spec, id_and_epoch, action);
-        let version = self.negotiate_version(client, key, version)?;
-        if version >= 6
-            && let Request::TxnOffsetCommit(request) = &mut request
-        {
+        let key = ApiKey::TxnOffsetCommit;
+        let max_version = if spec.v2 { 6 } else { transaction::version(key, false) };
+        let version = self.negotiate_version(client, key, version(key, spec.release, max_version))?;
+        if version >= 6 {
             for topic in &mut request.topics {
                 topic.topic_id = self.topic_id(client, &topic.name.0)?;
                 topic.name = TopicName::default();
             }
         }
-        Ok((key, version, request))
+        Ok((key, version, Request::TxnOffsetCommit(request)))
     }
 
     /// Returns `max_version`, or the cluster's highest version of the API if that is lower.
@@ -326,7 +279,7 @@ impl<T: Backend> Runner<T> {
             let request = Request::ApiVersions(ApiVersionsRequest::default());
             let ticket = self.backend.send(client, broker, ApiKey::ApiVersions, 0, request);
             let Some(RequestOutcome::Response(response)) = self.await_response(ticket) else { continue };
-            if let Some(ResponseKind::ApiVersions(response)) = kind(&response) {
+            if let Some(ResponseKind::ApiVersions(response)) = response_kind(&response) {
                 return Ok(response.api_keys.iter().map(|api| (api.api_key, api.max_version)).collect());
             }
         }
@@ -358,7 +311,7 @@ impl<T: Backend> Runner<T> {
         for broker in self.backend.brokers() {
             let ticket = self.backend.send(client, broker, key, version, requests::metadata(topic, false));
             let Some(RequestOutcome::Response(response)) = self.await_response(ticket) else { continue };
-            if let Some(ResponseKind::Metadata(response)) = kind(&response) {
+            if let Some(ResponseKind::Metadata(response)) = response_kind(&response) {
                 return Ok(response.topics.first().map(|topic| topic.topic_id).unwrap_or_default());
             }
         }
@@ -374,8 +327,8 @@ impl<T: Backend> Runner<T> {
 
     fn on_init_producer_id_response(&mut self, step: &TransactionStep, response: &Response) -> ErrorCode {
         let Some(producer) = self.producers.get_mut(&step.client) else { return ErrorCode::None };
-        if let Some(ResponseKind::InitProducerId(response)) = kind(response) {
-            producer.set_id_and_epoch((response.producer_id.0, response.producer_epoch));
+        if let Some(assigned) = transaction::assigned_producer(response) {
+            producer.set_id_and_epoch(assigned);
             // Start with a clean state, regardless of the outcome of an earlier transaction.
             producer.txn.reset();
             producer.txn.failed = false;
@@ -387,10 +340,8 @@ impl<T: Backend> Runner<T> {
     /// one.
     fn on_transaction_end(&mut self, step: &TransactionStep, response: Option<&Response>) {
         let Some(producer) = self.producers.get_mut(&step.client) else { return };
-        if let Some(ResponseKind::EndTxn(response)) = response.and_then(kind)
-            && response.producer_epoch >= 0
-        {
-            producer.set_id_and_epoch((response.producer_id.0, response.producer_epoch));
+        if let Some(assigned) = response.and_then(transaction::assigned_producer) {
+            producer.set_id_and_epoch(assigned);
             producer.txn.failed = false;
         }
         producer.txn.reset();
@@ -401,22 +352,23 @@ impl<T: Backend> Runner<T> {
         &mut self,
         step: &TransactionStep,
         spec: &TransactionalSpec,
-        of: &CoordinatorType,
+        of: &Coordinator,
         (key, version, request): VersionedRequest,
     ) -> Result<Response, ErrorCode> {
         let client = self.producers.get(&step.client).map_or(0, |producer| producer.client());
         let known = self.producers.get(&step.client).and_then(|producer| producer.txn.coordinator);
         let coordinator = match (of, known) {
-            (CoordinatorType::Transactions, Some(known)) => known,
-            (CoordinatorType::Transactions, None) => {
-                let found = self.coordinator_of(client, find_coordinator(&spec.id, true))?;
+            (Coordinator::Transactions, Some(known)) => known,
+            (Coordinator::Transactions, None) => {
+                let found =
+                    self.coordinator_of(client, find_coordinator(CoordinatorType::Transaction, &spec.id))?;
                 if let Some(producer) = self.producers.get_mut(&step.client) {
                     producer.txn.coordinator = Some(found);
                 }
                 found
             }
-            (CoordinatorType::Group(group), _) => {
-                self.coordinator_of(client, find_coordinator(group, false))?
+            (Coordinator::Group(group), _) => {
+                self.coordinator_of(client, find_coordinator(CoordinatorType::Group, group))?
             }
         };
         let ticket = self.backend.send(client, coordinator, key, version, request);
@@ -427,7 +379,7 @@ impl<T: Backend> Runner<T> {
             Some(RequestOutcome::Response(response)) => *response,
             _ => return Err(self.on_coordinator_error(step, ErrorCode::NetworkException)),
         };
-        match error(&response) {
+        match errors::first_error(&response) {
             ErrorCode::None => Ok(response),
             error => Err(self.on_coordinator_error(step, error)),
         }
@@ -435,10 +387,8 @@ impl<T: Backend> Runner<T> {
 
     /// Marks the coordinator as unknown if it has moved or is unreachable.
     fn on_coordinator_error(&mut self, step: &TransactionStep, error: ErrorCode) -> ErrorCode {
-        if matches!(
-            error,
-            ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable | ErrorCode::NetworkException
-        ) && let Some(producer) = self.producers.get_mut(&step.client)
+        if (errors::is_invalid_coordinator(error) || error == ErrorCode::NetworkException)
+            && let Some(producer) = self.producers.get_mut(&step.client)
         {
             producer.txn.coordinator = None;
         }
@@ -453,80 +403,14 @@ impl<T: Backend> Runner<T> {
         for broker in self.backend.brokers() {
             let ticket = self.backend.send(client, broker, key, version, request.clone());
             if let Some(RequestOutcome::Response(response)) = self.await_response(ticket) {
-                return coordinator(&response);
+                return metadata::coordinator(&response);
             }
         }
         Err(ErrorCode::NetworkException)
     }
 }
 
-fn init(spec: &TransactionalSpec, id_and_epoch: Option<(i64, i16)>) -> VersionedRequest {
-    let (id, epoch) = id_and_epoch.unwrap_or((-1, -1));
-    let request = InitProducerIdRequest::default()
-        .with_transactional_id(Some(TransactionalId(text(&spec.id))))
-        .with_transaction_timeout_ms(i32::try_from(spec.timeout.as_millis()).unwrap_or(i32::MAX))
-        .with_producer_id(ProducerId(id))
-        .with_producer_epoch(epoch);
-    (
-        ApiKey::InitProducerId,
-        version(ApiKey::InitProducerId, spec.release, 5),
-        Request::InitProducerId(request),
-    )
-}
-
-/// Builds an EndTxn request. Since version 5, the response carries a new epoch.
-fn end(spec: &TransactionalSpec, id_and_epoch: (i64, i16), commit: bool) -> VersionedRequest {
-    let request = EndTxnRequest::default()
-        .with_transactional_id(TransactionalId(text(&spec.id)))
-        .with_producer_id(ProducerId(id_and_epoch.0))
-        .with_producer_epoch(id_and_epoch.1)
-        .with_committed(commit);
-    let max_version = if spec.v2 { 5 } else { 4 };
-    (ApiKey::EndTxn, version(ApiKey::EndTxn, spec.release, max_version), Request::EndTxn(request))
-}
-
-fn add_offsets(spec: &TransactionalSpec, id_and_epoch: (i64, i16), group: &str) -> VersionedRequest {
-    let request = AddOffsetsToTxnRequest::default()
-        .with_transactional_id(TransactionalId(text(&spec.id)))
-        .with_producer_id(ProducerId(id_and_epoch.0))
-        .with_producer_epoch(id_and_epoch.1)
-        .with_group_id(GroupId(text(group)));
-    let version = version(ApiKey::AddOffsetsToTxn, spec.release, 4);
-    (ApiKey::AddOffsetsToTxn, version, Request::AddOffsetsToTxn(request))
-}
-
-/// Builds a TxnOffsetCommit request. Since version 5, the group's offsets partition is added to the
-/// transaction implicitly. Version 6 carries the same information and has more specific error
-/// codes.
-fn commit_offset(
-    spec: &TransactionalSpec,
-    id_and_epoch: (i64, i16),
-    action: &Transaction,
-) -> VersionedRequest {
-    let mut request = TxnOffsetCommitRequest::default()
-        .with_transactional_id(TransactionalId(text(&spec.id)))
-        .with_producer_id(ProducerId(id_and_epoch.0))
-        .with_producer_epoch(id_and_epoch.1);
-    if let Transaction::SendOffset { partition, group, offset, of } = action {
-        let position = TxnOffsetCommitRequestPartition::default()
-            .with_partition_index(partition.partition)
-            .with_committed_offset(*offset)
-            .with_committed_leader_epoch(-1)
-            .with_committed_metadata(Some(StrBytes::default()));
-        let topic = TxnOffsetCommitRequestTopic::default()
-            .with_name(TopicName(partition.topic.clone()))
-            .with_partitions(vec![position]);
-        request = request
-            .with_group_id(GroupId(text(group)))
-            .with_generation_id_or_member_epoch(of.generation.unwrap_or(-1))
-            .with_member_id(text(of.member.as_deref().unwrap_or_default()))
-            .with_group_instance_id(of.instance.as_deref().map(text))
-            .with_topics(vec![topic]);
-    }
-    let max_version = if spec.v2 { 6 } else { 4 };
-    (
-        ApiKey::TxnOffsetCommit,
-        version(ApiKey::TxnOffsetCommit, spec.release, max_version),
-        Request::TxnOffsetCommit(request),
-    )
+fn init(spec: &TransactionalSpec, current: Option<ProducerIdAndEpoch>) -> VersionedRequest {
+    let request = transaction::init_producer_id(Some(text(&spec.id)), spec.timeout, current);
+    (ApiKey::InitProducerId, version(ApiKey::InitProducerId, spec.release, 5), request)
 }

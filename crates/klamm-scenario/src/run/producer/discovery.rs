@@ -2,6 +2,8 @@
 //! Metadata.
 
 use klamm_common::{NodeId, Timestamp};
+use klamm_sim_client::rules::metadata::{self, CoordinatorType};
+use klamm_sim_client::rules::{errors, transaction};
 use klamm_wire::{ApiKey, ErrorCode, Request};
 
 use super::{Batch, Producer, State};
@@ -87,7 +89,8 @@ impl Producer {
             return self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, transport.now());
         };
         let (key, version) = requests::INIT_PRODUCER_ID;
-        let ticket = self.send_discovery(at, broker, (key, version, requests::init_producer_id()), transport);
+        let request = transaction::init_idempotent_producer();
+        let ticket = self.send_discovery(at, broker, (key, version, request), transport);
         self.batches[at].state = State::AwaitingProducerId(ticket, broker_index);
         true
     }
@@ -102,18 +105,18 @@ impl Producer {
         let RequestOutcome::Response(response) = reply else {
             return self.send_init_producer_id(at, broker_index + 1, transport);
         };
-        match requests::producer_id_and_epoch(response) {
-            Ok(identity) => {
-                self.id_and_epoch = Some(identity);
+        match errors::first_error(response) {
+            ErrorCode::None => {
+                self.id_and_epoch = transaction::assigned_producer(response);
                 self.send_next_request(at, transport)
             }
             // The broker is fetching its first block of producer ids. Kafka's producer retries this
             // regardless of `retries`.
-            Err(error) if error == ErrorCode::CoordinatorLoadInProgress.name() => {
+            ErrorCode::CoordinatorLoadInProgress => {
                 self.batches[at].state = State::Waiting(transport.now() + self.spec.retry_backoff);
                 false
             }
-            Err(error) => self.retry_or_fail(at, error, true, transport.now()),
+            error => self.retry_or_fail(at, error.name().to_owned(), true, transport.now()),
         }
     }
 
@@ -132,7 +135,8 @@ impl Producer {
             return self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, transport.now());
         };
         let id = self.spec.transactional.as_ref().map_or("", |transactional| &transactional.id);
-        let ticket = self.send_discovery(at, broker, txn::find_coordinator(id, true), transport);
+        let request = txn::find_coordinator(CoordinatorType::Transaction, id);
+        let ticket = self.send_discovery(at, broker, request, transport);
         self.batches[at].state = State::AwaitingCoordinator(ticket, broker_index);
         true
     }
@@ -147,7 +151,7 @@ impl Producer {
         let RequestOutcome::Response(response) = reply else {
             return self.send_find_coordinator(at, broker_index + 1, transport);
         };
-        match txn::coordinator(response) {
+        match metadata::coordinator(response) {
             Ok(coordinator) => {
                 self.txn.coordinator = Some(coordinator);
                 self.send_next_request(at, transport)
@@ -166,8 +170,9 @@ impl Producer {
             return false;
         };
         let batch = &self.batches[at];
-        let identity = (identity.0, batch.overrides.1.unwrap_or(identity.1));
-        let request = txn::add_partition(&transactional.id, identity, &batch.to);
+        let identity = txn::identity(transactional, txn::with_epoch(identity, batch.overrides.1));
+        let request = identity.add_partitions(&batch.to.topic, vec![batch.to.partition]);
+        let request = txn::versioned(transactional, ApiKey::AddPartitionsToTxn, request);
         let ticket = self.send_discovery(at, coordinator, request, transport);
         self.batches[at].state = State::AwaitingAddPartition(ticket);
         true
@@ -180,7 +185,7 @@ impl Producer {
         transport: &mut impl Transport,
     ) -> bool {
         let error = match reply {
-            RequestOutcome::Response(response) => txn::error(response),
+            RequestOutcome::Response(response) => errors::first_error(response),
             _ => ErrorCode::NetworkException,
         };
         match error {

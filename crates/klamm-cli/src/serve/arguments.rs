@@ -1,6 +1,5 @@
 //! The arguments of `klamm serve`, and their conversion to server settings.
 
-use std::io::Write as _;
 use std::path::PathBuf;
 
 use clap::Args;
@@ -78,6 +77,10 @@ pub(crate) struct Arguments {
     /// Store the logs in this directory, in Kafka's on-disk layout [default: in memory]
     #[arg(long, value_name = "DIR")]
     pub(super) data_dir: Option<PathBuf>,
+    /// Limit the memory of the process, such as 512M or 2G. At the limit, the brokers' in-memory
+    /// disks are full, and each broker stops at its next write [default: no limit]
+    #[arg(long, value_name = "SIZE", value_parser = super::size::size, conflicts_with = "data_dir")]
+    pub(super) max_memory: Option<u64>,
     /// Record the run to this file, for `klamm replay`
     #[arg(long, value_name = "FILE")]
     pub(super) record: Option<PathBuf>,
@@ -96,6 +99,9 @@ pub(crate) struct Arguments {
     #[cfg(feature = "http")]
     #[arg(long, value_name = "PORT", conflicts_with = "control")]
     pub(super) http: Option<String>,
+    #[cfg(feature = "http")]
+    #[command(flatten)]
+    pub(super) allowed_hosts: super::AllowedHosts,
     /// Keep a recording of up to 32 MiB in memory, from which `POST /v1/report` builds a
     /// self-contained HTML report
     #[cfg(feature = "http")]
@@ -111,8 +117,10 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// Builds the server settings. Prints notes about the server properties to stderr.
-    pub(super) fn settings(self) -> Result<(ServerSettings, Option<ClientConfigs>), UsageError> {
+    /// Builds the server settings. Also returns a warning about the server properties, if needed.
+    pub(super) fn settings(
+        self,
+    ) -> Result<(ServerSettings, Option<ClientConfigs>, Option<String>), UsageError> {
         let usage_error = |error: StartError| UsageError(error.to_string());
         let mut properties = match &self.properties {
             Some(file) => Properties::read(file).map_err(usage_error)?,
@@ -172,11 +180,7 @@ impl Arguments {
             Some(protocol) => Some(ClientConfigs::create(&mut settings, protocol, self.secure_dir)?),
             None => None,
         };
-        if let Some(notes) = notes {
-            // Ignore errors: stderr may be closed.
-            let _ = writeln!(std::io::stderr(), "klamm: server properties: {notes}");
-        }
-        Ok((settings, secured))
+        Ok((settings, secured, notes.map(|notes| format!("server properties: {notes}"))))
     }
 }
 

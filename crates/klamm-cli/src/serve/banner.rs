@@ -23,10 +23,11 @@ pub(super) struct Banner<'a> {
 impl Banner<'_> {
     /// Prints the banner as one line of JSON. It contains no passwords or keys, only the directory
     /// that holds them.
-    pub(super) fn print_json(&self) -> anyhow::Result<()> {
+    pub(super) fn print_json(&self, warnings: &[String]) -> anyhow::Result<()> {
         let server = self.server;
         let mut line = ready_line(&server.bootstrap_servers(), server.brokers());
         line["bootstrap_controllers"] = server.bootstrap_controllers().into();
+        line["warnings"] = warnings.into();
         if let Some((protocol, users)) = self.client_security() {
             line["client"] = serde_json::json!({ "security.protocol": protocol.name() });
             if protocol.has_login() {

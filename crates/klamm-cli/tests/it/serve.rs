@@ -103,6 +103,24 @@ fn brokers_without_a_rack_are_reported() {
 }
 
 #[test]
+fn ready_line_lists_every_startup_warning() {
+    let dir = tempfile::tempdir().unwrap();
+    let on_disk = ["--brokers", "1", "--data-dir", dir.path().to_str().unwrap()];
+    let first = KlammProcess::start(&[&on_disk[..], &["--topic", "t:1:1"]].concat());
+    assert_eq!(first.line["warnings"], serde_json::json!([]));
+    first.signal("TERM");
+
+    let changed = ["--topic", "t:2:1", "--config", "num.io.threads=2"];
+    let second = KlammProcess::start(&[&on_disk[..], &changed].concat());
+    let warnings: Vec<String> = serde_json::from_value(second.line["warnings"].clone()).unwrap();
+    let [properties, topic] = &warnings[..] else { panic!("{warnings:?}") };
+    assert_eq!(properties, "server properties: ignored by klamm: num.io.threads");
+    assert!(topic.starts_with("topic t "), "{topic}");
+    let log = second.log();
+    assert!(log.contains(properties) && log.contains(topic), "{log}");
+}
+
+#[test]
 fn advertises_the_given_host() {
     let served = KlammProcess::start(&["--brokers", "1", "--advertise", "localhost"]);
     assert!(served.bootstrap().starts_with("localhost:"), "{}", served.bootstrap());

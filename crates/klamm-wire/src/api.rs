@@ -226,19 +226,26 @@ pub fn encode_request(header: &RequestHeader, request: &Request) -> Result<Bytes
 /// correlation id and the body.
 #[cfg(feature = "client")]
 pub fn decode_response(key: ApiKey, version: i16, frame: Bytes) -> Result<(i32, ResponseKind), FrameError> {
+    let (correlation_id, mut body) = split_response(key, version, frame)?;
+    let response = ResponseKind::decode(key, &mut body, version)
+        .map_err(|error| FrameError::MalformedResponse { key, version, reason: format!("{error:#}") })?;
+    Ok((correlation_id, response))
+}
+
+/// Splits a response frame, given without its length prefix, into the correlation id and the body.
+/// Validates the sizes in the body ([`limits`]), so that it is safe to decode.
+#[cfg(feature = "client")]
+pub fn split_response(key: ApiKey, version: i16, frame: Bytes) -> Result<(i32, Bytes), FrameError> {
+    let malformed = |reason: &str| FrameError::MalformedResponse { key, version, reason: reason.to_owned() };
     let mut body = frame;
-    let correlation_id = body.try_get_i32().map_err(|_| FrameError::Header("truncated header"))?;
+    let correlation_id = body.try_get_i32().map_err(|_| malformed("truncated header"))?;
     if version >= Api::of(key).flexible && key != ApiKey::ApiVersions {
         let mut rest = &body[..];
-        skip_tagged_fields(&mut rest).ok_or(FrameError::Header("invalid tagged fields"))?;
+        skip_tagged_fields(&mut rest).ok_or_else(|| malformed("invalid tagged fields in the header"))?;
         body.advance(body.len() - rest.len());
     }
-    let response = ResponseKind::decode(key, &mut body, version).map_err(|error| FrameError::Malformed {
-        key,
-        version,
-        reason: format!("{error:#}"),
-    })?;
-    Ok((correlation_id, response))
+    limits::check_response(key, version, &body).map_err(malformed)?;
+    Ok((correlation_id, body))
 }
 
 #[cfg(test)]

@@ -53,6 +53,9 @@ pub enum FrameError {
     /// The body does not match the schema.
     #[error("malformed {} v{version} request: {reason}", Api::of(*.key).name)]
     Malformed { key: ApiKey, version: i16, reason: String },
+    /// The header or body of a response does not match the schema.
+    #[error("malformed {} v{version} response: {reason}", Api::of(*.key).name)]
+    MalformedResponse { key: ApiKey, version: i16, reason: String },
 }
 
 /// Removes the first frame from `buffer` and returns it without its length prefix, or `Ok(None)` if

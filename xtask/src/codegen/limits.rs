@@ -1,5 +1,5 @@
-//! Generates the table that `klamm_wire::limits` uses to scan a request: the field layout of each
-//! API and version.
+//! Generates the tables that `klamm_wire::limits` uses to scan requests and responses: the field
+//! layout of each API and version.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -9,19 +9,19 @@ use anyhow::{Context, Result, bail};
 use super::rust::BANNER;
 use super::schema::{Field, Message, Type, Versions};
 
-/// The module `limits/table.rs`.
-pub(super) fn table(messages: &[Message]) -> Result<String> {
+/// Returns the table module for the messages of one kind: `request` or `response`.
+pub(super) fn table(messages: &[Message], kind: &str) -> Result<String> {
     let mut table = Table::default();
-    let mut requests: BTreeMap<i16, (Versions, Vec<usize>)> = BTreeMap::new();
-    for message in messages.iter().filter(|message| message.kind == "request") {
-        let key = message.api_key.context("a request without apiKey")?;
+    let mut layouts: BTreeMap<i16, (Versions, Vec<usize>)> = BTreeMap::new();
+    for message in messages.iter().filter(|message| message.kind == kind) {
+        let key = message.api_key.context("a message without apiKey")?;
         let programs = (message.versions.min..=message.versions.max)
             .map(|version| table.program(message, &message.fields, version).map(|ops| table.index_of(ops)))
             .collect::<Result<Vec<_>>>()
             .with_context(|| message.name.clone())?;
-        requests.insert(key, (message.versions, programs));
+        layouts.insert(key, (message.versions, programs));
     }
-    table.render(&requests)
+    table.render(&layouts, kind)
 }
 
 /// The deduplicated programs.
@@ -105,25 +105,24 @@ impl Table {
         Ok(())
     }
 
-    fn render(&self, requests: &BTreeMap<i16, (Versions, Vec<usize>)>) -> Result<String> {
+    fn render(&self, layouts: &BTreeMap<i16, (Versions, Vec<usize>)>, kind: &str) -> Result<String> {
         let mut out = format!(
-            "//! What lies where in each request.\n\n{BANNER}\n
+            "//! The field layout of each {kind}.\n\n{BANNER}\n
             use super::Len::{{Compact, CompactOrNull, Plain, PlainOrNull}};
             use super::Op::{{self, Array, Data, Numbers, Skip, StructOrNull, Tags, Text}};
-            use super::{{Layout, Tag}};
+            use super::{{Layout, Table, Tag}};
 
-            /// What the fields of a struct look like.
-            pub(super) static PROGRAMS: &[&[Op]] = &["
+            pub(super) static TABLE: Table = Table {{ programs: PROGRAMS, tags: TAGS, layouts: LAYOUTS }};
+
+            /// The scan program of each struct.
+            static PROGRAMS: &[&[Op]] = &["
         );
         let mut programs: Vec<_> = self.programs.iter().map(|(ops, index)| (*index, ops)).collect();
         programs.sort_unstable();
         for (_, ops) in programs {
             writeln!(out, "&[{}],", ops.join(", "))?;
         }
-        writeln!(
-            out,
-            "];\n\n/// The tagged fields that a struct knows.\npub(super) static TAGS: &[&[Tag]] = &["
-        )?;
+        writeln!(out, "];\n\n/// The known tagged fields of each struct.\nstatic TAGS: &[&[Tag]] = &[")?;
         let mut tags: Vec<_> = self.tags.iter().map(|(tags, index)| (*index, tags)).collect();
         tags.sort_unstable();
         for (_, tags) in tags {
@@ -135,12 +134,12 @@ impl Table {
         }
         writeln!(
             out,
-            "];\n\n/// Each request's programs, by version; the place is the API key.
-            pub(super) static REQUESTS: &[Layout] = &["
+            "];\n\n/// The programs of each {kind} by version, indexed by API key.
+            static LAYOUTS: &[Layout] = &["
         )?;
-        let last = requests.keys().next_back().copied().unwrap_or_default();
+        let last = layouts.keys().next_back().copied().unwrap_or_default();
         for key in 0..=last {
-            match requests.get(&key) {
+            match layouts.get(&key) {
                 Some((versions, programs)) => {
                     writeln!(out, "Layout {{ first_version: {}, programs: &{programs:?} }},", versions.min)?;
                 }

@@ -1,6 +1,6 @@
 //! `cargo xtask codegen KAFKA KAFKA_3_9`: generates what `kafka-protocol` lacks from the message
 //! schemas in Kafka's source trees: internal topic records, newer and older request and response
-//! versions, and the tables that bound requests before decoding and locate addresses in responses.
+//! versions, and the tables that bound messages before decoding and locate addresses in responses.
 //!
 //! Only names, types, versions and defaults are copied. The source tree is never committed.
 //!
@@ -199,7 +199,9 @@ fn generate_schemas(arguments: &SchemaArguments) -> Result<()> {
         &arguments.out.join("addresses/table.rs"),
         &addresses::table(&read_messages(&arguments.kafka.join(REQUESTS))?)?,
     )?;
-    write(&arguments.out.join("limits/table.rs"), &limits::table(&arguments.messages(REQUESTS)?)?)
+    let messages = arguments.messages(REQUESTS)?;
+    write(&arguments.out.join("limits/requests.rs"), &limits::table(&messages, "request")?)?;
+    write(&arguments.out.join("limits/responses.rs"), &limits::table(&messages, "response")?)
 }
 
 impl SchemaArguments {

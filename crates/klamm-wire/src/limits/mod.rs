@@ -1,15 +1,17 @@
-//! Validates the sizes in a request before it is decoded.
+//! Validates the sizes in a request or response before it is decoded.
 //!
 //! `kafka-protocol` reserves memory for as many elements as a length on the wire claims. Three
 //! bytes can thus request hundreds of gigabytes, and a failed allocation aborts the process. The
-//! encoded request is therefore scanned first, according to its schema. Each count and length must
-//! fit in the remaining bytes, and null may only appear in nullable fields. There may be at most
-//! [`MAX_ELEMENTS`] elements, because they take far more memory decoded than encoded.
+//! encoded message is therefore scanned first, according to its schema. Each count and length must
+//! fit in the remaining bytes, and null may only appear in nullable fields. The number of elements
+//! is limited, because they take far more memory decoded than encoded.
 //!
-//! The scan does not allocate. `cargo xtask codegen` generates the tables from Kafka's request
+//! The scan does not allocate. `cargo xtask codegen` generates the tables from Kafka's message
 //! schemas.
 
-mod table;
+mod requests;
+#[cfg(feature = "client")]
+mod responses;
 
 use crate::api::ApiKey;
 use crate::record::varint;
@@ -17,6 +19,10 @@ use crate::record::varint;
 /// The maximum number of elements in one request, counting structs and strings in arrays, and
 /// tagged fields.
 pub const MAX_ELEMENTS: usize = 250_000;
+
+/// The maximum number of elements in one response, which may describe a whole cluster.
+#[cfg(feature = "client")]
+const MAX_RESPONSE_ELEMENTS: usize = 4_000_000;
 
 /// The encoding of a length, and whether it is nullable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -53,24 +59,44 @@ struct Tag {
     program: u16,
 }
 
-/// The scan programs of a request, one per version starting at `first_version`.
+/// The scan programs of a message, one per version starting at `first_version`.
 #[derive(Debug)]
 struct Layout {
     first_version: i16,
     programs: &'static [u16],
 }
 
-/// Validates the body of a request. The error describes the problem.
-pub fn check(key: ApiKey, version: i16, body: &[u8]) -> Result<(), &'static str> {
-    let program = usize::try_from(key as i16)
-        .ok()
-        .and_then(|key| table::REQUESTS.get(key))
-        .and_then(|layout| {
+/// The layouts of all requests, or of all responses.
+#[derive(Debug)]
+struct Table {
+    programs: &'static [&'static [Op]],
+    tags: &'static [&'static [Tag]],
+    /// Indexed by API key.
+    layouts: &'static [Layout],
+}
+
+impl Table {
+    fn program(&self, key: ApiKey, version: i16) -> Result<u16, &'static str> {
+        let layout = usize::try_from(key as i16).ok().and_then(|key| self.layouts.get(key));
+        let program = layout.and_then(|layout| {
             let version = usize::try_from(version.checked_sub(layout.first_version)?).ok()?;
             layout.programs.get(version)
-        })
-        .ok_or("unknown API key or version")?;
-    Scanner { rest: body, elements_left: MAX_ELEMENTS }.run(*program)
+        });
+        program.copied().ok_or("unknown API key or version")
+    }
+}
+
+/// Validates the body of a request. The error describes the problem.
+pub fn check(key: ApiKey, version: i16, body: &[u8]) -> Result<(), &'static str> {
+    let table = &requests::TABLE;
+    Scanner { table, rest: body, elements_left: MAX_ELEMENTS }.run(table.program(key, version)?)
+}
+
+/// Validates the body of a response. The error describes the problem.
+#[cfg(feature = "client")]
+pub(crate) fn check_response(key: ApiKey, version: i16, body: &[u8]) -> Result<(), &'static str> {
+    let table = &responses::TABLE;
+    Scanner { table, rest: body, elements_left: MAX_RESPONSE_ELEMENTS }.run(table.program(key, version)?)
 }
 
 /// The maximum length of a string in bytes. It is the limit of a two-byte length prefix, and Kafka
@@ -79,17 +105,18 @@ const MAX_STRING_LEN: usize = 0x7fff;
 
 const TRUNCATED: &str = "the body is truncated, or a length exceeds its size";
 const NULL: &str = "a non-nullable field is null";
-const TOO_MANY: &str = "the request has too many elements";
+const TOO_MANY: &str = "the body has too many elements";
 const TOO_LONG: &str = "a string is too long";
 
 struct Scanner<'a> {
+    table: &'static Table,
     rest: &'a [u8],
     elements_left: usize,
 }
 
 impl Scanner<'_> {
     fn run(&mut self, program: u16) -> Result<(), &'static str> {
-        for op in table::PROGRAMS[usize::from(program)] {
+        for op in self.table.programs[usize::from(program)] {
             match *op {
                 Op::Skip(bytes) => self.skip(usize::from(bytes))?,
                 Op::Text(len) => {
@@ -126,7 +153,7 @@ impl Scanner<'_> {
                         _ => return Err("invalid presence byte of a nullable struct"),
                     }
                 }
-                Op::Tags(known) => self.tags(table::TAGS[usize::from(known)])?,
+                Op::Tags(known) => self.tags(self.table.tags[usize::from(known)])?,
             }
         }
         Ok(())

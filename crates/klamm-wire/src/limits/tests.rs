@@ -1,7 +1,7 @@
 //! Tests that the tables agree with the decoder, and that no input that passes them makes the
 //! decoder allocate much memory.
 //!
-//! The requests are generated from the tables themselves, so every API and version is covered.
+//! The messages are generated from the tables themselves, so every API and version is covered.
 
 use std::alloc::{GlobalAlloc, Layout as Shape, System};
 use std::cell::Cell;
@@ -10,7 +10,8 @@ use bytes::{BufMut, Bytes, BytesMut};
 use kafka_protocol::protocol::Encodable;
 
 use super::*;
-use crate::api::{APIS, Request, RequestHeader, decode_request, encode_request};
+use crate::api::{APIS, Request, RequestHeader, decode_request, decode_response, encode_request};
+use crate::messages::ResponseKind;
 use crate::record::inspect::inspect_produced;
 
 /// The memory limit in bytes for a thread that decodes one request.
@@ -80,8 +81,9 @@ impl Random {
 /// Returns the number of elements for an array at a given nesting depth.
 type Count = fn(&mut Random, usize) -> usize;
 
-/// A generator of requests that conform to the tables.
+/// A generator of messages that conform to a table.
 struct Writer<'a> {
+    table: &'static Table,
     out: BytesMut,
     random: &'a mut Random,
     count: Count,
@@ -91,7 +93,7 @@ struct Writer<'a> {
 
 impl Writer<'_> {
     fn run(&mut self, program: u16, depth: usize) {
-        for op in table::PROGRAMS[usize::from(program)] {
+        for op in self.table.programs[usize::from(program)] {
             match *op {
                 // Bytes of 0 and 1 are valid for every fixed-size type.
                 Op::Skip(bytes) => {
@@ -128,7 +130,7 @@ impl Writer<'_> {
                         self.out.put_i8(-1);
                     }
                 }
-                Op::Tags(known) => self.tags(table::TAGS[usize::from(known)], depth),
+                Op::Tags(known) => self.tags(self.table.tags[usize::from(known)], depth),
             }
         }
     }
@@ -177,8 +179,7 @@ impl Writer<'_> {
 }
 
 fn program(key: ApiKey, version: i16) -> u16 {
-    let layout = &table::REQUESTS[key as usize];
-    layout.programs[(version - layout.first_version) as usize]
+    requests::TABLE.program(key, version).unwrap()
 }
 
 fn every_version() -> impl Iterator<Item = (ApiKey, i16)> {
@@ -191,6 +192,7 @@ fn tables_match_decoder() {
     for (key, version) in every_version() {
         for _ in 0..30 {
             let mut writer = Writer {
+                table: &requests::TABLE,
                 out: BytesMut::new(),
                 random: &mut random,
                 count: |random, depth| random.below(if depth < 3 { 4 } else { 2 }),
@@ -208,12 +210,53 @@ fn tables_match_decoder() {
 }
 
 #[test]
+fn valid_responses_decode_and_corrupted_ones_allocate_little_memory() {
+    let mut random = Random(5);
+    for (key, version) in every_version() {
+        for _ in 0..20 {
+            let mut writer = Writer {
+                table: &responses::TABLE,
+                out: BytesMut::new(),
+                random: &mut random,
+                count: |random, depth| random.below(if depth < 3 { 3 } else { 2 }),
+                rich: true,
+            };
+            writer.run(responses::TABLE.program(key, version).unwrap(), 0);
+            let bytes = writer.out.freeze();
+            check_response(key, version, &bytes)
+                .unwrap_or_else(|error| panic!("{key:?} v{version}: {error}"));
+            let mut rest = bytes.clone();
+            ResponseKind::decode(key, &mut rest, version)
+                .unwrap_or_else(|error| panic!("{key:?} v{version}: {error:#}\n{bytes:?}"));
+            assert!(rest.is_empty(), "{key:?} v{version}: decoding left {rest:?} of {bytes:?} unread");
+
+            let mut frame = vec![0; 4 + key.response_header_version(version) as usize];
+            frame.extend(&bytes);
+            let at = random.below(frame.len());
+            frame.splice(at..at, [b"\x7f\xff\xff\xff", b"\xff\xff\xff\x7f"][random.below(2)].iter().copied());
+            let frame = Bytes::from(frame);
+            let (_, peak) = peak_of(|| decode_response(key, version, frame.clone()));
+            assert!(peak < 1 << 20, "{key:?} v{version}: {peak} bytes for {frame:?}");
+        }
+    }
+}
+
+#[test]
+fn malformed_response_is_reported_as_a_response() {
+    let error =
+        |frame| decode_response(ApiKey::Metadata, 1, Bytes::from_static(frame)).unwrap_err().to_string();
+    assert_eq!(error(b"\0\0"), "malformed Metadata v1 response: truncated header");
+    assert_eq!(error(b"\0\0\0\0\x7f\xff\xff\xff"), format!("malformed Metadata v1 response: {TRUNCATED}"));
+}
+
+#[test]
 fn corrupted_requests_allocate_little_memory() {
     let mut random = Random(2);
     for (key, version) in every_version() {
         let header = RequestHeader { api_key: key, api_version: version, correlation_id: 1, client_id: None };
         for _ in 0..40 {
             let mut writer = Writer {
+                table: &requests::TABLE,
                 out: BytesMut::new(),
                 random: &mut random,
                 count: |random, _| random.below(3),
@@ -266,7 +309,13 @@ fn minimal_elements_allocate_little_memory_each() {
             (4, |_, depth| [MANY, 3, 0, 0, 0, 0][depth]),
         ];
         for (share, count) in shapes {
-            let mut writer = Writer { out: BytesMut::new(), random: &mut random, count, rich: false };
+            let mut writer = Writer {
+                table: &requests::TABLE,
+                out: BytesMut::new(),
+                random: &mut random,
+                count,
+                rich: false,
+            };
             writer.run(program(key, version), 0);
             let body = writer.out.freeze();
             check(key, version, &body).unwrap();

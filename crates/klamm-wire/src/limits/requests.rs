@@ -1,13 +1,15 @@
-//! What lies where in each request.
+//! The field layout of each request.
 
 // Written by `cargo xtask codegen`; changes belong there.
 
 use super::Len::{Compact, CompactOrNull, Plain, PlainOrNull};
 use super::Op::{self, Array, Data, Numbers, Skip, StructOrNull, Tags, Text};
-use super::{Layout, Tag};
+use super::{Layout, Table, Tag};
 
-/// What the fields of a struct look like.
-pub(super) static PROGRAMS: &[&[Op]] = &[
+pub(super) static TABLE: Table = Table { programs: PROGRAMS, tags: TAGS, layouts: LAYOUTS };
+
+/// The scan program of each struct.
+static PROGRAMS: &[&[Op]] = &[
     &[Text(Plain), Skip(10), Text(Plain)],
     &[Text(Compact), Skip(10), Text(Compact), Tags(0)],
     &[Text(Plain), Numbers(Plain, 4)],
@@ -483,8 +485,8 @@ pub(super) static PROGRAMS: &[&[Op]] = &[
     &[Array(Compact, 325), Tags(0)],
 ];
 
-/// The tagged fields that a struct knows.
-pub(super) static TAGS: &[&[Tag]] = &[
+/// The known tagged fields of each struct.
+static TAGS: &[&[Tag]] = &[
     &[],
     &[Tag { tag: 0, program: 57 }],
     &[Tag { tag: 0, program: 57 }, Tag { tag: 1, program: 59 }],
@@ -494,8 +496,8 @@ pub(super) static TAGS: &[&[Tag]] = &[
     &[Tag { tag: 0, program: 150 }, Tag { tag: 1, program: 171 }],
 ];
 
-/// Each request's programs, by version; the place is the API key.
-pub(super) static REQUESTS: &[Layout] = &[
+/// The programs of each request by version, indexed by API key.
+static LAYOUTS: &[Layout] = &[
     Layout { first_version: 3, programs: &[260, 260, 260, 260, 260, 260, 263, 263, 263, 263, 265] },
     Layout {
         first_version: 4,

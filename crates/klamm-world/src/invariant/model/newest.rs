@@ -40,9 +40,8 @@ impl NewestByKey {
         self.read = self.read.max(committed);
     }
 
-    /// Resets the model after an expected loss of the records from `end` on. A replica may have
-    /// compacted older records because of the lost ones, so only records committed from now on are
-    /// checked.
+    /// Resets the model after an expected loss. A replica may have compacted older records because
+    /// of the lost ones, so only the records from offset `end` on, which replace them, are checked.
     pub(crate) fn reset_to(&mut self, end: i64) {
         *self = Self { keys: SortedMap::new(), read: end };
     }

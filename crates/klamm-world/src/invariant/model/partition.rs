@@ -300,6 +300,9 @@ impl Partition {
             return None;
         }
         let (from, to) = (leader.matches_to, self.true_hw);
+        // The leader never reuses the offsets that compaction removed from its log. Other replicas
+        // may have kept those records, but they were committed before the loss.
+        let first_new = leader.log.range(from, i64::MAX).first().map_or(leader.view.log_end, |new| new.base);
         self.last_loss_epoch = leader.view.leader_epoch;
         self.committed.truncate(from);
         let from = self.committed.end().min(from);
@@ -311,7 +314,7 @@ impl Partition {
             replica.matches_to = replica.matches_to.min(from);
         }
         self.producers.clear();
-        self.newest.reset_to(from);
+        self.newest.reset_to(first_new);
         for entry in self.committed.entries() {
             // Markers and a coordinator's transactional offset commits have no sequence number.
             if entry.producer_id >= 0 && entry.sequence >= 0 {

@@ -1,5 +1,7 @@
 //! P1 to P3: each batch of an idempotent producer is committed once, in order and without gaps.
 
+use std::cmp::Ordering;
+
 use crate::invariant::model::Entry;
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
@@ -43,6 +45,15 @@ fn may_know(partition: &Partition, entry: &Entry) -> bool {
     leader.is_none_or(|(_, leader)| leader.knew_producer(entry))
 }
 
+/// Returns `true` if the broker that appended a batch has reloaded its producer state since it
+/// appended or replicated `offset`. Until then, deleting a producer's batches leaves its state
+/// intact (`ProducerStateManager.onLogStartOffsetIncremented`).
+fn reloaded_since(partition: &Partition, entry: &Entry, offset: i64) -> bool {
+    let writer = partition.writers.get(&entry.epoch).and_then(|id| partition.replicas.get(id));
+    let writer = writer.or_else(|| partition.current_leader().map(|(_, leader)| leader));
+    writer.is_some_and(|writer| writer.reloaded.is_none_or(|reloaded| reloaded > offset))
+}
+
 /// Checks newly committed batches.
 pub(crate) fn committed(partition: &mut Partition, entries: &[Entry], report: &mut Report) {
     let log_start = partition.current_leader().map_or(0, |(_, leader)| leader.view.log_start);
@@ -51,46 +62,43 @@ pub(crate) fn committed(partition: &mut Partition, entries: &[Entry], report: &m
     for entry in entries.iter().filter(sent) {
         let last = advance_sequence(entry.sequence, entry.last - entry.base);
         let before = partition.producers.insert(entry.producer_id, (entry.producer_epoch, last, entry.last));
+        let Some((epoch, sequence, offset)) = before else {
+            // A log without state for a producer accepts any sequence number
+            // (`ProducerAppendInfo.checkSequence`).
+            if entry.sequence != 0 {
+                let detail =
+                    format!("producer {} starts with sequence {}", entry.producer_id, entry.sequence);
+                let loss_cause = "a log without state for a producer accepts any sequence number".to_owned();
+                report.loss(&partition.name, detail, loss_cause);
+            }
+            continue;
+        };
         // A leader that started after all of a producer's batches were deleted does not know the
         // producer, because a snapshot at the log start offset is not loaded
         // (`ProducerStateManager.truncateAndReload`).
-        let may_know = before.is_some_and(|(.., offset)| offset >= log_start) && may_know(partition, entry);
-        let (expected, violated) = match before {
+        let may_know = offset >= log_start && may_know(partition, entry);
+        // Compaction may remove a batch before any leader has reported it as committed, which also
+        // leaves a gap in the offsets.
+        let is_hole = || !partition.has_compaction_gaps(offset + 1, entry.base);
+        let (expected, violated) = match entry.producer_epoch.cmp(&epoch) {
             // Epochs can decrease if a coordinator's log lost records.
-            Some((epoch, ..)) if epoch > entry.producer_epoch => (0, may_know.then_some(P3)),
-            Some((epoch, before, offset)) if epoch == entry.producer_epoch => {
-                let expected = advance_sequence(before, 1);
-                let is_duplicate = entry.sequence <= before && before - entry.sequence < i32::MAX / 2;
-                let known = entry.sequence != expected && may_know;
-                // Compaction may remove a batch before any leader has reported it as committed,
-                // which also leaves a gap in the offsets.
-                let violated =
-                    known && (is_duplicate || !partition.has_compaction_gaps(offset + 1, entry.base));
+            Ordering::Less => (0, may_know.then_some(P3)),
+            Ordering::Equal => {
+                let expected = advance_sequence(sequence, 1);
+                let is_duplicate = entry.sequence <= sequence && sequence - entry.sequence < i32::MAX / 2;
+                let violated = entry.sequence != expected && may_know && (is_duplicate || is_hole());
                 (expected, violated.then_some(if is_duplicate { P1 } else { P2 }))
             }
-            Some(_) => (0, (entry.sequence != 0).then_some(P2)),
-            // A log without state for a producer accepts any sequence number
-            // (`ProducerAppendInfo.checkSequence`).
-            None => {
-                if entry.sequence != 0 {
-                    let detail =
-                        format!("producer {} starts with sequence {}", entry.producer_id, entry.sequence);
-                    let loss_cause =
-                        "a log without state for a producer accepts any sequence number".to_owned();
-                    report.loss(&partition.name, detail, loss_cause);
-                }
-                continue;
+            Ordering::Greater => {
+                let has_state = may_know || !reloaded_since(partition, entry, offset);
+                (0, (entry.sequence != 0 && has_state && is_hole()).then_some(P2))
             }
         };
         if let Some(invariant) = violated {
             let detail = format!(
                 "producer {} (epoch {}) has sequence {} at offset {}; expected {expected} after \
-                 (epoch, sequence) {:?}",
-                entry.producer_id,
-                entry.producer_epoch,
-                entry.sequence,
-                entry.base,
-                before.map(|(epoch, last, _)| (epoch, last))
+                 sequence {sequence} of epoch {epoch}",
+                entry.producer_id, entry.producer_epoch, entry.sequence, entry.base,
             );
             report.violation_unless(partition.loss_cause(), invariant, &partition.name, detail);
         }
@@ -145,21 +153,22 @@ mod tests {
     #[test]
     fn batch_compacted_before_being_observed_is_not_a_gap() {
         let between = |base, last| Entry { producer_id: 8, ..entry(base, last, 0) };
-        let next = Entry { base: 20, last: 24, ..batch(0, 10) };
         for (compacted, other, expected) in [
             (true, between(15, 19), vec!["P2"]),
             (true, between(16, 19), vec![]),
             (true, between(15, 18), vec![]),
             (false, between(16, 19), vec!["P2"]),
         ] {
-            let mut partition = healthy();
-            replica_mut(&mut partition, LEADER).view.compacted = compacted;
-            for entry in [batch(0, 0), other, next] {
-                partition.committed.push(entry);
-                replica_mut(&mut partition, LEADER).log.push(entry);
+            for next in [batch(0, 10), batch(1, 1)].map(|next| Entry { base: 20, last: 24, ..next }) {
+                let mut partition = healthy();
+                replica_mut(&mut partition, LEADER).view.compacted = compacted;
+                for entry in [batch(0, 0), other, next] {
+                    partition.committed.push(entry);
+                    replica_mut(&mut partition, LEADER).log.push(entry);
+                }
+                let ids = violations(|report| committed(&mut partition, &[batch(0, 0), next], report));
+                assert_eq!(ids, expected, "{other:?} {next:?}");
             }
-            let ids = violations(|report| committed(&mut partition, &[batch(0, 0), next], report));
-            assert_eq!(ids, expected, "{other:?}");
         }
     }
 
@@ -197,7 +206,6 @@ mod tests {
             (15, batch(0, 12), vec![]),
             (14, batch(0, 0), vec!["P1"]),
             (15, batch(0, 0), vec![]),
-            (15, batch(1, 3), vec!["P2"]),
             (14, batch(-1, 0), vec!["P3"]),
             (15, batch(-1, 0), vec![]),
         ] {
@@ -209,6 +217,19 @@ mod tests {
                 expected,
                 "{log_start}"
             );
+        }
+    }
+
+    #[test]
+    fn new_epoch_starts_at_any_sequence_only_if_state_was_reloaded_without_producer() {
+        for (log_start, reloaded, expected) in [(15, 15, vec![]), (15, 14, vec!["P2"]), (14, 15, vec!["P2"])]
+        {
+            let mut partition = healthy();
+            let leader = replica_mut(&mut partition, LEADER);
+            (leader.view.log_start, leader.reloaded) = (log_start, Some(reloaded));
+            let next = Entry { base: 15, last: 19, ..batch(1, 3) };
+            let ids = violations(|report| committed(&mut partition, &[batch(0, 0), next], report));
+            assert_eq!(ids, expected, "log start offset {log_start}, reloaded at {reloaded}");
         }
     }
 }

@@ -58,7 +58,7 @@ pub(crate) fn scan(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, healthy, replica_mut, violations};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, healthy, log, replica_mut, violations};
     use crate::invariant::model::CompletedTxn;
     use crate::invariant::model::{Entry, NewestByKey};
 
@@ -156,5 +156,23 @@ mod tests {
             |records: &[StoredRecord]| violations(|report| scan(&partition, FOLLOWER, records, true, report));
         assert!(run_check(&all[1..]).is_empty(), "the record that replaced it may be lost");
         assert_eq!(run_check(&all[..1]), ["S22"]);
+    }
+
+    #[test]
+    fn records_that_new_leader_compacted_before_loss_are_not_required() {
+        // The leader compacted offsets 5 to 9 in favor of records that it truncated later.
+        let mut partition = healthy();
+        let leader = replica_mut(&mut partition, LEADER);
+        (leader.log, leader.matches_to, leader.view.compacted) = (log(&[(0, 4, 0)]), 5, true);
+        assert_eq!(partition.rebase(), Some(5..10));
+        partition.advance_high_watermark();
+        // Its successor still has them.
+        let all = [record(9, "a", Some("1")), record(10, "b", Some("2"))];
+        partition.newest.read(11, &all);
+        replica_mut(&mut partition, LEADER).matches_to = 11;
+        let run_check =
+            |records: &[StoredRecord]| violations(|report| scan(&partition, LEADER, records, true, report));
+        assert!(run_check(&all[1..]).is_empty());
+        assert_eq!(run_check(&[]), ["S22"], "offset 10 was committed after the loss");
     }
 }

@@ -12,18 +12,22 @@ mod quorum;
 mod quorum_property;
 mod registrations;
 mod replication_fast_path;
+mod response_deadlines;
 mod scripted;
 mod simulation;
 mod topic_configs;
 mod transactional;
 mod voters;
 
-/// Returns the seeds to run: `range`, or the single seed in the environment variable `KLAMM_SEED`.
-#[expect(clippy::disallowed_methods, reason = "KLAMM_SEED reproduces a single seed")]
+/// Returns the seeds to run: `range`, unless the environment variable `KLAMM_SEED` has a single
+/// seed or an inclusive range such as `1..1000`.
+#[expect(clippy::disallowed_methods, reason = "KLAMM_SEED reproduces a seed or runs more of them")]
 fn seeds(range: std::ops::Range<u64>) -> Vec<u64> {
-    match std::env::var("KLAMM_SEED") {
-        Ok(seed) => vec![seed.parse().unwrap()],
-        Err(_) => range.collect(),
+    let Ok(text) = std::env::var("KLAMM_SEED") else { return range.collect() };
+    let (first, last) = text.split_once("..").unwrap_or((&text, &text));
+    match (first.parse::<u64>(), last.parse()) {
+        (Ok(first), Ok(last)) if first <= last => (first..=last).collect(),
+        _ => panic!("invalid KLAMM_SEED={text}; expected a seed such as 7, or a range such as 1..1000"),
     }
 }
 

@@ -37,6 +37,7 @@ pub(super) enum InFlightRequest {
     Fetch {
         committed: bool,
     },
+    DeleteRecords,
     /// A client's ListOffsets request for the latest offsets.
     LatestOffsets,
     /// A broker's request to the controller. `newer` is the epoch of a later incarnation of the

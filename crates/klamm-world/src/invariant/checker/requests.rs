@@ -42,16 +42,14 @@ impl Checker {
             self.on_group_request(world, *node, *at, request);
             let requested = match request {
                 Request::Produce(request) => {
-                    let timeout = Duration::from_millis(u64::try_from(request.timeout_ms).unwrap_or(0));
-                    self.waiting.on_request(*node, *peer, *at, timeout);
+                    self.waiting.on_request(*node, *peer, *at, timeout(request.timeout_ms));
                     let batches = self.produced(request);
                     InFlightRequest::Produce { acks: request.acks, batches }
                 }
                 Request::Fetch(request)
                     if is_client && request.replica_id.0 < 0 && request.replica_state.replica_id.0 < 0 =>
                 {
-                    let timeout = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
-                    self.waiting.on_request(*node, *peer, *at, timeout);
+                    self.waiting.on_request(*node, *peer, *at, timeout(request.max_wait_ms));
                     InFlightRequest::Fetch { committed: request.isolation_level == 1 }
                 }
                 Request::ListOffsets(request) if requests_latest_offsets(request) => {
@@ -62,8 +60,9 @@ impl Checker {
                     InFlightRequest::Raft
                 }
                 Request::DeleteRecords(request) => {
+                    self.waiting.on_request(*node, *peer, *at, timeout(request.timeout_ms));
                     self.on_delete_records(*node, request);
-                    InFlightRequest::Other
+                    InFlightRequest::DeleteRecords
                 }
                 Request::BrokerHeartbeat(request) => {
                     let id = NodeId(request.broker_id.0);
@@ -221,10 +220,14 @@ impl Checker {
                 Traffic::Request { .. } => continue,
                 _ => self.in_flight.requests.remove(&(*node, *peer)),
             };
-            // Only Produce and Fetch wait in a purgatory, so skip the lookup for other requests.
+            // Skip the lookup for requests that have no deadline.
             let waited = matches!(
                 requested,
-                None | Some(InFlightRequest::Produce { .. } | InFlightRequest::Fetch { .. })
+                None | Some(
+                    InFlightRequest::Produce { .. }
+                        | InFlightRequest::Fetch { .. }
+                        | InFlightRequest::DeleteRecords
+                )
             );
             let has_deadline = waited && self.waiting.on_response(*node, *peer, *at, &mut self.report);
             let Some(requested) = requested else {
@@ -458,6 +461,11 @@ impl Checker {
             }
         }
     }
+}
+
+/// Converts a request's timeout. A negative one expires immediately.
+fn timeout(millis: i32) -> Duration {
+    Duration::from_millis(u64::try_from(millis).unwrap_or(0))
 }
 
 /// Returns `true` for a client's `read_uncommitted` ListOffsets request that asks only for the

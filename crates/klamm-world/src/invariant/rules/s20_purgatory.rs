@@ -11,9 +11,9 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S20: Invariant = Invariant {
     id: "S20",
     name: "Purgatory",
-    statement: "every Produce, Fetch and DeleteRecords request gets exactly one response, no later than its \
-         timeout plus one timer tick; an acks=all Produce is acknowledged in the event that commits \
-         its records",
+    statement: "no request gets two responses; a client's Produce, Fetch or DeleteRecords request gets its \
+         response no later than its timeout plus one timer tick; an acks=all Produce is acknowledged in \
+         the event that commits its records",
     when: When::Event,
 };
 

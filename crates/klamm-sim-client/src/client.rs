@@ -335,6 +335,12 @@ impl Client {
         if let Role::Transactional(client) = &self.role { Some(client.report()) } else { None }
     }
 
+    /// Returns the `transactional.id` of a transactional load producer, or `None` for other
+    /// clients.
+    pub const fn transactional_id(&self) -> Option<&StrBytes> {
+        if let Role::Transactional(client) = &self.role { Some(client.transactional_id()) } else { None }
+    }
+
     /// Returns the report of a load consumer, or `None` for other clients.
     pub const fn consumer(&self) -> Option<&ConsumerReport> {
         if let Role::Consumer(client) = &self.role { Some(client.report()) } else { None }

@@ -1,6 +1,7 @@
 //! Simulator tests: runs are deterministic, and violations are detected.
 
 mod property;
+mod regressions;
 mod sensitivity;
 
 use std::time::Duration;

@@ -169,6 +169,10 @@ impl Transactional {
         }
     }
 
+    pub(crate) const fn transactional_id(&self) -> &StrBytes {
+        &self.spec.id
+    }
+
     pub(crate) const fn report(&self) -> &TransactionalReport {
         &self.report
     }

@@ -43,7 +43,8 @@ impl Checker {
                 let is_coordinator = leader.is_some_and(|(id, leader)| {
                     id == node && leader.view.leader_epoch == view.coordinator_epoch
                 });
-                let exempt = self.cannot_complete(index, &view);
+                let exempt = self.cannot_complete(index, &view)
+                    || self.transactions.states.is_fenced_by_lost_abort(&name, &self.partitions);
                 if let Some(wall) = wall.filter(|_| is_coordinator && !exempt) {
                     l06_transactions::check(&name, &view, wall.millis(), report);
                 }

@@ -207,7 +207,10 @@ impl Checker {
         if !self.partitions.iter().all(available) || !self.report.losses.is_empty() {
             return 0;
         }
-        world.clients().iter().map(|client| client.undecided_since(since)).sum()
+        let is_fenced = |id| self.transactions.states.is_fenced_by_lost_abort(id, &self.partitions);
+        let clients =
+            world.clients().iter().filter(|client| !client.transactional_id().is_some_and(is_fenced));
+        clients.map(|client| client.undecided_since(since)).sum()
     }
 
     /// Checks liveness. Call this once the faults have healed, the workload has ended and the
@@ -242,7 +245,7 @@ impl Checker {
         let mut report = Report::default();
         let committed = self.quorum.committed.end();
         for partition in &self.partitions {
-            let is_lost = self.transactions.may_stay_open(&partition.name);
+            let is_lost = self.transactions.may_stay_open(partition, &self.partitions);
             l01_liveness::check(partition, is_lost, &mut report);
         }
         for broker in world.brokers() {

@@ -409,6 +409,7 @@ impl Checker {
         };
         let starts = (before.log_start, view.log_start);
         let previous_end = before.log_end;
+        let was_empty = before.log_start == previous_end;
         let leads =
             view.leading.is_some() && before.leading.is_some() && view.leader_epoch == before.leader_epoch;
         s21_retention::advanced(partition, node, starts, wall_ms, &mut self.report);
@@ -416,10 +417,18 @@ impl Checker {
             s16_truncation::truncated(partition, node, previous_end, view.log_end, &mut self.report);
             partition.truncate_replica(node, view.log_end);
         }
+        // An empty follower that receives a batch which contains its log end offset restarts at
+        // that batch (`Partition.appendRecordsToFollowerOrFutureReplica`).
+        let first_appended = (was_empty && view.log_end > previous_end)
+            .then(|| inspection.headers(previous_end).first().map(|header| header.base_offset));
+        let restarted_at = first_appended.flatten().filter(|base| *base < previous_end);
+        if let Some(base) = restarted_at {
+            partition.truncate_replica(node, base);
+        }
         let Some(replica) = partition.replicas.get_mut(&node) else { return };
-        let truncated_fully = view.log_start > replica.log.end();
+        // Otherwise, a replica that truncated fully restarts at its leader's log start offset.
+        let truncated_fully = restarted_at.is_some() || view.log_start > replica.log.end();
         if truncated_fully {
-            // The replica truncated fully and restarts at its leader's log start offset.
             replica.log = LogModel::default();
             replica.prune_tolerated();
         }
@@ -429,7 +438,8 @@ impl Checker {
             let stored: Vec<_> = inspection.headers(0).iter().map(Entry::from).collect();
             replica.known = known_producers(inspection, &stored);
         }
-        let end = if replica.log.entries().is_empty() { view.log_start } else { replica.log.end() };
+        let start = restarted_at.unwrap_or(view.log_start);
+        let end = if replica.log.entries().is_empty() { start } else { replica.log.end() };
         let mut new = Vec::new();
         if view.log_end > end && view.log_end > view.log_start {
             new.extend(inspection.headers(end).iter().map(Entry::from).filter(|entry| entry.base >= end));

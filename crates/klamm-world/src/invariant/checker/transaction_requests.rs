@@ -29,7 +29,7 @@ impl Checker {
         if self.transactions.is_disabled() {
             return;
         }
-        self.transactions.exclude_open(&self.partitions);
+        self.transactions.exclude_unresolved(&self.partitions);
         for client in world.clients() {
             if let Some(outcomes) = client.transactional() {
                 self.transactions.tags.check_outcomes(client.id().0, outcomes, &mut self.report);

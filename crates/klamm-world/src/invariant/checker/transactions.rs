@@ -20,7 +20,7 @@ use crate::invariant::model::{
     CompletedTxn, Entry, OFFSETS_TOPIC, OpenTxn, Partition, Replica, STATE_TOPIC, Tag,
 };
 use crate::invariant::report::Report;
-use crate::invariant::rules::t06_states::State;
+use crate::invariant::rules::t06_states::{DecisionId, State};
 use crate::invariant::rules::{t04_atomic, t05_no_hanging, t06_states, t08_zombies, t09_offsets};
 
 /// The maximum decompressed size of a batch.
@@ -60,6 +60,8 @@ pub(super) struct Transactions {
     contents: SortedMap<(usize, i64, u32), ObservedBatch>,
     pub(super) states: t06_states::States,
     pub(super) tags: t04_atomic::Tags,
+    /// The decisions that were not committed when their markers were, with their transactions.
+    in_doubt: Vec<(Tag, DecisionId)>,
     pub(super) offsets: t09_offsets::Offsets,
     /// The latest epoch issued to each producer.
     pub(super) fences: SortedMap<i64, i16>,
@@ -93,9 +95,17 @@ impl Transactions {
     }
 
     /// Returns `true` if a transaction may stay open in `partition`, because its marker or its
-    /// coordinator's state was lost.
-    pub(super) fn may_stay_open(&self, partition: &TopicPartition) -> bool {
-        self.has_lost(partition) || self.lost.iter().any(|lost| &*lost.topic == STATE_TOPIC)
+    /// coordinator's state was lost, or because its coordinator has given up on the markers.
+    pub(super) fn may_stay_open(&self, partition: &Partition, partitions: &[Partition]) -> bool {
+        let mut open = partition.txns.open.keys().filter_map(|pid| self.states.id_of(*pid));
+        self.has_lost(&partition.name)
+            || self.lost.iter().any(|lost| &*lost.topic == STATE_TOPIC)
+            || open.any(|id| self.states.is_fenced_by_lost_abort(id, partitions))
+    }
+
+    /// Iterates over the transactions that have a marker whose decision is still not committed.
+    fn in_doubt(&self) -> impl Iterator<Item = Tag> {
+        self.in_doubt.iter().filter(|(_, decision)| !self.states.is_committed(*decision)).map(|(tag, _)| *tag)
     }
 
     /// Decodes the new batches of a log that concern transactions.
@@ -234,7 +244,10 @@ impl Transactions {
                         commit: marker.committed,
                     };
                     partition.txns.completed.push(done);
-                    let in_doubt = self.states.decided_in_doubt(pid, entry.producer_epoch);
+                    let decision =
+                        self.states.uncommitted_decision(pid, entry.producer_epoch, marker.committed);
+                    self.in_doubt.extend(open.tag.zip(decision));
+                    let in_doubt = self.in_doubt().any(|tag| Some(tag) == open.tag);
                     self.tags.ended(&partition.name, &open, marker.committed, in_doubt, report);
                     if marker.committed {
                         let id = self.states.id_of(pid).cloned().unwrap_or_default();
@@ -270,9 +283,25 @@ impl Transactions {
 
     /// Excludes transactions that are still open at the end from the record counts. A partition
     /// without a leader waits for its markers, and L6 checks for how long.
-    pub(super) fn exclude_open(&mut self, partitions: &[Partition]) {
+    ///
+    /// Also excludes transactions with records that a stale leader committed in a partition that
+    /// has had no leader since. The model applies such records only when the next leader has them.
+    /// A transaction with a marker whose decision was never committed may have either outcome.
+    pub(super) fn exclude_unresolved(&mut self, partitions: &[Partition]) {
+        for tag in self.in_doubt().collect::<Vec<_>>() {
+            self.tags.torn(tag);
+        }
         for open in partitions.iter().flat_map(|partition| partition.txns.open.values()) {
             if let Some(tag) = open.tag {
+                self.tags.uncounted(tag);
+            }
+        }
+        for ((index, base, _), observed) in self.contents.iter().filter(|(_, observed)| !observed.applied) {
+            let partition = &partitions[*index];
+            if let Content::Data { tag, .. } = observed.content
+                && partition.current_leader().is_none()
+                && (partition.txns.applied..partition.led_hw).contains(base)
+            {
                 self.tags.uncounted(tag);
             }
         }
@@ -520,18 +549,37 @@ mod tests {
             })
         };
         assert_eq!(check_outcomes(&all), ["T4"]);
-        all.exclude_open(&[partition]);
+        all.exclude_unresolved(&[partition]);
         assert!(check_outcomes(&all).is_empty());
     }
 
     #[test]
+    fn records_committed_by_last_stale_leader_are_not_counted() {
+        let check_outcomes = |leader_epoch, led_hw| {
+            let mut partition = healthy();
+            let mut all = transactional(&mut partition);
+            registration(&mut partition).leader_epoch = leader_epoch;
+            partition.led_hw = led_hw;
+            all.exclude_unresolved(&[partition]);
+            let outcomes = [(4, TransactionOutcome::Committed { records: 5 })].into();
+            violations(|report| {
+                all.tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, report)
+            })
+        };
+        assert!(check_outcomes(1, 10).is_empty());
+        assert_eq!(check_outcomes(1, 0), ["T4"], "no leader committed the records");
+        assert_eq!(check_outcomes(0, 10), ["T4"], "the partition has a current leader");
+    }
+
+    #[test]
     fn expected_loss_allows_transactions_to_stay_open() {
-        let (data, other) = (TopicPartition::new("t", 0), TopicPartition::new("t", 1));
+        let named = |index| Partition { name: TopicPartition::new("t", index), ..healthy() };
+        let (data, other) = (named(0), named(1));
         let mut all = Transactions::default();
-        assert!(!all.is_disabled() && !all.may_stay_open(&data));
-        all.disable_after_loss(&data);
-        assert!(all.is_disabled() && all.may_stay_open(&data) && !all.may_stay_open(&other));
+        assert!(!all.is_disabled() && !all.may_stay_open(&data, &[]));
+        all.disable_after_loss(&data.name);
+        assert!(all.is_disabled() && all.may_stay_open(&data, &[]) && !all.may_stay_open(&other, &[]));
         all.disable_after_loss(&TopicPartition::new(STATE_TOPIC, 1));
-        assert!(all.may_stay_open(&data) && all.may_stay_open(&other));
+        assert!(all.may_stay_open(&data, &[]) && all.may_stay_open(&other, &[]));
     }
 }

@@ -48,6 +48,12 @@ impl Tags {
         self.uncounted.insert(tag);
     }
 
+    /// Marks a transaction's outcome as unknown, because one of its markers follows a decision that
+    /// was never committed.
+    pub(crate) fn torn(&mut self, tag: Tag) {
+        self.torn.insert(tag);
+    }
+
     /// Checks a batch that was committed as part of its producer's open transaction.
     pub(crate) fn written(
         &self,

@@ -6,7 +6,7 @@ use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
-use crate::invariant::model::Entry;
+use crate::invariant::model::{Entry, Partition};
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const T6: Invariant = Invariant {
@@ -54,6 +54,13 @@ struct Decision {
     partitions: SortedSet<TopicPartition>,
     /// Whether the decision's record is known to be committed.
     committed: bool,
+}
+
+/// A reference to one of a producer's decisions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct DecisionId {
+    producer_id: i64,
+    index: usize,
 }
 
 /// The checker's model of all transactional ids.
@@ -132,17 +139,46 @@ impl States {
         }
     }
 
-    /// Returns `true` if both a commit and an abort were decided for a producer's transaction, and
-    /// at most one of the decisions is committed.
+    /// Returns the decision that a marker follows, if that decision is not committed.
     ///
     /// A new coordinator sends markers for any decision in its log, committed or not. Its successor
     /// may not have that decision and may decide differently.
-    pub(crate) fn decided_in_doubt(&self, producer_id: i64, epoch: i16) -> bool {
-        let decisions = self.decisions.get(&producer_id).map(Vec::as_slice).unwrap_or_default();
-        let of_epoch = || decisions.iter().filter(|decision| decision.epoch == epoch);
-        let both = of_epoch().any(|decision| decision.commit) && of_epoch().any(|decision| !decision.commit);
-        let committed = |commit| of_epoch().any(|decision| decision.commit == commit && decision.committed);
-        both && !(committed(true) && committed(false))
+    pub(crate) fn uncommitted_decision(
+        &self,
+        producer_id: i64,
+        epoch: i16,
+        commit: bool,
+    ) -> Option<DecisionId> {
+        let decisions = self.decisions.get(&producer_id)?;
+        let index =
+            decisions.iter().rposition(|decision| (decision.epoch, decision.commit) == (epoch, commit))?;
+        Some(DecisionId { producer_id, index }).filter(|id| !self.is_committed(*id))
+    }
+
+    /// Returns `true` if a decision is known to be committed by now.
+    pub(crate) fn is_committed(&self, id: DecisionId) -> bool {
+        self.decisions.get(&id.producer_id).is_some_and(|decisions| decisions[id.index].committed)
+    }
+
+    /// Returns `true` if the committed decision of a transactional id can never be completed.
+    ///
+    /// This is the case if one of its partitions has the marker of an uncommitted abort with a
+    /// later producer epoch. The partition rejects the older epoch
+    /// (`ProducerAppendInfo.checkProducerEpoch`), and the coordinator does not retry
+    /// (`TransactionMarkerRequestCompletionHandler`).
+    pub(crate) fn is_fenced_by_lost_abort(&self, id: &StrBytes, partitions: &[Partition]) -> bool {
+        let Some(state) = self.ids.get(id) else { return false };
+        let rejects_marker = |partition: &Partition| {
+            let marker = partition.txns.markers.get(&state.producer_id);
+            marker.is_some_and(|(epoch, _)| {
+                *epoch > state.producer_epoch
+                    && self.uncommitted_decision(state.producer_id, *epoch, false).is_some()
+            })
+        };
+        matches!(state.status, PREPARE_COMMIT | PREPARE_ABORT)
+            && partitions
+                .iter()
+                .any(|partition| state.partitions.contains(&partition.name) && rejects_marker(partition))
     }
 
     /// Checks a newly committed state of an id, and returns its producer id. `waited` is the time
@@ -280,7 +316,7 @@ pub(crate) const fn name(status: i8) -> &'static str {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::invariant::fixture::{entry, violations};
+    use crate::invariant::fixture::{entry, healthy, violations};
 
     fn id() -> StrBytes {
         StrBytes::from_static_str("id")
@@ -303,19 +339,36 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn lost_decision_leaves_transaction_in_doubt() {
+    fn decision_is_in_doubt_until_it_is_committed() {
         let abort = state(PREPARE_ABORT);
-        let mut lost = states(&[EMPTY, ONGOING]);
-        lost.appended(&[(id(), Some(abort.clone()))]);
-        assert!(!lost.decided_in_doubt(7, 3), "there is only one decision");
-        lost.appended(&[(id(), Some(state(PREPARE_COMMIT)))]);
-        assert!(lost.decided_in_doubt(7, 3) && !lost.decided_in_doubt(7, 4));
-        violations(|report| {
-            _ = lost.on_state_committed(&id(), Some(&state(PREPARE_COMMIT)), Duration::ZERO, report)
-        });
-        assert!(lost.decided_in_doubt(7, 3));
-        violations(|report| _ = lost.on_state_committed(&id(), Some(&abort), Duration::ZERO, report));
-        assert!(!lost.decided_in_doubt(7, 3), "both decisions are committed, which T7 reports");
+        let mut all = states(&[EMPTY, ONGOING, PREPARE_ABORT, COMPLETE_ABORT, ONGOING]);
+        assert_eq!(all.uncommitted_decision(7, 3, false), None);
+        all.appended(&[(id(), Some(abort.clone()))]);
+        let decision = all.uncommitted_decision(7, 3, false).expect("the second abort is not committed");
+        assert_eq!(
+            (all.uncommitted_decision(7, 3, true), all.uncommitted_decision(7, 4, false)),
+            (None, None)
+        );
+        assert!(!all.is_committed(decision));
+        all.on_state_committed(&id(), Some(&abort), Duration::ZERO, &mut Report::default());
+        assert!(all.is_committed(decision));
+    }
+
+    #[test]
+    fn marker_of_lost_abort_fences_later_decision() {
+        let is_fenced = |committed: &[i8], marker_epoch, is_in_transaction| {
+            let mut all = states(committed);
+            all.appended(&[(id(), Some(State { producer_epoch: 4, ..state(PREPARE_ABORT) }))]);
+            let mut partition = healthy();
+            partition.name = TopicPartition::new("t", if is_in_transaction { 0 } else { 1 });
+            partition.txns.markers.insert(7, (marker_epoch, 0));
+            all.is_fenced_by_lost_abort(&id(), &[partition])
+        };
+        assert!(is_fenced(&[ONGOING, PREPARE_COMMIT], 4, true));
+        assert!(!is_fenced(&[ONGOING], 4, true), "a timeout bumps the epoch");
+        assert!(!is_fenced(&[ONGOING, PREPARE_COMMIT], 3, true), "the partition accepts the marker");
+        assert!(!is_fenced(&[ONGOING, PREPARE_COMMIT], 5, true), "no decision explains the epoch");
+        assert!(!is_fenced(&[ONGOING, PREPARE_COMMIT], 4, false));
     }
 
     #[test]

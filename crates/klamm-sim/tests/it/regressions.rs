@@ -1,0 +1,24 @@
+//! Shrunk plans that once violated an invariant. Each file names that invariant.
+
+use klamm_sim::{PlanFile, run};
+
+fn assert_passes(plan: &str) {
+    let outcome = run(&PlanFile::parse(plan).unwrap().plan);
+    assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);
+    assert!(!outcome.is_vacuous() && !outcome.truncated, "{} events", outcome.events);
+}
+
+#[test]
+fn stale_leader_may_commit_transactions_that_no_later_leader_exposes() {
+    assert_passes(include_str!("plans/commit-by-last-stale-leader.kdl"));
+}
+
+#[test]
+fn empty_follower_restarts_at_batch_that_contains_its_log_end_offset() {
+    assert_passes(include_str!("plans/empty-follower-inside-batch.kdl"));
+}
+
+#[test]
+fn marker_of_lost_abort_may_block_transactional_id() {
+    assert_passes(include_str!("plans/marker-of-lost-abort.kdl"));
+}

@@ -12,7 +12,7 @@ use klamm_tls::rustls::pki_types::ServerName;
 use klamm_tls::rustls::{
     AlertDescription, CertificateError, ClientConfig, ClientConnection, Error, StreamOwned,
 };
-use klamm_tls::{Stores, client_config};
+use klamm_tls::{Stores, client_config, describe};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::security_config::SecurityConfigError;
@@ -148,7 +148,13 @@ impl AsyncRead for AsyncTlsStream {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.get_mut().0).poll_read(context, buffer)
+        // With TLS 1.3, a broker rejects a client certificate after the client's handshake is done.
+        Pin::new(&mut self.get_mut().0).poll_read(context, buffer).map_err(|error| {
+            match error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()) {
+                Some(inner) => io::Error::new(error.kind(), explain(inner, "the broker's address")),
+                None => error,
+            }
+        })
     }
 }
 
@@ -202,10 +208,13 @@ fn explain(error: &Error, host: &str) -> String {
              verification"
         ),
         Error::InvalidCertificate(CertificateError::Expired | CertificateError::ExpiredContext { .. }) => {
-            format!("the broker's certificate has expired: {error}")
+            format!("the broker's certificate has expired: {}", describe(error))
         }
         Error::AlertReceived(AlertDescription::CertificateRequired | AlertDescription::BadCertificate) => {
             "the broker requires a client certificate: set ssl.keystore.location".to_owned()
+        }
+        Error::AlertReceived(AlertDescription::CertificateExpired) => {
+            "the client certificate in ssl.keystore.location has expired, or is not valid yet".to_owned()
         }
         Error::AlertReceived(AlertDescription::UnknownCA) => {
             "the broker does not trust the CA that issued the client certificate in \
@@ -213,10 +222,13 @@ fn explain(error: &Error, host: &str) -> String {
                 .to_owned()
         }
         Error::AlertReceived(AlertDescription::ProtocolVersion) | Error::PeerIncompatible(_) => {
-            format!("no TLS version or cipher suite in common: {error}; check ssl.enabled.protocols")
+            format!(
+                "no TLS version or cipher suite in common: {}; check ssl.enabled.protocols",
+                describe(error)
+            )
         }
         Error::InvalidMessage(_) => format!("the broker sent data that is not TLS; {PLAINTEXT_HINT}"),
-        other => other.to_string(),
+        other => describe(other),
     }
 }
 

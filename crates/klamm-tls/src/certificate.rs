@@ -83,12 +83,8 @@ fn text(value: &AttributeTypeAndValue) -> Option<String> {
 /// Formats one attribute like `sun.security.x509.AVA.toRFC2253String`.
 fn formatted(value: &AttributeTypeAndValue) -> String {
     let (Some(keyword), Some(text)) = (keyword(value), text(value)) else {
-        let mut formatted = keyword(value).map_or_else(|| value.oid.to_string(), str::to_owned);
-        formatted.push_str("=#");
-        for byte in value.value.to_der().unwrap_or_default() {
-            let _ = write!(formatted, "{byte:02x}");
-        }
-        return formatted;
+        let name = keyword(value).map_or_else(|| value.oid.to_string(), str::to_owned);
+        return format!("{name}=#{}", hex(&value.value.to_der().unwrap_or_default()));
     };
     let start = text.len() - text.trim_start_matches([' ', '\r']).len();
     let end = text.trim_end_matches([' ', '\r']).len();
@@ -104,6 +100,13 @@ fn formatted(value: &AttributeTypeAndValue) -> String {
     formatted
 }
 
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().fold(String::new(), |mut hex, byte| {
+        let _ = write!(hex, "{byte:02x}");
+        hex
+    })
+}
+
 fn format_alternative_name(name: &GeneralName) -> String {
     match name {
         GeneralName::DnsName(name) => format!("DNS:{name}"),
@@ -114,6 +117,6 @@ fn format_alternative_name(name: &GeneralName) -> String {
             ref long => <[u8; 16]>::try_from(long)
                 .map_or_else(|_| "IP:?".to_owned(), |long| format!("IP:{}", Ipv6Addr::from(long))),
         },
-        other => format!("{other:?}"),
+        other => format!("other:{}", hex(&other.to_der().unwrap_or_default())),
     }
 }

@@ -7,7 +7,7 @@ use rustls::ClientConfig;
 
 use crate::error::Error;
 use crate::protocols::{provider, versions};
-use crate::server::key_error;
+use crate::server::resolver;
 use crate::stores::Stores;
 use crate::trust::{ServerVerifier, Trust};
 
@@ -37,16 +37,14 @@ pub fn client_config(properties: &SortedMap<String, String>, stores: &Stores) ->
         Error::new("ssl.cipher.suites", "no cipher suite is compatible with ssl.enabled.protocols")
     })?;
     let trust = match &stores.trusted {
-        Some(trusted) => Trust::new(trusted, provider),
-        None => Trust::system_roots(provider),
+        Some(trusted) => Trust::new(trusted, Arc::clone(&provider)),
+        None => Trust::system_roots(Arc::clone(&provider)),
     };
     let trust = trust.map_err(|reason| Error::new("ssl.truststore.location", reason))?;
     let verifier = Arc::new(ServerVerifier { trust, verify_hostname });
     let builder = builder.dangerous().with_custom_certificate_verifier(verifier);
     match &stores.identity {
-        Some(identity) => builder
-            .with_client_auth_cert(identity.chain.clone(), identity.key.clone_key().into())
-            .map_err(|error| key_error(&error)),
+        Some(identity) => Ok(builder.with_client_cert_resolver(resolver(identity, &provider)?)),
         None => Ok(builder.with_no_client_auth()),
     }
 }

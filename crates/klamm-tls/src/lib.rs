@@ -9,6 +9,7 @@
 pub mod ca;
 mod certificate;
 mod client;
+mod describe;
 mod error;
 mod pem;
 mod pkcs12;
@@ -17,9 +18,11 @@ mod server;
 mod settings;
 mod stores;
 mod trust;
+mod version1;
 
 pub use certificate::Subject;
 pub use client::client_config;
+pub use describe::describe;
 pub use error::Error;
 pub use rustls;
 pub use server::{ClientAuth, server_config};

@@ -4,11 +4,15 @@ use std::sync::Arc;
 
 use klamm_sorted::SortedMap;
 use rustls::ServerConfig;
+use rustls::crypto::CryptoProvider;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 
+use crate::describe::{describe, describe_certificate_error};
 use crate::error::Error;
 use crate::protocols::{provider, versions};
-use crate::stores::Stores;
+use crate::stores::{Identity, Stores};
 use crate::trust::{ClientVerifier, Trust};
+use crate::version1::parsable;
 
 /// The value of `ssl.client.auth`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,9 +66,8 @@ pub fn server_config(properties: &SortedMap<String, String>, stores: &Stores) ->
             let reason = "ssl.client.auth=required needs a truststore, but none is configured";
             return Err(Error::new(key, reason));
         }
-        let trust = Trust::new(trusted, provider).map_err(|reason| Error::new(key, reason))?;
-        let trust = ClientVerifier::new(trust, auth == ClientAuth::Required)
-            .map_err(|reason| Error::new(key, reason))?;
+        let trust = Trust::new(trusted, Arc::clone(&provider)).map_err(|reason| Error::new(key, reason))?;
+        let trust = ClientVerifier::new(trust, auth == ClientAuth::Required);
         builder.with_client_cert_verifier(Arc::new(trust))
     };
     let Some(identity) = &stores.identity else {
@@ -73,17 +76,30 @@ pub fn server_config(properties: &SortedMap<String, String>, stores: &Stores) ->
             "TLS requires a private key and a certificate, but none is configured",
         ));
     };
-    let key = identity.key.clone_key().into();
-    builder.with_single_cert(identity.chain.clone(), key).map_err(|error| key_error(&error))
+    Ok(builder.with_cert_resolver(resolver(identity, &provider)?))
+}
+
+/// Loads a private key, and checks that it matches its certificate.
+pub(crate) fn resolver(
+    identity: &Identity,
+    provider: &CryptoProvider,
+) -> Result<Arc<SingleCertAndKey>, Error> {
+    let leaf = identity.chain.first().map(parsable).into_iter().collect();
+    let checked = CertifiedKey::from_der(leaf, identity.key.clone_key().into(), provider);
+    let key = checked.map_err(|error| key_error(&error))?.key;
+    Ok(Arc::new(CertifiedKey::new(identity.chain.clone(), key).into()))
 }
 
 /// Converts an error about a private key and its certificate.
-pub(crate) fn key_error(error: &rustls::Error) -> Error {
+fn key_error(error: &rustls::Error) -> Error {
     let reason = match error {
         rustls::Error::InconsistentKeys(_) => {
             "the private key does not match the first certificate".to_owned()
         }
-        other => format!("invalid private key: {other}"),
+        rustls::Error::InvalidCertificate(reason) => {
+            format!("invalid certificate: {}", describe_certificate_error(reason))
+        }
+        other => format!("invalid private key: {}", describe(other)),
     };
     Error::new("ssl.keystore.location", reason)
 }

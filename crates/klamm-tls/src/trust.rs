@@ -3,16 +3,17 @@
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
+use rustls::client::verify_server_name;
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::pki_types::{CertificateDer, ServerName, SignatureVerificationAlgorithm, UnixTime};
+use rustls::server::ParsedCertificate;
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
-use rustls::{
-    CertificateError, DigitallySignedStruct, DistinguishedName, Error, RootCertStore, SignatureScheme,
-};
+use rustls::{DigitallySignedStruct, DistinguishedName, Error, RootCertStore, SignatureScheme};
+use webpki::{EndEntityCert, KeyUsage};
 
 use crate::certificate::Subject;
+use crate::describe::certificate_error;
+use crate::version1::{OriginalSignature, Version1, parsable};
 
 /// A set of trusted certificates. Each is trusted directly and as an issuer.
 #[derive(Debug)]
@@ -20,7 +21,7 @@ pub(crate) struct Trust {
     /// Java accepts a certificate that is itself in the truststore without further checks, whereas
     /// webpki rejects a self-signed one.
     exact: Vec<CertificateDer<'static>>,
-    roots: Arc<RootCertStore>,
+    roots: RootCertStore,
     provider: Arc<CryptoProvider>,
 }
 
@@ -35,7 +36,7 @@ impl Trust {
                 .add(certificate.clone())
                 .map_err(|_| format!("certificate {} in the truststore is malformed", index + 1))?;
         }
-        Ok(Self { exact: trusted.to_vec(), roots: Arc::new(roots), provider })
+        Ok(Self { exact: trusted.to_vec(), roots, provider })
     }
 
     /// Uses the system's root certificates.
@@ -45,7 +46,35 @@ impl Trust {
         if roots.is_empty() {
             return Err("not set, and the system has no trusted root certificates".to_owned());
         }
-        Ok(Self { exact: Vec::new(), roots: Arc::new(roots), provider })
+        Ok(Self { exact: Vec::new(), roots, provider })
+    }
+
+    /// Verifies that a peer's certificate is trusted, or was issued for `usage` by a trusted CA.
+    fn verify(
+        &self,
+        end_entity: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+        usage: KeyUsage,
+    ) -> Result<(), Error> {
+        if self.exact.contains(end_entity) {
+            return Ok(());
+        }
+        let version1 = Version1::parse(end_entity);
+        let certificate = version1.as_ref();
+        let algorithms = self.provider.signature_verification_algorithms.all.iter();
+        let algorithms: Vec<_> =
+            algorithms.map(|&algorithm| OriginalSignature { algorithm, certificate }).collect();
+        let algorithms: Vec<&dyn SignatureVerificationAlgorithm> =
+            algorithms.iter().map(|algorithm| -> &dyn SignatureVerificationAlgorithm { algorithm }).collect();
+        // A version 1 certificate has no basic constraints, so it is a CA only in the truststore.
+        let issuers: Vec<_> =
+            intermediates.iter().filter(|issuer| Version1::parse(issuer).is_none()).cloned().collect();
+        let invalid = |error| Error::from(certificate_error(&error));
+        let leaf =
+            EndEntityCert::try_from(certificate.map_or(end_entity, |leaf| &leaf.copy)).map_err(invalid)?;
+        let path = leaf.verify_for_usage(&algorithms, &self.roots.roots, &issuers, now, usage, None, None);
+        path.map(drop).map_err(invalid)
     }
 }
 
@@ -53,19 +82,14 @@ impl Trust {
 #[derive(Debug)]
 pub(crate) struct ClientVerifier {
     trust: Trust,
-    /// `None` if there are no trusted CAs.
-    inner: Option<Arc<dyn ClientCertVerifier>>,
+    /// The names of the trusted CAs, from which a client selects its certificate.
+    hints: Vec<DistinguishedName>,
     is_mandatory: bool,
 }
 
 impl ClientVerifier {
-    pub(crate) fn new(trust: Trust, is_mandatory: bool) -> Result<Self, String> {
-        let inner = (!trust.roots.is_empty()).then(|| {
-            let roots = Arc::clone(&trust.roots);
-            WebPkiClientVerifier::builder_with_provider(roots, Arc::clone(&trust.provider)).build()
-        });
-        let inner = inner.transpose().map_err(|error| error.to_string())?;
-        Ok(Self { trust, inner, is_mandatory })
+    pub(crate) fn new(trust: Trust, is_mandatory: bool) -> Self {
+        Self { hints: trust.roots.subjects(), trust, is_mandatory }
     }
 }
 
@@ -75,7 +99,7 @@ impl ClientCertVerifier for ClientVerifier {
     }
 
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        self.inner.as_ref().map_or(&[], |inner| inner.root_hint_subjects())
+        &self.hints
     }
 
     fn verify_client_cert(
@@ -84,11 +108,8 @@ impl ClientCertVerifier for ClientVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        if self.trust.exact.contains(end_entity) {
-            return Ok(ClientCertVerified::assertion());
-        }
-        let inner = self.inner.as_ref().ok_or(CertificateError::UnknownIssuer)?;
-        inner.verify_client_cert(end_entity, intermediates, now)
+        self.trust.verify(end_entity, intermediates, now, KeyUsage::client_auth())?;
+        Ok(ClientCertVerified::assertion())
     }
 
     fn verify_tls12_signature(
@@ -97,7 +118,8 @@ impl ClientCertVerifier for ClientVerifier {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls12_signature(message, cert, dss, &self.trust.provider.signature_verification_algorithms)
+        let algorithms = &self.trust.provider.signature_verification_algorithms;
+        verify_tls12_signature(message, &parsable(cert), dss, algorithms)
     }
 
     fn verify_tls13_signature(
@@ -106,7 +128,8 @@ impl ClientCertVerifier for ClientVerifier {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, cert, dss, &self.trust.provider.signature_verification_algorithms)
+        let algorithms = &self.trust.provider.signature_verification_algorithms;
+        verify_tls13_signature(message, &parsable(cert), dss, algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -131,12 +154,9 @@ impl ServerCertVerifier for ServerVerifier {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let certificate = ParsedCertificate::try_from(end_entity)?;
-        if !self.trust.exact.contains(end_entity) {
-            let algorithms = self.trust.provider.signature_verification_algorithms.all;
-            let (roots, chain) = (&self.trust.roots, intermediates);
-            verify_server_cert_signed_by_trust_anchor(&certificate, roots, chain, now, algorithms)?;
-        }
+        self.trust.verify(end_entity, intermediates, now, KeyUsage::server_auth())?;
+        let certificate = parsable(end_entity);
+        let certificate = ParsedCertificate::try_from(&certificate)?;
         if self.verify_hostname
             && let Err(error) = verify_server_name(&certificate, server_name)
             && !matches_common_name(end_entity, server_name)
@@ -152,7 +172,8 @@ impl ServerCertVerifier for ServerVerifier {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls12_signature(message, cert, dss, &self.trust.provider.signature_verification_algorithms)
+        let algorithms = &self.trust.provider.signature_verification_algorithms;
+        verify_tls12_signature(message, &parsable(cert), dss, algorithms)
     }
 
     fn verify_tls13_signature(
@@ -161,7 +182,8 @@ impl ServerCertVerifier for ServerVerifier {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, cert, dss, &self.trust.provider.signature_verification_algorithms)
+        let algorithms = &self.trust.provider.signature_verification_algorithms;
+        verify_tls13_signature(message, &parsable(cert), dss, algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use klamm_sorted::SortedMap;
 use klamm_tls::rustls::pki_types::ServerName;
-use klamm_tls::rustls::{ClientConnection, ServerConnection};
-use klamm_tls::{Stores, client_config, server_config};
+use klamm_tls::rustls::{ClientConfig, ClientConnection, ServerConfig, ServerConnection};
+use klamm_tls::{Stores, client_config, describe, server_config};
 
 use crate::authority::{Authority, settings};
 
@@ -13,20 +13,29 @@ type Settings = SortedMap<String, String>;
 
 /// Runs a handshake in which the client connects to `name`. Returns the negotiated version and
 /// cipher suite.
-fn handshake(server: &Settings, client: &Settings, name: &'static str) -> Result<String, String> {
+pub(crate) fn handshake(server: &Settings, client: &Settings, name: &'static str) -> Result<String, String> {
     let server = server_config(server, &Stores::read(server).unwrap()).map_err(|error| error.to_string())?;
     let client = client_config(client, &Stores::read(client).unwrap()).map_err(|error| error.to_string())?;
+    connect(server, client, name)
+}
+
+/// Like [`handshake`], for finished configurations.
+pub(crate) fn connect(
+    server: ServerConfig,
+    client: ClientConfig,
+    name: &'static str,
+) -> Result<String, String> {
     let mut server = ServerConnection::new(Arc::new(server)).unwrap();
     let mut client = ClientConnection::new(Arc::new(client), ServerName::try_from(name).unwrap()).unwrap();
     while server.is_handshaking() || client.is_handshaking() {
         let mut wire = Vec::new();
         client.write_tls(&mut wire).unwrap();
         server.read_tls(&mut wire.as_slice()).unwrap();
-        server.process_new_packets().map_err(|error| format!("server: {error}"))?;
+        server.process_new_packets().map_err(|error| format!("server: {}", describe(&error)))?;
         wire.clear();
         server.write_tls(&mut wire).unwrap();
         client.read_tls(&mut wire.as_slice()).unwrap();
-        client.process_new_packets().map_err(|error| format!("client: {error}"))?;
+        client.process_new_packets().map_err(|error| format!("client: {}", describe(&error)))?;
     }
     let suite = client.negotiated_cipher_suite().unwrap();
     Ok(format!("{:?} {:?}", client.protocol_version().unwrap(), suite.suite()))

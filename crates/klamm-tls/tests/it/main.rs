@@ -6,3 +6,5 @@ mod authority;
 mod handshake;
 mod java;
 mod stores;
+mod version1;
+mod version1_ca;

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use klamm_common::config::broker::AUTHORIZER_CLASS_NAME;
 use klamm_common::{NodeId, Timestamp};
 use klamm_net_client::ClientSecurityConfig;
 use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
@@ -18,6 +19,7 @@ use klamm_wire::{ApiKey, Request};
 use klamm_world::login::{Credentials, Mechanism};
 use klamm_world::{Command, FaultId, FaultStatus, World};
 
+use crate::admin_clients::AdminClients;
 use crate::sockets::{Sockets, address_of};
 
 /// The interval between polls while a step waits.
@@ -29,6 +31,7 @@ const TOLERANCE: Duration = Duration::from_secs(1);
 pub struct AttachedBackend {
     server: Arc<Server>,
     sockets: Sockets,
+    admin_clients: AdminClients,
     /// The cluster's fault ids, keyed by the ids that the runner expected. They differ if others
     /// injected faults in between.
     faults: BTreeMap<FaultId, FaultId>,
@@ -77,6 +80,7 @@ impl AttachedBackend {
     pub fn new(server: Arc<Server>) -> Self {
         Self {
             sockets: sockets(&server),
+            admin_clients: AdminClients::default(),
             server,
             faults: BTreeMap::new(),
             sasl_clients: BTreeSet::new(),
@@ -102,6 +106,11 @@ impl AttachedBackend {
         time.mul_f64(self.server.clock_scale().clamp(1.0, 1e6))
     }
 
+    /// Collects the responses of all clients. Returns `true` if anything arrived.
+    fn poll(&mut self) -> bool {
+        self.sockets.poll() | self.admin_clients.poll()
+    }
+
     fn actual_id(&self, id: FaultId) -> FaultId {
         self.faults.get(&id).copied().unwrap_or(id)
     }
@@ -119,22 +128,28 @@ impl Transport for AttachedBackend {
 
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let server = &self.server;
+        if self.admin_clients.contains(client) {
+            let ticket = self.sockets.ticket();
+            self.admin_clients.send(server, ticket, (client, broker), (key, version, request));
+            return ticket;
+        }
         let endpoints =
             endpoints(server, self.sasl_clients.contains(&client)).unwrap_or_else(|| server.brokers());
         self.sockets.send_to_endpoint(endpoints, client, broker, (key, version), &request)
     }
 
     fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
-        self.sockets.poll();
-        self.sockets.take_response(ticket)
+        self.poll();
+        self.sockets.take_response(ticket).or_else(|| self.admin_clients.take_response(ticket))
     }
 
     fn cancel(&mut self, ticket: Ticket) {
         self.sockets.cancel(ticket);
+        self.admin_clients.cancel(ticket);
     }
 
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
-        self.sockets.connection(client, broker)
+        self.sockets.connection(client, broker).or_else(|| self.admin_clients.connection(client, broker))
     }
 
     fn brokers(&self) -> Vec<NodeId> {
@@ -152,7 +167,7 @@ impl Backend for AttachedBackend {
     }
 
     fn step(&mut self, end: Timestamp) -> bool {
-        if self.sockets.poll() {
+        if self.poll() {
             return true;
         }
         let left = end.since(self.now());
@@ -164,14 +179,14 @@ impl Backend for AttachedBackend {
         if self.server.is_clock_paused() {
             self.server.advance_clock(started_at.elapsed().min(left));
         }
-        self.sockets.poll();
+        self.poll();
         true
     }
 
     fn jump_to(&mut self, to: Timestamp) -> bool {
         let cancelled = &self.cancelled;
         self.server.advance_clock_while(to.since(self.now()), || !cancelled.load(Ordering::Relaxed));
-        self.sockets.poll();
+        self.poll();
         !self.is_abandoned()
     }
 
@@ -185,6 +200,7 @@ impl Backend for AttachedBackend {
 
     fn disconnect_all(&mut self) {
         self.sockets = sockets(&self.server);
+        self.admin_clients = AdminClients::default();
         self.faults.clear();
         self.sasl_clients.clear();
         self.skipped = Duration::ZERO;
@@ -220,6 +236,17 @@ impl Backend for AttachedBackend {
     fn use_sasl_listener(&mut self, client: u32) -> bool {
         self.sasl_clients.insert(client);
         endpoints(&self.server, true).is_some()
+    }
+
+    fn use_admin_access(&mut self, client: u32) -> bool {
+        let has_authorizer = |world: &World| {
+            world.settings().config.get(AUTHORIZER_CLASS_NAME.name()).is_some_and(|class| !class.is_empty())
+        };
+        let is_needed = self.server.protocol() != "PLAINTEXT" || self.server.inspect(has_authorizer);
+        if is_needed {
+            self.admin_clients.insert(client, self.sockets.client_id(client));
+        }
+        is_needed
     }
 
     fn default_credentials(&self) -> Option<Credentials> {

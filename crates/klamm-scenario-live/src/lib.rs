@@ -2,6 +2,7 @@
 //! another one, any external Kafka cluster, and a running cluster that is shared with real clients
 //! ([`AttachedBackend`]).
 
+mod admin_clients;
 mod attached;
 mod lockstep;
 mod observed;

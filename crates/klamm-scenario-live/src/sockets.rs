@@ -4,6 +4,7 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Read as _, Write as _};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
 use bytes::BytesMut;
@@ -23,6 +24,10 @@ use klamm_wire::{
 /// The timeouts for connecting and authenticating to a broker.
 const TIMEOUTS: Timeouts = Timeouts { connect: Duration::from_secs(5), request: Duration::from_secs(10) };
 
+/// The time for which a step waits for a new connection. After that, it is established in the
+/// background, because a broker that is paused or unreachable must not block the next steps.
+const CONNECT_WAIT: Duration = Duration::from_secs(1);
+
 /// The connections of all scenario clients, and their in-flight requests.
 #[derive(Debug, Default)]
 pub struct Sockets {
@@ -40,7 +45,11 @@ pub struct Sockets {
 struct Connection {
     /// A unique number.
     number: u64,
-    channel: Channel,
+    /// `None` until the connection is established.
+    channel: Option<Channel>,
+    connecting: Receiver<Result<Channel, ConnectionError>>,
+    /// The requests to send once the connection is established.
+    unsent: Vec<u8>,
     received: BytesMut,
     open: BTreeMap<i32, (Ticket, ApiKey, i16)>,
     /// The `acks=0` requests. They complete only if the connection closes.
@@ -61,6 +70,11 @@ impl Sockets {
     /// Sets a client's `client.id`.
     pub fn set_client_id(&mut self, client: u32, name: &str) {
         self.names.insert(client, name.to_owned());
+    }
+
+    /// Returns a client's `client.id`, if one was set.
+    pub(crate) fn client_id(&self, client: u32) -> Option<&str> {
+        self.names.get(&client).map(String::as_str)
     }
 
     /// Allocates a ticket for a request.
@@ -217,7 +231,9 @@ impl Sockets {
         let Some(connection) = self.connections.remove(&(client, broker)) else { return };
         // Send an RST. A broker that still owes a response would treat a FIN as a half-close and
         // keep the connection.
-        let _ = SockRef::from(connection.channel.socket()).set_linger(Some(Duration::ZERO));
+        if let Some(channel) = &connection.channel {
+            let _ = SockRef::from(channel.socket()).set_linger(Some(Duration::ZERO));
+        }
         let tickets =
             connection.open.into_values().map(|(ticket, ..)| ticket).chain(connection.without_response);
         self.outcomes.extend(tickets.map(|ticket| (ticket, RequestOutcome::Disconnected)));
@@ -229,28 +245,60 @@ pub(crate) fn address_of(endpoint: &BrokerEndpoint) -> String {
 }
 
 impl Connection {
-    fn open(address: &str, access: &ClientSecurityConfig, number: u64) -> Result<Self, ConnectionError> {
-        let channel = Channel::open(address, access, TIMEOUTS)?;
-        channel.socket().set_nonblocking(true)?;
-        let (open, without_response) = (BTreeMap::new(), Vec::new());
-        Ok(Self { number, channel, received: BytesMut::new(), open, without_response })
+    fn open(address: &str, access: &ClientSecurityConfig, number: u64) -> std::io::Result<Self> {
+        let (sender, connecting) = channel();
+        let (address, access) = (address.to_owned(), access.clone());
+        std::thread::Builder::new().name("klamm connect".to_owned()).spawn(move || {
+            // An error only means that the connection was closed in the meantime.
+            let _ = sender.send(Channel::open(&address, &access, TIMEOUTS));
+        })?;
+        let mut connection = Self {
+            number,
+            channel: None,
+            connecting,
+            unsent: Vec::new(),
+            received: BytesMut::new(),
+            open: BTreeMap::new(),
+            without_response: Vec::new(),
+        };
+        connection.finish_connecting(CONNECT_WAIT)?;
+        Ok(connection)
+    }
+
+    /// Waits up to `timeout` until the connection is established, then sends `unsent`.
+    fn finish_connecting(&mut self, timeout: Duration) -> std::io::Result<()> {
+        if self.channel.is_some() {
+            return Ok(());
+        }
+        self.channel = match self.connecting.recv_timeout(timeout) {
+            Ok(Ok(channel)) => Some(channel),
+            Err(RecvTimeoutError::Timeout) => return Ok(()),
+            Ok(Err(_)) | Err(RecvTimeoutError::Disconnected) => return Err(ErrorKind::NotConnected.into()),
+        };
+        let unsent = std::mem::take(&mut self.unsent);
+        self.send(&unsent)
     }
 
     /// Re-authenticates if that is due and no request is in flight.
     fn maybe_reauthenticate(&mut self) -> Result<(), ConnectionError> {
-        if !self.channel.needs_reauthentication() || !self.open.is_empty() || !self.received.is_empty() {
+        let Some(channel) = &mut self.channel else { return Ok(()) };
+        if !channel.needs_reauthentication() || !self.open.is_empty() || !self.received.is_empty() {
             return Ok(());
         }
-        self.channel.socket().set_nonblocking(false)?;
-        self.channel.maybe_reauthenticate()?;
-        Ok(self.channel.socket().set_nonblocking(true)?)
+        channel.socket().set_nonblocking(false)?;
+        channel.maybe_reauthenticate()?;
+        Ok(channel.socket().set_nonblocking(true)?)
     }
 
     fn send(&mut self, frame: &[u8]) -> std::io::Result<()> {
-        self.channel.socket().set_nonblocking(false)?;
-        self.channel.stream().write_all(frame)?;
-        self.channel.stream().flush()?;
-        self.channel.socket().set_nonblocking(true)
+        let Some(channel) = &mut self.channel else {
+            self.unsent.extend_from_slice(frame);
+            return Ok(());
+        };
+        channel.socket().set_nonblocking(false)?;
+        channel.stream().write_all(frame)?;
+        channel.stream().flush()?;
+        channel.socket().set_nonblocking(true)
     }
 
     /// Reads the available data and returns `true` if there was any. Returns an error if the
@@ -258,8 +306,10 @@ impl Connection {
     fn receive(&mut self, outcomes: &mut BTreeMap<Ticket, RequestOutcome>) -> std::io::Result<bool> {
         let mut any = false;
         let mut chunk = [0; 1 << 16];
+        self.finish_connecting(Duration::ZERO)?;
         loop {
-            match self.channel.stream().read(&mut chunk) {
+            let Some(channel) = &mut self.channel else { return Ok(false) };
+            match channel.stream().read(&mut chunk) {
                 Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
                 Ok(read) => {
                     any = true;

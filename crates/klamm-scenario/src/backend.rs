@@ -101,6 +101,11 @@ pub trait Backend: Transport {
     fn use_sasl_listener(&mut self, _client: u32) -> bool {
         false
     }
+    /// Exempts a client of administrative steps from authentication and authorization. Returns
+    /// `false` if it connects like any other client.
+    fn use_admin_access(&mut self, _client: u32) -> bool {
+        false
+    }
     /// Returns the credentials for clients that have none, if the cluster requires authentication.
     fn default_credentials(&self) -> Option<Credentials> {
         None

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_common::scram::ScramMechanism;
-use klamm_metadata::Acl;
+use klamm_metadata::{Acl, MetadataImage};
 use klamm_wire::messages::alter_user_scram_credentials_request::ScramCredentialDeletion;
 use klamm_wire::messages::{
     AlterUserScramCredentialsRequest, CreateAclsRequest, DeleteAclsRequest, ResponseKind,
@@ -36,7 +36,17 @@ pub(crate) async fn alter_user(driver: &Arc<Driver>, user: &User) -> Result<(), 
 
 /// Deletes a user's SCRAM credentials.
 pub(crate) async fn delete_user(driver: &Arc<Driver>, user: &str) -> Result<(), StartError> {
-    for mechanism in ScramMechanism::ALL {
+    // A user that was created with another tool may have only one mechanism.
+    let exists = |mechanism: &ScramMechanism| {
+        let has_credential = |image: &MetadataImage| image.scram.get(user, *mechanism).is_some();
+        driver.inspect("users", |state| state.world.metadata().is_some_and(has_credential))
+    };
+    let mut mechanisms: Vec<_> = ScramMechanism::ALL.into_iter().filter(exists).collect();
+    if mechanisms.is_empty() {
+        // Let the controller report that the user does not exist.
+        mechanisms = ScramMechanism::ALL.to_vec();
+    }
+    for mechanism in mechanisms {
         let deletion = ScramCredentialDeletion::default()
             .with_name(StrBytes::from(user.to_owned()))
             .with_mechanism(mechanism.id());

@@ -4,11 +4,12 @@
 use std::ops::{Deref, DerefMut};
 
 use klamm_common::{NodeId, Rng, Timestamp};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::{ResponseKind, SaslAuthenticateResponse};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 use klamm_world::login::{Asked, Credentials, Login, Progress, renew_after};
 
+use super::ADMIN_CLIENT;
 use crate::backend::{Backend, RequestOutcome, Ticket, Transport};
 
 /// The first ticket for requests of authenticating clients. They need their own tickets because a
@@ -20,6 +21,8 @@ const FIRST_TICKET: u64 = 1 << 62;
 pub(super) struct SaslBackend<T> {
     inner_backend: T,
     users: SortedMap<u32, Credentials>,
+    /// The clients of administrative steps, other than `ADMIN_CLIENT`.
+    admin_clients: SortedSet<u32>,
     sessions: SortedMap<(u32, NodeId), SaslSession>,
     requests: SortedMap<Ticket, RequestState>,
     /// The connections on which authentication failed.
@@ -66,6 +69,7 @@ impl<T: Backend> SaslBackend<T> {
         Self {
             inner_backend,
             users: SortedMap::new(),
+            admin_clients: SortedSet::new(),
             sessions: SortedMap::new(),
             requests: SortedMap::new(),
             failed_connections: SortedMap::new(),
@@ -87,12 +91,18 @@ impl<T: Backend> SaslBackend<T> {
         Ok(())
     }
 
+    /// Marks a client as one that sends the request of an administrative step.
+    pub(super) fn add_admin_client(&mut self, client: u32) {
+        self.admin_clients.insert(client);
+    }
+
     /// Closes all connections.
     pub(super) fn disconnect_all(&mut self) {
         self.inner_backend.disconnect_all();
         self.sessions.clear();
         self.requests.clear();
         self.users.clear();
+        self.admin_clients.clear();
     }
 
     /// Advances the authentication, and sends the queued requests once it succeeds.
@@ -196,6 +206,10 @@ impl<T: Backend> SaslBackend<T> {
         version: i16,
         request: Request,
     ) -> Ticket {
+        let is_admin = client == ADMIN_CLIENT || self.admin_clients.contains(&client);
+        if is_admin && self.inner_backend.use_admin_access(client) {
+            return self.inner_backend.send(client, broker, key, version, request);
+        }
         if !self.users.contains_key(&client) {
             match self.inner_backend.default_credentials() {
                 Some(default_credentials) if self.inner_backend.use_sasl_listener(client) => {

@@ -1,4 +1,5 @@
-//! In-process requests, which take the same path as a client's but use no socket.
+//! In-process connections, which take the same path as a client's but use no socket. They need no
+//! authentication, and are authorized for everything.
 
 use std::sync::Arc;
 
@@ -12,15 +13,56 @@ use crate::net::outbox::{Outbox, Reply};
 /// The `client.id` of klamm's own requests.
 const CLIENT_ID: &str = "klamm";
 
-/// A guard that closes the request's connection when the caller gets the response or cancels.
-struct ConnectionGuard<'a> {
-    driver: &'a Driver,
-    connection: ConnectionId,
+/// An in-process connection to a broker, on behalf of the code that started the cluster. Dropping
+/// it closes the connection.
+#[derive(Debug)]
+pub struct AdminConnection {
+    driver: Arc<Driver>,
+    id: ConnectionId,
+    outbox: Arc<Outbox>,
 }
 
-impl Drop for ConnectionGuard<'_> {
+impl AdminConnection {
+    pub(crate) fn open(driver: &Arc<Driver>, broker: NodeId) -> Self {
+        let (id, outbox) = (driver.next_connection(), Outbox::new());
+        let host = StrBytes::from_static_str(IN_PROCESS_HOST);
+        driver.with("call", |state| state.connect(id, broker, host.into(), None, outbox.clone()));
+        Self { driver: driver.clone(), id, outbox }
+    }
+
+    /// Sends a request with this `client.id`, or klamm's own.
+    pub fn send(&self, client_id: Option<&str>, api_key: ApiKey, api_version: i16, request: Request) {
+        let request = ClientRequest {
+            connection: self.id,
+            correlation_id: 0,
+            api_key,
+            api_version,
+            client_id: Some(client_id.unwrap_or(CLIENT_ID).to_owned().into()),
+            request,
+            inspected: None,
+        };
+        self.driver.with("call", |state| state.request(self.id, request));
+    }
+
+    /// Appends the outcomes of the completed requests to `responses`, in request order. `None` is a
+    /// request that has no response. Returns `false` if the connection is broken.
+    pub fn receive(&self, responses: &mut Vec<Option<Response>>) -> bool {
+        let mut replies = Vec::new();
+        let closed = self.outbox.take(&mut replies);
+        for reply in replies {
+            match reply {
+                Reply::Response { response, .. } => responses.push(Some(response)),
+                Reply::NoResponse => responses.push(None),
+                Reply::Damaged { .. } => return false,
+            }
+        }
+        closed.is_none()
+    }
+}
+
+impl Drop for AdminConnection {
     fn drop(&mut self) {
-        self.driver.with("call", |state| state.disconnect(self.connection));
+        self.driver.with("call", |state| state.disconnect(self.id));
     }
 }
 
@@ -32,35 +74,11 @@ pub(crate) async fn send_request(
     api_version: i16,
     request: Request,
 ) -> Option<Response> {
-    let (connection, outbox) = (driver.next_connection(), Outbox::new());
-    driver.with("call", |state| {
-        state.connect(
-            connection,
-            broker,
-            StrBytes::from_static_str(IN_PROCESS_HOST).into(),
-            None,
-            outbox.clone(),
-        );
-        let request = ClientRequest {
-            connection,
-            correlation_id: 0,
-            api_key,
-            api_version,
-            client_id: Some(StrBytes::from_static_str(CLIENT_ID)),
-            request,
-            inspected: None,
-        };
-        state.request(connection, request);
-    });
-    let _guard = ConnectionGuard { driver, connection };
+    let connection = AdminConnection::open(driver, broker);
+    connection.send(None, api_key, api_version, request);
     let mut responses = Vec::new();
-    loop {
-        let closed = outbox.take(&mut responses);
-        match responses.pop() {
-            Some(Reply::Response { response, .. }) => return Some(response),
-            Some(Reply::NoResponse | Reply::Damaged { .. }) => return None,
-            None if closed.is_some() => return None,
-            None => outbox.woken().await,
-        }
+    while connection.receive(&mut responses) && responses.is_empty() {
+        connection.outbox.woken().await;
     }
+    responses.pop().flatten()
 }

@@ -6,6 +6,10 @@ use klamm::blocking::Cluster;
 use klamm::sasl::{Credentials, Mechanism};
 use klamm::scripted::{ClientError, ClientOp, ClientSettings, OpId, OpResult, ScriptedProducerSpec, SendOp};
 use klamm::{Acl, AclOperation, ClientId, ClientSpec, Command, ErrorCode, Peer, ResourceType, World};
+use klamm_common::scram::ScramMechanism;
+use klamm_server::{Server, ServerSettings, block_on};
+use klamm_wire::ApiKey;
+use klamm_wire::messages::AlterUserScramCredentialsRequest;
 
 const ALICE: ClientId = ClientId(0);
 
@@ -50,6 +54,19 @@ fn changed_password_applies_to_next_connection() {
     send(&cluster).unwrap();
     cluster.delete_user("alice").unwrap();
     assert!(cluster.delete_user("alice").unwrap_err().to_string().starts_with("cannot delete user alice"));
+}
+
+#[test]
+fn user_with_one_scram_mechanism_can_be_deleted() {
+    let server = Server::start(ServerSettings { brokers: 1, ..ServerSettings::default() }).unwrap();
+    let upsertion = ScramMechanism::Sha512.upsertion("carol", "c", b"salt");
+    let request = AlterUserScramCredentialsRequest::default().with_upsertions(vec![upsertion]);
+    let connection = server.admin_connection(1).unwrap();
+    connection.send(None, ApiKey::AlterUserScramCredentials, 0, request.into());
+    let users = |world: &World| world.metadata().unwrap().scram.users().count();
+    block_on(server.wait_for(Duration::from_secs(30), |world| (users(world) == 1).then_some(()))).unwrap();
+    block_on(server.delete_user("carol")).unwrap();
+    assert_eq!(server.inspect(users), 0);
 }
 
 #[test]

@@ -24,10 +24,10 @@ const SERVER_PROPERTIES: &str = "\u{FEFF}# The broker of the staging environment
 process.roles = broker,controller
 node.id = 0
 controller.quorum.voters = 0@localhost:9093
-listeners = EXTERNAL://:PORT, INTERNAL://:19092, CONTROLLER://:9093
+listeners = EXTERNAL://:PORT, INTERNAL://:0, CONTROLLER://:9093
 advertised.listeners = EXTERNAL://localhost:PORT,\\
     INTERNAL://203.0.113.1:19092
-listener.security.protocol.map = EXTERNAL:PLAINTEXT,INTERNAL:SSL,CONTROLLER:PLAINTEXT
+listener.security.protocol.map = EXTERNAL:PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
 inter.broker.listener.name = INTERNAL
 controller.listener.names = CONTROLLER
 broker.rack : z\\u00fcrich
@@ -110,10 +110,7 @@ fn kafka_server_properties_file_starts_a_cluster() {
     assert_eq!(
         process.stderr(),
         "klamm: server properties: ignored by klamm: controller.quorum.voters, num.io.threads; \
-         unknown to Kafka 4: confluent.license.topic.replication.factor, zookeeper.connect; listeners: \
-         listener INTERNAL uses TLS: ssl.keystore.password: cannot resolve \
-         ${file:/etc/kafka/secrets:keystore}, because klamm does not support config.providers; set \
-         ssl.keystore.password to the actual value; listeners: only EXTERNAL is opened; node.id and \
+         unknown to Kafka 4: confluent.license.topic.replication.factor, zookeeper.connect; node.id and \
          listeners are applied to the first broker, and further brokers get consecutive values; \
          broker.rack: all 2 brokers are in rack zürich; log.dirs: ignored, because logs are kept in \
          memory\n"

@@ -91,7 +91,8 @@ impl Builder {
     /// Loads an unmodified Kafka `server.properties` file.
     ///
     /// Other builder settings override the file. Its `node.id` and `listeners` apply to the first
-    /// broker. Properties that have no effect are logged as a `tracing` warning.
+    /// broker. Properties that have no effect are logged as a `tracing` warning, and a security
+    /// setting that klamm cannot enforce fails the start.
     pub fn properties(mut self, file: impl Into<PathBuf>) -> Self {
         self.properties = Some(file.into());
         self
@@ -169,9 +170,14 @@ impl Builder {
     /// enables the old truncation to the high watermark.
     ///
     /// If the name is unknown, startup fails with an error that suggests the closest name.
-    pub fn era(mut self, switch: impl Into<String>) -> Self {
+    pub fn legacy_behavior(mut self, switch: impl Into<String>) -> Self {
         self.settings.legacy_behaviors.push(switch.into());
         self
+    }
+
+    #[doc(hidden)]
+    pub fn era(self, switch: impl Into<String>) -> Self {
+        self.legacy_behavior(switch)
     }
 
     /// Sets the brokers' racks, in order of broker id.

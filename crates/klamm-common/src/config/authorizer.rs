@@ -3,8 +3,12 @@
 
 use super::ConfigError;
 
-/// The only `authorizer.class.name` that klamm implements.
+/// The `authorizer.class.name` of the authorizer that klamm implements.
 pub const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+/// The ZooKeeper-based authorizers of older Kafka releases. They read the same properties and
+/// evaluate ACLs in the same way, so they select the standard authorizer.
+pub(super) const LEGACY_AUTHORIZERS: [&str; 2] =
+    ["kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer"];
 /// The principals that are allowed to do everything, such as `User:alice;User:bob`.
 pub const SUPER_USERS: &str = "super.users";
 /// Whether a resource without ACLs is accessible to everyone.

@@ -33,8 +33,9 @@ config_keys! {
         /// The length of each sample for the rate of replica moves between log directories, in
         /// seconds.
         ALTER_LOG_DIRS_REPLICATION_QUOTA_WINDOW_SIZE_SECONDS: i32 = "alter.log.dirs.replication.quota.window.size.seconds", default "1", Valid::AtLeast(1), Low, ReadOnly;
-        /// The authorizer. Only `org.apache.kafka.metadata.authorizer.StandardAuthorizer` is
-        /// supported; other classes are ignored. If unset, all requests are authorized.
+        /// The authorizer. klamm implements
+        /// `org.apache.kafka.metadata.authorizer.StandardAuthorizer` and its predecessors, and
+        /// rejects other classes. If unset, all requests are authorized.
         AUTHORIZER_CLASS_NAME: String = "authorizer.class.name", default "", Valid::Any, Low, ReadOnly;
         /// Whether a Metadata request for a missing topic creates it, if the client allows that.
         AUTO_CREATE_TOPICS_ENABLE: bool = "auto.create.topics.enable", default "true", Valid::Any, High, ReadOnly;

@@ -45,6 +45,7 @@ const PLUGIN_PREFIXES: &[&str] = &["config.providers.", "metrics.context.", "rlm
 
 /// The prefixes of Kafka 3 server properties that were removed in Kafka 4.
 const REMOVED_KEY_PREFIXES: &[&str] = &[
+    "authorizer.zookeeper.",
     "auto.include.jmx.reporter",
     "broker.id.generation.enable",
     "control.plane.listener.name",

@@ -9,6 +9,8 @@ pub const OAUTHBEARER: &str = "OAUTHBEARER";
 const HANDLER: &str = "oauthbearer.sasl.server.callback.handler.class";
 const UNSECURED: &str = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
 const SIGNED: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler";
+const SIGNED_BEFORE_4_0: &str =
+    "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler";
 
 /// The token validation settings of a listener.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -66,7 +68,7 @@ impl JwtValidatorConfig {
                 UnsecuredJwtConfig::read(config.listener_property(listener, "oauthbearer.sasl.jaas.config"))
                     .map(Self::Unsecured)
             }
-            Some(SIGNED) => SignedJwtConfig::read(config, listener).map(Self::Signed),
+            Some(SIGNED | SIGNED_BEFORE_4_0) => SignedJwtConfig::read(config, listener).map(Self::Signed),
             Some(other) => Err(ConfigError::Rule(format!(
                 "listener.name.{}.{HANDLER}={other}: klamm has {SIGNED}, and without a class it takes unsecured tokens",
                 listener.to_lowercase()

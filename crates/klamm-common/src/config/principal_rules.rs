@@ -3,7 +3,7 @@
 
 use regex::{Captures, Regex};
 
-use super::ConfigError;
+use super::{ConfigError, java_regex};
 
 /// Matches one rule: `DEFAULT`, or `RULE:PATTERN/REPLACEMENT/` with an optional `L` or `U` suffix.
 /// Anything else matches the last alternative, which captures nothing.
@@ -59,10 +59,11 @@ impl PrincipalRules {
                 rules.push(Rule::Default);
             } else if let Some(pattern) = found.get(2) {
                 let pattern = pattern.as_str();
-                let compile = |text: &str| {
-                    Regex::new(text)
-                        .map_err(|_| invalid(format!("invalid or unsupported regular expression {pattern}")))
+                let unusable = |reason: String| {
+                    invalid(format!("cannot use the regular expression {pattern}: {reason}"))
                 };
+                let pattern = &java_regex::translate(pattern).map_err(unusable)?;
+                let compile = |text: &str| Regex::new(text).map_err(|error| unusable(error.to_string()));
                 rules.push(Rule::Replace {
                     whole: compile(&format!("^(?:{pattern})$"))?,
                     pattern: compile(pattern)?,
@@ -132,7 +133,7 @@ fn replace_all(pattern: &Regex, text: &str, replacement: &str) -> Result<String,
     while let Some(found) = pattern.captures_at(text, next) {
         let whole = found.get_match();
         result.push_str(&text[copied..whole.start()]);
-        append_replacement(&mut result, replacement, &found)?;
+        append_replacement(&mut result, replacement, pattern, &found)?;
         copied = whole.end();
         next = copied;
         if whole.is_empty() {
@@ -144,12 +145,26 @@ fn replace_all(pattern: &Regex, text: &str, replacement: &str) -> Result<String,
     Ok(result)
 }
 
-/// Appends a replacement, expanding group references such as `$1` and `\` escapes.
-fn append_replacement(result: &mut String, replacement: &str, found: &Captures<'_>) -> Result<(), String> {
+/// Appends a replacement, expanding group references (`$1`, `${name}`) and `\` escapes.
+fn append_replacement(
+    result: &mut String,
+    replacement: &str,
+    pattern: &Regex,
+    found: &Captures<'_>,
+) -> Result<(), String> {
     let mut letters = replacement.chars().peekable();
     while let Some(letter) = letters.next() {
         match letter {
             '\\' => result.push(letters.next().ok_or("character to be escaped is missing")?),
+            '$' if letters.next_if_eq(&'{').is_some() => {
+                let name: String =
+                    std::iter::from_fn(|| letters.next_if(char::is_ascii_alphanumeric)).collect();
+                letters.next_if_eq(&'}').ok_or("named capturing group is missing trailing '}'")?;
+                if !pattern.capture_names().any(|known| known == Some(&name)) {
+                    return Err(format!("No group with name {{{name}}}"));
+                }
+                result.push_str(found.name(&name).map_or("", |group| group.as_str()));
+            }
             '$' => {
                 let digit = |letter: Option<&char>| letter.and_then(|letter| letter.to_digit(10));
                 let first = digit(letters.peek()).ok_or("Illegal group reference")?;
@@ -196,6 +211,14 @@ mod tests {
             ("RULE:^CN=(.*)$/$12/", "CN=x", "x2"),
             ("RULE:.*/x/", "CN=a", "xx"),
             ("RULE:CN=(ä*)/$0/U", "CN=ä", "CN=Ä"),
+            ("RULE:^CN=(?<user>[^,]+)(?:,OU=(?<unit>.+))?$/${user}@${unit}/L", "CN=Al,OU=X", "al@x"),
+            ("RULE:^CN=(?<user>[^,]+)(?:,OU=(?<unit>.+))?$/${user}@${unit}/", "CN=Al", "Al@"),
+            (r"RULE:^CN=([\w.]+)$/$1/,DEFAULT", "CN=a.b", "a.b"),
+            (r"RULE:^CN=([\w.]+)$/$1/,DEFAULT", "CN=zoë", "CN=zoë"),
+            (r"RULE:^CN=(\p{Lower}+)$/$1/,DEFAULT", "CN=zoë", "CN=zoë"),
+            (r"RULE:^CN=(\p{L}+)$/$1/,DEFAULT", "CN=zoë", "zoë"),
+            (r"RULE:^CN=\<(\Qa.b\E)\s\d\>$/$1/", "CN=<a.b 1>", "a.b"),
+            ("RULE:^CN=([[:alpha:]]+)$/$1/,DEFAULT", "CN=bob", "CN=bob"),
         ] {
             assert_eq!(name(rules, from).as_deref(), Ok(to), "{rules} applied to {from}");
         }
@@ -211,9 +234,18 @@ mod tests {
                 "{error}"
             );
         }
-        assert!(
-            name("RULE:(/b/", "CN=a").unwrap_err().contains("invalid or unsupported regular expression (")
-        );
+        for (pattern, reason) in [
+            ("(", "cannot use the regular expression (: unclosed group"),
+            ("^CN=(?!admin)(.*)$", "does not support look-ahead or look-behind"),
+            (".*(?<=CN=)(.*)", "does not support look-ahead or look-behind"),
+            ("^CN=(.*+)a$", "does not support a possessive quantifier"),
+            (r"^CN=(.*),OU=\1$", "does not support a backreference"),
+            (r"(?U)^CN=(\w*)$", "does not support the flag U"),
+        ] {
+            let error = PrincipalRules::read(&format!("RULE:{pattern}/$1/")).unwrap_err().to_string();
+            assert!(error.contains(reason), "{error}");
+        }
+        assert_eq!(name("RULE:CN=(?<a>.)/${b}/", "CN=a"), Err("No group with name {b}".to_owned()));
         let error = name("RULE:^OU=.*$/b/", "CN=a").unwrap_err();
         assert_eq!(error, "No rules apply to CN=a, rules RULE:^OU=.*$/b/");
         assert_eq!(name("RULE:CN=a/$1/", "CN=a"), Err("No group 1".to_owned()));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_common::config::{
-    ALLOW_EVERYONE_IF_NO_ACL_IS_FOUND, BrokerConfig, STANDARD_AUTHORIZER, SUPER_USERS, broker, super_users,
+    ALLOW_EVERYONE_IF_NO_ACL_IS_FOUND, BrokerConfig, SUPER_USERS, broker, super_users,
 };
 use klamm_sorted::SortedSet;
 
@@ -18,9 +18,9 @@ pub struct AuthorizerSettings {
 
 impl AuthorizerSettings {
     /// Reads the settings from a node's configuration. Returns `None` if no authorizer is
-    /// configured.
+    /// configured. Any class enables ACLs, so that an unsupported one never allows every request.
     pub fn read(config: &BrokerConfig) -> Option<Arc<Self>> {
-        if config.get(broker::AUTHORIZER_CLASS_NAME).trim() != STANDARD_AUTHORIZER {
+        if config.get(broker::AUTHORIZER_CLASS_NAME).trim().is_empty() {
             return None;
         }
         let get = |name| config.static_properties().get(name).map_or("", |value: &String| value.trim());

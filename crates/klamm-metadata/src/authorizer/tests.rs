@@ -222,13 +222,14 @@ fn removing_all_acls_leaves_an_empty_image() {
 }
 
 #[test]
-fn only_standard_authorizer_is_supported() {
+fn any_authorizer_class_enables_acls() {
     let read = |name: &str, value: &str| {
         let properties = [(name.to_owned(), value.to_owned())];
         BrokerConfig::new(properties.into()).map(|config| AuthorizerSettings::read(&config).is_some())
     };
     assert_eq!(read("authorizer.class.name", STANDARD_AUTHORIZER), Ok(true));
-    assert_eq!(read("authorizer.class.name", "org.example.Authorizer"), Ok(false));
+    assert_eq!(read("authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"), Ok(true));
+    assert_eq!(read("authorizer.class.name", ""), Ok(false));
     assert_eq!(read("super.users", "User:a;User:b"), Ok(false));
     let error = read("super.users", "User:a;b").unwrap_err().to_string();
     assert!(error.contains("\"b\" has no principal type"), "{error}");

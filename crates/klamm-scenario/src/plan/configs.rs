@@ -11,7 +11,8 @@ impl Planner<'_> {
     /// Validates static server properties.
     pub(super) fn server_configs(&mut self, line: &Line) {
         for (name, value) in line.configs() {
-            if let Err(error) = config::validate_static_broker_config(&name, &value) {
+            let validated = config::validate_static_broker_config(&name, &value);
+            if let Err(error) = validated.and_then(|()| config::validate_security_config(&name, &value)) {
                 self.report_error(error.to_string(), span_of(line, &name), "invalid server property");
             }
         }

@@ -6,6 +6,7 @@ use std::time::SystemTime;
 
 use klamm_tls::ca::{CaError, CertificateAuthority, DEFAULT_VALIDITY_DAYS, IssuedCertificate, Validity};
 
+use crate::config::properties::is_store_property;
 use crate::config::sasl_config::User;
 use crate::config::secure_mode::{ClientCertificates, SecurityProtocol};
 use crate::config::settings::{ServerSettings, StartError};
@@ -78,21 +79,16 @@ pub(crate) fn issue_certificates(
     Ok(certificates.into_iter())
 }
 
-/// Replaces the configured keystore and truststore. If users authenticate only by certificate, also
-/// requires client certificates, unless `ssl.client.auth` is set.
+/// Replaces the keystores and truststores of all listeners. If users authenticate only by
+/// certificate, also requires client certificates, unless `ssl.client.auth` is set.
 fn configure_stores(
     settings: &mut ServerSettings,
     protocol: SecurityProtocol,
     issued: &IssuedCertificate,
     trusted: &str,
 ) {
-    let listener_key = format!("listener.name.{}.", protocol.name().to_lowercase());
-    let is_replaced = |key: &str| {
-        let key = key.strip_prefix(&listener_key).unwrap_or(key);
-        key.starts_with("ssl.keystore.") || key.starts_with("ssl.truststore.") || key == "ssl.key.password"
-    };
-    settings.config.retain(|key, _| !is_replaced(key));
-    let listener_key = format!("{listener_key}{CLIENT_AUTH}");
+    settings.config.retain(|key, _| !is_store_property(key));
+    let listener_key = format!("listener.name.{}.{CLIENT_AUTH}", settings.listener_name.to_lowercase());
     let is_configured = [CLIENT_AUTH, &listener_key].iter().any(|key| settings.config.contains_key(*key));
     if !protocol.has_login() && !settings.users.is_empty() && !is_configured {
         settings.config.insert(listener_key, "required".to_owned());

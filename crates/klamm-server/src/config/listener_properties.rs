@@ -3,7 +3,7 @@
 
 use klamm_sorted::SortedMap;
 
-use crate::config::sasl_config::PLAINTEXT;
+use crate::config::sasl_config::{PLAINTEXT, client_protocol, protocol};
 use crate::config::secure_mode::SecurityProtocol;
 use crate::config::settings::{ListenerSpec, StartError};
 
@@ -88,6 +88,21 @@ pub(crate) fn validate_configs(
         return invalid(
             ADVERTISED,
             format!("{} is not defined in {LISTENERS}; expected one of: {}", stray.name, names.join(", ")),
+        );
+    }
+    // Otherwise a listener named, say, SASL or TLS would be opened without either.
+    let (key, opened) = if all.is_empty() { (ADVERTISED, &advertised) } else { (LISTENERS, &all) };
+    let has_protocol = |name: &str| protocol(properties, name) == client_protocol(properties, name);
+    if let Some(listener) =
+        broker_listeners(opened, properties).iter().find(|entry| !has_protocol(entry.name))
+    {
+        let name = listener.name;
+        return invalid(
+            key,
+            format!(
+                "no security protocol is defined for listener {name}; add it to \
+                 listener.security.protocol.map, such as {name}:SASL_SSL or {name}:PLAINTEXT"
+            ),
         );
     }
     let Some(inter_broker) =

@@ -1,7 +1,9 @@
 //! Server settings, and the topology and security configuration derived from them.
 
+pub(crate) mod broker_listeners;
 #[cfg(feature = "authority")]
 pub(crate) mod certificates;
+pub(crate) mod controller_listener;
 pub(crate) mod listener_properties;
 pub(crate) mod properties;
 pub(crate) mod resolve_settings;

@@ -5,8 +5,8 @@ use std::io::{self, Read as _};
 use std::path::Path;
 
 use klamm_common::config::{
-    ConfigError, ConfigKey, Scope, broker_key, is_foreign, is_tls_property, is_unsupported_class, is_unused,
-    listener_key, read_properties, validate_static_broker_config,
+    ConfigError, ConfigKey, Scope, broker_key, is_foreign, is_unsupported_class, is_unused, listener_key,
+    read_properties, validate_security_config, validate_static_broker_config,
 };
 use klamm_sorted::{SortedMap, SortedSet};
 
@@ -87,14 +87,17 @@ impl ServerSettings {
     ///
     /// # Errors
     ///
-    /// Returns an error if there is no listener that clients can use, or a value is a reference
-    /// (`${file:…}`) that needs `config.providers`.
+    /// Returns an error if the listeners are inconsistent, klamm cannot enforce a security setting,
+    /// or a value is a reference (`${file:…}`) that needs `config.providers`.
     pub fn apply_properties(
         &mut self,
         properties: Properties,
         given: &TopologyOverrides,
     ) -> Result<Option<String>, StartError> {
         let Properties { mut values, unknown, has_paths } = properties;
+        for (name, value) in &values {
+            validate_security_config(name, value).map_err(|error| StartError::Settings(error.to_string()))?;
+        }
         let mut notes = Vec::new();
         let has_no_effect =
             |(name, value): &(&String, &String)| is_unused(name) || is_unsupported_class(name, value);
@@ -106,22 +109,25 @@ impl ServerSettings {
             let unknown: Vec<&str> = unknown.iter().map(String::as_str).collect();
             notes.push(format!("unknown to Kafka 4: {}", unknown.join(", ")));
         }
+        let has_uppercase = |name: &&String| listener_key(name).is_some() && **name != name.to_lowercase();
+        for name in values.keys().filter(has_uppercase) {
+            notes.push(format!("{name}: ignored, as in Kafka, because the prefix is not in lowercase"));
+        }
         // Hide unused passwords, because a recording contains the settings.
         for (_, value) in values.iter_mut().filter(|(name, _)| is_secret(name) && is_unused(name)) {
             "[hidden]".clone_into(value);
         }
         // References in unused properties need not be resolved.
         values.retain(|name, value| !(is_unused(name) && is_reference(value)));
-        // References in TLS properties are not an error: that listener is just not opened.
+        // A reference in a keystore or truststore is an error only if a listener loads that store.
         let mut references = values.iter().filter(|(_, value)| is_reference(value));
-        if let Some((name, value)) = references.find(|(name, _)| !is_tls_property(name)) {
+        if let Some((name, value)) = references.find(|(name, _)| !is_store_property(name)) {
             return Err(StartError::Settings(format!(
                 "{name}={value}: klamm does not support config.providers; set {name} to the actual \
                  value"
             )));
         }
         topology::apply(self, &values, given, &mut notes)?;
-        values.retain(|_, value| !is_reference(value));
         if has_paths && self.data_dir.is_none() {
             notes.push("log.dirs: ignored, because logs are kept in memory".to_owned());
         }
@@ -135,6 +141,12 @@ impl ServerSettings {
 /// to a plugin.
 pub(crate) fn is_secret(name: &str) -> bool {
     broker_key(name).or_else(|| listener_key(name)).is_none_or(ConfigKey::is_sensitive)
+}
+
+/// Returns whether a property configures a keystore or truststore, globally or for a listener.
+pub(crate) fn is_store_property(name: &str) -> bool {
+    let key = broker_key(name).or_else(|| listener_key(name)).map_or("", |key| key.name);
+    ["ssl.key.", "ssl.keystore.", "ssl.truststore."].iter().any(|family| key.starts_with(family))
 }
 
 /// Returns whether a value is a config provider reference (`ConfigTransformer`), such as

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::config::{self, validate_static_broker_config};
+use klamm_common::config::{self, validate_security_config, validate_static_broker_config};
 use klamm_common::{Eras, NodeId};
 use klamm_sorted::SortedMap;
 use klamm_wire::release::UnknownRelease;
@@ -17,7 +17,9 @@ use crate::net::endpoint::BrokerEndpoint;
 /// Returns the user's server properties, on top of the defaults for a cluster of this size.
 pub(crate) fn properties(settings: &ServerSettings) -> Result<SortedMap<String, String>, StartError> {
     for (key, value) in &settings.config {
-        validate_static_broker_config(key, value).map_err(|error| StartError::Settings(error.to_string()))?;
+        let validated =
+            validate_static_broker_config(key, value).and_then(|()| validate_security_config(key, value));
+        validated.map_err(|error| StartError::Settings(error.to_string()))?;
     }
     let mut properties: SortedMap<_, _> = config::defaults_for_cluster_size(usize::from(settings.brokers))
         .into_iter()

@@ -13,7 +13,8 @@ use klamm_wire::messages::{AlterUserScramCredentialsRequest, ResponseKind};
 use klamm_wire::{ApiKey, Request, Response};
 use klamm_world::World;
 
-use crate::config::settings::{ServerSettings, StartError};
+use crate::config::secure_mode::SecurityProtocol;
+use crate::config::settings::{ListenerSpec, ServerSettings, StartError};
 use crate::driver::Driver;
 #[cfg(feature = "oauth")]
 use crate::jwks::JwksSources;
@@ -30,6 +31,7 @@ pub(crate) const PLAINTEXT: &str = "PLAINTEXT";
 /// The password-based SASL mechanisms.
 const PASSWORD_MECHANISMS: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 const ENABLED_MECHANISMS: &str = "sasl.enabled.mechanisms";
+const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 
 /// A SASL user.
 #[derive(Clone, PartialEq, Eq)]
@@ -62,7 +64,7 @@ impl FromStr for User {
 /// Returns a listener's security protocol from `listener.security.protocol.map`. An unmapped
 /// listener yields its own name.
 pub(crate) fn protocol(properties: &SortedMap<String, String>, listener: &str) -> String {
-    let map = properties.get("listener.security.protocol.map").map_or("", String::as_str);
+    let map = properties.get(PROTOCOL_MAP).map_or("", String::as_str);
     let mut pairs = map.split(',').filter_map(|pair| pair.split_once(':'));
     let mapped = pairs.find(|(name, _)| name.trim().eq_ignore_ascii_case(listener));
     mapped.map_or(listener, |(_, protocol)| protocol.trim()).to_ascii_uppercase()
@@ -81,9 +83,7 @@ pub(crate) fn complete_protocol_map<'a>(
     properties: &mut SortedMap<String, String>,
     listeners: impl IntoIterator<Item = &'a str>,
 ) {
-    const MAP: &str = "listener.security.protocol.map";
-    let default_map = config::broker_key(MAP).and_then(|key| key.default).unwrap_or_default();
-    let map = properties.get(MAP).map_or(default_map, String::as_str).to_owned();
+    let map = protocol_map(properties);
     let is_mapped = |name: &str| {
         let mut names = map.split(',').filter_map(|pair| pair.split_once(':'));
         names.any(|(mapped, _)| mapped.trim().eq_ignore_ascii_case(name))
@@ -92,7 +92,7 @@ pub(crate) fn complete_protocol_map<'a>(
     let missing = missing.iter().map(|name| format!("{name}:{}", client_protocol(properties, name)));
     let all: Vec<_> = [map.clone()].into_iter().chain(missing).filter(|part| !part.is_empty()).collect();
     if all.len() > 1 {
-        properties.insert(MAP.to_owned(), all.join(","));
+        properties.insert(PROTOCOL_MAP.to_owned(), all.join(","));
     }
 }
 
@@ -106,13 +106,50 @@ pub(crate) fn has_tls(properties: &SortedMap<String, String>, listener: &str) ->
     [SSL, SASL_SSL].contains(&&*protocol(properties, listener))
 }
 
-/// Returns whether a listener requires SASL and the properties configure a way to authenticate.
-pub(crate) fn is_sasl_configured(properties: &SortedMap<String, String>, listener: &str) -> bool {
-    let users = format!("listener.name.{}.plain.sasl.jaas.config", listener.to_lowercase());
-    listener_requires_sasl(properties, listener)
-        && (properties.contains_key(&users)
-            || enabled(properties, listener).contains("SCRAM-SHA-")
-            || cfg!(feature = "oauth") && accepts_oauthbearer(properties, listener))
+/// Returns whether a listener uses TLS or SASL.
+pub(crate) fn is_secured(properties: &SortedMap<String, String>, listener: &str) -> bool {
+    client_protocol(properties, listener) != PLAINTEXT
+}
+
+/// Makes the first listener, which is called `name`, use `wanted`. A plaintext listener is named
+/// after its new protocol if possible. A secured one keeps its name, and so its own properties.
+///
+/// # Errors
+///
+/// Returns an error if the listener would lose TLS or SASL.
+pub(crate) fn secure_first_listener(
+    name: &mut String,
+    others: &[ListenerSpec],
+    properties: &mut SortedMap<String, String>,
+    wanted: SecurityProtocol,
+) -> Result<(), StartError> {
+    match protocol(properties, name).parse::<SecurityProtocol>() {
+        Ok(current) if current != wanted && wanted != SecurityProtocol::SaslSsl => {
+            return Err(StartError::Settings(format!(
+                "the secure option is {wanted}, but listener {name} is configured for {current} and would \
+                 lose that protection; set the option to {current}, or remove it"
+            )));
+        }
+        Err(_) if !others.iter().any(|other| other.name.eq_ignore_ascii_case(wanted.name())) => {
+            wanted.name().clone_into(name);
+        }
+        _ => {}
+    }
+    if protocol(properties, name) != wanted.name() {
+        let is_other = |entry: &&str| {
+            entry.split_once(':').is_some_and(|(listener, _)| !listener.trim().eq_ignore_ascii_case(name))
+        };
+        let (map, own) = (protocol_map(properties), format!("{name}:{wanted}"));
+        let entries: Vec<_> = map.split(',').filter(is_other).chain([&*own]).collect();
+        properties.insert(PROTOCOL_MAP.to_owned(), entries.join(","));
+    }
+    Ok(())
+}
+
+/// Returns `listener.security.protocol.map`, or its default.
+fn protocol_map(properties: &SortedMap<String, String>) -> String {
+    let default_map = || config::broker_key(PROTOCOL_MAP)?.default;
+    properties.get(PROTOCOL_MAP).map(String::as_str).or_else(default_map).unwrap_or_default().to_owned()
 }
 
 /// Returns whether a listener accepts OAUTHBEARER.
@@ -158,7 +195,17 @@ pub(crate) fn jwks_sources(
             .map_err(|error| invalid(klamm_common::trace::standard_wording(&error.to_string())))?
         {
             JwtValidatorConfig::Signed(rules) => jwks_sources.add(&rules).map_err(invalid)?,
-            JwtValidatorConfig::Unsecured(_) => {}
+            JwtValidatorConfig::Unsecured(_) => {
+                let url = config::broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_URL;
+                if config.get_for_listener(name, OAUTHBEARER, url).is_some() {
+                    tracing::warn!(
+                        "listener {name} accepts unsigned tokens and ignores {}, as in Kafka; to verify \
+                         signatures, set listener.name.{}.oauthbearer.sasl.server.callback.handler.class",
+                        url.name(),
+                        name.to_lowercase()
+                    );
+                }
+            }
         }
     }
     Ok(jwks_sources)
@@ -171,7 +218,8 @@ pub(crate) fn jwks_sources(
 ///
 /// # Errors
 ///
-/// Returns an error if no client could authenticate on one of the listeners.
+/// Returns an error if no client could authenticate on one of the listeners, or no listener would
+/// authenticate the users.
 pub(crate) fn prepare(
     settings: &mut ServerSettings,
     properties: &mut SortedMap<String, String>,
@@ -180,8 +228,21 @@ pub(crate) fn prepare(
     names.push(settings.listener_name.clone());
     names.retain(|name| listener_requires_sasl(properties, name));
     if !settings.users.is_empty() && names.is_empty() && !has_tls(properties, &settings.listener_name) {
-        SASL_PLAINTEXT.clone_into(&mut settings.listener_name);
-        names.push(SASL_PLAINTEXT.to_owned());
+        let sasl = SecurityProtocol::SaslPlaintext;
+        secure_first_listener(&mut settings.listener_name, &settings.listeners, properties, sasl)?;
+        names.push(settings.listener_name.clone());
+    }
+    if !settings.users.is_empty() && names.is_empty() {
+        check_certificates_identify_users(settings, properties)?;
+    }
+    if is_secured(properties, &settings.listener_name) {
+        for open in settings.listeners.iter().filter(|listener| !is_secured(properties, &listener.name)) {
+            tracing::warn!(
+                "listener {} accepts unauthenticated clients; to secure it too, map it to {} in {PROTOCOL_MAP}",
+                open.name,
+                protocol(properties, &settings.listener_name)
+            );
+        }
     }
     for name in names {
         let listener_key = |key: &str| format!("listener.name.{}.{key}", name.to_lowercase());
@@ -220,6 +281,22 @@ pub(crate) fn prepare(
         properties.insert(key, plain_jaas_config(users));
     }
     Ok(())
+}
+
+/// Rejects users on a TLS listener that checks neither their passwords nor their certificates.
+fn check_certificates_identify_users(
+    settings: &ServerSettings,
+    properties: &SortedMap<String, String>,
+) -> Result<(), StartError> {
+    let name = &settings.listener_name;
+    let own_key = format!("listener.name.{}.ssl.client.auth", name.to_lowercase());
+    if properties.contains_key(&own_key) || properties.contains_key("ssl.client.auth") {
+        return Ok(());
+    }
+    Err(StartError::Settings(format!(
+        "users are configured, but listener {name} uses SSL and does not authenticate clients; map it to \
+         SASL_SSL in {PROTOCOL_MAP}, or set ssl.client.auth=required"
+    )))
 }
 
 /// Creates the users' SCRAM credentials through the admin API, and waits until every broker has

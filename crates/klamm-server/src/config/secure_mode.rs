@@ -8,7 +8,9 @@ use std::str::FromStr;
 
 #[cfg(feature = "authority")]
 use crate::config::certificates::issue_certificates;
-use crate::config::sasl_config::{User, has_tls, listener_requires_sasl, password_mechanism, protocol};
+use crate::config::sasl_config::{
+    User, has_tls, listener_requires_sasl, password_mechanism, protocol, secure_first_listener,
+};
 use crate::config::settings::{ServerSettings, StartError};
 
 /// A security protocol other than `PLAINTEXT` for connections between clients and brokers.
@@ -147,14 +149,14 @@ impl ServerSettings {
     ///
     /// # Errors
     ///
-    /// Returns an error if the directory cannot be used, or a host name is not valid in a
-    /// certificate.
+    /// Returns an error if the listener would lose TLS or SASL, the directory cannot be used, or a
+    /// host name is not valid in a certificate.
     pub fn secure(
         &mut self,
         protocol: SecurityProtocol,
         dir: Option<&Path>,
     ) -> Result<Vec<ClientSettings>, StartError> {
-        protocol.name().clone_into(&mut self.listener_name);
+        secure_first_listener(&mut self.listener_name, &self.listeners, &mut self.config, protocol)?;
         let mut users = self.users.clone();
         if users.is_empty() && !protocol.has_login() {
             users.push(User { name: "client".to_owned(), password: String::new() });

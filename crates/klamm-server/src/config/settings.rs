@@ -145,9 +145,8 @@ impl ServerSettings {
             world.settings().controllers.iter().filter_map(port_of).collect()
         });
         for (spec, listener) in self.listeners.iter_mut().zip(server.listeners()) {
-            // In the other cases the ports are fixed already, or the advertised ports differ from
-            // the bound ones.
-            if spec.port == 0 && spec.advertised_port.is_none() {
+            // Otherwise the advertised ports differ from the bound ones.
+            if spec.advertised_port.is_none() {
                 spec.ports = ports(&listener.brokers);
             }
         }

@@ -20,6 +20,8 @@ pub(crate) struct ControllerListenerFactory {
     /// The advertised host.
     pub(crate) host: StrBytes,
     pub(crate) limits: Limits,
+    /// Whether controllers accept connections.
+    pub(crate) is_enabled: bool,
     /// Makes the server wait for the listener during shutdown.
     pub(crate) alive: mpsc::WeakSender<()>,
 }

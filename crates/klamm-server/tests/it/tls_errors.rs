@@ -94,7 +94,8 @@ fn tls_listener_without_keys_is_rejected() {
         }
     };
     let reason = "listener SSL uses TLS: ssl.keystore.location: TLS requires a private key and a certificate, \
-         but none is configured";
+         but none is configured; alternatively, generate certificates with the secure option (ssl or \
+         sasl_ssl), or turn TLS off for this listener in listener.security.protocol.map";
     assert_eq!(start(&[]), reason);
     let missing =
         [("listener.name.ssl.ssl.keystore.location", "/missing.p12"), ("ssl.keystore.password", "x")];

@@ -10,9 +10,11 @@ use klamm_wire::{Request, StrBytes};
 use klamm_world::ClientRequest;
 use tokio::net::TcpStream;
 
+use super::gate::HandshakeGate;
 use super::keys::{ListenerKeys, is_reconfigurable};
 use super::reload_error::ReloadError;
 use super::stream::TlsStream;
+use crate::config::properties::is_store_property;
 use crate::config::settings::StartError;
 use crate::driver::Driver;
 use crate::net::connection::Limits;
@@ -20,6 +22,9 @@ use crate::net::connection::Limits;
 /// The `ConfigResource.Type` id of a broker.
 pub(super) const BROKER_RESOURCE: i8 = 4;
 const DELETE_OPERATION: i8 = 1;
+/// The alternatives to fixing a listener's keystore or truststore.
+const STORE_REMEDY: &str = "; alternatively, generate certificates with the secure option (ssl or sasl_ssl), \
+    or turn TLS off for this listener in listener.security.protocol.map";
 
 /// The keys of all TLS listeners.
 #[derive(Debug, Default)]
@@ -37,8 +42,10 @@ impl Keyring {
         brokers: &[NodeId],
     ) -> Result<Self, StartError> {
         let read = |listener: &&str| {
-            ListenerKeys::read(config, listener, brokers)
-                .map_err(|error| StartError::Settings(format!("listener {listener} uses TLS: {error}")))
+            ListenerKeys::read(config, listener, brokers).map_err(|error| {
+                let remedy = if is_store_property(&error.key) { STORE_REMEDY } else { "" };
+                StartError::Settings(format!("listener {listener} uses TLS: {error}{remedy}"))
+            })
         };
         listeners.iter().map(read).collect::<Result<_, _>>().map(Self)
     }
@@ -71,7 +78,8 @@ impl Keyring {
     ) -> Result<(TlsStream, Option<StrBytes>), String> {
         let keys = self.0.iter().find(|keys| keys.listener == listener).ok_or("the listener has no keys")?;
         let config = keys.server_config(driver, broker).ok_or("the broker is down")?;
-        let stream = TlsStream::accept(socket, config, limits.max_idle).await?;
+        let stream =
+            TlsStream::accept(socket, config, limits.max_idle, HandshakeGate::new(driver, broker)).await?;
         let presented = stream.session().peer_certificates().and_then(<[_]>::first);
         let subject = presented.map(Subject::parse).transpose()?;
         Ok((stream, subject.map(|subject| subject.name.into())))

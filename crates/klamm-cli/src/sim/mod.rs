@@ -1,10 +1,11 @@
 //! `klamm sim`: simulates random clusters, workloads and faults, and checks every invariant.
 
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use klamm_common::era::Eras;
-use klamm_sim::{FaultKind, Plan, PlanParams, Profile, SeedRange, shrink};
+use klamm_sim::{FaultKind, Outcome, Plan, PlanParams, Profile, SeedRange, ShrinkResult, shrink};
 
 /// Like `std::println!`, but does not panic if the reader (such as `| head`) has closed the pipe.
 macro_rules! println {
@@ -17,11 +18,13 @@ macro_rules! println {
 mod report;
 mod seeds;
 mod sensitivity;
+mod shard;
 mod summary;
 
 pub(crate) use report::replay;
 
 use seeds::Totals;
+use shard::Shard;
 use summary::SummaryPrinter;
 
 /// Simulate random clusters under random faults, checking every invariant after every event
@@ -30,6 +33,12 @@ pub(crate) struct Arguments {
     /// Seed, or range of seeds such as `1..1000`
     #[arg(long, default_value = "1..100")]
     seeds: SeedRange,
+    /// Divide the seeds into N parts and run only part I, such as `2/4`
+    #[arg(long, value_name = "I/N", conflicts_with = "sensitivity")]
+    shard: Option<Shard>,
+    /// Continue after a violation, and write each failing case to `klamm-sim-SEED.kdl`
+    #[arg(long, conflicts_with_all = ["output", "plan", "sensitivity"])]
+    keep_going: bool,
     /// Profile for generating runs: default, replication, calm, small, pair, lossy, transactions,
     /// voters [default: default]
     #[arg(long)]
@@ -72,6 +81,12 @@ pub(crate) struct Arguments {
     json: bool,
 }
 
+impl Arguments {
+    fn shard(&self) -> Shard {
+        self.shard.unwrap_or(Shard::WHOLE)
+    }
+}
+
 pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     if arguments.sensitivity {
         return Ok(sensitivity::print(arguments)?);
@@ -94,20 +109,60 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         minutes: arguments.minutes.unwrap_or(2),
         eras,
     };
+    if arguments.shard().seed_count(arguments.seeds) == 0 {
+        let SeedRange { first, last } = arguments.seeds;
+        eprintln!("error: the shard has none of the seeds {first}..{last}; use more seeds or fewer shards");
+        return Ok(ExitCode::from(2));
+    }
     if arguments.plan {
-        for seed in arguments.seeds.first..=arguments.seeds.last {
+        for seed in arguments.shard().seeds(arguments.seeds) {
             println!("{}", Plan::from_seed(seed, &options));
         }
         return Ok(ExitCode::SUCCESS);
     }
     let summary = SummaryPrinter::start(Totals::default(), arguments.json)?;
-    let failed = seeds::run_all(arguments, &options, &summary);
+    let run = if arguments.keep_going { report_every_failure } else { report_first_failure };
+    let failed = run(arguments, &options, &summary)?;
+    Ok(if failed { ExitCode::from(1) } else { ExitCode::SUCCESS })
+}
+
+/// Runs seeds until one fails, and reports it after the summary. Returns `true` if a seed failed.
+fn report_first_failure(
+    arguments: &Arguments,
+    options: &PlanParams,
+    summary: &SummaryPrinter<Totals>,
+) -> anyhow::Result<bool> {
+    let failed =
+        seeds::run_all(arguments, options, summary, |plan, outcome| ControlFlow::Break((plan, outcome)));
     summary.print(false);
-    let Some((plan, outcome)) = failed else { return Ok(ExitCode::SUCCESS) };
+    let Some((plan, outcome)) = failed else { return Ok(false) };
+    report::write(arguments, &plan, &outcome, &shrink_failure(arguments, &plan, &outcome))?;
+    Ok(true)
+}
+
+/// Runs all seeds, and reports each failure as soon as it is shrunk, so that an interruption keeps
+/// the earlier ones. Returns `true` if a seed failed.
+fn report_every_failure(
+    arguments: &Arguments,
+    options: &PlanParams,
+    summary: &SummaryPrinter<Totals>,
+) -> anyhow::Result<bool> {
+    let write_error = seeds::run_all(arguments, options, summary, |plan, outcome| {
+        let shrunk = shrink_failure(arguments, &plan, &outcome);
+        let mut written = Ok(());
+        // The summary's lock keeps other threads' output out of the report.
+        summary.update(|_| written = report::write(arguments, &plan, &outcome, &shrunk));
+        written.map_or_else(ControlFlow::Break, ControlFlow::Continue)
+    });
+    let mut failed = false;
+    summary.update(|totals| failed = totals.has_failures());
+    summary.print(false);
+    write_error.map_or(Ok(failed), Err)
+}
+
+fn shrink_failure(arguments: &Arguments, plan: &Plan, outcome: &Outcome) -> ShrinkResult {
     if !arguments.json {
         eprintln!("shrinking seed {} (at most {} runs) …", plan.options.seed, arguments.max_shrink_runs);
     }
-    let shrunk = shrink(&plan, outcome.clone(), arguments.max_shrink_runs);
-    report::write(arguments, &plan, &outcome, &shrunk)?;
-    Ok(ExitCode::from(1))
+    shrink(plan, outcome.clone(), arguments.max_shrink_runs)
 }

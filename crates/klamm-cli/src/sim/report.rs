@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use anyhow::Context as _;
 use klamm_sim::{Outcome, Plan, PlanFile, ShrinkResult, run};
 use serde_json::json;
 
@@ -17,7 +18,8 @@ pub(super) fn write(
     let file = arguments.output.clone();
     let file = file.unwrap_or_else(|| format!("klamm-sim-{}.kdl", plan.options.seed).into());
     let breaks = shrunk.outcome.violated_invariant().map(str::to_owned);
-    std::fs::write(&file, PlanFile { plan: shrunk.plan.clone(), breaks }.render())?;
+    std::fs::write(&file, PlanFile { plan: shrunk.plan.clone(), breaks }.render())
+        .with_context(|| format!("cannot write the failing case to {}", file.display()))?;
     let tail = |outcome: &Outcome| -> Vec<String> {
         let from = outcome.trace.len().saturating_sub(60);
         outcome.trace[from..].iter().map(ToString::to_string).collect()

@@ -1,8 +1,9 @@
 //! Runs seeds in parallel.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError, mpsc};
+use std::ops::ControlFlow;
+use std::sync::{Mutex, PoisonError};
 
 use klamm_sim::{Outcome, Plan, PlanParams, run, run_until_recovered};
 use serde_json::{Value, json};
@@ -14,7 +15,8 @@ use super::summary::{Summary, SummaryPrinter};
 #[derive(Default)]
 pub(super) struct Totals {
     seeds: u64,
-    failed: u64,
+    /// The violated invariant of each failed seed.
+    failed: BTreeMap<u64, &'static str>,
     events: u64,
     simulated: f64,
     committed: i64,
@@ -25,9 +27,13 @@ pub(super) struct Totals {
 }
 
 impl Totals {
-    fn add(&mut self, outcome: &Outcome) {
+    pub(super) fn has_failures(&self) -> bool {
+        !self.failed.is_empty()
+    }
+
+    fn add(&mut self, seed: u64, outcome: &Outcome) {
         self.seeds += 1;
-        self.failed += u64::from(!outcome.violations.is_empty());
+        self.failed.extend(outcome.violated_invariant().map(|invariant| (seed, invariant)));
         self.events += outcome.events;
         self.simulated += outcome.simulated.as_secs_f64();
         self.committed += outcome.committed;
@@ -46,7 +52,7 @@ impl Summary for Totals {
              lost",
             self.seeds,
             if self.seeds == 1 { "" } else { "s" },
-            self.failed,
+            self.failed.len(),
             self.events,
             self.simulated,
             self.events as f64 / seconds,
@@ -61,12 +67,16 @@ impl Summary for Totals {
         if self.inert > 0 {
             let _ = write!(text, "; {} runs committed no records and are inconclusive", self.inert);
         }
+        if self.has_failures() {
+            let seeds: Vec<_> = self.failed.iter().map(|(seed, id)| format!("{seed} ({id})")).collect();
+            let _ = write!(text, "; failed seeds: {}", seeds.join(", "));
+        }
         text
     }
 
     fn json(&self, seconds: f64, interrupted: bool) -> Value {
         json!({
-            "type": "summary", "interrupted": interrupted, "seeds": self.seeds, "violations": self.failed, "events": self.events,
+            "type": "summary", "interrupted": interrupted, "seeds": self.seeds, "violations": self.failed.len(), "events": self.events,
             "simulated_seconds": self.simulated, "seconds": seconds, "committed": self.committed,
             "expected_losses": self.losses, "acks1_losses": self.leader_ack_losses, "cut_short": self.hit_event_limit,
             "inert": self.inert,
@@ -74,60 +84,47 @@ impl Summary for Totals {
     }
 }
 
-/// Runs the seeds in parallel, and stops early after a failure. Returns the failing run with the
-/// lowest seed.
-pub(super) fn run_all(
+/// Runs the seeds in parallel, and calls `on_failure` on the worker thread for each failing run.
+/// Starts no more seeds once it returns `Break`, and returns that value for the lowest seed.
+pub(super) fn run_all<B: Send>(
     arguments: &Arguments,
     options: &PlanParams,
     summary: &SummaryPrinter<Totals>,
-) -> Option<(Plan, Outcome)> {
+    on_failure: impl Fn(Plan, Outcome) -> ControlFlow<B> + Sync,
+) -> Option<B> {
     let threads = arguments
         .threads
         .map(usize::from)
         .or_else(|| std::thread::available_parallelism().ok().map(usize::from))
         .unwrap_or(1);
-    let next = AtomicU64::new(arguments.seeds.first);
-    let stop = AtomicU64::new(u64::MAX);
-    let failed: Mutex<Option<(Plan, Outcome)>> = Mutex::new(None);
-    let (sender, receiver) = mpsc::channel();
-    std::thread::scope(|scope| {
-        for _ in 0..threads {
-            let sender = sender.clone();
-            let (next, stop, failed) = (&next, &stop, &failed);
-            scope.spawn(move || {
-                loop {
-                    let seed = next.fetch_add(1, Ordering::Relaxed);
-                    if seed > arguments.seeds.last || seed > stop.load(Ordering::Relaxed) {
-                        return;
-                    }
-                    let plan = Plan::from_seed(seed, options);
-                    let mut outcome = if arguments.brief { run_until_recovered(&plan) } else { run(&plan) };
-                    if outcome.violations.is_empty() {
-                        outcome.trace.clear();
-                    } else {
-                        stop.fetch_min(seed, Ordering::Relaxed);
-                        let mut failed = failed.lock().unwrap_or_else(PoisonError::into_inner);
-                        if failed.as_ref().is_none_or(|(before, _)| before.options.seed > seed) {
-                            *failed = Some((plan, outcome.clone()));
-                        }
-                        outcome.trace.clear();
-                    }
-                    if sender.send((seed, outcome)).is_err() {
-                        return;
-                    }
-                }
-            });
-        }
-        drop(sender);
-        let total = (arguments.seeds.last - arguments.seeds.first).saturating_add(1);
-        for (seed, outcome) in receiver {
+    let total = arguments.shard().seed_count(arguments.seeds);
+    let seeds = Mutex::new(arguments.shard().seeds(arguments.seeds));
+    let breaks = Mutex::new(BTreeMap::new());
+    let next_seed = || {
+        let stopped = !breaks.lock().unwrap_or_else(PoisonError::into_inner).is_empty();
+        if stopped { None } else { seeds.lock().unwrap_or_else(PoisonError::into_inner).next() }
+    };
+    let work = || {
+        while let Some(seed) = next_seed() {
+            let plan = Plan::from_seed(seed, options);
+            let outcome = if arguments.brief { run_until_recovered(&plan) } else { run(&plan) };
             summary.update(|totals| {
-                totals.add(&outcome);
+                totals.add(seed, &outcome);
                 progress(arguments, totals.seeds, seed, total, &outcome);
             });
+            if !outcome.violations.is_empty()
+                && let ControlFlow::Break(value) = on_failure(plan, outcome)
+            {
+                breaks.lock().unwrap_or_else(PoisonError::into_inner).insert(seed, value);
+            }
+        }
+    };
+    std::thread::scope(|scope| {
+        for _ in 0..threads {
+            scope.spawn(work);
         }
     });
-    failed.into_inner().unwrap_or_else(PoisonError::into_inner)
+    breaks.into_inner().unwrap_or_else(PoisonError::into_inner).into_values().next()
 }
 
 /// Reports a completed seed. `seeds` is the number completed so far.

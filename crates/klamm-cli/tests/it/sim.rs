@@ -1,6 +1,7 @@
 //! Tests of `klamm sim`, including its summary after an interruption.
 
 use std::io::{BufRead as _, BufReader, Read as _};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// Interrupts a long simulation after its first line of output. Returns the exit code and the last
@@ -88,4 +89,76 @@ fn sensitivity_warns_about_each_ignored_option() {
         ]),
         ["--profile", "--minutes", "--threads", "--output"]
     );
+}
+
+/// Runs `klamm sim` in `directory` with a legacy behavior that makes seeds 2 to 4 violate S4.
+fn failing_sim(directory: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
+    let mut sim = Command::new(env!("CARGO_BIN_EXE_klamm"));
+    sim.args(["sim", "--profile", "small", "--minutes", "1", "--legacy-behavior", "no_maximal_isr"]);
+    let ran = sim.args(["--max-shrink-runs", "0"]).args(arguments).current_dir(directory).output().unwrap();
+    (ran.status.code(), String::from_utf8(ran.stdout).unwrap(), String::from_utf8(ran.stderr).unwrap())
+}
+
+fn file_names(directory: &Path) -> Vec<String> {
+    let entries = std::fs::read_dir(directory).unwrap();
+    let mut names: Vec<_> = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+    names.sort();
+    names
+}
+
+#[test]
+fn simulation_stops_at_first_violation_by_default() {
+    let directory = tempfile::tempdir().unwrap();
+    let (code, stdout, _) = failing_sim(directory.path(), &["--seeds", "2..4", "--threads", "1"]);
+    assert_eq!(code, Some(1), "{stdout}");
+    assert!(stdout.starts_with("1 seed, 1 failed;"), "{stdout}");
+    assert_eq!(file_names(directory.path()), ["klamm-sim-2.kdl"]);
+}
+
+#[test]
+fn keep_going_reports_every_failing_seed_of_the_shard() {
+    let directory = tempfile::tempdir().unwrap();
+    let arguments = ["--seeds", "1..4", "--shard", "2/2", "--keep-going", "--threads", "1"];
+    let (code, stdout, stderr) = failing_sim(directory.path(), &arguments);
+    assert_eq!(code, Some(1), "{stderr}");
+    assert!(stderr.contains("2/2 seed 4: FAILED (S4 violated)"), "{stderr}");
+    let summary = stdout.lines().last().unwrap();
+    assert!(summary.starts_with("2 seeds, 2 failed;"), "{summary}");
+    assert!(summary.ends_with("failed seeds: 2 (S4), 4 (S4)"), "{summary}");
+    assert_eq!(file_names(directory.path()), ["klamm-sim-2.kdl", "klamm-sim-4.kdl"]);
+    let case = std::fs::read_to_string(directory.path().join("klamm-sim-4.kdl")).unwrap();
+    assert!(case.contains(r#"simulation seed=4 profile="small" breaks="S4""#), "{case}");
+}
+
+#[test]
+fn keep_going_stops_if_a_case_cannot_be_written() {
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::create_dir(directory.path().join("klamm-sim-2.kdl")).unwrap();
+    let arguments = ["--seeds", "2..4", "--keep-going", "--threads", "1"];
+    let (code, stdout, stderr) = failing_sim(directory.path(), &arguments);
+    assert_ne!(code, Some(0));
+    assert!(stderr.contains("cannot write the failing case to klamm-sim-2.kdl"), "{stderr}");
+    assert!(stdout.starts_with("1 seed, 1 failed;"), "{stdout}");
+}
+
+#[test]
+fn plan_prints_only_the_seeds_of_the_shard() {
+    let (code, stdout, _) = failing_sim(Path::new("."), &["--plan", "--seeds", "10..17", "--shard", "2/3"]);
+    let seeds = stdout.lines().filter_map(|line| line.strip_prefix("seed ")?.split(' ').next());
+    assert_eq!((code, seeds.collect::<Vec<_>>()), (Some(0), vec!["11", "14", "17"]));
+}
+
+#[test]
+fn invalid_shard_or_conflicting_option_is_rejected() {
+    for (arguments, message) in [
+        (&["--shard", "0/4"][..], "expected I/N with 1 <= I <= N"),
+        (&["--shard", "5/4"], "expected I/N with 1 <= I <= N"),
+        (&["--shard", "1/0"], "expected I/N with 1 <= I <= N"),
+        (&["--shard", "2"], "expected I/N with 1 <= I <= N"),
+        (&["--shard", "3/4", "--seeds", "1..2"], "the shard has none of the seeds 1..2"),
+        (&["--keep-going", "--output", "case.kdl"], "cannot be used with '--output"),
+    ] {
+        let (code, _, stderr) = failing_sim(Path::new("."), arguments);
+        assert!(code == Some(2) && stderr.contains(message), "{arguments:?}: {stderr}");
+    }
 }

@@ -22,3 +22,18 @@ fn empty_follower_restarts_at_batch_that_contains_its_log_end_offset() {
 fn marker_of_lost_abort_may_block_transactional_id() {
     assert_passes(include_str!("plans/marker-of-lost-abort.kdl"));
 }
+
+#[test]
+fn leader_without_producer_state_may_accept_second_batch_of_new_epoch() {
+    assert_passes(include_str!("plans/new-epoch-without-producer-state.kdl"));
+}
+
+#[test]
+fn replica_truncated_into_compacted_gap_may_be_elected() {
+    assert_passes(include_str!("plans/election-of-replica-truncated-into-gap.kdl"));
+}
+
+#[test]
+fn stale_leader_may_compact_in_favor_of_records_that_it_truncates_later() {
+    assert_passes(include_str!("plans/compaction-by-stale-leader.kdl"));
+}

@@ -409,6 +409,10 @@ impl Checker {
         };
         let starts = (before.log_start, view.log_start);
         let previous_end = before.log_end;
+        if view.log_end < before.high_watermark {
+            // This also covers records that only a stale leader committed.
+            partition.newest.exempt_epochs_before(view.leader_epoch);
+        }
         let was_empty = before.log_start == previous_end;
         let leads =
             view.leading.is_some() && before.leading.is_some() && view.leader_epoch == before.leader_epoch;

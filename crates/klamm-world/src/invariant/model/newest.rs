@@ -8,6 +8,7 @@ use klamm_sorted::SortedMap;
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct NewestRecord {
     pub(crate) offset: i64,
+    pub(crate) leader_epoch: i32,
     /// `false` for a tombstone.
     pub(crate) has_value: bool,
     pub(crate) producer_id: i64,
@@ -19,10 +20,12 @@ pub(crate) struct NewestByKey {
     pub(crate) keys: SortedMap<Bytes, NewestRecord>,
     /// The offset up to which the log has been read.
     pub(crate) read: i64,
+    /// The first leader epoch whose records are checked.
+    pub(crate) first_epoch: i32,
 }
 
 impl NewestByKey {
-    pub(crate) const EMPTY: Self = Self { keys: SortedMap::new(), read: 0 };
+    pub(crate) const EMPTY: Self = Self { keys: SortedMap::new(), read: 0, first_epoch: 0 };
 
     /// Reads the records committed since the last call.
     pub(crate) fn read(&mut self, committed: i64, records: &[StoredRecord]) {
@@ -31,6 +34,7 @@ impl NewestByKey {
             if let Some(key) = &record.key {
                 let record_location = NewestRecord {
                     offset: record.offset,
+                    leader_epoch: record.leader_epoch,
                     has_value: record.value.is_some(),
                     producer_id: record.producer_id,
                 };
@@ -40,9 +44,16 @@ impl NewestByKey {
         self.read = self.read.max(committed);
     }
 
-    /// Resets the model after an expected loss. A replica may have compacted older records because
-    /// of the lost ones, so only the records from offset `end` on, which replace them, are checked.
+    /// Resets the model after an expected loss of the records from `end` on.
     pub(crate) fn reset_to(&mut self, end: i64) {
-        *self = Self { keys: SortedMap::new(), read: end };
+        self.keys.clear();
+        self.read = end;
+    }
+
+    /// Stops checking the records of earlier epochs, because committed records were lost in
+    /// `leader_epoch`. A replica may have compacted any earlier record in favor of a lost one. This
+    /// includes lost records that another unclean election brings back.
+    pub(crate) fn exempt_epochs_before(&mut self, leader_epoch: i32) {
+        self.first_epoch = self.first_epoch.max(leader_epoch);
     }
 }

@@ -300,9 +300,6 @@ impl Partition {
             return None;
         }
         let (from, to) = (leader.matches_to, self.true_hw);
-        // The leader never reuses the offsets that compaction removed from its log. Other replicas
-        // may have kept those records, but they were committed before the loss.
-        let first_new = leader.log.range(from, i64::MAX).first().map_or(leader.view.log_end, |new| new.base);
         self.last_loss_epoch = leader.view.leader_epoch;
         self.committed.truncate(from);
         let from = self.committed.end().min(from);
@@ -314,7 +311,8 @@ impl Partition {
             replica.matches_to = replica.matches_to.min(from);
         }
         self.producers.clear();
-        self.newest.reset_to(first_new);
+        self.newest.reset_to(from);
+        self.newest.exempt_epochs_before(self.last_loss_epoch);
         for entry in self.committed.entries() {
             // Markers and a coordinator's transactional offset commits have no sequence number.
             if entry.producer_id >= 0 && entry.sequence >= 0 {

@@ -41,7 +41,8 @@ pub(crate) fn scan(
     let is_gone = |key: &Bytes, offset: i64| {
         !present.contains(&offset) && stable.get(key).is_none_or(|newer| *newer < offset)
     };
-    let newest = partition.newest.keys.iter();
+    let newest =
+        partition.newest.keys.iter().filter(|(_, at)| at.leader_epoch >= partition.newest.first_epoch);
     let gone =
         newest.filter(|(key, at)| at.has_value && range.contains(&at.offset) && is_gone(key, at.offset));
     let may_be_aborted = |at: &NewestRecord| match known {
@@ -58,7 +59,9 @@ pub(crate) fn scan(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, healthy, log, replica_mut, violations};
+    use crate::invariant::fixture::{
+        FOLLOWER, LEADER, entry, healthy, log, registration, replica_mut, violations,
+    };
     use crate::invariant::model::CompletedTxn;
     use crate::invariant::model::{Entry, NewestByKey};
 
@@ -159,20 +162,20 @@ mod tests {
     }
 
     #[test]
-    fn records_that_new_leader_compacted_before_loss_are_not_required() {
-        // The leader compacted offsets 5 to 9 in favor of records that it truncated later.
+    fn lost_records_that_a_later_leader_brings_back_are_not_required() {
+        // The leader of epoch 1 lacks offsets 5 to 9.
         let mut partition = healthy();
+        registration(&mut partition).leader_epoch = 1;
         let leader = replica_mut(&mut partition, LEADER);
-        (leader.log, leader.matches_to, leader.view.compacted) = (log(&[(0, 4, 0)]), 5, true);
+        (leader.log, leader.matches_to, leader.view.leader_epoch) = (log(&[(0, 4, 0)]), 5, 1);
         assert_eq!(partition.rebase(), Some(5..10));
-        partition.advance_high_watermark();
-        // Its successor still has them.
-        let all = [record(9, "a", Some("1")), record(10, "b", Some("2"))];
+        // The leader of epoch 2 has them, and appends offset 10.
+        let all = [record(9, "a", Some("1")), StoredRecord { leader_epoch: 2, ..record(10, "b", Some("2")) }];
         partition.newest.read(11, &all);
-        replica_mut(&mut partition, LEADER).matches_to = 11;
+        replica_mut(&mut partition, FOLLOWER).matches_to = 11;
         let run_check =
-            |records: &[StoredRecord]| violations(|report| scan(&partition, LEADER, records, true, report));
-        assert!(run_check(&all[1..]).is_empty());
-        assert_eq!(run_check(&[]), ["S22"], "offset 10 was committed after the loss");
+            |records: &[StoredRecord]| violations(|report| scan(&partition, FOLLOWER, records, true, report));
+        assert!(run_check(&all[1..]).is_empty(), "offset 9 may have been compacted before the loss");
+        assert_eq!(run_check(&all[..1]), ["S22"]);
     }
 }

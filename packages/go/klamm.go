@@ -4,8 +4,7 @@
 //	func TestOrders(t *testing.T) {
 //		cluster := klamm.Start(t, klamm.Topic("orders", 6, 3))
 //		// The service under test connects to cluster.BootstrapServers(), or Addresses().
-//		cluster.Broker(cluster.Partition("orders", 0).Leader).Crash()
-//		cluster.Clock().Advance(10 * time.Second)
+//		cluster.FailOver("orders", 0) // Crash the leader. Another replica takes over.
 //	}
 //
 // Any error fails the test at the calling line, like t.Fatal, so call this package from the test's own
@@ -45,6 +44,16 @@ func Start(t testing.TB, options ...Option) *Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
+	for _, warning := range process.ready.Warnings {
+		t.Log("klamm: warning:", warning)
+	}
+	// Cleanups run in reverse order, so the log is complete by then.
+	t.Cleanup(func() {
+		t.Helper()
+		for _, line := range process.laterLog() {
+			t.Log("klamm:", strings.TrimPrefix(line, "klamm: "))
+		}
+	})
 	test := &failing{TB: t}
 	t.Cleanup(func() {
 		t.Helper()

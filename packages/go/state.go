@@ -178,6 +178,16 @@ func (c *Cluster) Partition(topic string, partition int) Partition {
 	return state
 }
 
+// FailOver crashes a partition's leader, has it fenced immediately, and returns the new leader's ID.
+// The clock is not advanced. It fails, without crashing a broker, if the partition has no leader or
+// no running replica can take over.
+func (c *Cluster) FailOver(topic string, partition int) int {
+	c.api.Helper()
+	var state Partition
+	c.api.post(partitionPath(topic, partition)+"/fail-over", nil, &state)
+	return state.Leader
+}
+
 // Topic returns the current state of a topic.
 func (c *Cluster) Topic(name string) TopicState {
 	c.api.Helper()

@@ -87,6 +87,20 @@ impl Controller {
         }
     }
 
+    /// Returns the replica that would be elected if `leader`, the partition's leader, were fenced
+    /// now.
+    pub fn leader_after_fencing(&self, partition: &TopicPartition, leader: NodeId) -> Option<NodeId> {
+        let key = (self.state.image.topics.id(&partition.topic)?, partition.partition);
+        let mut records = Vec::new();
+        replication_control::broker_fenced(&self.state, leader, &mut records);
+        records.iter().find_map(|record| match record {
+            MetadataRecord::PartitionChange(change) if (change.topic_id, change.partition_id) == key => {
+                (change.leader >= 0).then_some(NodeId(change.leader))
+            }
+            _ => None,
+        })
+    }
+
     fn change(
         &mut self,
         ctx: &mut Ctx<'_>,

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::cluster;
 use crate::error::Error;
+use crate::fail_over::fail_over;
 use crate::ids::{BrokerId, NodeId};
 use crate::node;
 use crate::status::World;
@@ -80,6 +81,16 @@ impl Cluster {
         mut condition: impl FnMut(&World) -> bool,
     ) -> Result<(), Error> {
         wait_for(&self.handle().api, timeout, |world| condition(world).then_some(()))
+    }
+
+    /// Crashes a partition's leader and makes the controller fence it immediately. Returns the new
+    /// leader once that broker has applied the change. Does not advance the clock.
+    ///
+    /// # Errors
+    ///
+    /// See [`cluster::Cluster::fail_over`].
+    pub fn fail_over(&self, topic: &str, partition: i32) -> Result<NodeId, Error> {
+        fail_over(&self.handle().api, topic, partition)
     }
 
     /// Blocks until a broker other than `old` is the partition's leader and has applied the leader
@@ -239,6 +250,16 @@ macro_rules! node {
             /// Returns an error if the cluster is no longer running.
             pub fn power_loss(&self) -> Result<(), Error> {
                 self.handle.api.act(self.id, "power-loss")
+            }
+
+            /// Simulates a power loss after which nothing responds. Connections stay open and
+            /// new ones time out, until the node is started.
+            ///
+            /// # Errors
+            ///
+            /// Returns an error if the cluster is no longer running.
+            pub fn silent_power_loss(&self) -> Result<(), Error> {
+                self.handle.api.act(self.id, "silent-power-loss")
             }
 
             /// Restarts the node with its existing disk and port. A running node is shut down

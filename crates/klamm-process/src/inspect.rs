@@ -77,11 +77,11 @@ impl Cluster {
     }
 }
 
-fn partition_path(topic: &str, partition: i32) -> String {
+pub(crate) fn partition_path(topic: &str, partition: i32) -> String {
     format!("/v1/topics/{}/partitions/{partition}", path_segment(topic))
 }
 
-fn no_partition(error: Error, topic: &str, partition: i32) -> Error {
+pub(crate) fn no_partition(error: Error, topic: &str, partition: i32) -> Error {
     match error {
         Error::Refused { name, message } if name == "UNKNOWN_TOPIC_OR_PARTITION" => {
             Error::NoPartition { topic: topic.to_owned(), partition, hint: message }

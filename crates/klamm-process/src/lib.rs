@@ -17,11 +17,9 @@
 //! # fn main() -> Result<(), klamm::Error> {
 //! let cluster = klamm::Cluster::builder().topic("orders", 6, 3).start_blocking()?;
 //! // Connect any Kafka client to `cluster.bootstrap_servers()`.
-//! let leader = cluster.partition("orders", 0)?.leader.expect("a new topic has leaders");
-//! cluster.broker(leader)?.crash()?;
-//! // The controller detects the crash when the 9 s session timeout expires. Skip the wait.
-//! cluster.clock().advance(std::time::Duration::from_secs(12));
-//! cluster.wait_for_new_leader("orders", 0, leader)?;
+//! // Crash the leader of a partition. Another replica takes over.
+//! let leader = cluster.fail_over("orders", 0)?;
+//! assert_eq!(cluster.partition("orders", 0)?.leader, Some(leader));
 //! # Ok(())
 //! # }
 //! ```
@@ -36,7 +34,9 @@
 //! The environment variable `KLAMM` sets the path of the binary. If it is unset, `klamm` is looked
 //! up on the `PATH`. The process exits when the cluster is dropped or the test process ends.
 //!
-//! Methods that do not return a [`Result`] panic if the klamm process has exited.
+//! Methods that do not return a [`Result`] panic if the klamm process has exited, or does not
+//! respond within `KLAMM_TIMEOUT_SECONDS` (60 by default). The process's warnings are printed to
+//! stderr when the cluster starts and when it is dropped.
 //!
 //! [control API]: Cluster::control_address
 
@@ -50,6 +50,7 @@ mod clock;
 mod cluster;
 mod cluster_handle;
 mod error;
+mod fail_over;
 mod fault;
 mod ids;
 mod inspect;
@@ -61,6 +62,7 @@ mod report;
 mod spawn_blocking;
 mod status;
 mod steps;
+mod timeout;
 mod topic;
 mod wait;
 

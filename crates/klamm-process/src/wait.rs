@@ -63,8 +63,7 @@ impl Cluster {
     /// change. Returns the new leader.
     ///
     /// After a crash, the election happens only when the session of `old` expires
-    /// (`broker.session.timeout.ms`). Use [`Clock::advance`](crate::Clock::advance) to skip that
-    /// time.
+    /// (`broker.session.timeout.ms`). [`Cluster::fail_over`] avoids that wait.
     ///
     /// # Errors
     ///

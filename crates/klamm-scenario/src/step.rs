@@ -54,6 +54,8 @@ pub(crate) enum Step {
     Inject(Vec<Inject>),
     /// Shuts nodes down gracefully and waits until they have stopped.
     Stop(Vec<NodeId>),
+    /// Crashes a partition's leader, has it fenced, and waits for the new leader.
+    FailOver(TopicPartition),
     /// Heals the named faults, or all faults if the list is empty.
     Heal(Vec<String>),
     /// Advances time until a fault has fired this many times.

@@ -124,6 +124,12 @@ impl PartitionStatus {
         Some(self.logs.get(&self.leader?)?.log_end)
     }
 
+    /// Returns the leader if it is not `old` and has applied the leader change.
+    pub fn new_leader(&self, old: NodeId) -> Option<NodeId> {
+        let leader = self.leader.filter(|leader| *leader != old)?;
+        (self.logs.get(&leader)?.leader_epoch == self.leader_epoch).then_some(leader)
+    }
+
     /// Returns `true` if the ISR is smaller than the replica set, excluding the replicas that a
     /// reassignment is adding (`Partition.isUnderReplicated`).
     pub fn is_under_replicated(&self) -> bool {

@@ -156,6 +156,16 @@ impl Cluster {
         block_on(self.inner.delete_acl(acl))
     }
 
+    /// Crashes a partition's leader and makes the controller fence it immediately. Returns the new
+    /// leader once that broker has applied the change. Does not advance the clock.
+    ///
+    /// # Errors
+    ///
+    /// See [`cluster::Cluster::fail_over`].
+    pub fn fail_over(&self, topic: &str, partition: i32) -> Result<NodeId, Error> {
+        block_on(self.inner.fail_over(topic, partition))
+    }
+
     /// Blocks until a broker other than `old` is the partition's leader and has applied the leader
     /// change. Returns the new leader.
     ///
@@ -254,6 +264,16 @@ impl Broker<'_> {
         block_on(self.inner.power_loss())
     }
 
+    /// Simulates a power loss after which nothing responds. Connections stay open and
+    /// new ones time out, until the broker is started.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the cluster is no longer running.
+    pub fn silent_power_loss(&self) -> Result<(), Error> {
+        block_on(self.inner.silent_power_loss())
+    }
+
     /// Restarts the broker with its existing disk and port. A running broker is shut down
     /// gracefully first.
     ///
@@ -310,6 +330,16 @@ impl Controller<'_> {
     /// Returns an error if the cluster is no longer running.
     pub fn power_loss(&self) -> Result<(), Error> {
         block_on(self.inner.power_loss())
+    }
+
+    /// Simulates a power loss after which nothing responds. Connections stay open and
+    /// new ones time out, until the controller is started.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the cluster is no longer running.
+    pub fn silent_power_loss(&self) -> Result<(), Error> {
+        block_on(self.inner.silent_power_loss())
     }
 
     /// Restarts the controller with its existing disk. A running controller is shut down gracefully

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use klamm_common::NodeId;
-use klamm_server::{NodeError, Server};
+use klamm_server::Server;
 use klamm_world::{Command, PartitionStatus, QuorumView, Snapshot, World};
 
 use crate::builder::Builder;
@@ -13,7 +13,7 @@ use crate::error::Error;
 use crate::server_handle::ServerHandle;
 
 /// The timeout of [`Cluster::wait_until`].
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A running cluster with async methods. Dropping it frees all its resources.
 ///
@@ -86,8 +86,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoBroker`] if the broker does not exist, or [`Error::Node`] instead if the
-    /// cluster's broker ids do not start at 1.
+    /// Returns [`Error::NoBroker`] if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         let BrokerId(id) = id.into();
         let brokers = self.handle.brokers();
@@ -96,7 +95,6 @@ impl Cluster {
                 let address = klamm_common::host_port(&endpoint.host, endpoint.port);
                 Ok(Broker { handle: &self.handle, id, address })
             }
-            None if brokers[0].id != 1 => Err(NodeError::Unknown(id).into()),
             None => Err(Error::NoBroker { broker: id, last: brokers.last().map_or(0, |last| last.id) }),
         }
     }
@@ -133,13 +131,13 @@ impl Cluster {
     ///
     /// Returns [`Error::NoPartition`] if the partition does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Result<PartitionStatus, Error> {
-        self.handle.inspect(|world| {
-            world.partition(topic, partition).ok_or_else(|| Error::NoPartition {
-                topic: topic.to_owned(),
-                partition,
-                hint: partition_hint(world, topic),
-            })
-        })
+        self.server().partition(topic, partition).ok_or_else(|| self.no_partition(topic, partition))
+    }
+
+    /// Returns the error for a partition that does not exist.
+    pub(crate) fn no_partition(&self, topic: &str, partition: i32) -> Error {
+        let hint = self.handle.inspect(|world| partition_hint(world, topic));
+        Error::NoPartition { topic: topic.to_owned(), partition, hint }
     }
 
     /// Returns the value of a metric by its Kafka name, such as `UnderReplicatedPartitions`,
@@ -223,7 +221,7 @@ impl Cluster {
     /// change. Returns the new leader.
     ///
     /// After a crash, the election happens only when the session of `old` expires
-    /// (`broker.session.timeout.ms`). Use [`Clock::advance`] to skip that time.
+    /// (`broker.session.timeout.ms`). [`Cluster::fail_over`] avoids that wait.
     ///
     /// # Errors
     ///
@@ -253,12 +251,7 @@ impl Cluster {
     ) -> Result<NodeId, Error> {
         let old = NodeId(self.broker(old)?.id);
         self.partition(topic, partition)?;
-        let new_leader = |world: &World| {
-            let status = world.partition(topic, partition)?;
-            let leader = status.leader.filter(|leader| *leader != old)?;
-            let has_applied = status.logs.get(&leader)?.leader_epoch == status.leader_epoch;
-            has_applied.then_some(leader)
-        };
+        let new_leader = |world: &World| world.partition(topic, partition)?.new_leader(old);
         self.handle.wait_for(timeout, new_leader).await.ok_or_else(|| {
             let mut status = self.handle.inspect(World::status);
             status.partitions.retain(|it, _| *it.topic == *topic && it.partition == partition);
@@ -383,6 +376,16 @@ impl<'a> Broker<'a> {
         Ok(self.handle.power_loss(self.id).await?)
     }
 
+    /// Simulates a power loss after which nothing responds. Connections stay open and
+    /// new ones time out, until the broker is started.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the cluster is no longer running.
+    pub async fn silent_power_loss(&self) -> Result<(), Error> {
+        Ok(self.handle.silent_power_loss(self.id).await?)
+    }
+
     /// Restarts the broker with its existing disk and port. A running broker is shut down
     /// gracefully first.
     ///
@@ -458,6 +461,16 @@ impl Controller<'_> {
     /// Returns an error if the cluster is no longer running.
     pub async fn power_loss(&self) -> Result<(), Error> {
         Ok(self.server.power_loss(self.id).await?)
+    }
+
+    /// Simulates a power loss after which nothing responds. Connections stay open and
+    /// new ones time out, until the controller is started.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the cluster is no longer running.
+    pub async fn silent_power_loss(&self) -> Result<(), Error> {
+        Ok(self.server.silent_power_loss(self.id).await?)
     }
 
     /// Restarts the controller with its existing disk. A running controller is shut down gracefully

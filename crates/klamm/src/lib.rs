@@ -1,7 +1,6 @@
 //! An in-process, Kafka-compatible cluster for integration tests, with fault injection.
 //!
 //! ```
-//! use std::time::Duration;
 //! use klamm::Cluster;
 //!
 //! # fn main() -> Result<(), klamm::Error> {
@@ -11,11 +10,9 @@
 //!     .config("min.insync.replicas", "2")
 //!     .start_blocking()?;
 //! // Connect any Kafka client to `cluster.bootstrap_servers()`.
-//! let leader = cluster.partition("orders", 0)?.leader.expect("a new topic has leaders");
-//! cluster.broker(leader)?.crash()?;
-//! // The controller detects the crash when the 9 s session timeout expires. Skip the wait.
-//! cluster.clock().advance(Duration::from_secs(12));
-//! cluster.wait_for_new_leader("orders", 0, leader)?;
+//! // Crash the leader of a partition. Another replica takes over.
+//! let leader = cluster.fail_over("orders", 0)?;
+//! assert_eq!(cluster.partition("orders", 0)?.leader, Some(leader));
 //! # Ok(())
 //! # }
 //! ```
@@ -28,6 +25,7 @@
 //! | Create a topic | [`Builder::topic`], [`Cluster::create_topic`] |
 //! | Manage users and ACLs | [`Builder::user`], [`Cluster::alter_user`], [`Cluster::create_acl`] |
 //! | Stop, crash or restart a broker | [`Cluster::broker`] |
+//! | Crash a partition's leader and elect a new one | [`Cluster::fail_over`] |
 //! | Inject request, disk and clock faults | [`Cluster::faults`], [`Cluster::node`] |
 //! | Inject network faults | [`Cluster::network`] |
 //! | Hold a broker at a breakpoint | [`Cluster::breakpoint`] |
@@ -59,6 +57,7 @@ mod builder;
 mod clock;
 mod cluster;
 mod error;
+mod fail_over;
 pub mod fault;
 mod report;
 mod security;

@@ -91,9 +91,9 @@ func TestOrdersSurviveTheLossOfALeader(t *testing.T) {
 	client := connect(t, cluster)
 	order(t, client, "tea")
 	leader := cluster.Partition("orders", 0).Leader
-	cluster.Broker(leader).Crash()
-	cluster.Clock().Advance(10 * time.Second)
-	cluster.WaitUntil(func() bool { return cluster.Partition("orders", 0).Leader != leader }, timeout)
+	if next := cluster.FailOver("orders", 0); next == leader || next != cluster.Partition("orders", 0).Leader {
+		t.Error(next)
+	}
 	if offset := order(t, client, "cake"); offset != 1 {
 		t.Error(offset)
 	}

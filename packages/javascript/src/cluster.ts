@@ -3,11 +3,18 @@
 import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { Api } from "./api.js";
+import { Api, callTimeout } from "./api.js";
 import { findBinary } from "./binary.js";
+import type { KafkaJsConfig } from "./client.js";
 import { Clock } from "./clock.js";
-import { ClusterDeadError, ExpectationError, InvalidStepsError, KlammError, type Row } from "./errors.js";
+import {
+  BrokerIdNotRegisteredError,
+  ClusterDeadError,
+  ExpectationError,
+  InvalidStepsError,
+  KlammError,
+  type Row,
+} from "./errors.js";
 import { Faults, Requests } from "./faults.js";
 import { Line, type Many, milliseconds, type Scalar, type Time } from "./line.js";
 import { Node } from "./node.js";
@@ -26,14 +33,7 @@ import {
   type TraceEvent,
 } from "./state.js";
 import { StepRunner } from "./steps.js";
-
-/** The time between two checks in `waitUntil`. */
-const POLL_INTERVAL_MS = 10;
-/** Errors that `waitUntil` does not retry. */
-const FATAL_ERRORS = ["ClusterDeadError", "ReferenceError", "SyntaxError", "TypeError"];
-
-/** The truthy result of a condition. */
-type Truthy<T> = Exclude<T, null | undefined | false | 0 | "">;
+import { poll, type Truthy } from "./wait.js";
 
 interface Outcome {
   held: boolean;
@@ -45,8 +45,11 @@ interface Outcome {
 export class Cluster implements AsyncDisposable {
   #api: Api | undefined;
 
-  private constructor(private readonly serve: KlammProcess) {
-    this.#api = new Api(serve.ready.http, () => serve.status());
+  private constructor(
+    private readonly serve: KlammProcess,
+    timeoutSeconds: number,
+  ) {
+    this.#api = new Api(serve.ready.http, () => serve.status(), timeoutSeconds);
   }
 
   /**
@@ -61,8 +64,9 @@ export class Cluster implements AsyncDisposable {
     const { dataDir, record, traceFile, users, secure } = settings;
     // Client configuration files are in a directory that is removed on graceful shutdown.
     const writes = [dataDir, record, traceFile, users, secure].some((file) => file !== undefined);
+    const timeoutSeconds = callTimeout();
     const serve = await KlammProcess.start(findBinary(), settingsOf(settings), writes);
-    const cluster = new Cluster(serve);
+    const cluster = new Cluster(serve, timeoutSeconds);
     try {
       checkVersion((await cluster.api.get<ClusterState>(["cluster"])).klammVersion);
     } catch (error) {
@@ -140,6 +144,8 @@ export class Cluster implements AsyncDisposable {
    * @param user one of `users`; defaults to the first
    * @param client `"librdkafka"` for clients that are built on it
    */
+  clientConfig(user?: string, client?: "kafkajs"): KafkaJsConfig;
+  clientConfig(user?: string, client?: "kafkajs" | "librdkafka"): Record<string, unknown>;
   clientConfig(user?: string, client: "kafkajs" | "librdkafka" = "kafkajs"): Record<string, unknown> {
     const { users = [], client_files: files = {} } = this.serve.ready;
     const name = user ?? users[0];
@@ -155,14 +161,14 @@ export class Cluster implements AsyncDisposable {
     return this.serve.ready.http;
   }
 
-  /** Returns the broker with the given ID. */
-  broker(broker: number): Node {
-    return new Node(this.api, broker, "broker");
+  /** Returns the broker with the given ID. Throws for null, which is the ID of no leader. */
+  broker(broker: number | null): Node {
+    return new Node(this.api, requireId(broker, "the partition has no leader"), "broker");
   }
 
   /** Returns the controller with the given ID (100, 101, ...). */
-  controller(controller: number): Node {
-    return new Node(this.api, controller, "controller");
+  controller(controller: number | null): Node {
+    return new Node(this.api, requireId(controller, "there is no active controller"), "controller");
   }
 
   /** The cluster's clock. */
@@ -192,6 +198,16 @@ export class Cluster implements AsyncDisposable {
   /** Returns the current state of a partition. */
   partition(topic: string, partition: number): Promise<Partition> {
     return this.api.get(["topics", topic, "partitions", partition]);
+  }
+
+  /**
+   * Crashes a partition's leader, has it fenced immediately, and returns the new leader's id. The clock is not
+   * advanced. Throws `RefusedError`, without crashing a broker, if the partition has no leader or no running replica
+   * can take over.
+   */
+  async failOver(topic: string, partition: number): Promise<number> {
+    const path = ["topics", topic, "partitions", partition, "fail-over"];
+    return (await this.api.post<{ leader: number }>(path)).leader;
   }
 
   /**
@@ -257,27 +273,16 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Polls a condition in real time until it returns a truthy value, and returns that value.
-   * Assertion errors and rejected requests are retried.
+   * Assertion errors and rejected requests are retried. Fake timers do not affect the wait.
    */
   async waitUntil<T>(condition: () => T | Promise<T>, options: { timeout?: Time } = {}): Promise<Truthy<T>> {
     const timeout = options.timeout ?? "30s";
-    const end = performance.now() + milliseconds(timeout);
-    for (;;) {
-      let cause: unknown;
-      try {
-        const given = await condition();
-        if (given) return given as Truthy<T>;
-      } catch (error) {
-        if (!(error instanceof Error) || FATAL_ERRORS.includes(error.name)) throw error;
-        cause = error;
-      }
-      if (performance.now() >= end) {
-        const why = cause instanceof Error ? `: ${cause.message}` : "";
-        const message = `the condition was not met within ${timeout}${why}\n${describe(await this.snapshot())}`;
-        throw new ExpectationError(message, [], { cause });
-      }
-      await sleep(POLL_INTERVAL_MS);
-    }
+    const outcome = await poll(condition, milliseconds(timeout));
+    if ("value" in outcome) return outcome.value;
+    const { cause } = outcome;
+    const why = cause ? `: ${cause.message}` : "";
+    const message = `the condition was not met within ${timeout}${why}\n${describe(await this.snapshot())}`;
+    throw new ExpectationError(message, [], { cause });
   }
 
   /**
@@ -326,6 +331,12 @@ export class Cluster implements AsyncDisposable {
       throw new InvalidStepsError({ error: error.error, message, mistakes: error.mistakes });
     }
   }
+}
+
+function requireId(id: number | null, reason: string): number {
+  if (id !== null) return id;
+  const message = `the node ID is null, which means that ${reason}; wait for the election first`;
+  throw new BrokerIdNotRegisteredError({ error: "BROKER_ID_NOT_REGISTERED", message });
 }
 
 function checkVersion(ofBinary: string): void {

@@ -33,14 +33,8 @@ test("a record survives its leader", async (t) => {
   const send = await producer();
   await send("orders", "a");
   const { leader } = await cluster.partition("orders", 0);
-  await cluster.broker(leader).crash();
+  const next = await cluster.failOver("orders", 0);
   assert.equal(await cluster.broker(leader).up, false);
-  // The controller detects the crash when the broker's session times out.
-  await cluster.clock.advance("12s");
-  const next = await cluster.waitUntil(async () => {
-    const now = await cluster.partition("orders", 0);
-    return now.leader !== leader && now.leader;
-  });
   await cluster.expect(`partition orders-0 leader=${next} leader-epoch=1`);
   await send("orders", "b");
   assert.deepEqual(await values(cluster), ["a", "b"]);

@@ -27,16 +27,8 @@ def test_a_record_survives_its_leader(klamm, clients):
     producer = clients.producer(klamm)
     assert clients.send(producer, "orders", "a") is None
     leader = klamm.partition("orders", 0).leader
-    klamm.broker(leader).crash()
+    next_leader = klamm.fail_over("orders", 0)
     assert not klamm.broker(leader).up
-    # The controller detects the crash when the broker's session times out.
-    klamm.clock.advance("12s")
-
-    def new_leader():
-        now = klamm.partition("orders", 0).leader
-        return now if now != leader else None
-
-    next_leader = klamm.wait_until(new_leader)
     klamm.expect(f"partition orders-0 leader={next_leader} leader-epoch=1")
     assert clients.send(producer, "orders", "b") is None
     assert clients.read(clients.consumer(klamm, "orders"), 2) == ["a", "b"]

@@ -45,6 +45,41 @@ fn real_client_survives_leader_crash_step() {
 }
 
 #[test]
+fn fail_over_route_and_step_do_not_move_a_paused_clock() {
+    let api = Api::start(&["--topic", "orders:1:3"]);
+    let path = "/v1/topics/orders/partitions/0";
+    let replicas = api.get(path)["replicas"].clone();
+    let paused = api.post("/v1/clock/pause");
+    assert_eq!(api.post(&format!("{path}/fail-over"))["leader"], replicas[1]);
+    api.run_steps("fail-over orders-0");
+    assert_eq!(api.get(path)["leader"], replicas[2]);
+    assert_eq!(api.get("/v1/clock")["elapsed_ms"], paused["elapsed_ms"]);
+
+    let (error, message) = api.request(&format!("POST {path}/fail-over"), &Value::Null).expect_error(409);
+    assert_eq!(error, "IMPOSSIBLE");
+    assert!(message.contains("no replica can take over"), "{message}");
+    api.request("POST /v1/topics/orders/partitions/1/fail-over", &Value::Null).expect_error(404);
+    assert_eq!(api.post("/v1/steps/end")["passed"], true);
+}
+
+#[test]
+fn request_fault_may_name_a_topic_that_does_not_exist_yet() {
+    let api = Api::start(&[]);
+    api.run_steps(
+        "fault Produce topic=orders nth=1 error=INVALID_RECORD\nfault Produce of=orders-0 error=POLICY_VIOLATION\n\
+         fault Produce topic=ordres do=drop",
+    );
+    api.request_ok("POST /v1/topics", &json!({ "name": "orders" }));
+    api.run_steps("producer p\nproduce p a error=INVALID_RECORD\nproduce p b error=POLICY_VIOLATION");
+    let unfired = api.post("/v1/steps/end")["failures"].clone();
+    assert_eq!(unfired.as_array().unwrap().len(), 1, "{unfired}");
+    assert_eq!(
+        unfired[0]["actual"],
+        "it never fired, and topic `ordres` does not exist; did you mean `orders`?"
+    );
+}
+
+#[test]
 fn a_lost_acknowledgement_is_retried() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     let output = api.run_steps(

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use klamm_json::{Partition, Topic, topics};
 use klamm_scenario::syntax::nearest;
-use klamm_server::{StartError, TopicSpec, block_on};
+use klamm_server::{FailOverError, StartError, TopicSpec, block_on};
 use klamm_wire::ErrorCode;
-use klamm_world::World;
+use klamm_world::{FaultError, World};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -16,7 +16,7 @@ use crate::hosted::HostedCluster;
 use crate::request::ApiRequest;
 use crate::route::{Route, get, post};
 
-/// The timeout for creating or deleting a topic, in real time.
+/// The timeout for creating or deleting a topic and for a failover, in real time.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns the partition count of the topic named in the path, or an error if it does not exist.
@@ -49,6 +49,19 @@ pub(super) fn partition(hosted: &HostedCluster, request: &ApiRequest) -> Result<
             format!("topic {name:?} has no partition {index}; its partitions are 0 to {}", count - 1);
         ApiError::not_found("UNKNOWN_TOPIC_OR_PARTITION", message)
     })
+}
+
+/// Fails over the partition named in the path, and returns its new state.
+fn fail_over(hosted: &HostedCluster, request: &ApiRequest) -> Result<Partition, ApiError> {
+    let (name, index) = (request.path_param(0), request.int_path_param(1, "the partition index")?);
+    match block_on(hosted.running_server()?.fail_over(name, index, TIMEOUT)) {
+        // For a partition that does not exist, this returns the usual error.
+        Ok(_) | Err(FailOverError::Rejected(FaultError::NoTopic { .. } | FaultError::NoPartition { .. })) => {
+            partition(hosted, request)
+        }
+        Err(FailOverError::Timeout(message)) => Err(ApiError::conflict("REQUEST_TIMED_OUT", message)),
+        Err(error) => Err(ApiError::conflict("IMPOSSIBLE", error.to_string())),
+    }
 }
 
 /// A topic to create.
@@ -121,6 +134,13 @@ pub(super) fn routes() -> Vec<Route> {
             "partition",
             "Returns a partition.",
             partition,
+        ),
+        get(
+            ("POST", "/v1/topics/{topic}/partitions/{partition}/fail-over"),
+            "failOver",
+            "Crashes a partition's leader and makes the controller fence it immediately, without \
+             advancing the clock. Returns the partition once a new leader has taken over.",
+            fail_over,
         ),
     ]
 }

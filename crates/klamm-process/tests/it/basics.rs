@@ -22,6 +22,17 @@ fn leader_crash_fails_over_and_recovers() -> Result<(), Error> {
 }
 
 #[test]
+fn fail_over_returns_the_new_leader() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("orders", 1, 2).start_blocking()?;
+    let replicas = cluster.partition("orders", 0)?.replicas;
+    assert_eq!(cluster.fail_over("orders", 0)?, replicas[1]);
+    assert!(!cluster.broker(replicas[0])?.is_up());
+    assert_eq!(cluster.fail_over("orders", 0).unwrap_err().name(), "IMPOSSIBLE");
+    assert!(matches!(cluster.fail_over("orders", 1), Err(Error::NoPartition { .. })));
+    Ok(())
+}
+
+#[test]
 fn scenario_steps_and_expectations_run() -> Result<(), Error> {
     let cluster =
         local_binary::cluster().topic("t", 1, 3).config("min.insync.replicas", "2").start_blocking()?;
@@ -44,6 +55,18 @@ fn clock_can_be_paused_advanced_and_scaled() -> Result<(), Error> {
     clock.resume();
     clock.scale(1_000.0);
     cluster.wait_until(|_| clock.elapsed() - before > Duration::from_secs(3_610))
+}
+
+#[test]
+fn scale_of_zero_stops_clock_until_next_scale() -> Result<(), Error> {
+    let cluster = local_binary::cluster().brokers(1).start_blocking()?;
+    let clock = cluster.clock();
+    clock.scale(0.0);
+    let before = clock.elapsed();
+    clock.resume();
+    assert_eq!(clock.elapsed(), before);
+    clock.scale(1e9);
+    cluster.wait_until(|_| clock.elapsed() > before)
 }
 
 #[test]

@@ -9,8 +9,9 @@ use klamm_wire::KafkaVersion;
 
 use super::portable::{self, ClusterAccess};
 use super::runs::report_unused_blocks;
-use super::{ClusterSpec, PlannedStep, Planner, Run, Symbols, validate};
-use crate::error::ScenarioErrors;
+use super::{ClusterSpec, PlannedStep, Planner, Run, Symbols, limits, validate};
+use crate::error::{ScenarioError, ScenarioErrors};
+use crate::line::Line;
 use crate::syntax::parse;
 
 /// The state of the cluster at the time a fragment is planned, including changes made by others.
@@ -35,11 +36,27 @@ pub(crate) struct LiveState {
     pub(crate) elapsed: Duration,
 }
 
-/// The steps of one top-level line, and the symbol table after it.
+/// A planned fragment.
 #[derive(Debug)]
-pub(crate) struct PlannedLine {
-    pub(crate) steps: Vec<PlannedStep>,
-    pub(crate) names: Symbols,
+pub(crate) struct Fragment {
+    lines: Vec<Line>,
+    live: LiveState,
+    /// The symbol tables before the first line and after the last.
+    names_before: Symbols,
+    names_after: Symbols,
+    /// The steps of each top-level line.
+    pub(crate) steps: Vec<Vec<PlannedStep>>,
+}
+
+impl Fragment {
+    /// Returns the symbol table after the first `count` lines.
+    pub(crate) fn names_after(self, count: usize) -> Symbols {
+        if count >= self.lines.len() {
+            return self.names_after;
+        }
+        // Planning again is cheaper than keeping a copy of the table for each line.
+        plan_lines(&self.lines[..count], self.names_before, &self.live, &mut Vec::new()).1
+    }
 }
 
 impl Symbols {
@@ -48,6 +65,7 @@ impl Symbols {
         self.brokers.clone_from(&live.brokers);
         self.controllers.clone_from(&live.controllers);
         self.down.clone_from(&live.down);
+        self.maybe_down.clear();
         self.paused.clone_from(&live.paused);
         // Internal topics do not count when a step omits the partition.
         let is_internal = |topic: &str| topic.starts_with("__");
@@ -74,16 +92,31 @@ pub(crate) fn plan(
     name: &str,
     text: &str,
     names: &Symbols,
-    live: &LiveState,
-) -> Result<Vec<PlannedLine>, ScenarioErrors> {
+    live: LiveState,
+) -> Result<Fragment, ScenarioErrors> {
     let scenario = parse(name, text)?;
     if live.is_proxied {
         portable::check(name, text, &scenario, ClusterAccess::Proxied)?;
     }
-    let (mut diagnostics, mut used_blocks) = (Vec::new(), SortedSet::new());
     let mut names = names.clone();
-    names.update(live);
+    names.update(&live);
     names.all_topics.extend(validate::created_topics(&scenario.lines));
+    let mut diagnostics = Vec::new();
+    let (steps, names_after) = plan_lines(&scenario.lines, names.clone(), &live, &mut diagnostics);
+    if !diagnostics.is_empty() {
+        return Err(ScenarioErrors::new(name, text, diagnostics));
+    }
+    Ok(Fragment { lines: scenario.lines, live, names_before: names, names_after, steps })
+}
+
+/// Returns the steps of each line, and the symbol table after them.
+fn plan_lines(
+    lines: &[Line],
+    names: Symbols,
+    live: &LiveState,
+    diagnostics: &mut Vec<ScenarioError>,
+) -> (Vec<Vec<PlannedStep>>, Symbols) {
+    let mut used_blocks = SortedSet::new();
     let cluster =
         ClusterSpec { release: live.release, eras: Eras::of(live.release), ..ClusterSpec::default() };
     let run = Run {
@@ -97,22 +130,22 @@ pub(crate) fn plan(
     let mut planner = Planner {
         run,
         names,
-        diagnostics: &mut diagnostics,
+        diagnostics,
         used_blocks: &mut used_blocks,
         variants: &[],
         steps_started: true,
         elapsed: live.elapsed,
         until: None,
+        budget: Some(limits::MAX_PLAN_BYTES),
         captured_symbols: Symbols::default(),
     };
-    let mut parts = Vec::new();
-    for line in &scenario.lines {
+    let plan_line = |line| {
         planner.steps(std::slice::from_ref(line));
-        parts.push(PlannedLine {
-            steps: std::mem::take(&mut planner.run.steps),
-            names: planner.names.clone(),
-        });
+        std::mem::take(&mut planner.run.steps)
+    };
+    let steps = lines.iter().map(plan_line).collect();
+    if !planner.must_stop() {
+        report_unused_blocks(lines, planner.used_blocks, planner.diagnostics);
     }
-    report_unused_blocks(&scenario.lines, &used_blocks, &mut diagnostics);
-    if diagnostics.is_empty() { Ok(parts) } else { Err(ScenarioErrors::new(name, text, diagnostics)) }
+    (steps, planner.names)
 }

@@ -9,6 +9,7 @@ mod events;
 mod expectations;
 mod faults;
 pub(crate) mod fragment;
+mod limits;
 mod load;
 mod members;
 mod nodes;
@@ -139,6 +140,8 @@ pub(crate) struct Symbols {
     /// The groups of those consumers.
     groups: SortedSet<String>,
     down: SortedSet<NodeId>,
+    /// The brokers that a `fail-over` may have crashed. Its target is known only at run time.
+    maybe_down: SortedSet<NodeId>,
     paused: SortedSet<NodeId>,
     /// The brokers that have or may have a replica of each partition. No entry if the controller
     /// chose the placement.
@@ -214,6 +217,8 @@ pub(crate) fn plan_until(
             }
         }
     }
+    let budget = limits::budget_per_run(text, versions.len().max(1).saturating_mul(variants.len().max(1)))
+        .map_err(|error| ScenarioErrors::new(name, text, vec![error]))?;
     let (mut runs, mut captured_symbols) = (Vec::new(), Vec::new());
     for version in each_or_none(&versions) {
         for variant in each_or_none(&variants) {
@@ -233,6 +238,7 @@ pub(crate) fn plan_until(
                 steps_started: false,
                 elapsed: Duration::ZERO,
                 until,
+                budget: Some(budget),
                 captured_symbols: Symbols::default(),
             };
             planner.set_release();
@@ -241,6 +247,9 @@ pub(crate) fn plan_until(
             planner.set_nodes();
             planner.names.all_topics = validate::created_topics(&scenario.lines);
             planner.steps(&scenario.lines);
+            if planner.must_stop() {
+                return Err(ScenarioErrors::new(name, text, diagnostics));
+            }
             runs.push(planner.run);
             captured_symbols.push(planner.captured_symbols);
         }
@@ -257,7 +266,7 @@ struct Planner<'a> {
     run: Run,
     names: Symbols,
     diagnostics: &'a mut Vec<ScenarioError>,
-    /// The offsets of the `profile` and `when` blocks that apply to at least one run.
+    /// The offsets of the `for-versions` and `when` blocks that apply to at least one run.
     used_blocks: &'a mut SortedSet<usize>,
     variants: &'a [String],
     /// Whether the first step has been seen, which ends the header.
@@ -268,6 +277,8 @@ struct Planner<'a> {
     until: Option<usize>,
     /// The symbol table after `until` steps.
     captured_symbols: Symbols,
+    /// The bytes that ranges and lists may still expand to, or `None` once they have exceeded it.
+    budget: Option<usize>,
 }
 
 impl Planner<'_> {
@@ -297,7 +308,7 @@ impl Planner<'_> {
                     self.server_configs(line);
                     self.run.cluster.configs.extend(line.configs());
                 }
-                "era" => {
+                "legacy-behavior" => {
                     for arg in &line.args {
                         let Value::Text(text) = &arg.value else { continue };
                         if let Err(error) = self.run.cluster.eras.set(text) {
@@ -305,7 +316,7 @@ impl Planner<'_> {
                         }
                     }
                 }
-                "profile" | "when" if self.applies(line) => self.header(&line.block),
+                "for-versions" | "when" if self.applies(line) => self.header(&line.block),
                 _ => {}
             }
         }

@@ -1,13 +1,15 @@
 //! Injects and heals faults, and reports those that never fired.
 
+use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
-use klamm_world::fault::{ClusterFault, NodeFault};
+use klamm_world::fault::{ClusterFault, NetworkFault, NodeFault};
 use klamm_world::{Command, Fault, FaultId, FaultStatus};
 
 use super::Runner;
 use crate::backend::Backend;
 use crate::report::Failure;
 use crate::step::Inject;
+use crate::syntax::nearest;
 
 /// A fault that a scenario injected.
 #[derive(Debug)]
@@ -40,7 +42,10 @@ impl<T: Backend> Runner<T> {
         for inject in all {
             let Some(id) = self.backend.next_fault_id() else { break };
             if let Err(error) = self.backend.check_fault(&inject.fault) {
-                return vec![Failure::new(inject.fault.to_string(), "a valid fault", error)];
+                return vec![Failure::new(inject.fault.describe(), "a valid fault", error)];
+            }
+            if let Fault::Node { node, fault: NodeFault::Start | NodeFault::Restart } = inject.fault {
+                self.end_silence(node);
             }
             if let Some(command) = lifecycle_command(&inject.fault) {
                 self.backend.command(command);
@@ -48,7 +53,7 @@ impl<T: Backend> Runner<T> {
             }
             self.backend.command(Command::Inject { id, fault: Box::new(inject.fault.clone()) });
             if let Some(rejection) = self.backend.take_rejected_faults().pop() {
-                return vec![Failure::new(inject.fault.to_string(), "a valid fault", rejection)];
+                return vec![Failure::new(inject.fault.describe(), "a valid fault", rejection)];
             }
             self.faults.push(InjectedFault {
                 id,
@@ -58,6 +63,15 @@ impl<T: Backend> Runner<T> {
             });
         }
         Vec::new()
+    }
+
+    /// Reconnects a node to the network after a silent power loss.
+    fn end_silence(&mut self, node: NodeId) {
+        let silence = Fault::Network(NetworkFault::silence(node));
+        let is_silence = |id: &FaultId| self.status(*id).is_some_and(|it| it.armed && it.fault == silence);
+        if let Some(id) = self.faults.iter().map(|fault| fault.id).find(is_silence) {
+            self.backend.command(Command::Heal(id));
+        }
     }
 
     /// Heals the faults with these names, or all faults if `names` is empty.
@@ -149,8 +163,8 @@ impl<T: Backend> Runner<T> {
                 continue;
             }
             let subject = match &fault.name {
-                Some(name) => format!("fault `{name}` ({}) of line {}", status.fault, fault.line),
-                None => format!("fault ({}) of line {}", status.fault, fault.line),
+                Some(name) => format!("fault `{name}` ({}) of line {}", status.fault.describe(), fault.line),
+                None => format!("fault ({}) of line {}", status.fault.describe(), fault.line),
             };
             if fault.name.is_none()
                 || failures.iter().all(|failure| {
@@ -162,11 +176,24 @@ impl<T: Backend> Runner<T> {
                 failures.push(Failure::new(
                     subject,
                     "it fires at least once, or has `may-not-fire=#true`",
-                    "it never fired",
+                    format!("it never fired{}", self.missing_topic_hint(&status.fault).unwrap_or_default()),
                 ));
             }
         }
         failures
+    }
+
+    /// Returns a hint if a request fault names a topic that does not exist, as after a typo.
+    fn missing_topic_hint(&self, fault: &Fault) -> Option<String> {
+        let Fault::Request(fault) = fault else { return None };
+        let (topic, topics) = (fault.on.topic.as_ref()?, self.backend.topics());
+        // Without a running controller, the topics are unknown.
+        if topics.contains_key(topic) || self.backend.metadata(|_| ()).is_none() {
+            return None;
+        }
+        let suggestion = nearest(topic, topics.keys().map(|name| &**name));
+        let suggestion = suggestion.map(|name| format!("; did you mean `{name}`?")).unwrap_or_default();
+        Some(format!(", and topic `{topic}` does not exist{suggestion}"))
     }
 
     /// Returns `true` if the fault, or another with the same name, has fired.

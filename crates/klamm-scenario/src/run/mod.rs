@@ -3,6 +3,7 @@
 mod check;
 mod consumer;
 mod epochs;
+mod fail_over;
 mod faults;
 mod groups;
 mod hanging;
@@ -31,7 +32,7 @@ use std::time::Duration;
 
 use klamm_common::{NodeId, Rng, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
-use klamm_wire::{ApiKey, Request};
+use klamm_wire::{ApiKey, ErrorCode, Request};
 use klamm_world::{Command, Fault, LinkSettings};
 
 use self::consumer::Consumer;
@@ -43,7 +44,7 @@ use crate::backend::{Backend, RequestOutcome};
 
 use crate::plan::{ClusterSpec, Plan, PlannedStep, Run};
 use crate::report::{ClientResult, Failure, Report, TimelineEntry};
-use crate::step::{AdminOp, Step, Wait, When};
+use crate::step::{AdminOp, Resource, Step, Wait, When};
 
 pub use self::incremental::IncrementalRunner;
 pub use self::open::{OpenError, OpenOptions};
@@ -192,7 +193,7 @@ struct Runner<T> {
     producers: SortedMap<String, Producer>,
     consumers: SortedMap<String, Consumer>,
     next_client: u32,
-    client_results: Vec<String>,
+    client_results: Vec<ClientResult>,
     faults: Vec<InjectedFault>,
     /// The line number of the current step.
     line: usize,
@@ -225,6 +226,12 @@ impl Report {
 impl Failure {
     fn new(spec: impl Into<String>, expected: impl Into<String>, actual: impl Into<String>) -> Self {
         Self { subject: spec.into(), expected: expected.into(), actual: actual.into(), explanation: None }
+    }
+
+    /// Creates a failure for a request whose result, an error name, is not the expected one.
+    fn of_result(subject: impl Into<String>, expected: &str, actual: &str) -> Self {
+        let describe = |error| if error == ErrorCode::None.name() { "success" } else { error };
+        Self::new(subject, describe(expected), describe(actual))
     }
 }
 
@@ -363,11 +370,8 @@ impl<T: Backend> Runner<T> {
                     .and_then(|position| position.error.clone())
                     .unwrap_or_else(|| "PENDING".to_owned());
                 if error != spec.error {
-                    return vec![Failure::new(
-                        format!("{} reads {}", spec.client, spec.partition),
-                        spec.error.clone(),
-                        error,
-                    )];
+                    let subject = format!("{} reads {}", spec.client, spec.partition);
+                    return vec![Failure::of_result(subject, &spec.error, &error)];
                 }
             }
             Step::ListOffsets(spec) => {
@@ -417,8 +421,8 @@ impl<T: Backend> Runner<T> {
                 if at < now {
                     return vec![Failure::new(
                         "time",
-                        format!("at most {time:?}"),
-                        format!("already {:?}", now.since(self.started_at)),
+                        format!("at most {}", observe::time(*time)),
+                        format!("already {}", observe::time(now.since(self.started_at))),
                     )];
                 }
                 if !self.jump_clock(at.since(now)) {
@@ -433,6 +437,12 @@ impl<T: Backend> Runner<T> {
             }
             Step::Inject(all) => {
                 let failures = self.inject(all);
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::FailOver(partition) => {
+                let failures = self.fail_over(partition);
                 if !failures.is_empty() {
                     return failures;
                 }
@@ -477,19 +487,21 @@ impl<T: Backend> Runner<T> {
             }
             Step::Admin { op, error, wait: true } => {
                 let (actual, message) = self.admin(op);
-                let message = message.map(|message| format!(": {message}")).unwrap_or_default();
-                self.client_results.push(format!("{actual}{message}"));
+                let result = result_lines::admin_result(&actual, message.as_deref());
+                let detailed = if actual == ErrorCode::None.name() { &actual } else { &result.legacy_text };
+                let failure = Failure::of_result("the result", error, detailed);
+                self.client_results.push(result);
                 if actual != *error {
-                    return vec![Failure::new("the result", error.clone(), format!("{actual}{message}"))];
+                    return vec![failure];
                 }
                 // Let the change propagate to all reachable nodes before the next step.
                 self.run_for(self.backend.propagation_delay());
             }
             Step::AbortTransaction { partition, start, error } => {
                 let actual = self.abort_hanging_transaction(partition, *start);
-                self.client_results.push(actual.clone());
+                self.client_results.push(result_lines::admin_result(&actual, None));
                 if actual != *error {
-                    return vec![Failure::new("the result", error.clone(), actual)];
+                    return vec![Failure::of_result("the result", error, &actual)];
                 }
             }
             Step::Expect { when, all } => return self.expect(*when, all),
@@ -534,7 +546,10 @@ impl<T: Backend> Runner<T> {
             let leader = status.and_then(|status| status.leader);
             brokers.sort_by_key(|broker| Some(*broker) != leader);
         }
-        if let AdminOp::Metadata { broker: Some(requested), .. } = op {
+        // A broker validates its own configuration, and rejects a request for another broker's.
+        if let AdminOp::Metadata { broker: Some(requested), .. }
+        | AdminOp::AlterConfig { resource: Resource::Broker(Some(requested)), .. } = op
+        {
             brokers.retain(|broker| broker == requested);
         }
         self.send_admin_to(brokers, (key, version, request))
@@ -546,7 +561,7 @@ impl<T: Backend> Runner<T> {
         brokers: Vec<NodeId>,
         (key, version, request): (ApiKey, i16, Request),
     ) -> (String, Option<String>) {
-        for broker in brokers {
+        for &broker in &brokers {
             let ticket = self.backend.send(ADMIN_CLIENT, broker, key, version, request.clone());
             if let Some(response) = self.await_response(ticket)
                 && !matches!(response, RequestOutcome::Disconnected)
@@ -554,7 +569,11 @@ impl<T: Backend> Runner<T> {
                 return requests::admin_result(&response);
             }
         }
-        ("DISCONNECTED".to_owned(), Some("no broker responded".to_owned()))
+        let message = match brokers[..] {
+            [only] => format!("broker {only} did not respond"),
+            _ => "no broker responded".to_owned(),
+        };
+        ("DISCONNECTED".to_owned(), Some(message))
     }
 
     /// Sends an admin request to the first reachable broker without waiting for the response.
@@ -568,8 +587,10 @@ impl<T: Backend> Runner<T> {
         })
     }
 
-    /// Allocates a client with its own connections, for a request that must not block others.
-    const fn temporary_client(&mut self) -> u32 {
+    /// Allocates an admin client with its own connections, for a request that must not block
+    /// others.
+    fn temporary_client(&mut self) -> u32 {
+        self.backend.add_admin_client(self.next_client);
         self.next_client += 1;
         self.next_client - 1
     }
@@ -619,7 +640,7 @@ impl<T: Backend> Runner<T> {
     fn take_client_results(&mut self) -> Vec<ClientResult> {
         let mut client_results: Vec<_> =
             self.producers.values_mut().flat_map(Producer::take_results).collect();
-        client_results.extend(self.client_results.drain(..).map(ClientResult::from));
+        client_results.append(&mut self.client_results);
         client_results
     }
 

@@ -11,7 +11,7 @@ use super::{Runner, line_of};
 use crate::backend::Backend;
 use crate::error::{ScenarioError, ScenarioErrors};
 use crate::plan::Symbols;
-use crate::plan::fragment::{self, LiveState, PlannedLine};
+use crate::plan::fragment::{self, Fragment, LiveState};
 use crate::report::{Failure, State, TimelineEntry};
 use crate::step::Step;
 
@@ -57,18 +57,19 @@ impl<T: Backend> Session<T> {
     ///
     /// Returns all errors in the script. In that case nothing was run.
     pub fn run_steps(&mut self, name: &str, text: &str) -> Result<Vec<TimelineEntry>, ScenarioErrors> {
-        let parts = fragment::plan(name, text, &self.names, &self.live_state())?;
-        Ok(self.execute(text, parts))
+        let fragment = fragment::plan(name, text, &self.names, self.live_state())?;
+        Ok(self.execute(text, fragment))
     }
 
-    fn execute(&mut self, text: &str, parts: Vec<PlannedLine>) -> Vec<TimelineEntry> {
+    fn execute(&mut self, text: &str, fragment: Fragment) -> Vec<TimelineEntry> {
         let mut entries = Vec::new();
-        for part in parts {
-            self.names = part.names;
-            for planned in &part.steps {
+        let mut lines_started = 0;
+        'lines: for steps in &fragment.steps {
+            lines_started += 1;
+            for planned in steps {
                 let now = self.runner.backend.now();
                 if self.runner.backend.is_cancelled(now) {
-                    return entries;
+                    break 'lines;
                 }
                 self.runner.line = line_of(text, planned);
                 let failures = self.runner.step(&planned.step);
@@ -81,10 +82,11 @@ impl<T: Backend> Session<T> {
                 }
                 entries.push(entry);
                 if failed {
-                    return entries;
+                    break 'lines;
                 }
             }
         }
+        self.names = fragment.names_after(lines_started);
         entries
     }
 
@@ -99,9 +101,12 @@ impl<T: Backend> Session<T> {
         name: &str,
         text: &str,
     ) -> Result<(Vec<TimelineEntry>, Vec<FaultId>), ScenarioErrors> {
-        let parts = fragment::plan(name, text, &self.names, &self.live_state())?;
-        let non_faults = parts.iter().flat_map(|part| &part.steps).filter(|planned| {
-            !matches!(planned.step, Step::Inject(_) | Step::Link { .. } | Step::Stop(_) | Step::Note(_))
+        let fragment = fragment::plan(name, text, &self.names, self.live_state())?;
+        let non_faults = fragment.steps.iter().flatten().filter(|planned| {
+            !matches!(
+                planned.step,
+                Step::Inject(_) | Step::Link { .. } | Step::Stop(_) | Step::FailOver(_) | Step::Note(_)
+            )
         });
         let diagnostic = |planned: &crate::plan::PlannedStep| {
             ScenarioError::new("this step does not inject a fault", planned.span, "not a fault").help(
@@ -114,7 +119,7 @@ impl<T: Backend> Session<T> {
             return Err(ScenarioErrors::new(name, text, diagnostics));
         }
         let before = self.runner.faults.len();
-        let entries = self.execute(text, parts);
+        let entries = self.execute(text, fragment);
         Ok((entries, self.runner.faults_from(before)))
     }
 

@@ -34,12 +34,26 @@ fn list_offsets_checks_leader_response() {
     );
     assert_eq!(
         failure_of(&format!("{head}list-offsets c broker=2")),
-        "offset lookup for t-0 (latest): expected NONE, actual NOT_LEADER_OR_FOLLOWER"
+        "offset lookup for t-0 (latest): expected success, actual NOT_LEADER_OR_FOLLOWER"
     );
     // The consumer gets the leader from another broker.
     assert_passes(&format!(
         "{head}consumer q request-timeout=2s\nmove-leader t-0 2\npause 1\nlist-offsets q offset=2"
     ));
+}
+
+#[test]
+fn silent_power_loss_makes_a_producer_time_out_and_ends_at_the_start() {
+    let lines = |option: &str| {
+        format!(
+            "topic t replicas=\"1,2,3\"\nproducer p retries=0 request-timeout=3s\nproduce p a\n\
+             power-loss 1 {option}\nsend p b\nadvance 4s\n\
+             expect {{ result p b error=REQUEST_TIMED_OUT; }}\n\
+             start 1\nexpect-eventually within=60s {{ partition t-0 isr=\"1,2,3\" leader=2; }}"
+        )
+    };
+    assert_passes(&lines("silent=#true").replace("start 1", "advance 10s\nstart 1"));
+    assert!(failure_of(&lines("")).contains("expected REQUEST_TIMED_OUT"));
 }
 
 #[test]
@@ -69,7 +83,7 @@ fn load_runs_in_background_of_steps() {
     );
     let text: Vec<_> =
         report.entries.iter().flat_map(|entry| &entry.client_results).map(|result| &result.text).collect();
-    assert_eq!(text, ["p's load: 1 NONE", "p's load: 99 NONE"]);
+    assert_eq!(text, ["p's load: 1 record acknowledged", "p's load: 99 records acknowledged"]);
 }
 
 #[test]
@@ -190,4 +204,79 @@ fn fault_rejects_an_action_given_under_both_names() {
     let errors =
         check("a.kdl", "scenario \"A\"\nfault Produce delay-response=1s delay-answer=2s\n").unwrap_err();
     assert_eq!(errors.iter().next().unwrap().message, "`fault` requires exactly one action");
+}
+
+#[test]
+fn fail_over_elects_the_next_replica_immediately() {
+    let head = "topic t replicas=\"2,3,1\"\nproducer p\nproduce p a\n";
+    let report = assert_passes(&format!("{head}fail-over t-0"));
+    let [.., before, after] = &report.entries[..] else { panic!("too few entries") };
+    assert_eq!(after.client_results, ["t-0 failed over from broker 2 to broker 3".to_owned().into()]);
+    assert_eq!(after.at, before.at);
+    assert_passes(&format!(
+        "{head}fail-over t-0\nstart 2\nsettle\nexpect {{ partition leader=3; log 2 a; }}"
+    ));
+    assert_passes(&format!("{head}pause 2\nfail-over t-0\nstart 2\npause 2"));
+}
+
+#[test]
+fn fail_over_fails_if_no_replica_takes_over() {
+    assert_eq!(
+        failure_of("topic t replicas=\"1,2\"\nstop 2\nfail-over t-0"),
+        "failover of t-0: expected a new leader, actual cannot fail over t-0: no replica can take over from \
+         broker 1; wait until another replica is running and in the ISR"
+    );
+    assert_eq!(
+        failure_of("topic t replicas=\"1,2\"\ncut 2 100\nfail-over t-0"),
+        "failover of t-0: expected a new leader, actual broker 1 has crashed, but no replica took over \
+         within 30.000s"
+    );
+}
+
+#[test]
+fn start_of_a_broker_that_fail_over_did_not_crash_fails() {
+    assert!(
+        failure_of("topic t replicas=\"1,2\"\nfail-over t-0\nstart 2").contains("node 2 is already running")
+    );
+}
+
+#[test]
+fn request_fault_may_name_a_partition_that_is_created_later() {
+    assert_passes(
+        "fault Produce of=late-0 error=INVALID_RECORD\ncreate-topic late\nproducer p\n\
+         produce p a error=INVALID_RECORD",
+    );
+    assert!(check("a.kdl", "scenario \"A\"\ntopic t\nfault Produce of=never-0 do=drop\n").is_err());
+}
+
+#[test]
+fn alter_config_is_sent_to_the_broker_that_it_names() {
+    // Only broker 2 gets the lower limit, so only its partition rejects the record.
+    assert_passes(
+        "topic t replicas=\"2\"\ntopic u replicas=\"1\"\nproducer p\n\
+         alter-config broker=2 message.max.bytes=10\n\
+         produce p a to=t-0 error=MESSAGE_TOO_LARGE\nproduce p b to=u-0",
+    );
+    assert_eq!(
+        failure_of("crash 3\nalter-config broker=3 log.cleaner.threads=2"),
+        "the result: expected success, actual DISCONNECTED: broker 3 did not respond"
+    );
+    let errors =
+        check("a.kdl", "scenario \"A\"\ntopic t\nalter-config t broker=2 retention.ms=1").unwrap_err();
+    assert_eq!(errors.iter().next().unwrap().message, "cannot alter a broker and a topic in one step");
+}
+
+#[test]
+fn failed_log_expectations_name_offsets_and_epochs() {
+    let head = "topic t\nproducer p\nproduce p a b\nmove-leader t-0 2\nproduce p c\nsettle\n";
+    assert_eq!(
+        failure_of(&format!("{head}expect {{ log 1 \"a@0\" \"b@0\" x; }}")),
+        "log of t-0 on broker 1: expected a b (epoch 0), x, \
+         actual a b (epoch 0, offsets 0 to 1), c (epoch 1, offset 2)"
+    );
+    assert_eq!(
+        failure_of(&format!("{head}expect {{ replica 2 epochs=\"0@0\"; }}")),
+        "replica of t-0 on broker 2: expected epochs 0 from offset 0, \
+         actual epochs 0 from offset 0, 1 from offset 2"
+    );
 }

@@ -1,77 +1,109 @@
-//! Stops and starts a server's nodes, individually or all together.
+//! Stops and starts individual nodes.
 
 use std::time::Duration;
 
 use klamm_common::NodeId;
-use klamm_world::{Command, Fault, FaultError, FaultId};
+use klamm_world::Command;
+use klamm_world::fault::NetworkFault;
 use tokio::time::timeout;
 
-use super::{Core, NodeError, listen};
-use crate::driver::State;
-use crate::net::added_controller::UnassignedListener;
-use crate::runtime;
+use super::{Core, Server};
+use crate::runtime::enter;
 
 /// Timeout for a broker's controlled shutdown, in real time. After that it is killed.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
-/// Real-time interval at which the clock is advanced during shutdown.
-const FAST_FORWARD_INTERVAL: Duration = Duration::from_millis(100);
-/// The amount by which the clock is advanced each time.
-const FAST_FORWARD_STEP: Duration = Duration::from_secs(1);
+
+/// An error from stopping or starting a node.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum NodeError {
+    /// The cluster has no node with this id.
+    #[error("node {0} does not exist")]
+    Unknown(i32),
+    /// The node failed to restart.
+    #[error("node {node} did not start: {message}")]
+    Failed {
+        /// The node id.
+        node: i32,
+        /// The node's error message.
+        message: String,
+    },
+    /// The cluster has stopped or has had a fatal error.
+    #[error("the cluster is no longer running: {0}")]
+    Dead(String),
+}
+
+impl Server {
+    /// Shuts a node down gracefully. A broker first hands over its leaderships (controlled
+    /// shutdown). Returns once the node is down and its port is closed.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the node does not exist.
+    pub async fn stop_node(&self, node: i32) -> Result<(), NodeError> {
+        let id = self.check_node(node)?;
+        enter(self.core.stop_node(id)).await
+    }
+
+    /// Kills a node's process. No leaderships are handed over, and written data survives.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the node does not exist.
+    pub async fn crash_node(&self, node: i32) -> Result<(), NodeError> {
+        let id = self.check_node(node)?;
+        enter(self.core.take_down(id, Command::Crash(id))).await
+    }
+
+    /// Simulates a power loss on a node. Flushed data survives.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the node does not exist.
+    pub async fn power_loss(&self, node: i32) -> Result<(), NodeError> {
+        let id = self.check_node(node)?;
+        enter(self.core.take_down(id, Command::PowerLoss(id))).await
+    }
+
+    /// Simulates a power loss after which nothing responds. Connections stay open and new ones
+    /// time out, until the node is started or its [silence](NetworkFault::silence) is healed.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the node does not exist.
+    pub async fn silent_power_loss(&self, node: i32) -> Result<(), NodeError> {
+        let id = self.check_node(node)?;
+        self.core.driver.with("command", |state| {
+            if state.world.is_up(id) && state.inject(NetworkFault::silence(id).into()).is_ok() {
+                state.command(Command::PowerLoss(id));
+            }
+        });
+        enter(self.core.until_down(id)).await
+    }
+
+    /// Restarts a stopped node with its previous disk and port. Returns once it accepts
+    /// connections, at which point it may still be fenced.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the node does not exist or fails to start, such as when another
+    /// process has taken its port.
+    pub async fn start_node(&self, node: i32) -> Result<(), NodeError> {
+        let id = self.check_node(node)?;
+        enter(self.core.start_node(id)).await
+    }
+
+    fn check_node(&self, node: i32) -> Result<NodeId, NodeError> {
+        let id = NodeId(node);
+        let known = self.core.endpoints.iter().any(|endpoint| endpoint.id == node)
+            || self.core.controllers().contains(&id);
+        known.then_some(id).ok_or(NodeError::Unknown(node))
+    }
+}
 
 impl Core {
     /// Returns the controllers, including those added after startup.
     pub(super) fn controllers(&self) -> Vec<NodeId> {
         self.driver.inspect("controllers", |state| state.world.settings().controllers.clone())
-    }
-
-    pub(super) async fn stop(&self) {
-        self.end_recording().await;
-        // Stop all brokers together. One at a time, each would wait for the others to learn the new
-        // leaders. Broker 1 goes last and so stays in the ISR, in case the next start has fewer
-        // brokers.
-        self.driver.with("command", |state| {
-            for endpoint in self.endpoints.iter().rev() {
-                state.command(Command::Stop(NodeId(endpoint.id)));
-            }
-        });
-        let all = async {
-            for endpoint in &self.endpoints {
-                // An error means that the cluster has already stopped.
-                let _ = self.stop_node(NodeId(endpoint.id)).await;
-            }
-            for controller in self.controllers() {
-                let _ = self.stop_node(controller).await;
-            }
-        };
-        tokio::select! {
-            () = all => {}
-            () = self.fast_forward() => {}
-        }
-    }
-
-    /// Speeds up the cluster clock during shutdown. Otherwise the brokers would wait for the
-    /// session of a killed broker to expire before they stop.
-    async fn fast_forward(&self) {
-        loop {
-            tokio::time::sleep(FAST_FORWARD_INTERVAL).await;
-            self.driver.advance(FAST_FORWARD_STEP, || true);
-        }
-    }
-
-    /// Finishes the recording, which covers the run but not the shutdown.
-    pub(super) async fn end_recording(&self) {
-        if !self.driver.inspect("recording", |state| state.recorder.is_some()) {
-            return;
-        }
-        let driver = self.driver.clone();
-        // This blocks on file I/O.
-        let _ = runtime::handle().spawn_blocking(move || driver.end_recording()).await;
-    }
-
-    /// Closes every listener and connection, and stops every task.
-    pub(super) fn tear_down(&self) {
-        self.driver.with("tear down", State::close_all);
-        self.stop.send_replace(true);
     }
 
     pub(super) async fn stop_node(&self, id: NodeId) -> Result<(), NodeError> {
@@ -85,19 +117,32 @@ impl Core {
 
     pub(super) async fn take_down(&self, id: NodeId, command: Command) -> Result<(), NodeError> {
         self.driver.with("command", |state| state.command(command));
+        self.until_down(id).await
+    }
+
+    async fn until_down(&self, id: NodeId) -> Result<(), NodeError> {
         self.until_up(id, false).await?;
         self.until_listening(id, false).await;
         Ok(())
     }
 
     pub(super) async fn start_node(&self, id: NodeId) -> Result<(), NodeError> {
-        self.driver.with("command", |state| {
-            state.failures.remove(&id);
-            state.command(Command::Start(id));
-        });
+        self.driver.with("command", |state| state.command(Command::Start(id)));
         self.until_up(id, true).await?;
-        self.until_listening(id, true).await;
-        Ok(())
+        self.until_accepting(id).await
+    }
+
+    /// Waits until a node that has just started accepts connections, or is down again.
+    pub(super) async fn until_accepting(&self, id: NodeId) -> Result<(), NodeError> {
+        let stopped = self.driver.wait_for("node", |state| {
+            (!state.world.is_up(id) || state.dead().is_some()).then(|| state.failures.remove(&id))
+        });
+        let failure = tokio::select! {
+            biased;
+            failure = stopped => failure,
+            () = self.until_listening(id, true) => None,
+        };
+        failure.map_or(Ok(()), |message| Err(NodeError::Failed { node: id.0, message }))
     }
 
     async fn until_up(&self, id: NodeId, up: bool) -> Result<(), NodeError> {
@@ -115,30 +160,11 @@ impl Core {
             .await
     }
 
-    async fn until_listening(&self, id: NodeId, listening: bool) {
+    pub(super) async fn until_listening(&self, id: NodeId, listening: bool) {
         let all = self.is_listening.lock().clone();
         for (_, mut is_listening) in all.into_iter().filter(|(node, _)| *node == id) {
             // An error means that the listener task has exited and closed its socket.
             let _ = is_listening.wait_for(|now| *now == listening).await;
         }
-    }
-
-    /// Opens a listener for a new controller, and injects the `fault` that starts it.
-    pub(super) fn add_controller(&self, node: NodeId, fault: Fault) -> Result<FaultId, FaultError> {
-        let failed = |error| FaultError::Senseless(format!("controller {node} cannot listen: {error}"));
-        let UnassignedListener { address, socket, reservation } =
-            self.controller_listeners.open().map_err(failed)?;
-        let id = self.driver.with("fault", |state| {
-            state.world.check_fault(&fault)?;
-            state.command(Command::SetControllerAddress { node, address });
-            state.inject(fault)
-        })?;
-        if let Some(alive) = self.controller_listeners.alive.upgrade() {
-            let listener =
-                listen(&self.driver, vec![(node, socket, self.controller_listeners.limits)], &alive);
-            self.is_listening.lock().extend(listener);
-            self.ports.lock().extend(reservation);
-        }
-        Ok(id)
     }
 }

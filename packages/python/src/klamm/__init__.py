@@ -2,8 +2,7 @@
 
 with klamm.Cluster(topics=["orders:6:3"]) as cluster:
     connect_to(cluster.bootstrap_servers)
-    cluster.broker(1).crash()
-    cluster.clock.advance("10s")
+    new_leader = cluster.fail_over("orders", 0)
 """
 
 from typing import TYPE_CHECKING

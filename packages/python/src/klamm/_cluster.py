@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import json
 import os
 import sys
@@ -15,7 +16,7 @@ from types import TracebackType
 from typing import Any, Literal, TypeVar
 
 from klamm import _binary, _report
-from klamm._api import Api
+from klamm._api import Api, call_timeout
 from klamm._clock import Clock
 from klamm._errors import (
     BrokerIdNotRegisteredError,
@@ -23,9 +24,11 @@ from klamm._errors import (
     ExpectationError,
     InvalidStepsError,
     KlammError,
+    KlammWarning,
     RefusedError,
 )
 from klamm._faults import Faults, Requests
+from klamm._generated import Expected, Kept, Placed
 from klamm._line import Line, Scalar, Time, as_time, seconds
 from klamm._node import Node
 from klamm._process import Process
@@ -52,7 +55,7 @@ class Cluster:
     topics: topics to create: `"orders"`, `"orders:6"` (partitions) or `"orders:6:3"` (replicas)
     config: Kafka server properties, set on every node
     kafka_version: the Kafka version to emulate, such as `"3.6"`
-    era: legacy behaviors of older Kafka versions: `"NAME"`, `"NAME=on"` or `"NAME=off"`
+    legacy_behavior: behaviors of older Kafka versions: `"NAME"`, `"NAME=on"` or `"NAME=off"`
     racks: the rack of each broker, in order
     properties: a Kafka `server.properties` file to load
     first_broker_id: the first broker's ID; the others are numbered consecutively
@@ -69,6 +72,11 @@ class Cluster:
         in front of. Can be combined only with `port`, `host` and `advertise`
     """
 
+    # In a pytest test, the `klamm` fixture hides the module that exports these.
+    expected = Expected
+    kept = Kept
+    placed = Placed
+
     def __init__(
         self,
         *,
@@ -77,7 +85,7 @@ class Cluster:
         topics: Sequence[str] = (),
         config: Mapping[str, Scalar] | None = None,
         kafka_version: str | None = None,
-        era: Sequence[str] = (),
+        legacy_behavior: Sequence[str] = (),
         racks: Sequence[str] = (),
         properties: str | os.PathLike[str] | None = None,
         first_broker_id: int | None = None,
@@ -90,9 +98,12 @@ class Cluster:
         record: str | os.PathLike[str] | None = None,
         trace_file: str | os.PathLike[str] | None = None,
         upstream: str | None = None,
+        era: Sequence[str] = (),
     ) -> None:
-        if isinstance(topics, str):
-            raise TypeError(f"topics must be a list of strings: [{topics!r}]")
+        lists = {"topics": topics, "legacy_behavior": legacy_behavior, "era": era}
+        for name, value in lists.items():
+            if isinstance(value, str):
+                raise TypeError(f"{name} must be a list of strings: [{value!r}]")
         settings = {
             "--brokers": brokers,
             "--controllers": controllers,
@@ -112,7 +123,7 @@ class Cluster:
             settings = {"--upstream": upstream, **_of_proxy(settings)}
         given = [f"{name}={value}" for name, value in settings.items() if value is not None]
         given += [f"--topic={topic}" for topic in topics]
-        given += [f"--era={switch}" for switch in era]
+        given += [f"--legacy-behavior={switch}" for switch in (*era, *legacy_behavior)]
         given += [f"--user={name}:{password}" for name, password in (users or {}).items()]
         given += [f"--config={key}={_plain(value)}" for key, value in (config or {}).items()]
         self._arguments = given
@@ -125,10 +136,13 @@ class Cluster:
         """Starts the cluster and waits until it is ready."""
         if self._process is not None:
             raise KlammError("the cluster is already running")
+        timeout = call_timeout()
         process = Process.start(_binary.find(), self._arguments, self._writes)
         self._process = process
-        self._connection = Api(process.ready["http"], process.status)
+        self._connection = Api(process.ready["http"], process.status, timeout)
         try:
+            for warning in process.warnings:
+                warnings.warn(warning, KlammWarning, stacklevel=2)
             _check_version(self._api.get("cluster")["klamm_version"])
         except BaseException:
             self.abandon()
@@ -156,6 +170,8 @@ class Cluster:
 
     def abandon(self) -> None:
         """Stops the cluster without checking for unfired faults."""
+        if log := self._take_log():
+            print(log, file=sys.stderr)
         if self._process is not None:
             self._process.end()
         self._process = None
@@ -175,6 +191,10 @@ class Cluster:
         if self._process is None or not self._process.reports:
             return None
         return _report.save(self._api, test, said)
+
+    def _take_log(self) -> str:
+        """Returns the warnings and errors that klamm has logged since the last call."""
+        return "" if self._process is None else self._process.take_log()
 
     def __enter__(self) -> Cluster:
         return self if self._process is not None else self.start()
@@ -238,18 +258,18 @@ class Cluster:
         """The base URL of the control API, which is described at `/v1/openapi.json`."""
         return self._api.address
 
-    def broker(self, broker: int) -> Node:
-        """Returns the broker with the given ID."""
+    def broker(self, broker: int | None) -> Node:
+        """Returns the broker with the given ID. `None`, the ID of no leader, raises an error."""
         return self._node(broker, "broker")
 
-    def controller(self, controller: int) -> Node:
+    def controller(self, controller: int | None) -> Node:
         """Returns the controller with the given ID (100, 101, ...)."""
         return self._node(controller, "controller")
 
-    def _node(self, node: int, role: str) -> Node:
+    def _node(self, node: int | None, role: str) -> Node:
         nodes = self._api.get("nodes")
         known_ids = [known["id"] for known in nodes if known["role"] == role]
-        if node not in known_ids:
+        if node is None or node not in known_ids:
             there = ", ".join(map(str, known_ids))
             message = f"unknown {role} {node}; known IDs: {there}"
             raise BrokerIdNotRegisteredError("BROKER_ID_NOT_REGISTERED", message, [])
@@ -279,6 +299,14 @@ class Cluster:
     def partition(self, topic: str, partition: int) -> Partition:
         """Returns the current state of a partition."""
         return Partition.of(self._api.get("topics", topic, "partitions", partition))
+
+    def fail_over(self, topic: str, partition: int) -> int:
+        """Crashes a partition's leader, has it fenced immediately, and returns the new leader's id.
+
+        The clock is not advanced. Raises `RefusedError`, without crashing a broker, if the
+        partition has no leader or no running replica can take over.
+        """
+        return int(self._api.post("topics", topic, "partitions", partition, "fail-over")["leader"])
 
     def metric(self, name: str, node: int | None = None) -> float:
         """Returns a metric of the cluster or one node by its Kafka name.
@@ -353,17 +381,18 @@ class Cluster:
     def wait_until(self, condition: Callable[[], T | None], timeout: Time = "30s") -> T:
         """Polls a condition in real time until it returns a truthy value, and returns that value.
 
-        `AssertionError` and `RefusedError` are retried until the timeout.
+        `AssertionError` and `RefusedError` are retried until the timeout. The condition must be
+        synchronous. In an async test, use `await asyncio.to_thread(cluster.wait_until, condition)`.
         """
-        end = time.monotonic() + seconds(timeout)
+        end = _real_time() + seconds(timeout)
         while True:
             why: Exception | None = None
             try:
-                if given := condition():
+                if given := _evaluate(condition):
                     return given
             except (AssertionError, RefusedError) as error:
                 why = error
-            if time.monotonic() >= end:
+            if _real_time() >= end:
                 reason = f": {why}" if why else ""
                 message = f"the condition was not met within {as_time(timeout)}{reason}"
                 raise ExpectationError(f"{message}\n{self.snapshot()}") from why
@@ -415,6 +444,29 @@ class Cluster:
             raise InvalidStepsError(error.error, message, error.mistakes) from None
 
 
+def _real_time() -> float:
+    """Returns monotonic seconds. Unlike `time.monotonic`, freezegun does not replace this clock."""
+    return time.clock_gettime(time.CLOCK_MONOTONIC)
+
+
+def _evaluate(condition: Callable[[], T]) -> T:
+    """Calls a condition, and rejects results that are truthy before they have been evaluated."""
+    result = condition()
+    if inspect.isawaitable(result):
+        if inspect.iscoroutine(result):
+            result.close()
+        raise TypeError(
+            "the condition returned an awaitable, which wait_until cannot await; pass a "
+            "synchronous function, and in an async test use "
+            "`await asyncio.to_thread(cluster.wait_until, condition)`"
+        )
+    if inspect.isgenerator(result) or inspect.isasyncgen(result):
+        raise TypeError(
+            "the condition returned a generator, which is always truthy; wrap it in list() or any()"
+        )
+    return result
+
+
 def _plain(value: Scalar) -> str:
     """Formats a configuration value in Kafka's syntax."""
     return str(value).lower() if isinstance(value, bool) else str(value)
@@ -436,5 +488,6 @@ def _check_version(of_binary: str) -> None:
             f"the klamm binary {_binary.find()} is version {of_binary}, and this package is "
             f"{of_package}: some features may fail. Install matching versions, "
             "or unset KLAMM to use the package's own binary",
+            KlammWarning,
             stacklevel=4,
         )

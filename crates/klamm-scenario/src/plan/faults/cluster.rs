@@ -16,6 +16,14 @@ impl Planner<'_> {
         self.inject_one(line, ClusterFault::Log { partition, work }.into())
     }
 
+    pub(super) fn fail_over(&mut self, line: &Line) -> Option<Step> {
+        let partition = self.partition_at(line, 0)?;
+        self.require_controller(line);
+        let candidates = self.names.replicas.get(&partition).unwrap_or(&self.names.brokers);
+        self.names.maybe_down.extend(candidates.iter().copied());
+        Some(Step::FailOver(partition))
+    }
+
     pub(super) fn set_isr(&mut self, line: &Line) -> Option<Step> {
         let partition: TopicPartition = self.partition_at(line, 0)?;
         self.require_controller(line);

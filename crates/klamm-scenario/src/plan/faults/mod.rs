@@ -52,11 +52,11 @@ impl Planner<'_> {
                 self.inject_one(line, Fault::Node { node, fault: NodeFault::Fence })?
             }
             "wrong-certificate" => self.certificate_fault_step(line)?,
-            "slow" | "jump" | "drift" | "skew" => self.clock_fault(line)?,
+            "slow" | "clock-jump" | "drift" | "skew" => self.clock_fault(line)?,
             "cut" => self.cut(line)?,
             "partition-network" => self.partition_network(line)?,
             "delay-link" => self.delay_link(line)?,
-            "reset" => {
+            "reset-connections" => {
                 let link = self.link_of(line)?;
                 self.inject_one(line, NetworkFault::Reset { link }.into())?
             }
@@ -70,6 +70,7 @@ impl Planner<'_> {
                 self.check_may_host(to, &partition, line.args.get(1)?.span);
                 self.inject_one(line, ClusterFault::MoveLeader { partition, to }.into())?
             }
+            "fail-over" => self.fail_over(line)?,
             "hold-isr" => {
                 let partition = self.partition_at(line, 0)?;
                 self.inject_one(line, ClusterFault::HoldIsr { partition }.into())?

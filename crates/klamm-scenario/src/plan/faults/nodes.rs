@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_world::Fault;
-use klamm_world::fault::{DiskFault, DiskScope, Keep, NodeFault, WrongCertificate};
+use klamm_world::fault::{DiskFault, DiskScope, Keep, NetworkFault, NodeFault, WrongCertificate};
 
 use crate::error::ScenarioError;
 use crate::line::{Line, Span};
@@ -29,7 +29,9 @@ impl Planner<'_> {
         let (down, paused) = (self.names.down.contains(&node), self.names.paused.contains(&node));
         let start_first = format!("start it first with `start {node}`");
         let problem = match fault {
-            NodeFault::Start if !down => Some(("is already running", "nothing to start", None)),
+            NodeFault::Start if !down && !self.names.maybe_down.contains(&node) => {
+                Some(("is already running", "nothing to start", None))
+            }
             NodeFault::Stop | NodeFault::Crash | NodeFault::PowerLoss | NodeFault::Pause if down => {
                 Some(("is already down", "invalid in this state", Some(start_first)))
             }
@@ -53,6 +55,9 @@ impl Planner<'_> {
         match fault {
             NodeFault::Start | NodeFault::Restart => {
                 self.names.down.remove(&node);
+                if self.names.maybe_down.remove(&node) {
+                    self.names.paused.remove(&node);
+                }
             }
             NodeFault::Stop | NodeFault::Crash | NodeFault::PowerLoss => {
                 self.names.down.insert(node);
@@ -84,7 +89,7 @@ impl Planner<'_> {
                 self.check_may_host(*node, &partition, span);
             }
             let Some(offset) = child.prop_int("below") else {
-                self.report_error("`keeps` requires `below`", child.span, "for example: below=5");
+                self.report_error("`survives` requires `below`", child.span, "for example: below=5");
                 continue;
             };
             let keep = match child.prop_int("torn-bytes").and_then(|bytes| u64::try_from(bytes).ok()) {
@@ -93,14 +98,16 @@ impl Planner<'_> {
             };
             all.extend(nodes.iter().map(|node| disk(*node, DiskScope::Partition(partition.clone()), keep)));
         }
-        let keeps = match line.prop_text("keeps").as_deref() {
+        // `keeps` is the old name.
+        let name = if line.get("survives").is_some() { "survives" } else { "keeps" };
+        let survives = match line.prop_text(name).as_deref() {
             None => None,
             Some("nothing") => Some(Keep::Nothing),
             Some("everything") => Some(Keep::Everything),
             Some(other) => {
-                let span = line.get("keeps")?.span;
+                let span = line.get(name)?.span;
                 let diagnostic =
-                    ScenarioError::new(format!("invalid value `{other}` for `keeps`"), span, "unknown");
+                    ScenarioError::new(format!("invalid value `{other}` for `{name}`"), span, "unknown");
                 self.diagnostics.push(
                     diagnostic
                         .help("use `nothing` or `everything`, or a block that lists the surviving records"),
@@ -108,8 +115,13 @@ impl Planner<'_> {
                 None
             }
         };
-        if let Some(keep) = keeps {
+        if let Some(keep) = survives {
             all.extend(nodes.iter().map(|node| disk(*node, DiskScope::Everything, keep)));
+        }
+        if line.prop_flag("silent").unwrap_or(false) {
+            let silence =
+                |node| Inject { name: None, fault: NetworkFault::silence(node).into(), may_not_fire: false };
+            all.extend(nodes.iter().copied().map(silence));
         }
         if let Step::Inject(losses) = self.each_node(line, NodeFault::PowerLoss) {
             all.extend(losses);
@@ -151,7 +163,7 @@ impl Planner<'_> {
         let millis = |time: Duration| i64::try_from(time.as_millis()).unwrap_or(i64::MAX);
         let fault = match (line.keyword.as_str(), line.prop_time("by"), line.prop_int("ppm")) {
             ("slow", Some(by), _) => Some(NodeFault::Slow { by }),
-            ("jump", Some(by), _) => Some(NodeFault::MonotonicClock { by }),
+            ("clock-jump", Some(by), _) => Some(NodeFault::MonotonicClock { by }),
             ("drift", _, Some(ppm)) => {
                 i32::try_from(ppm).ok().filter(|ppm| *ppm > -1_000_000).map(|ppm| NodeFault::Drift { ppm })
             }

@@ -1,14 +1,16 @@
 //! Plans request and response faults.
 
+use klamm_common::TopicPartition;
 use klamm_wire::api::APIS;
 use klamm_wire::{ErrorCode, StrBytes};
 use klamm_world::fault::{Chance, RequestAction, RequestMatch, RequestOrigin};
 
 use crate::error::ScenarioError;
-use crate::line::{Line, Value};
+use crate::line::{Line, Span, Value};
 use crate::plan::Planner;
 use crate::plan::values::LineValues;
 use crate::step::Step;
+use crate::syntax::validate::parse_partition;
 
 impl Planner<'_> {
     pub(super) fn request_fault(&mut self, line: &Line) -> Option<Step> {
@@ -63,10 +65,10 @@ impl Planner<'_> {
         }
         on.topic = line.prop_text("topic").map(StrBytes::from);
         if let (Some(topic), Some(value)) = (line.prop_text("topic"), line.get("topic")) {
-            self.check_topic_is_created(&topic, value.span);
+            self.check_topic_filter(&topic, value.span);
         }
         if line.get("of").is_some() {
-            on = on.topic_partition(&self.partition_prop(line, "of")?);
+            on = on.topic_partition(&self.partition_filter(line)?);
         }
         let count = |name: &str| line.prop_int(name).and_then(|count| u32::try_from(count).ok());
         if let Some(nth) = count("nth") {
@@ -88,6 +90,25 @@ impl Planner<'_> {
         };
         let action = self.action(line)?;
         self.inject_one(line, on.then(action).into())
+    }
+
+    /// Checks the topic that a request fault names. It need not exist yet: a file must create it on
+    /// some line, and in a running cluster any client may create it.
+    fn check_topic_filter(&mut self, topic: &str, span: Span) {
+        if !self.names.allows_name_reuse {
+            self.check_topic_is_created(topic, span);
+        }
+    }
+
+    /// Resolves the partition that a request fault names. Its topic need not exist yet.
+    fn partition_filter(&mut self, line: &Line) -> Option<TopicPartition> {
+        let text = line.prop_text("of")?;
+        let (topic, index) = parse_partition(&text)?;
+        if self.names.topics.contains_key(topic) {
+            return self.partition_prop(line, "of");
+        }
+        self.check_topic_filter(topic, line.get("of")?.span);
+        Some(TopicPartition::new(topic.to_owned(), index))
     }
 
     fn action(&mut self, line: &Line) -> Option<RequestAction> {
@@ -114,11 +135,10 @@ impl Planner<'_> {
                 }
             });
         }
-        actions.extend(
-            line.prop_text("answer").and_then(|error| ErrorCode::from_name(&error)).map(RequestAction::Error),
-        );
         actions.extend(line.prop_time("delay").map(RequestAction::Delay));
         // The second name in each pair is the old one.
+        let errors = ["error", "answer"].into_iter().filter_map(|name| line.prop_text(name));
+        actions.extend(errors.filter_map(|error| ErrorCode::from_name(&error)).map(RequestAction::Error));
         let delays = ["delay-response", "delay-answer"].into_iter().filter_map(|name| line.prop_time(name));
         actions.extend(delays.map(RequestAction::DelayAnswer));
         let lengths = ["truncate-response", "truncate"].into_iter().filter_map(count);
@@ -135,7 +155,9 @@ impl Planner<'_> {
                 line.span,
                 format!("found {}", actions.len()),
             )
-            .help("use one of: do, answer, delay, delay-response, truncate-response, corrupt-response, throttle"),
+            .help(
+                "use one of: do, error, delay, delay-response, truncate-response, corrupt-response, throttle",
+            ),
         );
         None
     }

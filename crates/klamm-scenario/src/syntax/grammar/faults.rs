@@ -46,20 +46,28 @@ pub(super) const KEYWORDS: &[Keyword] = &[
     Keyword {
         name: "power-loss",
         args: &[some("node", Kind::Node)],
-        props: &[prop(
-            "keeps",
-            Kind::Text,
-            "the unflushed data that survives in partitions not listed in the block: nothing or \
-             everything",
-        )],
+        props: &[
+            prop(
+                "survives",
+                Kind::Text,
+                "the unflushed data that survives in partitions not listed in the block: nothing or \
+                 everything",
+            ),
+            prop(
+                "silent",
+                Kind::Flag,
+                "leave connections open and unresponsive until the node starts, so that clients and \
+                 other nodes time out (default: #false)",
+            ),
+        ],
         block: Some(Scope::PowerLoss),
-        doc: "Simulates a power failure on nodes. Flushed data survives. Use `keeps` to choose which \
-             unflushed data survives; by default it is a random part, determined by the seed.",
-        example: "power-loss 2 {\n    keeps t-0 below=0\n}",
+        doc: "Simulates a power failure on nodes. Flushed data survives. Use `survives` to choose \
+             which unflushed data survives; by default it is a random part, determined by the seed.",
+        example: "power-loss 2 {\n    survives t-0 below=0\n}",
         ..DEFAULTS
     },
     Keyword {
-        name: "keeps",
+        name: "survives",
         scope: Scope::PowerLoss,
         args: &[arg("partition", Kind::Partition)],
         props: &[
@@ -71,7 +79,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             ),
         ],
         doc: "Specifies the records of a partition that survive the power loss: those below an offset.",
-        example: "produce p a b c\npower-loss 2 {\n    keeps t-0 below=2 torn-bytes=20\n}",
+        example: "produce p a b c\npower-loss 2 {\n    survives t-0 below=2 torn-bytes=20\n}",
         ..DEFAULTS
     },
     Keyword {
@@ -137,11 +145,11 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         ..DEFAULTS
     },
     Keyword {
-        name: "jump",
+        name: "clock-jump",
         args: &[arg("node", Kind::Node)],
         props: &[prop("by", Kind::Time, "the size of the jump")],
         doc: "Moves a node's monotonic clock forward, as if its machine had been suspended.",
-        example: "jump 2 by=10s",
+        example: "clock-jump 2 by=10s",
         ..DEFAULTS
     },
     Keyword {
@@ -231,11 +239,11 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         ..DEFAULTS
     },
     Keyword {
-        name: "reset",
+        name: "reset-connections",
         args: &[arg("from", Kind::Peer), arg("to", Kind::Peer)],
         props: &[MAY_NOT_FIRE],
         doc: "Resets all connections between two peers once. Both sides see the disconnect.",
-        example: "reset 1 2",
+        example: "reset-connections 1 2",
         ..DEFAULTS
     },
     Keyword {
@@ -269,7 +277,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             prop("first", Kind::Count, "affect only this many matching requests (default: all)"),
             prop("chance", Kind::Share, "affect each matching request with this probability"),
             prop("do", Kind::Text, "drop, drop-response, hold, hold-response, close-before or close-after"),
-            prop("answer", Kind::Error, "respond with this error without processing the request"),
+            prop("error", Kind::Error, "respond with this error without processing the request"),
             prop("delay", Kind::Time, "delay the request by this duration"),
             prop("delay-response", Kind::Time, "delay the response by this duration"),
             prop(
@@ -287,7 +295,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             MAY_NOT_FIRE,
         ],
         doc: "Injects a fault into the requests that match every given filter. Specify exactly one \
-             action: `do`, `answer`, `delay`, `delay-response`, `truncate-response`, \
+             action: `do`, `error`, `delay`, `delay-response`, `truncate-response`, \
              `corrupt-response` or `throttle`. Name the API as Kafka does, such as Produce, Fetch or \
              AlterPartition, or omit it to match all APIs.",
         example: "fault Produce to=1 nth=1 do=drop-response as=lost-ack\nsend p a\nadvance 1s\nheal lost-ack",
@@ -328,6 +336,15 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         doc: "Injects a disk fault on a node until it is healed. Specify exactly one of `full`, \
              `error`, `slow`, `lost` and `rot`.",
         example: "disk 1 full=#true as=full\nproducer q acks=1\nproduce q a error=KAFKA_STORAGE_ERROR",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "fail-over",
+        args: &[arg("partition", Kind::Partition)],
+        doc: "Crashes a partition's leader, makes the controller fence it immediately, and waits until \
+             another replica has taken over. Fails without a crash if the partition has no leader or no \
+             running replica can take over.",
+        example: "fail-over t-0",
         ..DEFAULTS
     },
     Keyword {

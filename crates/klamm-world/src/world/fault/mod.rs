@@ -4,6 +4,8 @@ mod breakpoint;
 mod check;
 mod cluster;
 mod disk;
+mod fail_over;
+mod idle;
 mod inject;
 mod network;
 mod node;

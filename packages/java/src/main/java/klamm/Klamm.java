@@ -23,9 +23,9 @@ public final class Klamm implements AutoCloseable {
   private final Api api;
   private volatile boolean stopped;
 
-  private Klamm(KlammProcess process) {
+  private Klamm(KlammProcess process, int timeoutSeconds) {
     this.process = process;
-    this.api = new Api(process);
+    this.api = new Api(process, timeoutSeconds);
   }
 
   /**
@@ -47,12 +47,18 @@ public final class Klamm implements AutoCloseable {
   public static Klamm start(Consumer<KlammOptions> options) {
     KlammOptions chosen = new KlammOptions();
     options.accept(chosen);
-    return start(chosen.arguments());
+    return start(chosen.arguments(), System.getenv());
   }
 
-  static Klamm start(List<String> arguments) {
-    Klamm klamm = new Klamm(KlammProcess.start(arguments, System.getenv()));
-    Client.checkVersion(klamm.api.get("/v1/cluster").get("klamm_version").text());
+  static Klamm start(List<String> arguments, Map<String, String> environment) {
+    int timeoutSeconds = Api.timeoutSeconds(environment);
+    Klamm klamm = new Klamm(KlammProcess.start(arguments, environment), timeoutSeconds);
+    try {
+      Client.checkVersion(klamm.api.get("/v1/cluster").get("klamm_version").text());
+    } catch (RuntimeException e) {
+      klamm.stop();
+      throw e;
+    }
     return klamm;
   }
 
@@ -167,6 +173,19 @@ public final class Klamm implements AutoCloseable {
    */
   public Partition partition(String topic, int partition) {
     return Partition.of(api.get(path(topic, partition)));
+  }
+
+  /**
+   * Crashes a partition's leader and has it fenced immediately. The clock is not advanced.
+   *
+   * @param topic the topic
+   * @param partition the partition index
+   * @return the new leader's node id, once that broker has taken over
+   * @throws KlammException without crashing a broker, if the partition has no leader or no running
+   *     replica can take over
+   */
+  public int failOver(String topic, int partition) {
+    return api.post(path(topic, partition) + "/fail-over").get("leader").id();
   }
 
   /**
@@ -461,6 +480,10 @@ public final class Klamm implements AutoCloseable {
     if (process.reports() && !stopped) {
       System.err.println("klamm: " + Report.save(api, System.getenv(), test, failure));
     }
+  }
+
+  Api api() {
+    return api;
   }
 
   boolean isStopped() {

@@ -69,10 +69,9 @@ class OrdersTest {
     try (Shop shop = new Shop(klamm.bootstrapServers())) {
       shop.order("tea");
       int leader = klamm.partition("orders", 0).leader();
-      klamm.broker(leader).crash();
+      int next = klamm.failOver("orders", 0);
       assertFalse(klamm.broker(leader).isUp());
-      klamm.clock().advance("10s");
-      klamm.waitUntil(() -> klamm.partition("orders", 0).leader() != leader, Duration.ofSeconds(10));
+      klamm.expect("partition orders-0 leader-epoch=1 leader=" + next);
       assertEquals(1, shop.order("cake"));
       klamm.broker(leader).start();
       klamm.expect("partition orders-0 isr=\"1,2,3\"", Duration.ofSeconds(30));

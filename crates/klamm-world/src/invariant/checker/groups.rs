@@ -168,7 +168,7 @@ impl Checker {
 
     /// Records activity for a member that joined, which may not have known its member id before.
     pub(super) fn on_member_joined(&mut self, group: &StrBytes, member: &StrBytes, at: Timestamp) {
-        self.coordinators.sessions.last_active(group, member, at);
+        self.coordinators.sessions.joined(group, member, at);
     }
 
     /// Records the member epoch that a heartbeat response returned.
@@ -310,13 +310,20 @@ impl Checker {
             if !available {
                 continue;
             }
-            let Some((_, _, inspection)) = self.inspect_current(world, &group) else {
+            let Some((_, coordinator, inspection)) = self.inspect_current(world, &group) else {
                 let detail = "the coordinator has not loaded the group".to_owned();
                 report.violation(l08_groups::L8, &group, detail);
                 continue;
             };
             let members: Vec<_> =
                 world.clients().iter().filter_map(|client| client.member_of(&group)).collect();
+            // An abandoned member that never expires keeps its partitions.
+            let is_running = |id: &StrBytes| members.iter().any(|(status, _)| status.member_id == *id);
+            let mut abandoned = inspection.members.iter().filter(|member| !is_running(&member.id));
+            let sessions = &mut self.coordinators.sessions;
+            if abandoned.any(|member| sessions.has_no_timer(&group, coordinator, &inspection, member)) {
+                continue;
+            }
             l08_groups::members(&group, &inspection, &members, &mut report);
             if members.is_empty() {
                 continue;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use klamm_broker::GroupInspection;
+use klamm_broker::{GroupInspection, GroupMemberInspection};
 use klamm_common::Timestamp;
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
 use crate::invariant::report::{Invariant, Report, When};
@@ -27,12 +27,40 @@ pub(crate) struct Sessions {
     /// For each group, the last inspected coordinator and the time at which it was first seen.
     coordinators: SortedMap<StrBytes, (i32, Timestamp)>,
     overdue: SortedMap<(StrBytes, StrBytes), u32>,
+    /// The members that were sent a successful JoinGroup response.
+    joined: SortedSet<(StrBytes, StrBytes)>,
+    /// The other classic members of consumer groups, with the coordinator that they were first seen
+    /// at.
+    joining: SortedMap<(StrBytes, StrBytes), i32>,
 }
 
 impl Sessions {
     /// Records that a coordinator received a request from a member.
     pub(crate) fn last_active(&mut self, group: &StrBytes, member: &StrBytes, at: Timestamp) {
         self.last_active.insert((group.clone(), member.clone()), at);
+    }
+
+    /// Records that a coordinator sent a successful JoinGroup response to a member.
+    pub(crate) fn joined(&mut self, group: &StrBytes, member: &StrBytes, at: Timestamp) {
+        self.last_active(group, member, at);
+        self.joined.insert((group.clone(), member.clone()));
+    }
+
+    /// Returns `true` if a member has no session timer. A classic member of a consumer group gets
+    /// its first one when its join is committed in time
+    /// (`GroupMetadataManager.classicGroupJoinToConsumerGroup`), or from the next coordinator.
+    pub(crate) fn has_no_timer(
+        &mut self,
+        name: &StrBytes,
+        coordinator: i32,
+        group: &GroupInspection,
+        member: &GroupMemberInspection,
+    ) -> bool {
+        let key = (name.clone(), member.id.clone());
+        group.kind == "consumer"
+            && member.is_classic
+            && !self.joined.contains(&key)
+            && *self.joining.entry(key).or_insert(coordinator) == coordinator
     }
 
     /// Checks a group's state at its coordinator. `exempt` is set if the coordinator is currently
@@ -52,7 +80,10 @@ impl Sessions {
         }
         let since = since.1;
         let mut overdue = SortedMap::new();
-        for member in group.members.iter().filter(|member| !member.awaits_response && !exempt) {
+        for member in &group.members {
+            if self.has_no_timer(name, coordinator, group, member) || member.awaits_response || exempt {
+                continue;
+            }
             let key = (name.clone(), member.id.clone());
             let last_active = self.last_active.get(&key).copied().unwrap_or_default().max(since);
             let session = Duration::from_millis(u64::try_from(member.session_timeout_ms).unwrap_or(0));
@@ -80,8 +111,6 @@ impl Sessions {
 
 #[cfg(test)]
 mod tests {
-    use klamm_broker::GroupMemberInspection;
-
     use super::*;
     use crate::invariant::fixture::violations;
 
@@ -106,5 +135,24 @@ mod tests {
         assert!(run_check(42, 0, false).is_empty() && run_check(47, 0, false).is_empty());
         assert_eq!(run_check(52, 0, false), ["G8"]);
         assert!(run_check(57, 1, false).is_empty(), "the next coordinator restarts the session timeout");
+    }
+
+    #[test]
+    fn classic_member_of_consumer_group_has_no_session_until_it_has_joined() {
+        let (name, id) = (StrBytes::from_static_str("g"), StrBytes::from_static_str("a"));
+        let member = GroupMemberInspection { id: id.clone(), is_classic: true, ..Default::default() };
+        let group = GroupInspection { kind: "consumer", members: vec![member], ..Default::default() };
+        let is_overdue = |sessions: &mut Sessions, coordinator| {
+            let mut times = (1..=4).map(|seconds| Timestamp::from_millis(seconds * 1_000));
+            times.any(|now| {
+                !violations(|report| sessions.check(&name, coordinator, &group, false, now, report))
+                    .is_empty()
+            })
+        };
+        let mut sessions = Sessions::default();
+        assert!(!is_overdue(&mut sessions, 0));
+        assert!(is_overdue(&mut sessions.clone(), 1), "the next coordinator starts a timer");
+        sessions.joined(&name, &id, Timestamp::ZERO);
+        assert!(is_overdue(&mut sessions, 0));
     }
 }

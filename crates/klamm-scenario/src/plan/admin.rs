@@ -18,9 +18,10 @@ impl Planner<'_> {
                 );
                 return None;
             }
-            (Some(_), None) if line.get("broker").is_some() => {
+            (group @ Some(_), None) | (group @ None, Some(_)) if line.get("broker").is_some() => {
+                let other = if group.is_some() { "group" } else { "topic" };
                 self.report_error(
-                    "cannot alter a broker and a group in one step",
+                    format!("cannot alter a broker and a {other} in one step"),
                     line.span,
                     "specify only one",
                 );

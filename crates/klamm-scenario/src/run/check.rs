@@ -10,7 +10,7 @@ use super::quorum::controller_capability;
 use super::{Runner, time};
 use crate::backend::{Backend, Capability};
 use crate::expect::{BrokerFact, Expectation, PartitionFact, RecordPattern, ReplicaFact};
-use crate::report::Failure;
+use crate::report::{Failure, Record};
 
 /// Maximum number of near-miss trace events to show.
 const MAX_NEAR_MISSES: usize = 5;
@@ -323,16 +323,11 @@ impl<T: Backend> Runner<T> {
             && actual.iter().zip(expected).all(|((_, epoch, value), pattern)| {
                 pattern.value == *value && pattern.epoch.is_none_or(|expected| expected == *epoch)
             });
-        let expected: Vec<_> = expected
-            .iter()
-            .map(|pattern| match pattern.epoch {
-                Some(epoch) => format!("{}@{epoch}", pattern.value),
-                None => pattern.value.clone(),
-            })
-            .collect();
-        let actual: Vec<_> = actual.iter().map(|(_, epoch, value)| format!("{value}@{epoch}")).collect();
-        let check = Check::new(format!("log of {at} on broker {broker}"));
-        check.require(passes, or_empty(expected.join(" ")), or_empty(actual.join(" ")))
+        if passes {
+            return Vec::new();
+        }
+        let subject = format!("log of {at} on broker {broker}");
+        vec![Failure::new(subject, describe_patterns(expected), describe_records(&actual))]
     }
 
     fn check_same(&self, at: &TopicPartition, brokers: &[NodeId]) -> Vec<Failure> {
@@ -340,11 +335,7 @@ impl<T: Backend> Runner<T> {
         let Some(((first, expected), others)) = logs.split_first() else { return Vec::new() };
         let other = others.iter().find(|(_, records)| records != expected);
         let Some((other, actual)) = other else { return Vec::new() };
-        let show = |broker: &NodeId, records: &[(i64, i32, String)]| {
-            let records: Vec<_> =
-                records.iter().map(|(_, epoch, value)| format!("{value}@{epoch}")).collect();
-            format!("on broker {broker}: {}", or_empty(records.join(" ")))
-        };
+        let show = |broker, records| format!("on broker {broker}: {}", describe_records(records));
         Check::new(format!("logs of {at}")).require(false, show(first, expected), show(other, actual))
     }
 
@@ -361,7 +352,7 @@ impl<T: Backend> Runner<T> {
             let mut check = Check::new(format!("result of {client} {record}"));
             let outcome = producer.outcome(record);
             if let Some(error) = error {
-                check.text("error", error, outcome.map_or("PENDING", |(outcome, _)| outcome.error.as_str()));
+                check.result(error, outcome.map_or("PENDING", |(outcome, _)| outcome.error.as_str()));
             }
             if let Some(first) = offset {
                 // A result without an offset reports -1 for each of its records.
@@ -410,7 +401,7 @@ impl<T: Backend> Runner<T> {
         check.text("consumed", &or_empty(records.join(" ")), &or_empty(read.join(" ")));
         if let Some(error) = error {
             let actual = position.and_then(|position| position.error.as_deref());
-            check.text("error", error, actual.unwrap_or("PENDING"));
+            check.result(error, actual.unwrap_or("PENDING"));
         }
         check.failures
     }
@@ -508,6 +499,13 @@ impl Check {
         }
     }
 
+    /// Compares the results of a request, which are error names.
+    fn result(&mut self, expected: &str, actual: &str) {
+        if expected != actual {
+            self.failures.push(Failure::of_result(self.subject.clone(), expected, actual));
+        }
+    }
+
     pub(super) fn number(&mut self, name: &str, expected: i64, actual: Option<i64>) {
         let actual = actual.map_or_else(
             || "unknown (not available from any running node)".to_owned(),
@@ -543,7 +541,33 @@ fn nodes(ids: &[NodeId]) -> String {
 }
 
 fn epochs(entries: &[(i32, i64)]) -> String {
-    or_empty(entries.iter().map(|(epoch, offset)| format!("{epoch}@{offset}")).collect::<Vec<_>>().join(" "))
+    let entries = entries.iter().map(|(epoch, offset)| format!("{epoch} from offset {offset}"));
+    or_empty(entries.collect::<Vec<_>>().join(", "))
+}
+
+/// Describes the expected records of a log: `a b (epoch 0), c`.
+fn describe_patterns(patterns: &[RecordPattern]) -> String {
+    let groups = patterns.chunk_by(|a, b| a.epoch == b.epoch).map(|group| {
+        let values: Vec<_> = group.iter().map(|pattern| pattern.value.as_str()).collect();
+        let epoch = group[0].epoch.map(|epoch| format!(" (epoch {epoch})")).unwrap_or_default();
+        values.join(" ") + &epoch
+    });
+    or_empty(groups.collect::<Vec<_>>().join(", "))
+}
+
+/// Describes the records of a log: `a b (epoch 0, offsets 0 to 1), c (epoch 1, offset 2)`.
+fn describe_records(records: &[Record]) -> String {
+    let follows = |(offset, epoch, _): &Record, next: &Record| (offset + 1, *epoch) == (next.0, next.1);
+    let groups = records.chunk_by(follows).map(|group| {
+        let values: Vec<_> = group.iter().map(|(.., value)| value.as_str()).collect();
+        let (first, epoch, _) = &group[0];
+        let offsets = match group {
+            [_, .., (last, ..)] => format!("offsets {first} to {last}"),
+            _ => format!("offset {first}"),
+        };
+        format!("{} (epoch {epoch}, {offsets})", values.join(" "))
+    });
+    or_empty(groups.collect::<Vec<_>>().join(", "))
 }
 
 pub(super) fn or_empty(text: String) -> String {

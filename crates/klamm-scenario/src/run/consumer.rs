@@ -9,7 +9,9 @@ use klamm_sorted::SortedMap;
 use klamm_wire::{ApiKey, ErrorCode, FetchPartition, Response};
 
 use super::requests;
+use super::result_lines::count_records;
 use crate::backend::{RequestOutcome, Ticket, Transport};
+use crate::report::ClientResult;
 use crate::step::{Consume, ConsumerSpec};
 
 #[derive(Debug)]
@@ -18,7 +20,7 @@ pub(crate) struct Consumer {
     client: u32,
     partitions: SortedMap<TopicPartition, Position>,
     reading: Option<Reading>,
-    results: Vec<String>,
+    results: Vec<ClientResult>,
 }
 
 /// The consumer's progress in one partition.
@@ -79,7 +81,7 @@ impl Consumer {
         self.reading.is_some()
     }
 
-    pub(crate) fn take_results(&mut self) -> Vec<String> {
+    pub(crate) fn take_results(&mut self) -> Vec<ClientResult> {
         std::mem::take(&mut self.results)
     }
 
@@ -179,7 +181,7 @@ impl Consumer {
             return match (broker, response.throttle_time_ms) {
                 // The broker delays the next fetch by the throttle time.
                 (Some(broker), by) if by > 0 => {
-                    self.results.push(format!("{} is throttled for {by} ms", self.spec.name));
+                    self.results.push(format!("{} is throttled for {by} ms", self.spec.name).into());
                     self.fetch(broker, transport)
                 }
                 _ => self.finish(response.error_code.name()),
@@ -189,15 +191,16 @@ impl Consumer {
             return self.finish(partition.error_code.name());
         }
         if let Some(end) = partition.diverging_epoch.as_ref().filter(|end| end.epoch >= 0) {
-            self.results
-                .push(format!("{}: epoch {} ends at offset {}", self.spec.name, end.epoch, end.end_offset));
+            self.results.push(
+                format!("{}: epoch {} ends at offset {}", self.spec.name, end.epoch, end.end_offset).into(),
+            );
             return self.finish("DIVERGING_EPOCH");
         }
         let preferred = NodeId(partition.preferred_read_replica.0);
         if preferred.0 >= 0
             && self.reading.as_ref().is_some_and(|reading| reading.step_spec.broker != Some(preferred))
         {
-            self.results.push(format!("{} is redirected to broker {preferred}", self.spec.name));
+            self.results.push(format!("{} is redirected to broker {preferred}", self.spec.name).into());
             return self.fetch(preferred, transport);
         }
         if !self.read(&partition) {
@@ -234,10 +237,21 @@ impl Consumer {
         let partition = &reading.step_spec.partition;
         let from =
             reading.step_spec.broker.map(|broker| format!(" from broker {broker}")).unwrap_or_default();
-        self.results.push(format!(
-            "{} reads {partition}{from}: {error}, {} records, next offset {}",
-            self.spec.name, reading.read, position.next
-        ));
+        let (name, read, next) = (&self.spec.name, reading.read, position.next);
+        let on = reading.step_spec.broker.map(|broker| format!(" on broker {broker}")).unwrap_or_default();
+        let outcome = match (error == ErrorCode::None.name(), read) {
+            (true, _) => format!("read {} from {partition}{on}", count_records(read)),
+            (false, 0) => format!("fetch from {partition}{on} failed with {error}"),
+            (false, _) => {
+                format!("fetch from {partition}{on} failed with {error} after {}", count_records(read))
+            }
+        };
+        self.results.push(ClientResult {
+            text: format!("{name}: {outcome}, next offset {next}"),
+            legacy_text: format!(
+                "{name} reads {partition}{from}: {error}, {read} records, next offset {next}"
+            ),
+        });
         false
     }
 }

@@ -3,13 +3,17 @@
 use std::time::Duration;
 
 use klamm_common::TopicPartition;
+use klamm_common::trace::standard_wording;
 use klamm_sorted::SortedMap;
-use klamm_world::scripted::{ClientSettings, ConsumerOp, OpId, OpResult, OpValue, ScriptedConsumerSpec};
+use klamm_world::scripted::{
+    ClientError, ClientSettings, ConsumerOp, OpId, OpResult, OpValue, ScriptedConsumerSpec,
+};
 use klamm_world::{ClientId, ClientSpec};
 
 use super::Runner;
+use super::result_lines::count_records;
 use crate::backend::Backend;
-use crate::report::Failure;
+use crate::report::{ClientResult, Failure};
 use crate::step::ConsumerSpec;
 
 /// The declared consumers, and the simulated client of each one that has needed it.
@@ -76,7 +80,7 @@ impl<T: Backend> Runner<T> {
         if actual == error {
             return Vec::new();
         }
-        vec![Failure::new(format!("the result for {name}"), error, actual)]
+        vec![Failure::of_result(format!("the result for {name}"), error, &actual)]
     }
 
     /// Returns the result of an operation, if it has completed.
@@ -94,17 +98,25 @@ impl<T: Backend> Runner<T> {
 
     fn report_op(&mut self, name: &str, client: ClientId, id: OpId) {
         let Some(result) = self.op_result(client, id) else { return };
-        let text = match result {
+        let line = match result {
             Ok(OpValue::Records(records)) => {
                 let values = records.iter().map(|record| {
                     String::from_utf8_lossy(record.value.as_deref().unwrap_or_default()).into_owned()
                 });
-                format!("{name} reads {} records: {}", records.len(), values.collect::<Vec<_>>().join(" "))
+                let values = values.collect::<Vec<_>>().join(" ");
+                let separator = if records.is_empty() { "" } else { ": " };
+                ClientResult {
+                    text: format!("{name}: read {}{separator}{values}", count_records(records.len())),
+                    legacy_text: format!("{name} reads {} records: {values}", records.len()),
+                }
             }
             Ok(_) => return,
-            Err(error) => format!("{name}: {error}"),
+            Err(error) => ClientResult {
+                text: format!("{name}: {}", describe_error(&error)),
+                legacy_text: format!("{name}: {error}"),
+            },
         };
-        self.client_results.push(text);
+        self.client_results.push(line);
     }
 
     pub(super) fn end_member(&mut self, name: &str) {
@@ -139,5 +151,17 @@ impl<T: Backend> Runner<T> {
         values
             .map(|value| String::from_utf8_lossy(value.as_deref().unwrap_or_default()).into_owned())
             .collect()
+    }
+}
+
+/// Describes an error for a report. Its `Display` string cannot change, because traces record it.
+fn describe_error(error: &ClientError) -> String {
+    match error {
+        ClientError::Broker(code) => format!("failed with {}", code.name()),
+        ClientError::LogTruncation { partition, offset, divergent } => {
+            let divergent = divergent.map(|(at, epoch)| format!("; epoch {epoch} ends at offset {at}"));
+            format!("{partition} was truncated below offset {offset}{}", divergent.unwrap_or_default())
+        }
+        error => standard_wording(&error.to_string()),
     }
 }

@@ -7,20 +7,25 @@ use klamm_wire::messages::{GroupId, HeartbeatRequest, OffsetCommitRequest};
 use klamm_wire::{ApiKey, ErrorCode, Request};
 use klamm_world::scripted::GroupProtocol;
 
+use super::result_lines::outcome;
 use super::txn::find_coordinator;
 use super::{ADMIN_CLIENT, Runner};
 use crate::backend::{Backend, RequestOutcome};
-use crate::report::Failure;
+use crate::report::{ClientResult, Failure};
 use crate::step::MemberRequest;
 
 impl<T: Backend> Runner<T> {
     pub(super) fn member_request(&mut self, step: &MemberRequest) -> Vec<Failure> {
         let Some(actual) = self.send_member_request(step) else { return Vec::new() };
-        self.client_results.push(format!("{} received {actual}", step.client));
+        let request = if step.offset.is_some() { "offset commit" } else { "heartbeat" };
+        self.client_results.push(ClientResult {
+            text: format!("{}: {request} {}", step.client, outcome(&actual)),
+            legacy_text: format!("{} received {actual}", step.client),
+        });
         if actual == step.error {
             return Vec::new();
         }
-        vec![Failure::new(format!("the response to {}", step.client), step.error.clone(), actual)]
+        vec![Failure::of_result(format!("the response to {}", step.client), &step.error, &actual)]
     }
 
     /// Sends the request. Returns the error name, or `None` if the step does not wait.

@@ -546,11 +546,14 @@ impl<T: Backend> Runner<T> {
             let leader = status.and_then(|status| status.leader);
             brokers.sort_by_key(|broker| Some(*broker) != leader);
         }
-        // A broker validates its own configuration, and rejects a request for another broker's.
-        if let AdminOp::Metadata { broker: Some(requested), .. }
-        | AdminOp::AlterConfig { resource: Resource::Broker(Some(requested)), .. } = op
-        {
+        if let AdminOp::Metadata { broker: Some(requested), .. } = op {
             brokers.retain(|broker| broker == requested);
+        }
+        if let AdminOp::AlterConfig { resource: Resource::Broker(Some(broker)), .. } = op {
+            // A broker validates its own configuration, and rejects a request for another broker's.
+            let (error, message) = self.send_admin_to(vec![*broker], (key, version, request));
+            let unreachable = (error == "DISCONNECTED").then(|| format!("broker {broker} did not respond"));
+            return (error, unreachable.or(message));
         }
         self.send_admin_to(brokers, (key, version, request))
     }
@@ -561,7 +564,7 @@ impl<T: Backend> Runner<T> {
         brokers: Vec<NodeId>,
         (key, version, request): (ApiKey, i16, Request),
     ) -> (String, Option<String>) {
-        for &broker in &brokers {
+        for broker in brokers {
             let ticket = self.backend.send(ADMIN_CLIENT, broker, key, version, request.clone());
             if let Some(response) = self.await_response(ticket)
                 && !matches!(response, RequestOutcome::Disconnected)
@@ -569,11 +572,7 @@ impl<T: Backend> Runner<T> {
                 return requests::admin_result(&response);
             }
         }
-        let message = match brokers[..] {
-            [only] => format!("broker {only} did not respond"),
-            _ => "no broker responded".to_owned(),
-        };
-        ("DISCONNECTED".to_owned(), Some(message))
+        ("DISCONNECTED".to_owned(), Some("no broker responded".to_owned()))
     }
 
     /// Sends an admin request to the first reachable broker without waiting for the response.

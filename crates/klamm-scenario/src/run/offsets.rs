@@ -30,10 +30,10 @@ impl<T: Backend> Runner<T> {
             Err(error) => (error.as_str(), None),
         };
         let actual = offset.map_or_else(|| error.to_owned(), |offset| offset.to_string());
-        self.client_results.push(format!("{} looks up {partition} {lookup}: {actual}", spec.client));
+        self.client_results.push(format!("{} looks up {partition} {lookup}: {actual}", spec.client).into());
         let name = format!("offset lookup for {partition} ({lookup})");
         if error != spec.error {
-            return vec![Failure::new(name, spec.error.clone(), actual)];
+            return vec![Failure::of_result(name, &spec.error, error)];
         }
         match spec.offset {
             Some(expected) if offset != Some(expected) => {

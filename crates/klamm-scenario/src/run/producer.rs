@@ -217,7 +217,7 @@ impl Producer {
     /// Takes the report lines since the last call.
     pub(crate) fn take_results(&mut self) -> Vec<ClientResult> {
         let mut results = std::mem::take(&mut self.results).finish(&self.spec.name);
-        results.extend(self.load.take_results(&self.spec.name).map(ClientResult::from));
+        results.extend(self.load.take_results(&self.spec.name));
         results
     }
 
@@ -381,8 +381,8 @@ impl Producer {
     }
 
     /// Adds a line to the report.
-    pub(super) fn report(&mut self, text: String) {
-        self.results.line(&self.spec.name, text);
+    pub(super) fn report(&mut self, line: ClientResult) {
+        self.results.push(&self.spec.name, line);
     }
 
     fn produce(&mut self, at: usize, broker: NodeId, transport: &mut impl Transport) -> bool {

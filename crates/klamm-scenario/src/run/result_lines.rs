@@ -1,11 +1,31 @@
-//! Formats produce results as report lines. Consecutive records with the same result share one
-//! line.
+//! Formats the results of clients as report lines.
 
 use klamm_wire::ErrorCode;
 
 use crate::report::ClientResult;
 
-/// The finished lines, and the open range that the next result may extend.
+/// Describes the result of a request: `succeeded`, or `failed with` and the error name.
+pub(super) fn outcome(error: &str) -> String {
+    if error == ErrorCode::None.name() { "succeeded".to_owned() } else { format!("failed with {error}") }
+}
+
+/// Formats a number of records.
+pub(super) fn count_records(count: usize) -> String {
+    format!("{count} {}", if count == 1 { "record" } else { "records" })
+}
+
+/// Returns the line for the result of an admin request.
+pub(super) fn admin_result(error: &str, message: Option<&str>) -> ClientResult {
+    let suffix = message.map(|message| format!(": {message}")).unwrap_or_default();
+    let shown_suffix = if message == Some("") { "" } else { &suffix };
+    ClientResult {
+        text: format!("{}{shown_suffix}", outcome(error)),
+        legacy_text: format!("{error}{suffix}"),
+    }
+}
+
+/// The lines of a producer. Consecutive records with the same result share one line, which stays
+/// open while the next result may extend it.
 #[derive(Debug, Default)]
 pub(crate) struct ResultLines {
     lines: Vec<ClientResult>,
@@ -25,8 +45,13 @@ struct ResultRange {
 impl ResultLines {
     /// Adds a line that is not a result.
     pub(crate) fn line(&mut self, client: &str, text: String) {
+        self.push(client, format!("{client} {text}").into());
+    }
+
+    /// Adds a complete line.
+    pub(crate) fn push(&mut self, client: &str, line: ClientResult) {
         self.close_range(client);
-        self.lines.push(format!("{client} {text}").into());
+        self.lines.push(line);
     }
 
     /// Adds a failed attempt that the producer will retry.

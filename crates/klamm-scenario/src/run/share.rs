@@ -88,7 +88,7 @@ impl<T: Backend> Runner<T> {
         if actual == step.error {
             return Vec::new();
         }
-        vec![Failure::new(format!("the result for {name}"), step.error.clone(), actual)]
+        vec![Failure::of_result(format!("the result for {name}"), &step.error, &actual)]
     }
 
     /// Joins the group and sends heartbeats until partitions are assigned.
@@ -260,7 +260,7 @@ impl<T: Backend> Runner<T> {
             }
         }
         let values = if values.is_empty() { "nothing".to_owned() } else { values.join(" ") };
-        self.client_results.push(format!("{name} acquires {values}"));
+        self.client_results.push(format!("{name} acquires {values}").into());
         Ok(())
     }
 

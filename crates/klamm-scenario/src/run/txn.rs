@@ -11,9 +11,9 @@ use klamm_sorted::SortedMap;
 use klamm_wire::messages::{ApiVersionsRequest, ResponseKind, TopicName, TxnOffsetCommitRequest};
 use klamm_wire::{Api, ApiKey, ErrorCode, KafkaVersion, Request, Response, StrBytes, Uuid};
 
-use super::{Runner, requests};
+use super::{Runner, requests, result_lines};
 use crate::backend::{Backend, RequestOutcome};
-use crate::report::Failure;
+use crate::report::{ClientResult, Failure};
 use crate::step::{GroupMetadata, Transaction, TransactionStep, TransactionalSpec};
 
 /// The backoff before a coordinator request is retried
@@ -96,12 +96,18 @@ impl<T: Backend> Runner<T> {
             let id_and_epoch = producer.id_and_epoch();
             let producer_label = id_and_epoch
                 .map(|ProducerIdAndEpoch { id, epoch }| format!(" (producer {id}, epoch {epoch})"));
-            producer.report(format!("{text}: {actual}{}", producer_label.unwrap_or_default()));
+            let (client, label) = (&step.client, producer_label.unwrap_or_default());
+            let is_in_flight = !step.wait && actual == ErrorCode::None.name();
+            let outcome = if is_in_flight { "sent".to_owned() } else { result_lines::outcome(&actual) };
+            producer.report(ClientResult {
+                text: format!("{client}: {text} {outcome}{label}"),
+                legacy_text: format!("{client} {text}: {actual}{label}"),
+            });
         }
         if !step.wait || actual == step.error {
             return Vec::new();
         }
-        vec![Failure::new(format!("{} by {}", text, step.client), step.error.clone(), actual)]
+        vec![Failure::of_result(format!("{text} by {}", step.client), &step.error, &actual)]
     }
 
     /// Runs a transaction step, with retries, and returns the error name.

@@ -106,7 +106,7 @@ impl<T: Backend> Runner<T> {
                 if !passed {
                     return self.check_with_details(all);
                 }
-                self.client_results.push(format!("passed after {}", observe::time(took)));
+                self.client_results.push(format!("passed after {}", observe::time(took)).into());
                 if !leeway.is_zero() {
                     // The next step may reach a node that has not seen the change yet.
                     self.run_for(self.backend.propagation_delay());

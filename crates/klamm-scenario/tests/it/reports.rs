@@ -22,8 +22,8 @@ fn failure_shows_expected_and_actual_values() {
     let rendered = rendered(
         "scenario \"A\" title=\"wrong\"\ntopic t replicas=\"1,2\"\nproducer p\nproduce p a\nexpect { log 1 \"b@0\"; }\n",
     );
-    assert!(rendered.contains("expected  b@0\n"), "{rendered}");
-    assert!(rendered.contains("actual    a@0\n"), "{rendered}");
+    assert!(rendered.contains("expected  b (epoch 0)\n"), "{rendered}");
+    assert!(rendered.contains("actual    a (epoch 0, offset 0)\n"), "{rendered}");
     assert!(rendered.contains("line 5: log of t-0 on broker 1"), "{rendered}");
     assert!(rendered.ends_with("FAILED\n"), "{rendered}");
 }
@@ -42,4 +42,42 @@ fn brokers_are_reported_while_no_controller_is_running() {
     assert_eq!(brokers, [("up", unknown), ("paused", unknown), ("down", unknown)]);
     assert_eq!(last["failures"][0]["actual"], "fenced unknown (no controller is running)", "{last}");
     assert!(!rendered(text).contains("broker 1: "), "the state of broker 1 did not change");
+}
+
+#[test]
+fn results_are_described_in_words_and_keep_their_format_in_the_told_field() {
+    let text = "scenario \"A\"\ntopic t\nproducer p transactional-id=x\nproducer q\nconsumer c\n\
+                consumer m group=g reset=earliest\nproduce q a\nconsume c\n\
+                consume c from=9 error=OFFSET_OUT_OF_RANGE\nalter-config t retention.ms=5000000\n\
+                delete-records t-0 before=9 error=OFFSET_OUT_OF_RANGE\ntransaction p init\nsubscribe m t\npoll m\n\
+                heartbeat m generation=9 error=ILLEGAL_GENERATION\nload q every=1s during=1s\nend-load q\n";
+    let reports = run("shown.kdl", text, Options::default())
+        .unwrap_or_else(|errors| panic!("{}", errors.render(false)));
+    let report = json::render(&reports);
+    let steps = report["runs"][0]["steps"].as_array().unwrap();
+    let lines = |field: &str| -> Vec<&str> {
+        steps
+            .iter()
+            .flat_map(|step| step[field].as_array().unwrap())
+            .map(|line| line.as_str().unwrap())
+            .collect()
+    };
+    let expected = [
+        ("q: \"a\" acknowledged at offset 0", "q a: NONE at offset 0"),
+        (
+            "c: read 1 record from t-0 on broker 1, next offset 1",
+            "c reads t-0 from broker 1: NONE, 1 records, next offset 1",
+        ),
+        (
+            "c: fetch from t-0 on broker 1 failed with OFFSET_OUT_OF_RANGE, next offset 9",
+            "c reads t-0 from broker 1: OFFSET_OUT_OF_RANGE, 0 records, next offset 9",
+        ),
+        ("succeeded", "NONE"),
+        ("failed with OFFSET_OUT_OF_RANGE", "OFFSET_OUT_OF_RANGE"),
+        ("p: init succeeded (producer 1000, epoch 0)", "p init: NONE (producer 1000, epoch 0)"),
+        ("m: read 1 record: a", "m reads 1 records: a"),
+        ("m: heartbeat failed with ILLEGAL_GENERATION", "m received ILLEGAL_GENERATION"),
+        ("q's load: 1 record acknowledged", "q's load: 1 NONE"),
+    ];
+    assert_eq!(lines("client_results").into_iter().zip(lines("told")).collect::<Vec<_>>(), expected);
 }

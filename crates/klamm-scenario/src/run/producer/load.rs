@@ -1,12 +1,12 @@
 //! Background loads: records that a producer sends at a fixed rate, independently of the steps.
 
-use std::fmt::Write as _;
-
 use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
 
 use super::{Batch, Producer, State};
+use crate::report::ClientResult;
+use crate::run::result_lines::count_records;
 use crate::step::LoadSpec;
 
 /// Maximum number of pending records in a load.
@@ -23,7 +23,9 @@ pub(super) struct Load {
     acknowledged: Vec<(TopicPartition, i64, String)>,
     failed: u64,
     /// The number of records per result since the last report.
-    results: SortedMap<String, u64>,
+    results: SortedMap<String, usize>,
+    /// Whether the last successful record was sent with `acks=0`.
+    is_unacknowledged: bool,
 }
 
 #[derive(Debug)]
@@ -61,26 +63,31 @@ impl Load {
         error: &str,
         offset: i64,
     ) {
-        *self.results.entry(error.to_owned()).or_default() += records.len() as u64;
+        *self.results.entry(error.to_owned()).or_default() += records.len();
         if error != ErrorCode::None.name() {
             self.failed += records.len() as u64;
             return;
         }
+        self.is_unacknowledged = offset < 0;
         let offsets = (0..).map(|at| if offset < 0 { offset } else { offset + at });
         let acknowledged = records.iter().zip(offsets);
         self.acknowledged.extend(acknowledged.map(|(value, offset)| (to.clone(), offset, value.clone())));
     }
 
     /// Takes a summary of the results since the last call.
-    pub(super) fn take_results(&mut self, client: &str) -> Option<String> {
+    pub(super) fn take_results(&mut self, client: &str) -> Option<ClientResult> {
         let results = std::mem::take(&mut self.results);
-        let mut line = format!("{client}'s load:");
-        for (at, (error, count)) in results.iter().enumerate() {
-            let comma = if at == 0 { "" } else { "," };
-            // Writing to a `String` cannot fail.
-            let _ = write!(line, "{comma} {count} {error}");
-        }
-        (!results.is_empty()).then_some(line)
+        let describe = |(error, count): (&String, &usize)| {
+            let outcome = match (error == ErrorCode::None.name(), self.is_unacknowledged) {
+                (true, false) => "acknowledged".to_owned(),
+                (true, true) => "sent without acknowledgment".to_owned(),
+                (false, _) => format!("failed with {error}"),
+            };
+            (format!("{} {outcome}", count_records(*count)), format!("{count} {error}"))
+        };
+        let (parts, legacy_parts): (Vec<_>, Vec<_>) = results.iter().map(describe).unzip();
+        let line = |parts: &[String]| format!("{client}'s load: {}", parts.join(", "));
+        (!results.is_empty()).then(|| ClientResult { text: line(&parts), legacy_text: line(&legacy_parts) })
     }
 }
 

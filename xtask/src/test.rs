@@ -12,6 +12,7 @@ use crate::{binaries, skipped, tidy};
 /// The sans-IO crates, which use no clock, thread, file or socket.
 pub(crate) const CORE: &[&str] = &[
     "klamm-sorted",
+    "klamm-kdl",
     "klamm-wire",
     "klamm-log",
     "klamm-common",

@@ -1,7 +1,5 @@
 //! Warning thresholds, and the KDL file that overrides them.
 
-use kdl::KdlDocument;
-
 /// Maximum size of a thresholds file, in bytes.
 const MAX_LEN: usize = 1 << 16;
 
@@ -38,6 +36,8 @@ thresholds! {
     rebalances "rebalances" 2;
     /// Maximum age of an open transaction, in seconds.
     transaction_seconds "transaction-seconds" 900;
+    /// Maximum time that a throttled reassignment may still need, in hours.
+    reassignment_hours "reassignment-hours" 24;
     /// Maximum lag of a controller, in seconds.
     controller_seconds "controller-seconds" 10;
     /// Maximum disk usage, in percent.
@@ -65,20 +65,14 @@ impl Thresholds {
         }
         let line =
             |offset: usize| text.as_bytes().iter().take(offset).filter(|byte| **byte == b'\n').count() + 1;
-        // Reject blocks before parsing: they are not valid here, and the parser recurses into them.
         if let Some(offset) = text.find('{') {
             return Err(format!(
                 "line {}: blocks are not allowed; a threshold is a name and a number",
                 line(offset)
             ));
         }
-        let document = KdlDocument::parse_v2(text).map_err(|error| {
-            let Some(first) = error.diagnostics.into_iter().min_by_key(|one| one.span.offset()) else {
-                return "invalid KDL".to_owned();
-            };
-            let what = first.message.unwrap_or_else(|| "invalid KDL".to_owned());
-            format!("line {}: {what}", line(first.span.offset()))
-        })?;
+        let document = klamm_kdl::parse(text)
+            .map_err(|error| format!("line {}: {}; {}", line(error.span.start), error.message, error.help))?;
         let mut thresholds = Self::default();
         for node in document.nodes() {
             let name = node.name().value();
@@ -147,6 +141,7 @@ mod tests {
             );
         }
         assert!(error_for("lag-records 5\n)").starts_with("line 2: "), "{}", error_for("lag-records 5\n)"));
+        assert!(error_for(&"}".repeat(60_000)).starts_with("line 1: unmatched `}`"));
         assert!(error_for(&"a {".repeat(10_000)).starts_with("line 1: blocks are not allowed"));
         assert!(error_for(&"a\n".repeat(1 << 16)).starts_with("not a thresholds file: larger than"));
     }

@@ -1,13 +1,17 @@
 //! Scenario validation errors and their rendering.
 
 use std::fmt;
+use std::sync::Arc;
 
+pub(crate) use klamm_kdl::MAX_ERRORS;
 use miette::{Diagnostic, LabeledSpan, NamedSource, SourceCode};
 
 use crate::line::Span;
 
 /// Source lines are not shown if one is longer than this many bytes.
 const MAX_LINE_LEN: usize = 1_000;
+/// Messages that quote a long name or value are shortened to this many bytes.
+const MAX_MESSAGE_LEN: usize = 1_000;
 
 /// One error in a scenario's source.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,11 +28,11 @@ pub struct ScenarioError {
 
 impl ScenarioError {
     pub(crate) fn new(message: impl Into<String>, span: Span, label: impl Into<String>) -> Self {
-        Self { message: message.into(), span, label: label.into(), help: None }
+        Self { message: shortened(message.into()), span, label: shortened(label.into()), help: None }
     }
 
     pub(crate) fn help(mut self, help: impl Into<String>) -> Self {
-        self.help = Some(help.into());
+        self.help = Some(shortened(help.into()));
         self
     }
 
@@ -49,6 +53,16 @@ impl ScenarioError {
     }
 }
 
+/// Removes the middle of a message that is too long.
+fn shortened(message: String) -> String {
+    if message.len() <= MAX_MESSAGE_LEN {
+        return message;
+    }
+    let head = message.floor_char_boundary(MAX_MESSAGE_LEN / 2);
+    let tail = message.ceil_char_boundary(message.len() - MAX_MESSAGE_LEN / 2);
+    format!("{}…{}", &message[..head], &message[tail..])
+}
+
 impl fmt::Display for ScenarioError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.message)
@@ -60,14 +74,14 @@ impl fmt::Display for ScenarioError {
 #[error("{name} is not a valid scenario: {} {}", .diagnostics.len(), if .diagnostics.len() == 1 { "error" } else { "errors" })]
 pub struct ScenarioErrors {
     name: String,
-    source_code: NamedSource<String>,
+    source_code: Arc<NamedSource<String>>,
     diagnostics: Vec<SourcedError>,
 }
 
 #[derive(Debug, Clone)]
 struct SourcedError {
     diagnostic: ScenarioError,
-    source_code: NamedSource<String>,
+    source_code: Arc<NamedSource<String>>,
     /// `file:line:column`, used if the source is not shown.
     location: Option<String>,
 }
@@ -77,7 +91,13 @@ impl ScenarioErrors {
         let text = &*crate::syntax::secrets::redact(text);
         diagnostics.sort_by_key(|diagnostic| diagnostic.span.start);
         diagnostics.dedup();
-        let source_code = NamedSource::new(name, text.to_owned());
+        if let Some(first_omitted) = diagnostics.get(MAX_ERRORS) {
+            let message = format!("too many errors: only the first {MAX_ERRORS} are shown");
+            let notice = ScenarioError::new(message, first_omitted.span, "the next error is here");
+            diagnostics.truncate(MAX_ERRORS);
+            diagnostics.push(notice);
+        }
+        let source_code = Arc::new(NamedSource::new(name, text.to_owned()));
         let long = text.lines().any(|line| line.len() > MAX_LINE_LEN);
         let sourced = |diagnostic: ScenarioError| {
             let location = long.then(|| {
@@ -136,7 +156,7 @@ fn location(text: &str, at: usize) -> (usize, usize) {
 
 impl Diagnostic for ScenarioErrors {
     fn source_code(&self) -> Option<&dyn SourceCode> {
-        Some(&self.source_code)
+        Some(&*self.source_code)
     }
 
     fn related<'a>(&'a self) -> Option<Box<dyn Iterator<Item = &'a dyn Diagnostic> + 'a>> {
@@ -157,7 +177,7 @@ impl std::error::Error for SourcedError {}
 
 impl Diagnostic for SourcedError {
     fn source_code(&self) -> Option<&dyn SourceCode> {
-        self.location.is_none().then_some(&self.source_code as &dyn SourceCode)
+        self.location.is_none().then_some(&*self.source_code as &dyn SourceCode)
     }
 
     fn labels(&self) -> Option<Box<dyn Iterator<Item = LabeledSpan> + '_>> {

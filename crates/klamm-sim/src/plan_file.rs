@@ -133,13 +133,9 @@ impl PlanFile {
     ///
     /// Returns the first error if the text is not a valid plan.
     pub fn parse(text: &str) -> Result<Self, PlanFileError> {
-        let document: KdlDocument = text.parse().map_err(|error: kdl::KdlError| {
-            let at = error.diagnostics.first().map_or(0, |diagnostic| diagnostic.span.offset());
-            let description = error.diagnostics.first().and_then(|diagnostic| diagnostic.message.clone());
-            PlanFileError {
-                line: line_at(text, at),
-                description: description.unwrap_or_else(|| error.to_string()),
-            }
+        let document = klamm_kdl::parse(text).map_err(|error| PlanFileError {
+            line: line_at(text, error.span.start),
+            description: format!("{}; {}", error.message, error.help),
         })?;
         let [root] = document.nodes() else {
             return Err(PlanFileError {

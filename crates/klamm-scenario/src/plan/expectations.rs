@@ -203,6 +203,11 @@ impl Planner<'_> {
             let values = self.expand_record_name(&values, arg.span);
             records.extend(values.into_iter().map(|value| RecordPattern { value, epoch }));
         }
+        // Each broker gets a copy of the records.
+        let longest = records.iter().map(|record| record.value.len()).max().unwrap_or(0);
+        if !self.reserve(records.len().saturating_mul(brokers.len().saturating_sub(1)), longest, line.span) {
+            return None;
+        }
         let from = line.prop_int("from");
         self.check_all_may_host(line, &brokers, &partition);
         let each = |broker| Expectation::Log {

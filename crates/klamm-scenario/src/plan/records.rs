@@ -36,6 +36,9 @@ impl Planner<'_> {
             );
             return Vec::new();
         }
+        if !self.reserve((to - from + 1) as usize, prefix.len(), span) {
+            return Vec::new();
+        }
         (from..=to).map(|number| format!("{prefix}{number}")).collect()
     }
 }

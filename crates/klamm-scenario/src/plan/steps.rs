@@ -18,6 +18,9 @@ const MAX_RECORDS: i64 = 100_000;
 impl Planner<'_> {
     pub(super) fn steps(&mut self, lines: &[Line]) {
         for line in lines {
+            if self.must_stop() {
+                return;
+            }
             self.capture_symbols();
             self.check_order(line);
             if let Some(step) = self.step(line) {
@@ -48,7 +51,7 @@ impl Planner<'_> {
             grammar::keyword(Scope::Step, &line.keyword).is_some_and(|keyword| keyword.scope == Scope::Head);
         let client = matches!(line.keyword.as_str(), "producer" | "consumer" | "share-consumer");
         if !is_header {
-            self.steps_started |= !matches!(line.keyword.as_str(), "note" | "profile" | "when");
+            self.steps_started |= !matches!(line.keyword.as_str(), "note" | "for-versions" | "when");
         } else if self.steps_started && !client {
             let diagnostic = ScenarioError::new(
                 format!("`{}` must come before the first step", line.keyword),
@@ -120,9 +123,8 @@ impl Planner<'_> {
             }
             "heartbeat" => self.member_request(line)?,
             "commit" if line.get("generation").is_some() => self.member_request(line)?,
-            "subscribe" | "unsubscribe" | "assign" | "poll" | "seek" | "commit" | "fetch-from" | "end" => {
-                self.member_step(line)?
-            }
+            "subscribe" | "unsubscribe" | "assign" | "poll" | "seek" | "commit" | "fetch-from"
+            | "kill-consumer" => self.member_step(line)?,
             "link" => self.link(line)?,
             "create-topic" => {
                 let (topic, wait) = (self.topic(line)?, self.waits(line));
@@ -146,7 +148,7 @@ impl Planner<'_> {
             "add-partitions" | "delete-records" | "elect" | "metadata" | "reassign" | "unregister" => {
                 Step::Admin { op: self.admin_request(line)?, error: error(line), wait: true }
             }
-            "profile" | "when" => {
+            "for-versions" | "when" => {
                 if self.applies(line) {
                     self.steps(&line.block);
                 }
@@ -197,6 +199,9 @@ impl Planner<'_> {
                 return None;
             }
             let prefix = line.prop_text("prefix").unwrap_or_else(|| "r".to_owned());
+            if !self.reserve(usize::try_from(count).ok()?, prefix.len(), span) {
+                return None;
+            }
             let already = self.names.producers.get(&client).map_or(0, |sent| {
                 (0..).take_while(|number| sent.records.contains(&format!("{prefix}{number}"))).count()
             });
@@ -218,6 +223,9 @@ impl Planner<'_> {
             return None;
         }
         for (record, span) in &records {
+            if self.must_stop() {
+                return None;
+            }
             let sent = self.names.producers.get_mut(&client)?;
             if !sent.records.insert(record.clone()) {
                 self.diagnostics.push(
@@ -256,17 +264,20 @@ impl Planner<'_> {
     pub(super) fn sent_records(&mut self, line: &Line, client: &str) -> Vec<String> {
         let mut records = Vec::new();
         for (record, span) in self.record_names_from(line, 1) {
+            if self.must_stop() {
+                break;
+            }
             let sent = self.names.producers.get(client);
             if sent.is_some_and(|sent| sent.records.contains(&record)) {
                 records.push(record);
             } else {
-                let known: Vec<_> = sent.iter().flat_map(|sent| sent.records.iter()).cloned().collect();
+                let known = sent.iter().flat_map(|sent| sent.records.iter());
                 let diagnostic = ScenarioError::new(
                     format!("`{client}` has not sent a record named `{record}`"),
                     span,
                     "never sent",
                 );
-                self.diagnostics.push(diagnostic.suggest(&record, known.iter().take(20).map(String::as_str)));
+                self.diagnostics.push(diagnostic.suggest(&record, known.take(20).map(String::as_str)));
             }
         }
         records

@@ -82,7 +82,11 @@ impl Planner<'_> {
                 self.report_error("a partition requires at least one replica", line.span, "no replicas");
                 return None;
             }
-            return Some(Placement::Manual(vec![replicas; partitions]));
+            // The symbol table has the topic name and the replicas of each partition.
+            let size = line.text(0).len() + 2 * size_of_val(&replicas[..]);
+            return self
+                .reserve(partitions, size, line.span)
+                .then(|| Placement::Manual(vec![replicas; partitions]));
         }
         let mut all = Vec::new();
         for (at, child) in line.block.iter().enumerate() {

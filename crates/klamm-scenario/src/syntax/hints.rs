@@ -1,6 +1,8 @@
 //! Hints for habits from other languages and tools, where neither the KDL parser nor a spelling
 //! suggestion can help.
 
+use klamm_kdl::SyntaxError;
+
 use crate::error::ScenarioError;
 use crate::line::Span;
 
@@ -36,83 +38,57 @@ pub(super) fn hint_for(name: &str) -> Option<&'static str> {
 /// Maximum distance to search for the closing bracket of a list, in bytes.
 const MAX_LIST_LEN: usize = 1000;
 
-/// Finds common errors in source that failed to parse as KDL.
-pub(super) fn find(text: &str) -> Vec<ScenarioError> {
-    let mut diagnostics = Vec::new();
-    let bytes = text.as_bytes();
-    let (mut at, mut before) = (0, b'\n');
-    while at < bytes.len() {
-        let rest = &bytes[at..];
-        if let Some(len) = super::time::skipped(rest) {
-            (at, before) = (at + len, b' ');
+/// Converts the parser's errors, replacing each with a more specific one where possible.
+pub(super) fn explain(text: &str, errors: Vec<SyntaxError>) -> Vec<ScenarioError> {
+    let mut explained: Vec<ScenarioError> = Vec::new();
+    for error in errors {
+        // The elements of a list are separate errors.
+        if explained.last().is_some_and(|last| error.span.start < last.span.start + last.span.len) {
             continue;
         }
-        let is_token_start = matches!(before, b' ' | b'\t' | b'\n' | b'\r' | b';' | b'{');
-        let end = |stops: &[u8]| rest.iter().position(|byte| stops.contains(byte)).unwrap_or(rest.len());
-        // `name=value` is a single token, unless the value is quoted.
-        let token = end(b" \t\r\n;{}\"");
-        let hashes = rest[..token].iter().rev().take_while(|byte| **byte == b'#').count();
-        let token = if rest.get(token) == Some(&b'"') { token - hashes } else { token };
-        if is_token_start && rest[0] == b'#' && !HASH_VALUES.contains(&&text[at..at + token]) {
-            let line = end(b"\r\n");
-            diagnostics.push(
-                ScenarioError::new(
-                    "`#` does not start a comment",
-                    Span { start: at, len: line },
-                    "invalid KDL",
-                )
-                .help("comments start with //"),
-            );
-            at += line;
-            continue;
-        }
-        let token = bracketed(rest, token).unwrap_or(token);
-        if is_token_start && token > 0 {
-            let span = Span { start: at, len: token };
-            diagnostics.extend(check_bare_value(&text[at..at + token], span));
-            (at, before) = (at + token, bytes[at + token - 1]);
-            continue;
-        }
-        before = rest[0];
-        at += 1;
+        let span = Span { start: error.span.start, len: error.span.len() };
+        let generic = || ScenarioError::new(error.message, span, "invalid KDL").help(error.help);
+        explained.push(check_bare_value(text, span).unwrap_or_else(generic));
     }
-    diagnostics
+    explained
 }
 
-/// Returns the length of a token whose value is a bracketed list, which may contain spaces and
+/// Returns the length of the bracketed list at the start of `rest`, which may contain spaces and
 /// quotes.
-fn bracketed(rest: &[u8], token: usize) -> Option<usize> {
-    let value = rest[..token].iter().position(|byte| *byte == b'=').map_or(0, |equals| equals + 1);
-    let list = rest.get(value..).filter(|list| list.first() == Some(&b'['))?;
-    let close = list.iter().take(MAX_LIST_LEN).position(|byte| matches!(byte, b']' | b'\r' | b'\n'))?;
-    (list[close] == b']').then_some(value + close + 1)
+fn list_len(rest: &str) -> Option<usize> {
+    let mut list = rest.strip_prefix('[')?.bytes().take(MAX_LIST_LEN);
+    let end = list.position(|byte| matches!(byte, b']' | b'\r' | b'\n'))? + 1;
+    (rest.as_bytes()[end] == b']').then_some(end + 1)
 }
-
-/// The KDL values that start with `#`.
-const HASH_VALUES: [&str; 6] = ["#true", "#false", "#null", "#inf", "#-inf", "#nan"];
 
 /// Returns the error for an unquoted value, if it is a known kind of error.
-fn check_bare_value(token: &str, span: Span) -> Option<ScenarioError> {
-    let (name, value) = token.split_at(token.find('=').map_or(0, |equals| equals + 1));
-    let start = span.start + token.len() - value.len();
-    let span = Span { start, len: value.len() };
+fn check_bare_value(text: &str, span: Span) -> Option<ScenarioError> {
+    let (before, rest) = text.split_at_checked(span.start)?;
+    let span = Span { len: list_len(rest).unwrap_or(span.len), ..span };
+    let value = rest.get(..span.len)?;
+    // The property's name and `=`, if the value belongs to one.
+    let name = before.rsplit([' ', '\t', '\r', '\n', ';', '{']).next().filter(|name| name.ends_with('='));
+    let name = name.unwrap_or_default();
     if matches!(value, "true" | "false" | "null") {
         let suggestion = match value {
             "null" => "use `none`, or omit the value".to_owned(),
             _ => format!("use `{name}#{value}`"),
         };
-        return Some(
-            ScenarioError::new(
-                format!("`{value}` without a leading # is not a valid value"),
-                span,
-                "invalid value",
-            )
-            .help(suggestion),
-        );
+        let message = format!("`{value}` without a leading # is not a valid value");
+        return Some(ScenarioError::new(message, span, "invalid value").help(suggestion));
+    }
+    let number = value.trim_start_matches(['-', '+']);
+    if number.starts_with(|c: char| c.is_ascii_digit()) && number.ends_with(|c: char| c.is_ascii_alphabetic())
+    {
+        let message = format!("`{value}` is not a valid number or duration");
+        return Some(ScenarioError::new(message, span, "invalid value").help(
+            "a duration is a non-negative number followed by ns, us, ms, s, m, h or d, such as 30s; \
+             for a string, add quotes",
+        ));
     }
     let bare = value.replace(['[', ']', '"', ' ', '\t'], "");
     let ids = bare.trim_matches(',');
-    let is_list = (bare.contains(',') || bare != value) && !ids.is_empty();
+    let is_list = (bare.contains(',') || value.starts_with('[')) && !ids.is_empty();
     (is_list && ids.bytes().all(|byte| byte.is_ascii_digit() || byte == b',')).then(|| {
         let message =
             if value.starts_with('[') { "is a list, and lists are not supported" } else { "must be quoted" };

@@ -28,7 +28,7 @@ pub const MAX_LEN: usize = 1 << 20;
 ///
 /// # Errors
 ///
-/// Returns all syntax errors: invalid KDL, and unknown keywords, arguments or properties.
+/// Returns the syntax errors: invalid KDL, and unknown keywords, arguments or properties.
 pub fn parse(name: &str, text: &str) -> Result<Scenario, ScenarioErrors> {
     let to_errors = |diagnostics| ScenarioErrors::new(name, text, diagnostics);
     if text.len() > MAX_LEN {
@@ -38,83 +38,27 @@ pub fn parse(name: &str, text: &str) -> Result<Scenario, ScenarioErrors> {
             "the limit is 1 MiB",
         )]));
     }
-    let scanned = time::scan(text);
-    if let Some(at) = scanned.too_deep {
-        return Err(to_errors(vec![ScenarioError::new(
-            "blocks are nested too deeply",
-            Span { start: at, len: 1 },
-            "here",
-        )]));
-    }
-    let document = KdlDocument::parse_v2(&scanned.text).map_err(|error| {
-        let parser_errors =
-            error.diagnostics.into_iter().map(|kdl_diagnostic| kdl_error(kdl_diagnostic, text));
-        let hints = hints::find(text);
-        // Parser errors from the first hinted line on may be caused by that problem.
-        let first = hints.iter().map(|hint| line_start(text, hint.span.start)).min().unwrap_or(usize::MAX);
-        let before = |diagnostic: &ScenarioError| diagnostic.span.start + diagnostic.span.len <= first;
-        to_errors(parser_errors.filter(before).chain(hints).collect())
-    })?;
-    let reader = Reader { text, times: &scanned.times };
+    // KDL has no durations, so they are parsed as strings.
+    let document = klamm_kdl::parse_extended(text, |word| time::parse(word).is_some())
+        .map_err(|errors| to_errors(hints::explain(&secrets::redact(text), errors)))?;
+    let reader = Reader { text };
     let mut diagnostics = Vec::new();
     let lines: Vec<_> = document.nodes().iter().map(|node| reader.line(node, &mut diagnostics)).collect();
     validate::check(&lines, &mut diagnostics);
     if diagnostics.is_empty() { Ok(Scenario { lines }) } else { Err(to_errors(diagnostics)) }
 }
 
-fn kdl_error(kdl_diagnostic: kdl::KdlDiagnostic, text: &str) -> ScenarioError {
-    let location = clip(span(kdl_diagnostic.span), text);
-    let found = text.get(location.start..location.start + location.len).unwrap_or_default().trim();
-    let number = found.trim_start_matches(['-', '+']);
-    if number.starts_with(|c: char| c.is_ascii_digit()) && number.ends_with(|c: char| c.is_ascii_alphabetic())
-    {
-        return ScenarioError::new(
-            format!("`{found}` is not a valid number or duration"),
-            location,
-            "invalid value",
-        )
-        .help(
-            "a duration is a non-negative number followed by ns, us, ms, s, m, h or d, such as 30s; \
-             for a string, add quotes",
-        );
-    }
-    let message = kdl_diagnostic.message.unwrap_or_else(|| "invalid KDL".to_owned());
-    let mut diagnostic =
-        ScenarioError::new(message, location, kdl_diagnostic.label.unwrap_or_else(|| "here".to_owned()));
-    diagnostic.help = kdl_diagnostic.help;
-    diagnostic
-}
-
-/// Returns the offset of the start of the line that contains `at`.
-fn line_start(text: &str, at: usize) -> usize {
-    text[..at].rfind('\n').map_or(0, |end| end + 1)
-}
-
 const fn span(span: SourceSpan) -> Span {
     Span { start: span.offset(), len: span.len() }
 }
 
-/// Clamps a span to the source and to character boundaries.
-fn clip(span: Span, text: &str) -> Span {
-    let boundary = |mut at: usize| {
-        at = at.min(text.len());
-        while !text.is_char_boundary(at) {
-            at -= 1;
-        }
-        at
-    };
-    let start = boundary(span.start);
-    Span { start, len: boundary(span.start.saturating_add(span.len)).saturating_sub(start) }
-}
-
 struct Reader<'a> {
     text: &'a str,
-    times: &'a SortedSet<usize>,
 }
 
 impl Reader<'_> {
     fn line(&self, node: &KdlNode, diagnostics: &mut Vec<ScenarioError>) -> Line {
-        let at = self.trimmed(clip(span(node.name().span()), self.text));
+        let at = span(node.name().span());
         let quoted = self.text[at.start..].starts_with(['"', '#']);
         let alone = node.entries().is_empty() && node.children().is_none();
         let mut line = if quoted && alone {
@@ -123,20 +67,21 @@ impl Reader<'_> {
             note.args.push(Spanned { value: Value::Text(node.name().value().to_owned()), span: at });
             note
         } else {
-            Line::new(node.name().value())
+            Line::new(grammar::current_name(node.name().value()))
         };
         line.span = at;
         if let Some(ty) = node.ty() {
             diagnostics.push(ScenarioError::new(
                 "type annotations are not supported",
-                clip(span(ty.span()), self.text),
+                span(ty.span()),
                 "remove this",
             ));
         }
+        let mut names = SortedSet::new();
         for entry in node.entries() {
             let Some(value) = self.value(entry, diagnostics) else { continue };
             match entry.name() {
-                Some(name) if line.props.iter().any(|(other, _)| other == name.value()) => {
+                Some(name) if !names.insert(name.value()) => {
                     diagnostics.push(ScenarioError::new(
                         format!("`{}` is specified more than once", name.value()),
                         value.span,
@@ -153,12 +98,13 @@ impl Reader<'_> {
     }
 
     fn value(&self, entry: &KdlEntry, diagnostics: &mut Vec<ScenarioError>) -> Option<Spanned> {
-        let span = self.trimmed(clip(span(entry.span()), self.text));
+        let span = span(entry.span());
         let value = match entry.value() {
-            KdlValue::String(text) if text.starts_with('_') => {
-                self.time(span).unwrap_or_else(|| Value::Text(text.clone()))
+            KdlValue::String(text) => {
+                // A quoted string ends with a quote or a hash, and no duration does.
+                let is_bare = self.text[..span.start + span.len].ends_with(text.as_str());
+                time::parse(text).filter(|_| is_bare).map_or_else(|| Value::Text(text.clone()), Value::Time)
             }
-            KdlValue::String(text) => Value::Text(text.clone()),
             KdlValue::Integer(number) => match i64::try_from(*number) {
                 Ok(number) => Value::Int(number),
                 Err(_) => {
@@ -182,19 +128,5 @@ impl Reader<'_> {
             }
         };
         Some(Spanned { value, span })
-    }
-
-    /// Returns the span without surrounding whitespace.
-    fn trimmed(&self, span: Span) -> Span {
-        let text = self.text.get(span.start..span.start + span.len).unwrap_or_default();
-        let head = text.len() - text.trim_start().len();
-        Span { start: span.start + head, len: text.trim().len() }
-    }
-
-    /// Returns the entry's value as a duration, if it is one.
-    fn time(&self, span: Span) -> Option<Value> {
-        let start = *self.times.range(span.start..span.start + span.len).next()?;
-        let text = &self.text[start..span.start + span.len];
-        time::parse(text.trim_end()).map(Value::Time)
     }
 }

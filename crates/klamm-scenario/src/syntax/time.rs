@@ -1,12 +1,6 @@
 //! Duration literals such as `30s`, which KDL does not have.
-//!
-//! A bare KDL word cannot start with a digit, so the first digit of each duration is replaced with
-//! `_` before parsing. All byte offsets stay the same, and the value is read from the original
-//! source.
 
 use std::time::Duration;
-
-use klamm_sorted::SortedSet;
 
 /// The units, with their lengths in nanoseconds.
 const UNITS: &[(&str, u64)] = &[
@@ -18,130 +12,6 @@ const UNITS: &[(&str, u64)] = &[
     ("h", 3_600_000_000_000),
     ("d", 86_400_000_000_000),
 ];
-/// Maximum nesting depth of blocks and comments. The parser is recursive.
-const MAX_DEPTH: usize = 32;
-
-/// The result of preprocessing the source.
-#[derive(Debug)]
-pub(super) struct Scanned {
-    /// The source to pass to the KDL parser.
-    pub(super) text: String,
-    /// The start offsets of the durations.
-    pub(super) times: SortedSet<usize>,
-    /// The offset at which the nesting first exceeds the limit.
-    pub(super) too_deep: Option<usize>,
-}
-
-/// Finds and masks the durations in `text`, outside strings and comments.
-pub(super) fn scan(text: &str) -> Scanned {
-    let mut bytes = text.as_bytes().to_vec();
-    let (mut times, mut too_deep, mut depth, mut at) = (SortedSet::new(), None, 0_usize, 0);
-    let mut before = b' ';
-    while at < bytes.len() {
-        let rest = &text.as_bytes()[at..];
-        let skipped = if rest.starts_with(b"//") {
-            rest.iter().position(|byte| *byte == b'\n').unwrap_or(rest.len())
-        } else if rest.starts_with(b"/*") {
-            let (len, deep) = comment(rest);
-            if deep {
-                too_deep.get_or_insert(at);
-            }
-            len
-        } else {
-            string(rest).unwrap_or_default()
-        };
-        if skipped > 0 {
-            at += skipped;
-            before = b' ';
-            continue;
-        }
-        let byte = rest[0];
-        match byte {
-            b'{' | b'(' => {
-                depth += 1;
-                if depth > MAX_DEPTH {
-                    too_deep.get_or_insert(at);
-                }
-            }
-            b'}' | b')' => depth = depth.saturating_sub(1),
-            b'0'..=b'9' if matches!(before, b' ' | b'\t' | b'\n' | b'\r' | b'=' | b';' | b'{' | b'\\') => {
-                let end = rest.iter().position(|byte| !is_word(*byte)).unwrap_or(rest.len());
-                if parse(&text[at..at + end]).is_some() {
-                    bytes[at] = b'_';
-                    times.insert(at);
-                }
-                at += end;
-                before = b'0';
-                continue;
-            }
-            _ => {}
-        }
-        before = byte;
-        at += 1;
-    }
-    let text = String::from_utf8(bytes).expect("only ASCII digits were replaced");
-    Scanned { text, times, too_deep }
-}
-
-const fn is_word(byte: u8) -> bool {
-    byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-' | b'+') || byte >= 0x80
-}
-
-/// Returns the length of the comment or string at the start of `rest`, if there is one.
-pub(super) fn skipped(rest: &[u8]) -> Option<usize> {
-    if rest.starts_with(b"//") {
-        return Some(rest.iter().position(|byte| *byte == b'\n').unwrap_or(rest.len()));
-    }
-    if rest.starts_with(b"/*") { Some(comment(rest).0) } else { string(rest) }
-}
-
-/// Returns the length of the block comment at the start of `rest`, and whether it is nested too
-/// deeply.
-fn comment(rest: &[u8]) -> (usize, bool) {
-    let (mut depth, mut at, mut deep) = (0_usize, 0, false);
-    while at < rest.len() {
-        if rest[at..].starts_with(b"/*") {
-            depth += 1;
-            deep |= depth > MAX_DEPTH;
-            at += 2;
-        } else if rest[at..].starts_with(b"*/") {
-            depth -= 1;
-            at += 2;
-            if depth == 0 {
-                return (at, deep);
-            }
-        } else {
-            at += 1;
-        }
-    }
-    (rest.len(), deep)
-}
-
-/// Returns the length of the string at the start of `rest`, if there is one.
-fn string(rest: &[u8]) -> Option<usize> {
-    let hashes = rest.iter().take_while(|byte| **byte == b'#').count();
-    let quoted = &rest[hashes..];
-    let quotes = if quoted.starts_with(b"\"\"\"") { 3 } else { usize::from(quoted.starts_with(b"\"")) };
-    if quotes == 0 {
-        return None;
-    }
-    let mut at = hashes + quotes;
-    while at < rest.len() {
-        if hashes == 0 && rest[at] == b'\\' {
-            at += 2;
-            continue;
-        }
-        let tail = &rest[at..];
-        let closes = tail.len() >= quotes + hashes
-            && tail[..quotes].iter().all(|byte| *byte == b'"')
-            && tail[quotes..quotes + hashes].iter().all(|byte| *byte == b'#');
-        if closes {
-            return Some(at + quotes + hashes);
-        }
-        at += 1;
-    }
-    Some(rest.len())
-}
 
 /// Parses a duration such as `30s`, `1.5s` or `250ms`.
 pub fn parse(text: &str) -> Option<Duration> {
@@ -193,11 +63,5 @@ mod tests {
         assert_eq!(show(Duration::from_millis(1500)), "1500ms");
         assert_eq!(show(Duration::from_secs(120)), "2m");
         assert_eq!(show(Duration::ZERO), "0s");
-    }
-
-    #[test]
-    fn scan_skips_strings_and_comments() {
-        let scanned = scan("a 3s b=4ms \"5s\" #\"6s\"# // 7s\n/* 8s */ 9 t-3s \"\"\"\n1s\n\"\"\" 2s");
-        assert_eq!(scanned.text, "a _s b=_ms \"5s\" #\"6s\"# // 7s\n/* 8s */ 9 t-3s \"\"\"\n1s\n\"\"\" _s");
     }
 }

@@ -4,7 +4,7 @@ use klamm_wire::ErrorCode;
 
 use super::grammar::{self, Count, Keyword, Kind, Scope};
 use super::hints;
-use crate::error::ScenarioError;
+use crate::error::{MAX_ERRORS, ScenarioError};
 use crate::line::{Line, Spanned, Value};
 
 /// The result names that are allowed in addition to Kafka's error names.
@@ -19,6 +19,9 @@ pub(super) fn check(lines: &[Line], diagnostics: &mut Vec<ScenarioError>) {
 
 fn check_block(lines: &[Line], scope: Scope, diagnostics: &mut Vec<ScenarioError>) {
     for line in lines {
+        if diagnostics.len() > MAX_ERRORS {
+            return;
+        }
         let Some(keyword) = grammar::keyword(scope, &line.keyword) else {
             let known = grammar::keywords()
                 .filter(|keyword| grammar::is_allowed_in(keyword.scope, scope))
@@ -97,7 +100,7 @@ fn check_args(keyword: &Keyword, line: &Line, diagnostics: &mut Vec<ScenarioErro
             return;
         }
     }
-    for extra in &line.args[at..] {
+    for extra in line.args[at..].iter().take(MAX_ERRORS + 1) {
         diagnostics.push(
             ScenarioError::new(
                 format!("too many arguments for `{}`", keyword.name),
@@ -116,6 +119,9 @@ fn article(name: &str) -> String {
 
 fn check_props(keyword: &Keyword, line: &Line, diagnostics: &mut Vec<ScenarioError>) {
     for (name, value) in &line.props {
+        if diagnostics.len() > MAX_ERRORS {
+            return;
+        }
         if let Some(prop) = keyword.prop(name) {
             check_value(prop.kind, name, value, diagnostics);
         } else if keyword.configs && name.contains('.') {

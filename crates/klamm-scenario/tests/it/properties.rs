@@ -55,6 +55,12 @@ proptest! {
     }
 
     #[test]
+    fn repeated_text_has_a_bounded_number_of_errors(unit in "[a1s #\"=;(){}/*\\\\\n-]{1,6}") {
+        let errors = check("any", &unit.repeat(2_000)).unwrap_err();
+        prop_assert!(errors.iter().len() <= 101 && !errors.render(false).is_empty());
+    }
+
+    #[test]
     fn serialized_scenario_round_trips(notes in proptest::collection::vec(note(), 0..6), time in value()) {
         let mut lines = notes;
         if let Value::Time(time) = time {
@@ -69,9 +75,76 @@ proptest! {
     }
 }
 
+/// Returns the number of errors in a scenario with these lines, and the first and last message.
+fn errors_of(lines: &str) -> (usize, String, String) {
+    let errors = check("large", &format!("scenario \"A\"\ntopic t\nproducer p\n{lines}")).unwrap_err();
+    assert!(errors.render(false).len() < 200_000, "{lines:.40}");
+    let messages: Vec<_> = errors.iter().map(|error| error.message.clone()).collect();
+    (messages.len(), messages[0].clone(), messages[messages.len() - 1].clone())
+}
+
 #[test]
-fn deeply_nested_blocks_are_rejected() {
-    for text in ["a {".repeat(100_000), "/*".repeat(100_000), "(".repeat(100_000), "{".repeat(1 << 19)] {
-        assert!(check("deep", &text).is_err());
+fn invalid_structure_is_one_error() {
+    for (unit, message) in [
+        ("}", "unmatched `}`"),
+        ("a {", "blocks are nested too deeply"),
+        ("a /-{", "blocks are nested too deeply"),
+        ("/*", "unclosed comment"),
+        ("(", "expected a type name after `(`, found `(`"),
+        ("{", "expected a name at the start of the line, found `{`"),
+        ("/- ", "expected a name at the start of the line, found `/-`"),
+        ("#", "`#` does not start a comment"),
+    ] {
+        let (count, first, _) = errors_of(&unit.repeat(200_000));
+        assert_eq!((count, first.as_str()), (1, message), "{unit}");
     }
+}
+
+#[test]
+fn only_the_first_errors_are_reported() {
+    for (lines, message) in [
+        ("crash ]\n".repeat(4_000), "invalid value"),
+        ("crahs 1\n".repeat(4_000), "unknown step `crahs`"),
+        ("crash 7\n".repeat(4_000), "node 7"),
+        ("await p r0..r99999".to_owned(), "`p` has not sent a record named `r0`"),
+    ] {
+        let (count, first, last) = errors_of(&lines);
+        assert!(first.contains(message), "{first}");
+        assert_eq!(
+            (count, last.as_str()),
+            (101, "too many errors: only the first 100 are shown"),
+            "{lines:.20}"
+        );
+    }
+}
+
+#[test]
+fn long_names_are_shortened_in_messages() {
+    let (count, message, _) = errors_of(&"x".repeat(1_000_000));
+    assert_eq!((count, message), (1, format!("unknown step `{}…{}`", "x".repeat(486), "x".repeat(499))));
+}
+
+#[test]
+fn scenario_that_would_exhaust_memory_is_rejected() {
+    let long = "x".repeat(100_000);
+    let variants: String = (0..50_000).map(|number| format!(" v{number}")).collect();
+    for lines in [
+        format!("send p {long}0..{long}99999"),
+        format!("send p count=100000 prefix={long}"),
+        format!("topic {long} partitions=10000"),
+        format!("expect {{ log {} r0..r9999; }}", "1 ".repeat(10_000)),
+        format!("variants {variants}"),
+    ] {
+        let (count, message, _) = errors_of(&lines);
+        assert_eq!(
+            (count, message.as_str()),
+            (1, "the scenario expands to more than 256 MiB"),
+            "{lines:.20}"
+        );
+    }
+}
+
+#[test]
+fn long_comment_is_valid() {
+    check("comment", &format!("scenario \"A\" /*{}*/", "* / ".repeat(100_000))).unwrap();
 }

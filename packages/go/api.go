@@ -70,7 +70,9 @@ func (s *klammProcess) send(method, path string, body, result any) error {
 		}
 		content = bytes.NewReader(text)
 	}
-	request, err := http.NewRequest(method, s.ready.HTTP+path, content)
+	ctx, cancel := s.requestContext(path)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, method, s.ready.HTTP+path, content)
 	if err != nil {
 		return err
 	}
@@ -79,12 +81,12 @@ func (s *klammProcess) send(method, path string, body, result any) error {
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return &Error{Name: "CLUSTER_DEAD", Message: s.diagnose()}
+		return s.transportError(ctx)
 	}
 	defer func() { _ = response.Body.Close() }()
 	text, err := io.ReadAll(response.Body)
 	if err != nil {
-		return &Error{Name: "CLUSTER_DEAD", Message: s.diagnose()}
+		return s.transportError(ctx)
 	}
 	if response.StatusCode >= http.StatusBadRequest {
 		var apiErr struct{ Error, Message string }

@@ -99,8 +99,8 @@ func (o *On) put(name string, value any) *On {
 	return o
 }
 
-// happen injects the fault. The builder can be reused for another fault.
-func (o *On) happen(name string, value any) *Fault {
+// inject injects the fault. The builder can be reused for another fault.
+func (o *On) inject(name string, value any) *Fault {
 	o.api.Helper()
 	fault := *o.line
 	fault.Props = maps.Clone(fault.Props)

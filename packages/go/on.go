@@ -63,103 +63,103 @@ func (o *On) Chance(value float64) *On {
 // Drop: drop the request without processing it; the connection goes silent.
 func (o *On) Drop() *Fault {
 	o.api.Helper()
-	return o.happen("do", "drop")
+	return o.inject("do", "drop")
 }
 
 // DropResponse: process the request but drop the response, like a lost acknowledgement.
 func (o *On) DropResponse() *Fault {
 	o.api.Helper()
-	return o.happen("do", "drop-response")
+	return o.inject("do", "drop-response")
 }
 
 // Hold: hold the request until the fault is healed.
 func (o *On) Hold() *Fault {
 	o.api.Helper()
-	return o.happen("do", "hold")
+	return o.inject("do", "hold")
 }
 
 // HoldResponse: process the request but hold the response until the fault is healed.
 func (o *On) HoldResponse() *Fault {
 	o.api.Helper()
-	return o.happen("do", "hold-response")
+	return o.inject("do", "hold-response")
 }
 
 // CloseBefore: close the connection without processing the request.
 func (o *On) CloseBefore() *Fault {
 	o.api.Helper()
-	return o.happen("do", "close-before")
+	return o.inject("do", "close-before")
 }
 
 // CloseAfter: process the request, then close the connection instead of responding.
 func (o *On) CloseAfter() *Fault {
 	o.api.Helper()
-	return o.happen("do", "close-after")
+	return o.inject("do", "close-after")
 }
 
 // DropAnswer: an alias of drop-response.
 func (o *On) DropAnswer() *Fault {
 	o.api.Helper()
-	return o.happen("do", "drop-answer")
+	return o.inject("do", "drop-answer")
 }
 
 // HoldAnswer: an alias of hold-response.
 func (o *On) HoldAnswer() *Fault {
 	o.api.Helper()
-	return o.happen("do", "hold-answer")
+	return o.inject("do", "hold-answer")
 }
 
 // Error: respond with this error without processing the request.
 func (o *On) Error(value string) *Fault {
 	o.api.Helper()
-	return o.happen("answer", value)
+	return o.inject("answer", value)
 }
 
 // Delay: delay the request by this duration.
 func (o *On) Delay(value time.Duration) *Fault {
 	o.api.Helper()
-	return o.happen("delay", line.Time(value))
+	return o.inject("delay", line.Time(value))
 }
 
 // DelayResponse: delay the response by this duration.
 func (o *On) DelayResponse(value time.Duration) *Fault {
 	o.api.Helper()
-	return o.happen("delay-response", line.Time(value))
+	return o.inject("delay-response", line.Time(value))
 }
 
 // DelayAnswer: an alias of delay-response.
 func (o *On) DelayAnswer(value time.Duration) *Fault {
 	o.api.Helper()
-	return o.happen("delay-answer", line.Time(value))
+	return o.inject("delay-answer", line.Time(value))
 }
 
 // TruncateResponse: deliver only this many bytes of the response, then close the connection.
 func (o *On) TruncateResponse(value int) *Fault {
 	o.api.Helper()
-	return o.happen("truncate-response", value)
+	return o.inject("truncate-response", value)
 }
 
 // Truncate: an alias of truncate-response.
 func (o *On) Truncate(value int) *Fault {
 	o.api.Helper()
-	return o.happen("truncate", value)
+	return o.inject("truncate", value)
 }
 
 // CorruptResponse: flip the byte at this position in the response.
 func (o *On) CorruptResponse(value int) *Fault {
 	o.api.Helper()
-	return o.happen("corrupt-response", value)
+	return o.inject("corrupt-response", value)
 }
 
 // Corrupt: an alias of corrupt-response.
 func (o *On) Corrupt(value int) *Fault {
 	o.api.Helper()
-	return o.happen("corrupt", value)
+	return o.inject("corrupt", value)
 }
 
 // Throttle: throttle the client for this duration, and report that in the response.
 func (o *On) Throttle(value time.Duration) *Fault {
 	o.api.Helper()
-	return o.happen("throttle", line.Time(value))
+	return o.inject("throttle", line.Time(value))
 }
 
 // As: a name for the fault, for use with heal and fired.

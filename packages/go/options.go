@@ -54,9 +54,14 @@ func KafkaVersion(release string) Option {
 	return option("kafka-version", release)
 }
 
-// Era toggles one legacy behavior of older Kafka versions: NAME, NAME=on or NAME=off.
+// LegacyBehavior toggles one behavior of older Kafka versions: NAME, NAME=on or NAME=off.
+func LegacyBehavior(rule string) Option {
+	return option("legacy-behavior", rule)
+}
+
+// Era is an alias of [LegacyBehavior].
 func Era(rule string) Option {
-	return option("era", rule)
+	return LegacyBehavior(rule)
 }
 
 // Properties loads a Kafka server.properties file.

@@ -25,6 +25,8 @@ type klammProcess struct {
 	command *exec.Cmd
 	stderr  output
 	ended   chan struct{}
+	// timeout is the timeout of a call.
+	timeout time.Duration
 	// reports is true if the process records the data for a failure report.
 	reports bool
 	ready   struct {
@@ -34,6 +36,8 @@ type klammProcess struct {
 		Users     []string `json:"users"`
 		// ClientFiles maps each user to the path prefix of its client configuration files.
 		ClientFiles map[string]string `json:"client_files"`
+		// Warnings lists the problems that did not prevent the start, such as ignored settings.
+		Warnings []string `json:"warnings"`
 	}
 }
 
@@ -85,8 +89,14 @@ func start(path string, arguments []string) (*klammProcess, error) {
 	failed := func(format string, values ...any) error {
 		return &Error{Name: "START_FAILED", Message: fmt.Sprintf(format, values...)}
 	}
+	timeout, err := callTimeout()
+	if err != nil {
+		return nil, err
+	}
 	all := append(arguments, "--json", "--http=0", "--exit-with-parent")
 	process := &klammProcess{command: exec.Command(path, all...), ended: make(chan struct{}), reports: slices.Contains(arguments, reportFlag)}
+	process.timeout = timeout
+	detach(process.command)
 	process.command.Stderr = &process.stderr
 	stdout, err := process.command.StdoutPipe()
 	if err != nil {
@@ -118,6 +128,15 @@ func start(path string, arguments []string) (*klammProcess, error) {
 		process.stop()
 		return nil, failed("klamm did not start within %v: %s", startTimeout, &process.stderr)
 	}
+}
+
+// laterLog returns the lines that the process has logged, except its startup warnings.
+func (s *klammProcess) laterLog() []string {
+	shown := strings.Split(strings.Join(s.ready.Warnings, "\n"), "\n")
+	return slices.DeleteFunc(strings.Split(s.stderr.String(), "\n"), func(line string) bool {
+		isShown := func(warning string) bool { return warning != "" && strings.HasSuffix(line, warning) }
+		return line == "" || slices.ContainsFunc(shown, isShown)
+	})
 }
 
 // diagnose explains why the process does not respond.

@@ -28,8 +28,8 @@ const (
 var (
 	// initialDir is the working directory at startup. A test may change it.
 	initialDir, _ = os.Getwd()
-	// reported counts the reports per name, because a test can have several clusters.
-	reported = map[string]int{}
+	// reported holds the file names in use. A test can have several clusters.
+	reported = map[string]bool{}
 	naming   sync.Mutex
 )
 
@@ -125,9 +125,10 @@ func uniqueName(test string) string {
 	name = strings.ToValidUTF8(name[max(0, len(name)-maxNameBytes):], "")
 	naming.Lock()
 	defer naming.Unlock()
-	reported[name]++
-	if count := reported[name]; count > 1 {
-		return fmt.Sprintf("%s-%d", name, count)
+	unique := name
+	for count := 2; reported[unique]; count++ {
+		unique = fmt.Sprintf("%s-%d", name, count)
 	}
-	return name
+	reported[unique] = true
+	return unique
 }

@@ -22,7 +22,7 @@ that release's API versions, features, configuration defaults, and replication a
 A **legacy behavior** switch overrides a single rule of the profile. Use it to reproduce the failure that a newer rule prevents:
 
     klamm serve --legacy-behavior elr=off --legacy-behavior truncate_to_hw=on
-    Cluster::builder().era(\"elr=off\")
+    Cluster::builder().legacy_behavior(\"elr=off\")
 
 ";
 

@@ -2,15 +2,27 @@
 
 import { type IncomingMessage, request } from "node:http";
 import { createInterface } from "node:readline";
-import { ClusterDeadError, type Refusal, RefusedError } from "./errors.js";
+import { ClusterDeadError, type Refusal, RefusedError, StartError } from "./errors.js";
 
 type Query = Record<string, string | number | boolean | undefined>;
+
+const TIMEOUT_VARIABLE = "KLAMM_TIMEOUT_SECONDS";
+/** The requests whose duration the caller chooses. They run for as long as the cluster responds. */
+const LONG_REQUESTS = ["/v1/steps", "/v1/clock/advance"];
+
+/** Returns the timeout of a call, in seconds. */
+export function callTimeout(): number {
+  const given = process.env[TIMEOUT_VARIABLE] || "60";
+  if (/^\d+$/.test(given) && Number(given) >= 1 && Number(given) <= 86_400) return Number(given);
+  throw new StartError(`${TIMEOUT_VARIABLE} is set to "${given}"; expected a whole number from 1 to 86400`);
+}
 
 /** The control API of a cluster. */
 export class Api {
   constructor(
     readonly address: string,
     private readonly status: () => Promise<string>,
+    private readonly timeoutSeconds: number,
   ) {}
 
   /** Sends a GET request. */
@@ -35,7 +47,7 @@ export class Api {
 
   /** Streams the values of a JSON Lines response. */
   async *lines<T>(path: (string | number)[], query: Query): AsyncGenerator<T, void, undefined> {
-    const response = await this.#send("GET", path, query);
+    const response = await this.#send("GET", path, query, undefined, true);
     try {
       for await (const line of createInterface({ input: response })) yield camel(JSON.parse(line)) as T;
     } finally {
@@ -58,7 +70,13 @@ export class Api {
     return Buffer.concat(parts);
   }
 
-  async #send(method: string, path: (string | number)[], query: Query, body?: object): Promise<IncomingMessage> {
+  async #send(
+    method: string,
+    path: (string | number)[],
+    query: Query,
+    body?: object,
+    isStream = false,
+  ): Promise<IncomingMessage> {
     const url = new URL(`/v1/${path.map(encodeURIComponent).join("/")}`, this.address);
     for (const [name, value] of Object.entries(query)) {
       if (value !== undefined) url.searchParams.set(name, String(value));
@@ -66,7 +84,26 @@ export class Api {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       // Each request uses its own connection, without keep-alive.
       const outgoing = request(url, { method, agent: false, headers: { "Content-Type": "application/json" } });
-      outgoing.once("response", resolve).once("error", (error) => this.#deadError(error).then(reject));
+      let incoming: IncomingMessage | undefined;
+      const fail = (error: Error) => (incoming ?? outgoing).destroy(error);
+      const timeoutMs = this.timeoutSeconds * 1000;
+      // The timeout of a socket is not affected by fake timers.
+      outgoing.once("socket", (socket) => {
+        socket.setTimeout(timeoutMs).on("timeout", () => {
+          if (incoming === undefined && LONG_REQUESTS.includes(url.pathname)) {
+            this.get(["cluster"]).then(() => socket.setTimeout(timeoutMs), fail);
+          } else {
+            this.#timeoutError().then(fail);
+          }
+        });
+      });
+      outgoing.once("response", (response) => {
+        incoming = response;
+        // A stream is idle until the next event occurs, or until the caller reads on.
+        if (isStream) response.socket.setTimeout(0);
+        resolve(response);
+      });
+      outgoing.on("error", (error) => this.#deadError(error).then(reject));
       outgoing.end(body && JSON.stringify(body));
     });
     if ((response.statusCode ?? 500) < 400) return response;
@@ -75,7 +112,13 @@ export class Api {
     throw RefusedError.of(failure);
   }
 
+  async #timeoutError(): Promise<ClusterDeadError> {
+    const within = `within ${this.timeoutSeconds} s (set ${TIMEOUT_VARIABLE} to wait longer)`;
+    return new ClusterDeadError(`the cluster did not respond ${within}: ${await this.status()}`);
+  }
+
   async #deadError(cause: unknown): Promise<ClusterDeadError> {
+    if (cause instanceof ClusterDeadError) return cause;
     return new ClusterDeadError(`the cluster does not respond: ${await this.status()}; start a new cluster`, { cause });
   }
 }

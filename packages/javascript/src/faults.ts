@@ -72,11 +72,11 @@ export class Requests extends RequestWords<Requests, Promise<Fault>> {
     super();
   }
 
-  protected that(name: string, value: Scalar): Requests {
+  protected filter(name: string, value: Scalar): Requests {
     return new Requests(this.faults, this.api, { ...this.filters, [name]: value });
   }
 
-  protected async act(name: string, value: Scalar): Promise<Fault> {
+  protected async inject(name: string, value: Scalar): Promise<Fault> {
     const [fault] = await this.faults.inject(Line.of("fault", [this.api, { ...this.filters, [name]: value }]));
     return fault as Fault;
   }

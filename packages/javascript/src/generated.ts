@@ -763,7 +763,7 @@ export interface StepsAwaitFired {
 
 /** Every step, as a method. */
 export abstract class Steps<T> {
-  protected abstract line(word: string, given: unknown[]): T;
+  protected abstract line(keyword: string, values: unknown[]): T;
 
   /**
    * Declares a producer, which sends records only when a step requests it. By default it does
@@ -1906,82 +1906,82 @@ export class Placed {
 
 /** The filters and actions of a request fault. */
 export abstract class RequestWords<Chain, Handle> {
-  protected abstract that(name: string, value: Scalar): Chain;
-  protected abstract act(name: string, value: Scalar): Handle;
+  protected abstract filter(name: string, value: Scalar): Chain;
+  protected abstract inject(name: string, value: Scalar): Handle;
 
   /** Match requests from `clients`, from `nodes` or from one node id. */
   from(value: Peer): Chain {
-    return this.that("from", value);
+    return this.filter("from", value);
   }
 
   /** Match requests sent to this node. */
   to(value: number): Chain {
-    return this.that("to", value);
+    return this.filter("to", value);
   }
 
   /** Match requests with this client.id. */
   client(value: string): Chain {
-    return this.that("client", value);
+    return this.filter("client", value);
   }
 
   /** Match requests for this topic. */
   topic(value: string): Chain {
-    return this.that("topic", value);
+    return this.filter("topic", value);
   }
 
   /** Match requests for this partition. */
   partition(topic: string, partition: number): Chain {
-    return this.that("of", `${topic}-${partition}`);
+    return this.filter("of", `${topic}-${partition}`);
   }
 
   /** Affect only the nth matching request, counting from 1. */
   nth(value: number): Chain {
-    return this.that("nth", value);
+    return this.filter("nth", value);
   }
 
   /** Skip this many matching requests first. */
   skip(value: number): Chain {
-    return this.that("skip", value);
+    return this.filter("skip", value);
   }
 
   /** Affect only this many matching requests (default: all). */
   first(value: number): Chain {
-    return this.that("first", value);
+    return this.filter("first", value);
   }
 
   /** Affect each matching request with this probability. */
   chance(value: number): Chain {
-    return this.that("chance", value);
+    return this.filter("chance", value);
   }
 
   /** Drop the request without processing it; the connection goes silent. */
   drop(): Handle {
-    return this.act("do", "drop");
+    return this.inject("do", "drop");
   }
 
   /** Process the request but drop the response, like a lost acknowledgement. */
   dropResponse(): Handle {
-    return this.act("do", "drop-response");
+    return this.inject("do", "drop-response");
   }
 
   /** Hold the request until the fault is healed. */
   hold(): Handle {
-    return this.act("do", "hold");
+    return this.inject("do", "hold");
   }
 
   /** Process the request but hold the response until the fault is healed. */
   holdResponse(): Handle {
-    return this.act("do", "hold-response");
+    return this.inject("do", "hold-response");
   }
 
   /** Close the connection without processing the request. */
   closeBefore(): Handle {
-    return this.act("do", "close-before");
+    return this.inject("do", "close-before");
   }
 
   /** Process the request, then close the connection instead of responding. */
   closeAfter(): Handle {
-    return this.act("do", "close-after");
+    return this.inject("do", "close-after");
   }
 
   /**
@@ -1990,7 +1990,7 @@ export abstract class RequestWords<Chain, Handle> {
    * @hidden
    */
   dropAnswer(): Handle {
-    return this.act("do", "drop-answer");
+    return this.inject("do", "drop-answer");
   }
 
   /**
@@ -1999,22 +1999,22 @@ export abstract class RequestWords<Chain, Handle> {
    * @hidden
    */
   holdAnswer(): Handle {
-    return this.act("do", "hold-answer");
+    return this.inject("do", "hold-answer");
   }
 
   /** Respond with this error without processing the request. */
   error(value: string): Handle {
-    return this.act("answer", value);
+    return this.inject("answer", value);
   }
 
   /** Delay the request by this duration. */
   delay(value: Time): Handle {
-    return this.act("delay", value);
+    return this.inject("delay", value);
   }
 
   /** Delay the response by this duration. */
   delayResponse(value: Time): Handle {
-    return this.act("delay-response", value);
+    return this.inject("delay-response", value);
   }
 
   /**
@@ -2023,12 +2023,12 @@ export abstract class RequestWords<Chain, Handle> {
    * @hidden
    */
   delayAnswer(value: Time): Handle {
-    return this.act("delay-answer", value);
+    return this.inject("delay-answer", value);
   }
 
   /** Deliver only this many bytes of the response, then close the connection. */
   truncateResponse(value: number): Handle {
-    return this.act("truncate-response", value);
+    return this.inject("truncate-response", value);
   }
 
   /**
@@ -2037,12 +2037,12 @@ export abstract class RequestWords<Chain, Handle> {
    * @hidden
    */
   truncate(value: number): Handle {
-    return this.act("truncate", value);
+    return this.inject("truncate", value);
   }
 
   /** Flip the byte at this position in the response. */
   corruptResponse(value: number): Handle {
-    return this.act("corrupt-response", value);
+    return this.inject("corrupt-response", value);
   }
 
   /**
@@ -2051,21 +2051,21 @@ export abstract class RequestWords<Chain, Handle> {
    * @hidden
    */
   corrupt(value: number): Handle {
-    return this.act("corrupt", value);
+    return this.inject("corrupt", value);
   }
 
   /** Throttle the client for this duration, and report that in the response. */
   throttle(value: Time): Handle {
-    return this.act("throttle", value);
+    return this.inject("throttle", value);
   }
 
   /** A name for the fault, for use with `heal` and `fired`. */
   as(value: string): Chain {
-    return this.that("as", value);
+    return this.filter("as", value);
   }
 
   /** Allow the fault to never fire without failing the test. */
   mayNotFire(): Chain {
-    return this.that("may-not-fire", true);
+    return this.filter("may-not-fire", true);
   }
 }

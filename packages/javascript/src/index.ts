@@ -1,7 +1,11 @@
 // A Kafka-compatible cluster for tests, which can crash brokers and advance the clock.
 
+/// <reference lib="esnext.disposable" preserve="true" />
+/// <reference types="node" preserve="true" />
+
 import { StepLines } from "./steps.js";
 
+export type { KafkaJsConfig, KafkaJsSasl } from "./client.js";
 export { Clock } from "./clock.js";
 export { Cluster } from "./cluster.js";
 export * from "./errors.js";

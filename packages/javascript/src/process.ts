@@ -4,9 +4,9 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import type { Readable } from "node:stream";
-import { setTimeout as sleep } from "node:timers/promises";
 import { StartError } from "./errors.js";
 import { areReportsEnabled } from "./report.js";
+import { schedule, sleep } from "./timer.js";
 
 /** Startup takes milliseconds, but can be much slower on a loaded machine. */
 const START_MS = 60_000;
@@ -25,11 +25,15 @@ export interface Ready {
   users?: string[];
   /** The path prefix of each user's client configuration files. */
   client_files?: Record<string, string>;
+  /** The problems that did not prevent the start, such as ignored settings. */
+  warnings?: string[];
 }
 
 /** A `klamm serve` or `klamm proxy` process. It exits at the latest when this process does. */
 export class KlammProcess {
   #stderr = "";
+  /** The stderr output that has not been forwarded yet. */
+  #pendingLog = "";
 
   private constructor(
     readonly ready: Ready,
@@ -56,12 +60,15 @@ export class KlammProcess {
 
   static async #start(binary: string, settings: string[], writes: boolean): Promise<KlammProcess> {
     const args = [...settings, "--json", "--http", "0", "--exit-with-parent"];
-    const child = spawn(binary, args, { stdio: ["ignore", "pipe", "pipe"] });
+    // Detach, because Ctrl-C signals the terminal's whole process group, even in a debugger.
+    const child = spawn(binary, args, { stdio: ["ignore", "pipe", "pipe"], detached: true });
     // Do not keep the test process alive if the cluster is never closed. The child exits with it.
     child.unref();
     const serve = new KlammProcess({ bootstrap: "", http: "", pid: 0 }, child, writes, args.includes(REPORT));
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
       serve.#stderr = (serve.#stderr + text).slice(-MAX_STDERR_CHARS);
+      serve.#pendingLog += text;
+      if (serve.ready.http !== "") serve.#forwardLog();
     });
     try {
       Object.assign(serve.ready, await serve.#line(binary));
@@ -71,13 +78,25 @@ export class KlammProcess {
     }
     (child.stdout as Socket).unref();
     (child.stderr as Socket).unref();
+    for (const warning of serve.ready.warnings ?? []) process.emitWarning(warning, { type: "KlammWarning" });
+    serve.#forwardLog();
     return serve;
+  }
+
+  /** Copies the complete lines of the process's log to stderr, except startup warnings. */
+  #forwardLog(): void {
+    const lines = this.#pendingLog.split("\n");
+    this.#pendingLog = lines.pop() ?? "";
+    const shown = (this.ready.warnings ?? []).flatMap((warning) => warning.split("\n")).filter(Boolean);
+    for (const line of lines.filter((line) => !shown.some((warning) => line.endsWith(warning)))) {
+      process.stderr.write(`klamm: ${line.replace(/^klamm: /, "")}\n`);
+    }
   }
 
   /** Reads the startup message, which contains the cluster's addresses. */
   async #line(binary: string): Promise<Ready> {
     let line = "";
-    const timer = setTimeout(() => this.child.kill("SIGKILL"), START_MS);
+    const cancelKill = schedule(START_MS, () => this.child.kill("SIGKILL"));
     try {
       await new Promise<void>((resolve, reject) => {
         this.child.once("error", (error) => reject(new StartError(`${binary} cannot be started: ${error.message}`)));
@@ -88,7 +107,7 @@ export class KlammProcess {
         });
       });
     } finally {
-      clearTimeout(timer);
+      cancelKill();
     }
     if (line === "") throw new StartError(this.#stderr.trim() || `klamm printed no output and ${this.#state()}`);
     try {
@@ -105,9 +124,9 @@ export class KlammProcess {
     this.child.ref();
     // In a graceful shutdown, a broker waits for the sessions of crashed brokers to expire.
     this.child.kill(this.writes ? "SIGTERM" : "SIGKILL");
-    const timer = setTimeout(() => this.child.kill("SIGKILL"), END_MS);
+    const cancelKill = schedule(END_MS, () => this.child.kill("SIGKILL"));
     await gone;
-    clearTimeout(timer);
+    cancelKill();
   }
 
   /** Describes the process's status, for error messages. */

@@ -11,8 +11,8 @@ const MAX_NAME_BYTES = 200;
 /** The maximum length of the failure message, because some contain whole data sets. */
 const MAX_FAILURE_CHARS = 20_000;
 
-/** The number of reports per name, because a test can have several clusters. */
-const names = new Map<string, number>();
+/** The file names in use. A test can have several clusters. */
+const names = new Set<string>();
 
 /** Returns whether reports are enabled: by `KLAMM_REPORT`, or by `CI` if that is unset. */
 export function areReportsEnabled(): boolean {
@@ -66,7 +66,8 @@ function uniqueName(test: string): string {
     .subarray(-MAX_NAME_BYTES)
     .toString()
     .replace(/^\ufffd+/, "");
-  const count = (names.get(name) ?? 0) + 1;
-  names.set(name, count);
-  return count === 1 ? name : `${name}-${count}`;
+  let unique = name;
+  for (let count = 2; names.has(unique); count += 1) unique = `${name}-${count}`;
+  names.add(unique);
+  return unique;
 }

@@ -15,6 +15,12 @@ export interface Settings {
   /** The Kafka version to emulate, such as `"3.6"`. */
   kafkaVersion?: string;
   /** Legacy behaviors of older Kafka versions: `"NAME"`, `"NAME=on"` or `"NAME=off"`. */
+  legacyBehavior?: string[];
+  /**
+   * An alias of `legacyBehavior`.
+   *
+   * @hidden
+   */
   era?: string[];
   /** The brokers' racks, in order. */
   racks?: string[];
@@ -50,13 +56,13 @@ export interface Settings {
 
 /** Converts settings to command-line arguments. */
 export function settingsOf(settings: Settings): string[] {
-  const { topics = [], config = {}, era = [], users = {}, racks, port = 0, ...others } = settings;
+  const { topics = [], config = {}, legacyBehavior = [], era = [], users = {}, racks, port = 0, ...others } = settings;
   const kebab = (name: string) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   const given = Object.entries({ ...others, port, racks: racks?.join(",") });
   return [
     ...given.filter(([, value]) => value !== undefined).map(([name, value]) => `--${kebab(name)}=${value}`),
     ...topics.map((topic) => `--topic=${topic}`),
-    ...era.map((rule) => `--era=${rule}`),
+    ...[...era, ...legacyBehavior].map((rule) => `--legacy-behavior=${rule}`),
     ...Object.entries(users).map(([name, password]) => `--user=${name}:${password}`),
     ...Object.entries(config).map(([key, value]) => `--config=${key}=${value}`),
   ];

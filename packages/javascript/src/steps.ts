@@ -6,8 +6,8 @@ import { Line } from "./line.js";
 
 /** Step methods that return a line without running it. */
 export class StepLines extends Steps<Line> {
-  protected line(word: string, given: unknown[]): Line {
-    return Line.of(word, given);
+  protected line(keyword: string, values: unknown[]): Line {
+    return Line.of(keyword, values);
   }
 }
 
@@ -17,7 +17,7 @@ export class StepRunner extends Steps<Promise<Row>> {
     super();
   }
 
-  protected async line(word: string, given: unknown[]): Promise<Row> {
-    return (await this.run([Line.of(word, given)])).at(-1) ?? {};
+  protected async line(keyword: string, values: unknown[]): Promise<Row> {
+    return (await this.run([Line.of(keyword, values)])).at(-1) ?? {};
   }
 }

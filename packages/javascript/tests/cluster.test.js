@@ -51,7 +51,8 @@ test("nodes can be paused, stopped, crashed and restarted", async (t) => {
   await broker.resume();
   assert.equal((await broker.state).state, "up");
   const acts = { stop: false, start: true, restart: true, powerLoss: false };
-  for (const [act, up] of [...Object.entries(acts), ["start", true], ["crash", false]]) {
+  const later = { start: true, silentPowerLoss: false, restart: true, crash: false };
+  for (const [act, up] of [...Object.entries(acts), ...Object.entries(later)]) {
     await broker[act]();
     assert.equal(await broker.up, up, act);
     // A crashed broker can register again once its previous session has expired.
@@ -242,4 +243,15 @@ test("the proxy injects faults in front of another cluster", async (t) => {
   assert.equal((await upstream.records("t", 0)).length, 1);
   await assert.rejects(cluster.broker(1).crash(), klamm.RefusedError);
   await assert.rejects(Cluster.start({ upstream: upstream.bootstrapServers, brokers: 1 }, t), klamm.StartError);
+});
+
+test("waitUntil ends if a check never settles, and rejects generators", { timeout: 30_000 }, async (t) => {
+  const cluster = await Cluster.start({ brokers: 1 }, t);
+  const pending = cluster.waitUntil(() => new Promise(() => {}), { timeout: "10ms" });
+  await assert.rejects(pending, /within 10ms: the promise that it returned is still pending/);
+  await assert.rejects(
+    cluster.waitUntil(() => cluster.trace({ kind: "NodeStopped" })),
+    /returned a generator/,
+  );
+  assert.throws(() => cluster.broker(null), /the partition has no leader/);
 });

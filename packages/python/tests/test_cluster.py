@@ -63,6 +63,8 @@ def test_node_lifecycle():
             (broker.restart, True),
             (broker.power_loss, False),
             (broker.start, True),
+            (broker.silent_power_loss, False),
+            (broker.start, True),
             (broker.crash, False),
         ]:
             act()
@@ -245,3 +247,38 @@ def test_proxy_injects_faults_in_front_of_upstream():
             cluster.broker(1).crash()
         with pytest.raises(package.StartError, match="--brokers"):
             Cluster(upstream=upstream.bootstrap_servers, brokers=1).start()
+
+
+def test_wait_until_rejects_unevaluated_results(klamm):
+    async def never():
+        return False
+
+    with pytest.raises(TypeError, match="returned an awaitable"):
+        klamm.wait_until(never)
+    with pytest.raises(TypeError, match="returned a generator"):
+        klamm.wait_until(lambda: klamm.trace(kind="NodeStopped"))
+
+
+@pytest.mark.klamm(brokers=1, first_broker_id=0, topics=["t"])
+def test_broker_zero_is_a_leader(klamm):
+    assert "t-0  leader 0  " in str(klamm.partition("t", 0))
+    assert klamm.broker(klamm.partition("t", 0).leader).up
+
+
+@pytest.mark.klamm(brokers=1, topics=["t"])
+def test_fixture_has_the_expectations_of_the_module(klamm):
+    klamm.expect(klamm.expected.partition("t-0", leader=1))
+
+
+@pytest.mark.parametrize("option", ["legacy_behavior", "era"])
+def test_legacy_behavior_reaches_the_binary(option):
+    with pytest.raises(package.StartError, match='unknown legacy behavior "els"'):
+        Cluster(**{option: ["els=on"]}).start()
+
+
+def test_wait_until_times_out_while_time_is_frozen(klamm, monkeypatch):
+    checks = iter(range(100))
+    with monkeypatch.context() as patch:
+        patch.setattr("time.monotonic", lambda: 0.0)
+        with pytest.raises(package.ExpectationError, match="not met within 20ms"):
+            klamm.wait_until(lambda: next(checks) < 0, timeout="20ms")

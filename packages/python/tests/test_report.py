@@ -81,6 +81,18 @@ def test_each_failing_test_writes_a_report(pytester):
         assert start(folder / name)["recording"]
 
 
+def test_xdist_workers_keep_each_others_reports(pytester):
+    pytester.makepyfile(test_orders="def test_it(klamm): assert False")
+    folder = pytester.path / "klamm-report"
+    folder.mkdir()
+    (folder / "test_orders-py-test_it.html").write_text("from an earlier run")
+    pytester.runpytest_subprocess("-n2", "--dist=each").assert_outcomes(failed=2)
+    assert {file.name: start(file)["name"] for file in folder.iterdir()} == {
+        "test_orders-py-test_it.html": "test_orders.py::test_it",
+        "test_orders-py-test_it-2.html": "test_orders.py::test_it",
+    }
+
+
 def message_with(said, part):
     """Returns the only message that contains `part`."""
     (text,) = [text for text in said.values() if part in text]

@@ -63,9 +63,17 @@ fn lint_and_type_check_pass() {
 }
 
 #[test]
+fn declarations_work_in_strict_typescript() {
+    let options = "--ignoreConfig --noEmit --strict --module nodenext --target es2022 tests/types.ts";
+    let arguments: Vec<_> =
+        ["node_modules/typescript/bin/tsc"].into_iter().chain(options.split(' ')).collect();
+    passes("types", &arguments);
+}
+
+#[test]
 fn package_tests_pass() {
-    let tests =
-        ["clients", "cluster", "report", "runners", "secured"].map(|name| format!("tests/{name}.test.js"));
+    let tests = ["clients", "cluster", "process", "report", "runners", "secured"]
+        .map(|name| format!("tests/{name}.test.js"));
     let known = std::fs::read_dir(directory().join("tests")).unwrap();
     let is_test = |entry: &std::fs::DirEntry| entry.path().to_string_lossy().ends_with(".test.js");
     assert_eq!(known.flatten().filter(is_test).count(), tests.len(), "a test file is missing from the list");

@@ -9,6 +9,9 @@ use klamm_tests::{clients, process, serve, toolchain, workspace};
 /// The timeout for an installation or a tool.
 const DEADLINE: Duration = Duration::from_secs(420);
 
+/// The directory of the virtual environment that has the oldest supported pytest and pluggy.
+const OLDEST: &str = "oldest";
+
 fn directory() -> PathBuf {
     workspace::root().join("packages/python")
 }
@@ -21,7 +24,8 @@ fn environment() -> PathBuf {
     lock.lock().unwrap();
     let home = cache.join("package-python");
     let requirements = directory().join("tests/requirements.txt");
-    let sources = [requirements.clone(), directory().join("pyproject.toml")];
+    let oldest = directory().join("tests/requirements-oldest.txt");
+    let sources = [requirements.clone(), oldest.clone(), directory().join("pyproject.toml")];
     clients::once(&cache.join("package-python.stamp"), &sources, || {
         let mut venv = Command::new("python3");
         venv.args(["-m", "venv", "--clear"]).arg(&home);
@@ -29,7 +33,11 @@ fn environment() -> PathBuf {
         let mut pip = Command::new(home.join("bin/pip"));
         pip.args(["install", "--quiet", "--disable-pip-version-check", "--requirement"]).arg(&requirements);
         pip.arg("--editable").arg(directory());
-        process::run("package-python-pip", pip, &cache.join("logs"), DEADLINE).map(drop)
+        process::run("package-python-pip", pip, &cache.join("logs"), DEADLINE)?;
+        let mut pip = Command::new(home.join("bin/pip"));
+        pip.args(["install", "--quiet", "--disable-pip-version-check", "--requirement"]).arg(&oldest);
+        pip.arg("--target").arg(home.join(OLDEST));
+        process::run("package-python-pip-oldest", pip, &cache.join("logs"), DEADLINE).map(drop)
     })
     .unwrap();
     home
@@ -70,6 +78,20 @@ fn type_check_passes() {
 #[test]
 fn package_tests_pass() {
     passes("test", "pytest", &["-p", "no:cacheprovider", "-n", "2"]);
+}
+
+#[test]
+fn plugin_works_with_oldest_pytest() {
+    if toolchain::skip("packages/python: oldest pytest", &["python3"]) {
+        return;
+    }
+    let arguments =
+        ["-m", "pytest", "-p", "no:cacheprovider", "tests/test_pytest_plugin.py", "-k", "failures"];
+    let mut pytest = command("python", &arguments);
+    pytest.env("PYTHONPATH", environment().join(OLDEST));
+    let logs = workspace::cache().join("logs");
+    let output = process::run("package-python-oldest", pytest, &logs, DEADLINE).unwrap();
+    assert!(output.contains("pluggy-1.0.0"), "{output}");
 }
 
 #[test]

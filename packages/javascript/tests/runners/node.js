@@ -1,11 +1,19 @@
 // Passing and failing node:test tests, whose output `tests/runners.test.js` checks.
 
+import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "klamm";
 
-test("passes", async (t) => {
+test("passes with fake timers", async (t) => {
+  t.mock.timers.enable();
   const cluster = await Cluster.start({ topics: ["t"] }, t);
   await cluster.expect("topic t partitions=1");
+  let checks = 0;
+  await cluster.waitUntil(() => ++checks > 2);
+  await assert.rejects(
+    cluster.waitUntil(() => false, { timeout: "50ms" }),
+    /not met within 50ms/,
+  );
 });
 
 test("expects too much", async (t) => {

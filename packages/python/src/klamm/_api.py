@@ -3,23 +3,39 @@
 from __future__ import annotations
 
 import json
+import os
+import selectors
 from collections.abc import Callable, Iterator, Mapping
 from http.client import HTTPConnection, HTTPException, HTTPResponse
 from typing import Any
 from urllib.parse import quote, urlencode, urlsplit
 
-from klamm._errors import ClusterDeadError, RefusedError
+from klamm._errors import ClusterDeadError, RefusedError, StartError
 
 __tracebackhide__ = True
+TIMEOUT_VARIABLE = "KLAMM_TIMEOUT_SECONDS"
+#: The requests whose duration the caller chooses. They run for as long as the cluster responds.
+LONG_REQUESTS = ("/v1/steps", "/v1/clock/advance")
+
+
+def call_timeout() -> int:
+    """Returns the timeout of a call, in seconds."""
+    given = os.environ.get(TIMEOUT_VARIABLE) or "60"
+    if not given.isdecimal() or not 1 <= int(given) <= 86_400:
+        raise StartError(
+            f"{TIMEOUT_VARIABLE} is set to {given!r}; expected a whole number from 1 to 86400"
+        )
+    return int(given)
 
 
 class Api:
     """A control API client. It is thread-safe, because each request uses its own connection."""
 
-    def __init__(self, address: str, status: Callable[[], str]) -> None:
+    def __init__(self, address: str, status: Callable[[], str], timeout: int) -> None:
         self.address = address
         self._host = urlsplit(address).netloc
         self._status = status
+        self._timeout = timeout
 
     def get(self, *path: object, **query: object) -> Any:
         """Sends a GET request."""
@@ -44,7 +60,7 @@ class Api:
             for line in response:
                 yield json.loads(line)
         except (OSError, HTTPException) as error:
-            raise self._dead_error() from error
+            raise self._dead_error(error) from error
         finally:
             connection.close()
 
@@ -68,7 +84,7 @@ class Api:
         try:
             return response.read()
         except (OSError, HTTPException) as error:
-            raise self._dead_error() from error
+            raise self._dead_error(error) from error
         finally:
             connection.close()
 
@@ -83,23 +99,44 @@ class Api:
         params = {name: _text(value) for name, value in query.items() if value is not None}
         if params:
             url += "?" + urlencode(params)
-        connection = HTTPConnection(self._host)
+        connection = HTTPConnection(self._host, timeout=self._timeout)
         try:
             sent = None if body is None else json.dumps(body).encode()
             connection.request(method, url, sent, {"Content-Type": "application/json"})
+            socket = connection.sock
+            if url in LONG_REQUESTS:
+                self._await_response(connection)
             response = connection.getresponse()
             if response.status < 400:
+                if query.get("follow"):
+                    # The next event can take any time.
+                    socket.settimeout(None)
                 return connection, response
             failure = json.loads(response.read())
-        except (OSError, HTTPException) as error:
+        except BaseException as error:
+            # Closing the connection cancels the request, also after a KeyboardInterrupt.
             connection.close()
-            raise self._dead_error() from error
+            if isinstance(error, (OSError, HTTPException)):
+                raise self._dead_error(error) from error
+            raise
         connection.close()
         if failure["error"] == "CLUSTER_DEAD":
             raise ClusterDeadError(f"{failure['message']}; {self._status()}")
         raise RefusedError.of(failure)
 
-    def _dead_error(self) -> ClusterDeadError:
+    def _await_response(self, connection: HTTPConnection) -> None:
+        """Waits for a response, as long as the cluster responds to other requests."""
+        with selectors.DefaultSelector() as selector:
+            selector.register(connection.sock, selectors.EVENT_READ)
+            while not selector.select(self._timeout):
+                self.get("cluster")
+
+    def _dead_error(self, cause: Exception) -> ClusterDeadError:
+        if isinstance(cause, TimeoutError):
+            return ClusterDeadError(
+                f"the cluster did not respond within {self._timeout} s (set {TIMEOUT_VARIABLE} "
+                f"to wait longer): {self._status()}"
+            )
         return ClusterDeadError(
             f"the cluster does not respond: {self._status()}; start a new cluster"
         )

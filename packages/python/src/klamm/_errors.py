@@ -9,6 +9,10 @@ class KlammError(Exception):
     """The base class of this package's operational errors."""
 
 
+class KlammWarning(UserWarning):
+    """A problem that does not prevent the cluster from starting, such as an ignored setting."""
+
+
 class StartError(KlammError):
     """The cluster did not start."""
 

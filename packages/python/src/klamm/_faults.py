@@ -66,14 +66,16 @@ class Faults:
 class Requests(RequestWords["Requests", Fault]):
     """A request fault builder: add filters, then call an action."""
 
-    def __init__(self, faults: Faults, api: str | None, said: Mapping[str, Scalar | None]) -> None:
+    def __init__(
+        self, faults: Faults, api: str | None, filters: Mapping[str, Scalar | None]
+    ) -> None:
         self._faults = faults
         self._kind = api
-        self._filters = dict(said)
+        self._filters = dict(filters)
 
-    def _that(self, name: str, value: Scalar | None) -> Requests:
+    def _filter(self, name: str, value: Scalar | None) -> Requests:
         return Requests(self._faults, self._kind, self._filters | {name: value})
 
-    def _do(self, name: str, value: Scalar | None) -> Fault:
+    def _inject(self, name: str, value: Scalar | None) -> Fault:
         line = Line.of("fault", [self._kind], self._filters | {name: value})
         return self._faults.inject(line)[0]

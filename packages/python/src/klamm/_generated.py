@@ -23,7 +23,7 @@ class Steps(ABC, Generic[T]):
     @abstractmethod
     def _line(
         self,
-        word: str,
+        keyword: str,
         args: Sequence[Scalar | None],
         props: Mapping[str, Scalar | None],
         block: Sequence[Line] = (),
@@ -2715,119 +2715,119 @@ class RequestWords(ABC, Generic[Chain, Handle]):
     """The filters and actions of a request fault."""
 
     @abstractmethod
-    def _that(self, name: str, value: Scalar | None) -> Chain: ...
+    def _filter(self, name: str, value: Scalar | None) -> Chain: ...
 
     @abstractmethod
-    def _do(self, name: str, value: Scalar | None) -> Handle: ...
+    def _inject(self, name: str, value: Scalar | None) -> Handle: ...
 
     def from_(self, value: Peer) -> Chain:
         """Match requests from `clients`, from `nodes` or from one node id."""
-        return self._that("from", value)
+        return self._filter("from", value)
 
     def to(self, value: int) -> Chain:
         """Match requests sent to this node."""
-        return self._that("to", value)
+        return self._filter("to", value)
 
     def client(self, value: str) -> Chain:
         """Match requests with this client.id."""
-        return self._that("client", value)
+        return self._filter("client", value)
 
     def topic(self, value: str) -> Chain:
         """Match requests for this topic."""
-        return self._that("topic", value)
+        return self._filter("topic", value)
 
     def partition(self, topic: str, partition: int) -> Chain:
         """Match requests for this partition."""
-        return self._that("of", f"{topic}-{partition}")
+        return self._filter("of", f"{topic}-{partition}")
 
     def nth(self, value: int) -> Chain:
         """Affect only the nth matching request, counting from 1."""
-        return self._that("nth", value)
+        return self._filter("nth", value)
 
     def skip(self, value: int) -> Chain:
         """Skip this many matching requests first."""
-        return self._that("skip", value)
+        return self._filter("skip", value)
 
     def first(self, value: int) -> Chain:
         """Affect only this many matching requests (default: all)."""
-        return self._that("first", value)
+        return self._filter("first", value)
 
     def chance(self, value: float) -> Chain:
         """Affect each matching request with this probability."""
-        return self._that("chance", value)
+        return self._filter("chance", value)
 
     def drop(self) -> Handle:
         """Drop the request without processing it; the connection goes silent."""
-        return self._do("do", "drop")
+        return self._inject("do", "drop")
 
     def drop_response(self) -> Handle:
         """Process the request but drop the response, like a lost acknowledgement."""
-        return self._do("do", "drop-response")
+        return self._inject("do", "drop-response")
 
     def hold(self) -> Handle:
         """Hold the request until the fault is healed."""
-        return self._do("do", "hold")
+        return self._inject("do", "hold")
 
     def hold_response(self) -> Handle:
         """Process the request but hold the response until the fault is healed."""
-        return self._do("do", "hold-response")
+        return self._inject("do", "hold-response")
 
     def close_before(self) -> Handle:
         """Close the connection without processing the request."""
-        return self._do("do", "close-before")
+        return self._inject("do", "close-before")
 
     def close_after(self) -> Handle:
         """Process the request, then close the connection instead of responding."""
-        return self._do("do", "close-after")
+        return self._inject("do", "close-after")
 
     def drop_answer(self) -> Handle:
         """An alias of `drop-response`."""
-        return self._do("do", "drop-answer")
+        return self._inject("do", "drop-answer")
 
     def hold_answer(self) -> Handle:
         """An alias of `hold-response`."""
-        return self._do("do", "hold-answer")
+        return self._inject("do", "hold-answer")
 
     def error(self, value: str) -> Handle:
         """Respond with this error without processing the request."""
-        return self._do("answer", value)
+        return self._inject("answer", value)
 
     def delay(self, value: Time) -> Handle:
         """Delay the request by this duration."""
-        return self._do("delay", as_time(value))
+        return self._inject("delay", as_time(value))
 
     def delay_response(self, value: Time) -> Handle:
         """Delay the response by this duration."""
-        return self._do("delay-response", as_time(value))
+        return self._inject("delay-response", as_time(value))
 
     def delay_answer(self, value: Time) -> Handle:
         """An alias of `delay-response`."""
-        return self._do("delay-answer", as_time(value))
+        return self._inject("delay-answer", as_time(value))
 
     def truncate_response(self, value: int) -> Handle:
         """Deliver only this many bytes of the response, then close the connection."""
-        return self._do("truncate-response", value)
+        return self._inject("truncate-response", value)
 
     def truncate(self, value: int) -> Handle:
         """An alias of `truncate-response`."""
-        return self._do("truncate", value)
+        return self._inject("truncate", value)
 
     def corrupt_response(self, value: int) -> Handle:
         """Flip the byte at this position in the response."""
-        return self._do("corrupt-response", value)
+        return self._inject("corrupt-response", value)
 
     def corrupt(self, value: int) -> Handle:
         """An alias of `corrupt-response`."""
-        return self._do("corrupt", value)
+        return self._inject("corrupt", value)
 
     def throttle(self, value: Time) -> Handle:
         """Throttle the client for this duration, and report that in the response."""
-        return self._do("throttle", as_time(value))
+        return self._inject("throttle", as_time(value))
 
     def as_(self, value: str) -> Chain:
         """A name for the fault, for use with `heal` and `fired`."""
-        return self._that("as", value)
+        return self._filter("as", value)
 
     def may_not_fire(self) -> Chain:
         """Allow the fault to never fire without failing the test."""
-        return self._that("may-not-fire", True)
+        return self._filter("may-not-fire", True)

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
+import os
 import selectors
 import subprocess
 import tempfile
+import time
 from typing import Any
 
 from klamm import _report
@@ -15,6 +16,8 @@ from klamm._errors import StartError
 # Startup takes milliseconds, but can be much slower on a loaded machine.
 START_SECONDS = 60
 END_SECONDS = 30
+# The amount of stderr output that is shown.
+MAX_STDERR_BYTES = 8_000
 # The flag that makes klamm record the data for a failure report.
 REPORT = "--report"
 
@@ -40,19 +43,27 @@ class Process:
         self.reports = REPORT in arguments
         self._writes = writes
         self._binary = binary
+        self._shown_bytes = 0
         self._errors = tempfile.TemporaryFile()  # noqa: SIM115 - open until the process exits
         command = [binary, *arguments, "--json", "--http", "0", "--exit-with-parent"]
         try:
             self._process = subprocess.Popen(
-                command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self._errors
+                command,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=self._errors,
+                # Ctrl-C signals the terminal's whole process group, even in a debugger.
+                start_new_session=True,
             )
         except OSError as error:
+            self._errors.close()
             raise StartError(f"{binary} cannot be started: {error}") from error
         try:
             self.ready = self._read()
         except BaseException:
             self.end()
             raise
+        self.warnings: list[str] = self.ready.get("warnings", [])
 
     def _read(self) -> dict[str, Any]:
         """Reads the startup message, which contains the cluster's addresses."""
@@ -74,10 +85,23 @@ class Process:
             ) from error
         return ready
 
-    def stderr(self) -> str:
-        """Returns the tail of the process's stderr."""
-        self._errors.seek(0)
-        return self._errors.read()[-8_000:].decode(errors="replace").strip()
+    def stderr(self, start: int = 0, end: int | None = None) -> str:
+        """Returns the tail of the process's stderr, or of a range of it."""
+        end = self._stderr_size() if end is None else end
+        start = max(start, end - MAX_STDERR_BYTES)
+        # Do not seek, because the process writes at the same file offset.
+        return os.pread(self._errors.fileno(), end - start, start).decode(errors="replace").strip()
+
+    def _stderr_size(self) -> int:
+        return os.fstat(self._errors.fileno()).st_size
+
+    def take_log(self) -> str:
+        """Returns what the process has logged since the last call, except startup warnings."""
+        start, self._shown_bytes = self._shown_bytes, self._stderr_size()
+        shown = tuple(line for warning in self.warnings for line in warning.splitlines() if line)
+        lines = self.stderr(start, self._shown_bytes).splitlines()
+        lines = [line.removeprefix("klamm: ") for line in lines if not line.endswith(shown)]
+        return "\n".join(f"klamm: {line}" for line in lines)
 
     def end(self) -> None:
         """Stops the process: gracefully if it writes files, otherwise with SIGKILL."""
@@ -93,12 +117,14 @@ class Process:
             self._process.wait()
         if self._process.stdout is not None:
             self._process.stdout.close()
+        self._errors.close()
 
     def status(self) -> str:
         """Describes the process's status, for error messages."""
         # Its connections close shortly before it exits.
-        with contextlib.suppress(subprocess.TimeoutExpired):
-            self._process.wait(1)
+        for _ in range(100):
+            if self._process.poll() is None:
+                time.sleep(0.01)
         code = self._process.poll()
         state = "is still running" if code is None else f"exited with {code}"
         stderr = "" if self._errors.closed else self.stderr()

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import hashlib
+import itertools
 import os
 import re
 import sys
 import traceback
-from collections import Counter
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -26,8 +27,10 @@ MAX_FAILURE_CHARS = 20_000
 active_clusters: dict[Cluster, str] = {}
 #: The reports written during the current test.
 written: list[Path] = []
-#: The number of reports per name, because a test can have several clusters.
-_names: Counter[str] = Counter()
+#: The report files that this process has reserved, without their extensions.
+_reserved: set[Path] = set()
+#: A directory in which the workers of one pytest-xdist run reserve their report files.
+shared_reservations: Path | None = None
 
 
 def enabled() -> bool:
@@ -60,9 +63,9 @@ def _write(test: str, extension: str, content: bytes) -> Path:
     # Keep the end of the name, which identifies the test.
     words = "-".join(re.findall(r"\w+", test)) or "cluster"
     name = words.encode()[-MAX_NAME_BYTES:].decode(errors="ignore")
-    _names[name] += 1
-    if _names[name] > 1:
-        name += f"-{_names[name]}"
+    # A test can have several clusters, and different tests can have the same file name.
+    names = (name if count == 1 else f"{name}-{count}" for count in itertools.count(1))
+    name = next(name for name in names if _reserve(folder / name))
     file = folder / f"{name}{extension}"
     # Write and rename, so that the file appears atomically.
     part = folder / f"{file.name}.{os.getpid()}.part"
@@ -73,6 +76,21 @@ def _write(test: str, extension: str, content: bytes) -> Path:
         part.unlink(missing_ok=True)
     written.append(file)
     return file
+
+
+def _reserve(file: Path) -> bool:
+    """Reserves a report file. Returns `False` if this test run has already used it."""
+    if file in _reserved:
+        return False
+    _reserved.add(file)
+    if shared_reservations is not None:
+        shared_reservations.mkdir(parents=True, exist_ok=True)
+        marker = shared_reservations / hashlib.sha256(os.fsencode(file)).hexdigest()
+        try:
+            marker.touch(exist_ok=False)
+        except FileExistsError:
+            return False
+    return True
 
 
 def text(failure: BaseException) -> str:

@@ -55,7 +55,8 @@ class Partition:
         mark = "" if self.high_watermark is None else f"  high watermark {self.high_watermark}"
         isr = ",".join(map(str, self.isr)) or "none"
         name, epoch = f"{self.topic}-{self.partition}", self.leader_epoch
-        return f"{name}  leader {self.leader or 'none'}  epoch {epoch}  ISR {isr}{end}{mark}"
+        leader = "none" if self.leader is None else self.leader
+        return f"{name}  leader {leader}  epoch {epoch}  ISR {isr}{end}{mark}"
 
 
 @dataclass(frozen=True)

@@ -16,12 +16,12 @@ class StepLines(Steps[Line]):
 
     def _line(
         self,
-        word: str,
+        keyword: str,
         args: Sequence[Scalar | None],
         props: Mapping[str, Scalar | None],
         block: Sequence[Line] = (),
     ) -> Line:
-        return Line.of(word, args, props, block)
+        return Line.of(keyword, args, props, block)
 
 
 class StepRunner(Steps[dict[str, Any]]):
@@ -32,10 +32,10 @@ class StepRunner(Steps[dict[str, Any]]):
 
     def _line(
         self,
-        word: str,
+        keyword: str,
         args: Sequence[Scalar | None],
         props: Mapping[str, Scalar | None],
         block: Sequence[Line] = (),
     ) -> dict[str, Any]:
-        rows = self._play([Line.of(word, args, props, block)])
+        rows = self._play([Line.of(keyword, args, props, block)])
         return rows[-1] if rows else {}

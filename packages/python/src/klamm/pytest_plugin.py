@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Generator, Iterator
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
@@ -17,6 +18,8 @@ import pytest
 import klamm._report as _report
 
 if TYPE_CHECKING:
+    from pluggy import Result
+
     from klamm import Cluster
 
 __tracebackhide__ = True
@@ -29,6 +32,9 @@ def pytest_configure(config: pytest.Config) -> None:
     # Resolve the path now, because a test may change the working directory.
     folder = os.environ.get("KLAMM_REPORT_DIR") or "klamm-report"
     os.environ["KLAMM_REPORT_DIR"] = str(config.invocation_params.dir / folder)
+    # Each pytest-xdist worker has a subdirectory of the run's temporary directory.
+    if hasattr(config, "workerinput") and config.option.basetemp:
+        _report.shared_reservations = Path(config.option.basetemp).parent / "klamm-reports"
 
 
 @pytest.fixture
@@ -50,43 +56,43 @@ def klamm(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         cluster.abandon()
 
 
-@pytest.hookimpl(wrapper=True)
-def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[None, object, object]:
+# pytest loads this plugin in every run. `wrapper=True` would break all of them before pluggy 1.1.
+@pytest.hookimpl(hookwrapper=True)
+def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[None, object, None]:
     """Records which fixture started a cluster, to find the tests that use it."""
     before = set(_report.active_clusters)
-    try:
-        return (yield)
-    finally:
-        for cluster in _report.active_clusters.keys() - before:
-            _report.active_clusters[cluster] = fixturedef.argname
+    yield
+    for cluster in _report.active_clusters.keys() - before:
+        _report.active_clusters[cluster] = fixturedef.argname
 
 
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
-    """Fails a test whose fault never fired."""
-    result = yield
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_call(item: pytest.Item) -> None:
+    """Fails a test whose fault never fired. This runs after the test, unless that raised."""
     cluster: Cluster | None = getattr(item, "funcargs", {}).get("klamm")
     if cluster is not None and cluster.started:
         cluster.end()
-    return result
 
 
-@pytest.hookimpl(wrapper=True)
+@pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
-) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Adds each cluster's state to a failed test's output, and writes its report."""
-    report = yield
+) -> Generator[None, Result[pytest.TestReport], None]:
+    """Adds each cluster's state and log to a failed test's output, and writes its report."""
+    outcome = yield
+    if outcome.excinfo is not None:
+        return
+    report = outcome.get_result()
     if report.failed and call.excinfo is not None:
         for cluster in _clusters(item):
             message = cluster._report(item.nodeid, call.excinfo.exconly())
-            report.sections.append(("klamm", "\n".join(filter(None, [_state(cluster), message]))))
+            parts = [_state(cluster), cluster._take_log(), message]
+            report.sections.append(("klamm", "\n".join(filter(None, parts))))
     else:
         # Delete the reports of `with` blocks whose failure was expected.
         for file in _report.written:
             file.unlink(missing_ok=True)
     _report.written.clear()
-    return report
 
 
 def _clusters(item: pytest.Item) -> list[Cluster]:

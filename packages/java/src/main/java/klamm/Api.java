@@ -14,18 +14,44 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** A client of one cluster's control API. */
 final class Api {
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).proxy(HttpClient.Builder.NO_PROXY).build();
 
+  /** The requests whose duration the caller chooses. They run for as long as the cluster responds. */
+  private static final Set<String> LONG_REQUESTS = Set.of("/v1/steps", "/v1/clock/advance");
+
+  private static final String TIMEOUT_VARIABLE = "KLAMM_TIMEOUT_SECONDS";
+
   private final KlammProcess process;
+  private final int timeoutSeconds;
   private final String address;
 
-  Api(KlammProcess process) {
+  Api(KlammProcess process, int timeoutSeconds) {
+    this.timeoutSeconds = timeoutSeconds;
     this.process = process;
     this.address = process.ready().get("http").text();
+  }
+
+  /** Returns the timeout of a call, in seconds. */
+  static int timeoutSeconds(Map<String, String> environment) {
+    String given = environment.getOrDefault(TIMEOUT_VARIABLE, "");
+    if (given.isEmpty()) {
+      return 60;
+    }
+    int seconds = given.matches("\\d{1,9}") ? Integer.parseInt(given) : 0;
+    if (seconds < 1 || seconds > 86_400) {
+      throw new KlammException(
+          "START_FAILED", TIMEOUT_VARIABLE + " is set to \"" + given + "\"; expected a whole number from 1 to 86400");
+    }
+    return seconds;
   }
 
   String address() {
@@ -108,19 +134,36 @@ final class Api {
     } else {
       request.header("Content-Type", "application/json").method(method, BodyPublishers.ofString(Json.write(body)));
     }
-    HttpResponse<byte[]> response;
-    try {
-      response = HTTP.send(request.build(), BodyHandlers.ofByteArray());
-    } catch (IOException e) {
-      throw new KlammException("CLUSTER_DEAD", process.diagnose(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new KlammException("INTERRUPTED", "the test was interrupted while waiting for klamm", e);
-    }
+    HttpResponse<byte[]> response = exchange(request.build(), LONG_REQUESTS.contains(path));
     if (response.statusCode() >= 400) {
       throw rejection(new String(response.body(), StandardCharsets.UTF_8));
     }
     return response.body();
+  }
+
+  private HttpResponse<byte[]> exchange(HttpRequest request, boolean isLong) {
+    // `sendAsync` would complete its future on the common pool.
+    Future<HttpResponse<byte[]>> response = Background.submit(() -> HTTP.send(request, BodyHandlers.ofByteArray()));
+    try {
+      while (true) {
+        try {
+          return response.get(timeoutSeconds, TimeUnit.SECONDS);
+        } catch (TimeoutException e) {
+          if (!isLong) {
+            String within = "within " + timeoutSeconds + " s (set " + TIMEOUT_VARIABLE + " to wait longer)";
+            throw new KlammException("CLUSTER_DEAD", "the cluster did not respond " + within, e);
+          }
+          get("/v1/cluster");
+        }
+      }
+    } catch (ExecutionException e) {
+      throw new KlammException("CLUSTER_DEAD", process.diagnose(), e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new KlammException("INTERRUPTED", "the test was interrupted while waiting for klamm", e);
+    } finally {
+      response.cancel(true);
+    }
   }
 
   private static KlammException rejection(String body) {

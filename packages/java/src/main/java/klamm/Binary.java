@@ -17,6 +17,9 @@ import java.util.stream.Stream;
 
 /** Locates the klamm binary: the KLAMM environment variable, then the jar, then the PATH. */
 final class Binary {
+  /** The directory to extract the binary to if the cache is unusable, or null until it is needed. */
+  private static Path temporary;
+
   private Binary() {}
 
   static Path find(Map<String, String> environment) {
@@ -37,8 +40,7 @@ final class Binary {
       try {
         return unpack(packed, cache(environment));
       } catch (IOException e) {
-        throw new UncheckedIOException(
-            "cannot unpack klamm from its jar; set KLAMM to the path of a klamm binary", e);
+        return unpackTemporarily(packed, e);
       }
     }
     return onPath(environment)
@@ -73,11 +75,40 @@ final class Binary {
         .findFirst();
   }
 
-  private static Path cache(Map<String, String> environment) {
+  private static Path cache(Map<String, String> environment) throws IOException {
     String cache = environment.get("XDG_CACHE_HOME");
-    return cache != null && !cache.isEmpty()
-        ? Path.of(cache, "klamm")
-        : Path.of(System.getProperty("user.home"), ".cache", "klamm");
+    if (cache != null && !cache.isEmpty()) {
+      return Path.of(cache, "klamm");
+    }
+    // The home directory is "?" if the user has no account, which is common in containers.
+    Path home = Path.of(System.getProperty("user.home"));
+    if (!home.isAbsolute()) {
+      throw new IOException("the user has no home directory");
+    }
+    return home.resolve(".cache").resolve("klamm");
+  }
+
+  /** Extracts the binary to a private directory that is deleted when the JVM exits. */
+  private static synchronized Path unpackTemporarily(URL packed, IOException cacheError) {
+    try {
+      if (temporary == null) {
+        temporary = Files.createTempDirectory("klamm-junit5");
+        temporary.toFile().deleteOnExit();
+      }
+      Path binary = unpack(packed, temporary);
+      // Files are deleted in reverse order.
+      binary.getParent().toFile().deleteOnExit();
+      binary.toFile().deleteOnExit();
+      return binary;
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "cannot unpack klamm from its jar to the cache ("
+              + cacheError
+              + ") or to the temporary directory ("
+              + e
+              + "); set XDG_CACHE_HOME to a writable directory, or KLAMM to the path of a klamm binary",
+          e);
+    }
   }
 
   /** Extracts the binary, unless it is already cached. */
@@ -95,11 +126,16 @@ final class Binary {
       Files.createDirectories(binary.getParent());
       // Tests may run in parallel processes, so the file must appear atomically.
       Path whole = Files.createTempFile(binary.getParent(), "klamm", ".part");
-      Files.copy(in, whole, StandardCopyOption.REPLACE_EXISTING);
-      if (!whole.toFile().setExecutable(true)) {
-        throw new IOException(whole + " cannot be made executable");
+      try {
+        Files.copy(in, whole, StandardCopyOption.REPLACE_EXISTING);
+        // The second check fails on a file system that is mounted with noexec.
+        if (!whole.toFile().setExecutable(true) || !Files.isExecutable(whole)) {
+          throw new IOException(whole + " cannot be made executable");
+        }
+        return Files.move(whole, binary, StandardCopyOption.ATOMIC_MOVE);
+      } finally {
+        Files.deleteIfExists(whole);
       }
-      return Files.move(whole, binary, StandardCopyOption.ATOMIC_MOVE);
     }
   }
 }

@@ -6,7 +6,7 @@ import java.io.UncheckedIOException;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Checks the binary's version against this package's. */
+/** This package's version and logger. */
 final class Client {
   /** The version of this package. */
   static final String VERSION = version();
@@ -19,8 +19,13 @@ final class Client {
   static void checkVersion(String binary) {
     String warning = warning(binary);
     if (warning != null && WARNED.compareAndSet(false, true)) {
-      System.getLogger("klamm").log(System.Logger.Level.WARNING, warning);
+      warn(warning);
     }
+  }
+
+  /** Logs a warning with the logger named {@code klamm}. */
+  static void warn(String message) {
+    System.getLogger("klamm").log(System.Logger.Level.WARNING, message);
   }
 
   /** Returns the version mismatch warning, or null if the versions match. */

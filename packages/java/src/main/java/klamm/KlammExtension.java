@@ -1,39 +1,124 @@
 package klamm;
 
+import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
+import org.junit.jupiter.api.extension.ConditionEvaluationResult;
+import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ExtensionContext.Store;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolutionException;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.opentest4j.TestAbortedException;
 
 /** The JUnit extension that starts and stops clusters for {@link KlammTest}. */
-public final class KlammExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
+public final class KlammExtension
+    implements ExecutionCondition,
+        ParameterResolver,
+        BeforeAllCallback,
+        InvocationInterceptor,
+        BeforeTestExecutionCallback,
+        AfterEachCallback,
+        AfterAllCallback {
   private static final Namespace NAMESPACE = Namespace.create(KlammExtension.class);
+  /** The system property in which {@code @EmbeddedKafka} publishes the broker addresses. */
+  private static final String BROKERS_PROPERTY = "spring.embedded.kafka.brokers";
+
+  private static final boolean HAS_SPRING =
+      Failure.isOnClasspath("org.springframework.test.context.junit.jupiter.SpringExtension");
 
   /** Called by JUnit. */
   public KlammExtension() {}
 
   @Override
+  public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
+    // @KlammTest implies @Test, so JUnit also finds a @ParameterizedTest as an ordinary test.
+    boolean isDuplicate =
+        AnnotationSupport.isAnnotated(context.getTestMethod(), TestTemplate.class)
+            && context.getUniqueId().contains("/[method:");
+    return isDuplicate
+        ? ConditionEvaluationResult.disabled("the method runs as a parameterized or repeated test instead")
+        : ConditionEvaluationResult.enabled("not a duplicate of a test template");
+  }
+
+  @Override
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-    return parameter.getParameter().getType() == Klamm.class;
+    return parameter.getParameter().getType() == Klamm.class
+        && !(isSpringTest(context) && SpringClusters.injects(parameter, context));
   }
 
   @Override
   public Klamm resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    Optional<ExtensionContext> annotated = annotated(context);
-    Optional<Klamm> spring = annotated.flatMap(KlammExtension::ofSpring);
-    if (spring.isPresent()) {
-      return spring.get();
+    return joinSpring(context).orElseGet(() -> ownCluster(context));
+  }
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    if (annotation(context).map(KlammTest::shared).orElse(false) && !isSpringTest(context)) {
+      System.setProperty(BROKERS_PROPERTY, ownCluster(context).bootstrapServers());
     }
+  }
+
+  @Override
+  public void interceptBeforeEachMethod(
+      Invocation<Void> invocation, ReflectiveInvocationContext<Method> method, ExtensionContext context)
+      throws Throwable {
+    // Unlike a BeforeEachCallback, this always runs after @DirtiesContext has replaced the context.
+    joinSpring(context);
+    invocation.proceed();
+  }
+
+  @Override
+  public void beforeTestExecution(ExtensionContext context) {
+    joinSpring(context);
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) {
+    Store store = context.getStore(NAMESPACE);
+    SpringTestRun spring = store.remove(SpringTestRun.class, SpringTestRun.class);
+    Klamm own = store.remove(Klamm.class, Klamm.class);
+    Klamm shared = store.get(Klamm.class, Klamm.class);
+    if (spring != null) {
+      spring.finish();
+    } else if (own != null) {
+      close(own, context);
+    } else if (shared != null) {
+      end(shared, context);
+    }
+  }
+
+  @Override
+  public void afterAll(ExtensionContext context) {
+    Store store = context.getStore(NAMESPACE);
+    UsedClusters used = store.remove(UsedClusters.class, UsedClusters.class);
+    if (used != null) {
+      used.clusters().forEach(SpringTestRun::finishClass);
+    }
+    Klamm shared = store.remove(Klamm.class, Klamm.class);
+    if (shared != null) {
+      System.getProperties().remove(BROKERS_PROPERTY, shared.bootstrapServers());
+      close(shared, context);
+    }
+  }
+
+  /** Returns the cluster of a test or a class that is not managed by Spring, starting it if needed. */
+  private static Klamm ownCluster(ExtensionContext context) {
+    Optional<ExtensionContext> annotated = annotated(context);
     Optional<KlammTest> test = annotated.flatMap(KlammExtension::annotation);
     boolean shared = test.isPresent() && test.get().shared();
     if (!shared && context.getTestMethod().isEmpty()) {
@@ -46,6 +131,9 @@ public final class KlammExtension implements ParameterResolver, AfterEachCallbac
     synchronized (KlammExtension.class) {
       Klamm klamm = store.get(Klamm.class, Klamm.class);
       if (klamm == null) {
+        if (isSpringTest(context)) {
+          Client.warn(name(context) + " gets a cluster that its application does not use; put @KlammTest on the class");
+        }
         klamm = Klamm.start(test.map(it -> options(it, UnaryOperator.identity())).orElse(options -> {}));
         store.put(Klamm.class, klamm);
       }
@@ -53,29 +141,37 @@ public final class KlammExtension implements ParameterResolver, AfterEachCallbac
     }
   }
 
-  @Override
-  public void afterEach(ExtensionContext context) {
+  /** Returns the cluster of a Spring test's application, and registers the test as its user. */
+  private static Optional<Klamm> joinSpring(ExtensionContext context) {
+    Optional<ExtensionContext> annotatedClass = annotatedClass(context);
+    if (annotatedClass.isEmpty() || !isSpringTest(context)) {
+      return Optional.empty();
+    }
+    Optional<SpringClusters.Application> found =
+        SpringClusters.find(context).or(() -> SpringClusters.find(annotatedClass.get()));
+    if (found.isEmpty()) {
+      return Optional.empty();
+    }
+    SpringClusters.Application application = found.get();
+    Klamm klamm = application.klamm();
+    usedClusters(annotatedClass.get()).add(klamm);
+    System.setProperty(BROKERS_PROPERTY, klamm.bootstrapServers());
     Store store = context.getStore(NAMESPACE);
-    Klamm own = store.remove(Klamm.class, Klamm.class);
-    if (own != null) {
-      close(own, context);
-      return;
+    if (context.getTestMethod().isPresent() && store.get(SpringTestRun.class) == null) {
+      KlammTest ofClass = annotation(annotatedClass.get()).orElseThrow();
+      store.put(SpringTestRun.class, new SpringTestRun(application, !ofClass.shared(), () -> end(klamm, context)));
+      annotation(context).ifPresent(it -> MethodAnnotation.apply(it, ofClass, klamm, application::resolvePlaceholders));
     }
-    Klamm shared = store.get(Klamm.class, Klamm.class);
-    if (shared == null) {
-      shared = annotated(context).flatMap(KlammExtension::ofSpring).orElse(null);
-    }
-    if (shared != null) {
-      end(shared, context);
-    }
+    return Optional.of(klamm);
   }
 
-  @Override
-  public void afterAll(ExtensionContext context) {
-    Klamm shared = context.getStore(NAMESPACE).remove(Klamm.class, Klamm.class);
-    if (shared != null) {
-      close(shared, context);
+  /** Returns the Spring-managed clusters that a class has used. Nested classes share the set. */
+  private static synchronized Set<Klamm> usedClusters(ExtensionContext annotatedClass) {
+    Store store = annotatedClass.getStore(NAMESPACE);
+    if (store.get(UsedClusters.class) == null) {
+      store.put(UsedClusters.class, new UsedClusters(ConcurrentHashMap.newKeySet()));
     }
+    return store.get(UsedClusters.class, UsedClusters.class).clusters();
   }
 
   private static void close(Klamm klamm, ExtensionContext context) {
@@ -124,7 +220,7 @@ public final class KlammExtension implements ParameterResolver, AfterEachCallbac
   public static Consumer<KlammOptions> options(KlammTest test, UnaryOperator<String> resolve) {
     return options -> {
       options.brokers(test.brokers()).controllers(test.controllers());
-      Arrays.stream(test.topics()).map(resolve).forEach(options::topic);
+      Arrays.stream(test.topics()).map(resolve).distinct().forEach(options::topic);
       Arrays.stream(test.config()).map(resolve).forEach(options::config);
       Arrays.stream(test.users()).forEach(options::user);
       if (!test.secure().isEmpty()) {
@@ -147,19 +243,16 @@ public final class KlammExtension implements ParameterResolver, AfterEachCallbac
     return AnnotationSupport.findAnnotation(context.getElement(), KlammTest.class);
   }
 
-  /**
-   * Returns the cluster in the Spring application context, if the annotation is on a Spring test
-   * class.
-   */
-  private static Optional<Klamm> ofSpring(ExtensionContext annotated) {
-    return annotated.getTestMethod().isEmpty() && Spring.IS_PRESENT
-        ? SpringClusters.find(annotated)
-        : Optional.empty();
+  /** Returns the context of the nearest annotated class. */
+  private static Optional<ExtensionContext> annotatedClass(ExtensionContext context) {
+    return context.getTestMethod().isPresent()
+        ? context.getParent().flatMap(KlammExtension::annotatedClass)
+        : annotated(context);
   }
 
-  /** Caches whether Spring is on the classpath. */
-  private static final class Spring {
-    static final boolean IS_PRESENT =
-        Failure.isOnClasspath("org.springframework.test.context.junit.jupiter.SpringExtension");
+  private static boolean isSpringTest(ExtensionContext context) {
+    return HAS_SPRING && SpringClusters.isSpringTest(context);
   }
+
+  private record UsedClusters(Set<Klamm> clusters) {}
 }

@@ -133,8 +133,20 @@ public final class KlammOptions {
    * @param rule {@code NAME}, {@code NAME=on} or {@code NAME=off}
    * @return these options
    */
+  public KlammOptions legacyBehavior(String rule) {
+    return add("legacy-behavior", rule);
+  }
+
+  /**
+   * An alias of {@link #legacyBehavior}.
+   *
+   * @param rule the rule
+   * @return these options
+   * @hidden
+   */
+  @SuppressWarnings("InvalidBlockTag")
   public KlammOptions era(String rule) {
-    return add("era", rule);
+    return legacyBehavior(rule);
   }
 
   /**

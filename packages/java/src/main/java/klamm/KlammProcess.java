@@ -13,8 +13,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -30,6 +30,8 @@ final class KlammProcess {
   private final StringBuilder stderr = new StringBuilder();
   private final Thread stderrReader;
   private final Json ready;
+  /** The lines of the startup warnings, or null until the cluster is ready. Guarded by `stderr`. */
+  private List<String> startupWarnings;
 
   private KlammProcess(Process process, boolean reports) {
     this.process = process;
@@ -38,6 +40,12 @@ final class KlammProcess {
     stderrReader.setDaemon(true);
     stderrReader.start();
     ready = firstLine();
+    List<String> warnings = ready.get("warnings").list().stream().map(Json::text).toList();
+    warnings.forEach(Client::warn);
+    synchronized (stderr) {
+      startupWarnings = warnings.stream().flatMap(String::lines).filter(line -> !line.isEmpty()).toList();
+      stderr.toString().lines().forEach(this::log);
+    }
   }
 
   static KlammProcess start(List<String> arguments, Map<String, String> environment) {
@@ -121,7 +129,8 @@ final class KlammProcess {
   }
 
   void stop() {
-    process.destroy();
+    // Unlike `Process.destroy`, this leaves stderr open for the last lines of the log.
+    process.toHandle().destroy();
     try {
       if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
@@ -134,7 +143,7 @@ final class KlammProcess {
 
   private Json firstLine() {
     // The reader unblocks at the latest when the process exits.
-    CompletableFuture<String> line = CompletableFuture.supplyAsync(this::readLine);
+    Future<String> line = Background.submit(this::readLine);
     try {
       String text = line.get(START_SECONDS, TimeUnit.SECONDS);
       if (text != null) {
@@ -170,11 +179,19 @@ final class KlammProcess {
         synchronized (stderr) {
           stderr.append(line).append('\n');
           stderr.delete(0, Math.max(0, stderr.length() - MAX_STDERR_CHARS));
+          log(line);
         }
       }
     } catch (IOException e) {
-      // Stopping the process closes the stream. The output so far is already captured.
+      // Killing the process closes the stream. The output so far is already captured.
       return;
+    }
+  }
+
+  /** Forwards a line of stderr to the logger once the cluster is ready, except startup warnings. */
+  private void log(String line) {
+    if (startupWarnings != null && startupWarnings.stream().noneMatch(line::endsWith)) {
+      Client.warn(line);
     }
   }
 

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * <p>On a Spring test class, such as one with {@code @SpringBootTest}, the cluster is a bean with
  * the lifetime of the application context, and {@code spring.kafka.bootstrap-servers} is set to its
  * address. Topics and server properties may then contain placeholders such as
- * <code>${orders.topic}</code>.
+ * <code>${orders.topic}</code>. After each test, nodes that it stopped or paused run again, and so
+ * does the clock. An annotation on a method of such a class adds its topics to the same cluster.
  */
 @Documented
 @Inherited
@@ -68,7 +69,7 @@ public @interface KlammTest {
   /**
    * The security protocol. klamm generates the certificates.
    *
-   * @return {@code ssl}, {@code sasl_plaintext} or {@code sasl_ssl}, or empty to save it unset
+   * @return {@code ssl}, {@code sasl_plaintext} or {@code sasl_ssl}, or empty to leave it unset
    */
   String secure() default "";
 
@@ -80,7 +81,8 @@ public @interface KlammTest {
   String kafkaVersion() default "";
 
   /**
-   * Whether all tests of the class share one cluster.
+   * Whether all tests of the class share one cluster. In a Spring test they always do, and this
+   * keeps nodes and the clock as each test leaves them until the class ends.
    *
    * @return true to share a cluster, which is then also available to {@code @BeforeAll} methods and
    *     constructors

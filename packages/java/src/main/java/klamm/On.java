@@ -129,7 +129,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault drop() {
-    return happen("do", "drop");
+    return inject("do", "drop");
   }
 
   /**
@@ -138,7 +138,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault dropResponse() {
-    return happen("do", "drop-response");
+    return inject("do", "drop-response");
   }
 
   /**
@@ -147,7 +147,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault hold() {
-    return happen("do", "hold");
+    return inject("do", "hold");
   }
 
   /**
@@ -156,7 +156,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault holdResponse() {
-    return happen("do", "hold-response");
+    return inject("do", "hold-response");
   }
 
   /**
@@ -165,7 +165,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault closeBefore() {
-    return happen("do", "close-before");
+    return inject("do", "close-before");
   }
 
   /**
@@ -174,7 +174,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault closeAfter() {
-    return happen("do", "close-after");
+    return inject("do", "close-after");
   }
 
   /**
@@ -183,7 +183,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault dropAnswer() {
-    return happen("do", "drop-answer");
+    return inject("do", "drop-answer");
   }
 
   /**
@@ -192,7 +192,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault holdAnswer() {
-    return happen("do", "hold-answer");
+    return inject("do", "hold-answer");
   }
 
   /**
@@ -202,7 +202,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault error(String value) {
-    return happen("answer", value);
+    return inject("answer", value);
   }
 
   /**
@@ -212,7 +212,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault delay(String value) {
-    return happen("delay", value);
+    return inject("delay", value);
   }
 
   /**
@@ -222,7 +222,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault delay(Duration value) {
-    return happen("delay", Values.time(value));
+    return inject("delay", Values.time(value));
   }
 
   /**
@@ -232,7 +232,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault delayResponse(String value) {
-    return happen("delay-response", value);
+    return inject("delay-response", value);
   }
 
   /**
@@ -242,7 +242,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault delayResponse(Duration value) {
-    return happen("delay-response", Values.time(value));
+    return inject("delay-response", Values.time(value));
   }
 
   /**
@@ -252,7 +252,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault delayAnswer(String value) {
-    return happen("delay-answer", value);
+    return inject("delay-answer", value);
   }
 
   /**
@@ -262,7 +262,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault delayAnswer(Duration value) {
-    return happen("delay-answer", Values.time(value));
+    return inject("delay-answer", Values.time(value));
   }
 
   /**
@@ -272,7 +272,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault truncateResponse(long value) {
-    return happen("truncate-response", value);
+    return inject("truncate-response", value);
   }
 
   /**
@@ -282,7 +282,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault truncate(long value) {
-    return happen("truncate", value);
+    return inject("truncate", value);
   }
 
   /**
@@ -292,7 +292,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault corruptResponse(long value) {
-    return happen("corrupt-response", value);
+    return inject("corrupt-response", value);
   }
 
   /**
@@ -302,7 +302,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault corrupt(long value) {
-    return happen("corrupt", value);
+    return inject("corrupt", value);
   }
 
   /**
@@ -312,7 +312,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault throttle(String value) {
-    return happen("throttle", value);
+    return inject("throttle", value);
   }
 
   /**
@@ -322,7 +322,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault throttle(Duration value) {
-    return happen("throttle", Values.time(value));
+    return inject("throttle", Values.time(value));
   }
 
   /**

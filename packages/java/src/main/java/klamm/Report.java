@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
@@ -19,8 +20,8 @@ final class Report {
   private static final int MAX_NAME_BYTES = 200;
   /** The maximum length of the failure message, because some contain whole data sets. */
   private static final int MAX_FAILURE_CHARS = 20_000;
-  /** The number of reports per name, because a test can have several clusters. */
-  private static final Map<String, Integer> NAMES = new ConcurrentHashMap<>();
+  /** The file names in use. A test can have several clusters. */
+  private static final Set<String> NAMES = ConcurrentHashMap.newKeySet();
 
   private Report() {}
 
@@ -89,7 +90,10 @@ final class Report {
     // Keep the end of the name, which identifies the test. Drop a partial first character.
     int from = Math.max(0, bytes.length - MAX_NAME_BYTES);
     String name = new String(bytes, from, bytes.length - from, StandardCharsets.UTF_8).replaceAll("^\ufffd+", "");
-    int count = NAMES.merge(name, 1, Integer::sum);
-    return count == 1 ? name : name + "-" + count;
+    String unique = name;
+    for (int count = 2; !NAMES.add(unique); count++) {
+      unique = name + "-" + count;
+    }
+    return unique;
   }
 }

@@ -19,7 +19,7 @@ abstract class RequestFault {
   }
 
   /** Injects the fault. The builder can be reused for another fault. */
-  final Fault happen(String property, Object value) {
+  final Fault inject(String property, Object value) {
     Step fault = name == null ? new Step("fault") : new Step("fault", name);
     props.forEach(fault::put);
     fault.put(property, value);

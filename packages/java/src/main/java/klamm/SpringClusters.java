@@ -4,31 +4,65 @@ import java.util.Arrays;
 import java.util.Optional;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.platform.commons.support.AnnotationSupport;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.event.ApplicationEventMulticaster;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 
 /** Finds clusters in Spring application contexts. Loaded only if Spring is on the classpath. */
 final class SpringClusters {
   private SpringClusters() {}
 
-  /**
-   * Returns the cluster of a test class, or empty if it is not a Spring test or its context fails
-   * to load.
-   */
-  static Optional<Klamm> find(ExtensionContext context) {
-    boolean isSpring =
-        AnnotationSupport.findRepeatableAnnotations(context.getRequiredTestClass(), ExtendWith.class).stream()
+  /** Returns whether a test, or a class that encloses it, runs with Spring. */
+  static boolean isSpringTest(ExtensionContext context) {
+    boolean hasExtension =
+        AnnotationSupport.findRepeatableAnnotations(context.getTestClass(), ExtendWith.class).stream()
             .flatMap(extend -> Arrays.stream(extend.value()))
             .anyMatch(SpringExtension.class::equals);
-    if (!isSpring) {
-      return Optional.empty();
-    }
+    return hasExtension || context.getParent().map(SpringClusters::isSpringTest).orElse(false);
+  }
+
+  /** Returns whether Spring injects a parameter, such as one of an {@code @Autowired} constructor. */
+  static boolean injects(ParameterContext parameter, ExtensionContext context) {
+    return new SpringExtension().supportsParameter(parameter, context);
+  }
+
+  /** Returns the application of a Spring test, or empty if it fails to load or has no cluster. */
+  static Optional<Application> find(ExtensionContext context) {
     try {
-      return Optional.ofNullable(
-          SpringExtension.getApplicationContext(context).getBeanProvider(Klamm.class).getIfAvailable());
+      ApplicationContext spring = SpringExtension.getApplicationContext(context);
+      return Optional.ofNullable(spring.getBeanProvider(Klamm.class).getIfAvailable())
+          .map(klamm -> new Application(spring, klamm));
     } catch (IllegalStateException e) {
       // Spring has already failed the test with this exception.
       return Optional.empty();
+    }
+  }
+
+  /** An application context and its cluster. */
+  record Application(ApplicationContext spring, Klamm klamm) {
+    String resolvePlaceholders(String text) {
+      return spring.getEnvironment().resolvePlaceholders(text);
+    }
+
+    /** Runs an action when the context starts to close. Returns a function that unregisters it. */
+    Runnable beforeClose(Runnable action) {
+      ApplicationEventMulticaster events =
+          spring.getBean(
+              AbstractApplicationContext.APPLICATION_EVENT_MULTICASTER_BEAN_NAME, ApplicationEventMulticaster.class);
+      ApplicationListener<ApplicationEvent> listener =
+          event -> {
+            if (event instanceof ContextClosedEvent closed && closed.getApplicationContext().equals(spring)) {
+              action.run();
+            }
+          };
+      events.addApplicationListener(listener);
+      return () -> events.removeApplicationListener(listener);
     }
   }
 }

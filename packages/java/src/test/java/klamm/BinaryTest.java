@@ -53,6 +53,16 @@ class BinaryTest {
   }
 
   @Test
+  void bundledBinaryIsExtractedWithoutAWritableCache() throws IOException {
+    Map<String, String> environment = Map.of("XDG_CACHE_HOME", Files.createFile(folder.resolve("file")).toString());
+    URL packed = jar("a.jar", "one");
+    Path binary = Binary.find(environment, packed);
+    assertEquals("one", Files.readString(binary));
+    assertTrue(Files.isExecutable(binary));
+    assertEquals(binary, Binary.find(environment, packed));
+  }
+
+  @Test
   void thePathComesLast() throws IOException {
     Path onPath = program(Files.createDirectory(folder.resolve("bin")).resolve("klamm"));
     assertEquals(onPath, Binary.find(Map.of("PATH", "/nowhere:" + onPath.getParent()), null));

@@ -21,6 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.testkit.engine.EngineTestKit;
+import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
 /** Tests failure reports. */
 class ReportTest {
@@ -56,6 +58,18 @@ class ReportTest {
     }
   }
 
+  /** Spring closes the context before klamm's extension learns that the test has ended. */
+  @KlammTest(brokers = 1)
+  @SpringJUnitConfig(SpringExtensionTest.Empty.class)
+  @DirtiesContext(classMode = DirtiesContext.ClassMode.AFTER_EACH_TEST_METHOD)
+  static class Dirty {
+    @Test
+    void fails(Klamm klamm) {
+      klamm.createTopic("created-by-the-test", 1, 1);
+      throw new IllegalStateException("no tea");
+    }
+  }
+
   /** The tests of this class share a cluster, and the HTML template is invalid. */
   @KlammTest(brokers = 1, shared = true)
   static class Shared {
@@ -69,7 +83,7 @@ class ReportTest {
     void never() {}
 
     public static void main(String[] args) {
-      for (Class<?> tests : List.of(Orders.class, Shared.class)) {
+      for (Class<?> tests : List.of(Orders.class, Shared.class, Dirty.class)) {
         EngineTestKit.engine("junit-jupiter")
             .selectors(DiscoverySelectors.selectClass(tests))
             .execute()
@@ -98,8 +112,10 @@ class ReportTest {
     Path recording = folder.resolve("klamm-ReportTest-Shared-never.klamm");
     assertTrue(output.contains("klamm: to view the cluster's history, run: klamm view " + recording), output);
     assertTrue(Files.readString(recording, StandardCharsets.ISO_8859_1).startsWith("KLAMMREC"));
+    Path dirty = folder.resolve("klamm-ReportTest-Dirty-fails.klamm");
+    assertTrue(Files.readString(dirty, StandardCharsets.ISO_8859_1).contains("created-by-the-test"));
     try (Stream<Path> files = Files.list(folder)) {
-      assertEquals(failures.size() + 1, files.count(), output);
+      assertEquals(failures.size() + 2, files.count(), output);
     }
   }
 
@@ -110,7 +126,7 @@ class ReportTest {
     KlammProcess process = KlammProcess.start(List.of("--brokers=1"), environment);
     try {
       assertTrue(process.reports());
-      String line = Report.save(new Api(process), environment, "test", null);
+      String line = Report.save(new Api(process, 60), environment, "test", null);
       assertTrue(line.startsWith("failed to write the cluster report: "), line);
     } finally {
       process.stop();

@@ -2,9 +2,13 @@ package klamm.spring;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 import klamm.Klamm;
 import klamm.KlammExtension;
 import klamm.KlammTest;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.MapPropertySource;
@@ -25,11 +29,38 @@ record KlammContextCustomizer(KlammTest test) implements ContextCustomizer {
 
   @Override
   public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration mergedConfig) {
+    if (Stream.of(test.topics(), test.config()).flatMap(Stream::of).noneMatch(text -> text.contains("${"))) {
+      start(context);
+      return;
+    }
+    // Another customizer may still add the properties, such as those of @DynamicPropertySource.
+    context.addBeanFactoryPostProcessor(
+        new BeanDefinitionRegistryPostProcessor() {
+          @Override
+          public void postProcessBeanDefinitionRegistry(BeanDefinitionRegistry registry) {
+            start(context);
+          }
+
+          @Override
+          public void postProcessBeanFactory(ConfigurableListableBeanFactory factory) {
+            // This method has no default before Spring 6.1.
+          }
+        });
+  }
+
+  private void start(ConfigurableApplicationContext context) {
     Klamm klamm = Klamm.start(KlammExtension.options(test, context.getEnvironment()::resolvePlaceholders));
     context.getBeanFactory().registerSingleton("klamm", klamm);
-    // Each test has already checked for unfired faults, so the context only stops the cluster.
-    ((DefaultSingletonBeanRegistry) context.getBeanFactory()).registerDisposableBean("klamm", klamm::stop);
     String address = klamm.bootstrapServers();
+    System.setProperty(PROPERTIES[1], address);
+    // Each test has already checked for unfired faults, so the context only stops the cluster.
+    ((DefaultSingletonBeanRegistry) context.getBeanFactory())
+        .registerDisposableBean(
+            "klamm",
+            () -> {
+              System.getProperties().remove(PROPERTIES[1], address);
+              klamm.stop();
+            });
     Map<String, Object> properties = new HashMap<>(Map.of(PROPERTIES[0], address, PROPERTIES[1], address));
     if (!klamm.users().isEmpty()) {
       // Spring's clients authenticate as the first user unless they override these properties.

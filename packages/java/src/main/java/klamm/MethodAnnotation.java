@@ -1,0 +1,67 @@
+package klamm;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
+
+/** Applies {@link KlammTest} on a method to the running cluster of a Spring test class. */
+final class MethodAnnotation {
+  private static final int DEFAULT_BROKERS = 3;
+  private static final int DEFAULT_CONTROLLERS = 1;
+  /** The replication factor that {@code klamm serve --topic} uses if there are enough brokers. */
+  private static final int DEFAULT_REPLICATION = 3;
+
+  private MethodAnnotation() {}
+
+  /** Creates the method's topics. Fails if the method sets anything else that the class does not. */
+  static void apply(KlammTest method, KlammTest ofClass, Klamm klamm, UnaryOperator<String> resolve) {
+    require("brokers", method.brokers() == DEFAULT_BROKERS || method.brokers() == ofClass.brokers());
+    require("controllers", method.controllers() == DEFAULT_CONTROLLERS || method.controllers() == ofClass.controllers());
+    require("config", List.of(ofClass.config()).containsAll(List.of(method.config())));
+    require("users", List.of(ofClass.users()).containsAll(List.of(method.users())));
+    require("secure", method.secure().isEmpty() || method.secure().equals(ofClass.secure()));
+    require("kafkaVersion", method.kafkaVersion().isEmpty() || method.kafkaVersion().equals(ofClass.kafkaVersion()));
+    for (String topic : method.topics()) {
+      createTopic(klamm, resolve.apply(topic), Math.min(ofClass.brokers(), DEFAULT_REPLICATION));
+    }
+  }
+
+  private static void require(String attribute, boolean matchesClass) {
+    if (!matchesClass) {
+      throw new ExtensionConfigurationException(
+          "@KlammTest on a method of a Spring test cannot set `"
+              + attribute
+              + "`, because the application's cluster is already running; set it on the class");
+    }
+  }
+
+  /** Creates a topic, unless an earlier test has created it with the same layout. */
+  private static void createTopic(Klamm klamm, String spec, int defaultReplication) {
+    if (!spec.matches("[^:]+(:\\d{1,9}){0,2}")) {
+      throw new ExtensionConfigurationException(
+          "invalid topic \"" + spec + "\"; expected NAME[:PARTITIONS[:REPLICATION]]");
+    }
+    String[] parts = spec.split(":", -1);
+    Map<String, Object> topic = new HashMap<>(Map.of("name", parts[0]));
+    if (parts.length > 1) {
+      topic.put("partitions", Integer.parseInt(parts[1]));
+    }
+    topic.put("replication_factor", parts.length > 2 ? Integer.parseInt(parts[2]) : defaultReplication);
+    try {
+      klamm.api().post("/v1/topics", topic);
+    } catch (KlammException e) {
+      if (!e.error().equals("TOPIC_ALREADY_EXISTS")) {
+        throw e;
+      }
+      List<Partition> partitions = klamm.topic(parts[0]).partitions();
+      String actual = parts[0] + ":" + partitions.size() + ":" + partitions.get(0).replicas().size();
+      if (!(actual + ":").startsWith(spec + ":")) {
+        throw new ExtensionConfigurationException(
+            "cannot create topic " + spec + ": the application's cluster already has " + actual + "; use another name",
+            e);
+      }
+    }
+  }
+}

@@ -1,7 +1,8 @@
-//! Installs the release artifacts into empty projects outside the checkout.
+//! Installs the release artifacts into empty projects outside the checkout, and follows the
+//! quickstarts there.
 //!
 //! The release is built from the binary that the other tests use. Methods that rebuild klamm, such
-//! as `cargo install --git`, are tested by `cargo xtask release --check`.
+//! as `cargo install --git` and the Rust quickstart, are tested by `cargo xtask release --check`.
 
 use std::path::Path;
 use std::process::Command;
@@ -9,6 +10,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use anyhow::Result;
+use klamm_tests::install::{Artifacts, Guide};
 use klamm_tests::{install, process, serve, toolchain, workspace};
 
 /// The timeout for building a release. Most of it is for Maven's and pip's downloads.
@@ -46,17 +48,36 @@ fn python_package_installs_from_git() {
     installs("the Python package", &["git"], |_| install::pip_git(Some(&serve::binary()?)));
 }
 
-#[test]
-fn npm_packages_install() {
-    installs("the npm packages", &[], install::npm);
+/// Follows a guide, with the binary that the other tests use instead of a release build.
+fn follow(guide: Guide, dist: Option<&Path>) -> Result<()> {
+    guide.follow(Artifacts { dist, binary: Some(&serve::binary()?) })
 }
 
 #[test]
-fn jars_install() {
-    installs("the jars", &[], install::maven);
+fn command_line_quickstart_runs_as_written() {
+    follow(Guide::COMMAND_LINE, None).unwrap();
 }
 
 #[test]
-fn go_module_installs() {
-    installs("the Go module", &["go"], |_| install::go_replace(&serve::binary()?));
+fn python_quickstart_runs_as_written() {
+    if !toolchain::skip("the Python quickstart", &["python3"]) {
+        follow(Guide::PYTHON, None).unwrap();
+    }
+}
+
+#[test]
+fn javascript_quickstart_runs_as_written() {
+    installs("the JavaScript quickstart", &[], |dist| follow(Guide::JAVASCRIPT, Some(dist)));
+}
+
+#[test]
+fn java_quickstart_runs_as_written() {
+    installs("the Java quickstart", &[], |dist| follow(Guide::JAVA, Some(dist)));
+}
+
+#[test]
+fn go_quickstart_runs_as_written() {
+    if !toolchain::skip("the Go quickstart", &["go"]) {
+        follow(Guide::GO, None).unwrap();
+    }
 }

@@ -1,11 +1,12 @@
 //! Installs the release artifacts as a user would, in empty projects outside the repository, and
-//! runs a short test in each (`tests/install`).
+//! runs a short test in each: a quickstart as written ([`Guide`]), or one from `tests/install`.
 
-mod go;
+mod guide;
 mod image;
-mod java;
-mod javascript;
+mod page;
+mod project;
 mod python;
+mod recipes;
 mod rust;
 
 use std::path::{Path, PathBuf};
@@ -14,12 +15,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 
-pub use go::go_replace;
+pub use guide::Guide;
 pub use image::image;
-pub use java::maven;
-pub use javascript::npm;
+pub use project::Artifacts;
 pub use python::{pip_git, pip_wheel};
-pub use rust::{cargo_add, cargo_install, cargo_process};
+pub use rust::{cargo_add, cargo_install};
 
 use crate::{process, workspace};
 
@@ -29,29 +29,30 @@ const DEADLINE: Duration = Duration::from_secs(3_000);
 /// The name and function of an installation method.
 type Installation<'a> = (&'static str, &'a dyn Fn() -> Result<()>);
 
-/// Installs every artifact in `dist`, and the packages built from the git URL.
+/// Installs every artifact in `dist` and the packages built from the git URL, and follows every
+/// guide, including its builds from source.
 ///
 /// # Errors
 ///
 /// Fails if any installation or its test fails.
 pub fn everything(dist: &Path) -> Result<()> {
-    let klamm = dist.join("image/klamm");
-    let all: [Installation<'_>; 9] = [
+    let all: [Installation<'_>; 5] = [
         ("container image files, in a chroot", &|| image(dist)),
         ("pip install of the wheel", &|| pip_wheel(dist)),
-        ("npm install of the packages", &|| npm(dist)),
-        ("Maven repository", &|| maven(dist)),
-        ("go get with a replace directive", &|| go_replace(&klamm)),
-        ("cargo add klamm-process", &|| cargo_process(&klamm)),
         ("cargo add --git", &cargo_add),
         ("cargo install --git", &cargo_install),
         ("pip install from the git URL", &|| pip_git(None)),
     ];
-    for (name, install) in all {
-        let started = Instant::now();
-        install().context(name)?;
-        eprintln!("==> {name}: ok after {:.0?}", started.elapsed());
-    }
+    all.into_iter().try_for_each(timed)?;
+    let artifacts = Artifacts { dist: Some(dist), binary: None };
+    Guide::ALL.iter().try_for_each(|guide| timed((guide.page, &|| guide.follow(artifacts))))
+}
+
+/// Runs an installation and logs its duration.
+fn timed((name, install): Installation<'_>) -> Result<()> {
+    let started = Instant::now();
+    install().context(name)?;
+    eprintln!("==> {name}: ok after {:.0?}", started.elapsed());
     Ok(())
 }
 

@@ -1,8 +1,9 @@
 //! Tests the crate as a dependency of a new project.
 
-use klamm_tests::{install, serve};
+use klamm_tests::install::{Artifacts, Guide};
+use klamm_tests::serve;
 
 #[test]
-fn the_quickstart_test_passes_outside_of_the_checkout() {
-    install::cargo_process(&serve::binary().unwrap()).unwrap();
+fn readme_runs_as_written() {
+    Guide::RUST_PROCESS.follow(Artifacts { dist: None, binary: Some(&serve::binary().unwrap()) }).unwrap();
 }

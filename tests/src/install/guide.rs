@@ -1,0 +1,251 @@
+//! Follows the README and the quickstarts as a new user would: runs every command and example as
+//! written, in an empty project.
+
+use anyhow::{Context as _, Result, ensure};
+
+use super::page::{self, Instruction};
+use super::project::{Artifacts, Project};
+use super::recipes::{self, Recipes};
+use crate::process;
+
+/// A page with instructions, and what they must result in.
+#[derive(Debug, Clone, Copy)]
+pub struct Guide {
+    /// A short name for the log files.
+    name: &'static str,
+    /// The page's path in the repository.
+    pub(super) page: &'static str,
+    /// The commands that create an empty project.
+    init: &'static [&'static str],
+    /// The page's command that runs its example.
+    test: &'static str,
+    /// Text in that command's output, which shows that the example ran and passed.
+    passed: &'static str,
+    /// The edit that, according to the page, makes the example fail: the old and the new text.
+    edit: (&'static str, &'static str),
+    /// Text in the output after that edit, which shows that the example's assertion failed.
+    failed: &'static str,
+    /// The recipes of the fault injection guide to add to the project before `type_check`.
+    recipes: Option<Recipes>,
+    /// The commands that check the types of the project.
+    type_check: &'static [&'static str],
+}
+
+const RUST: Guide = Guide {
+    name: "rust",
+    page: "docs/guides/quickstart-rust.md",
+    init: &["cargo init --vcs none --lib"],
+    test: "cargo test",
+    passed: "test an_order_survives_a_failover_exactly_once ... ok",
+    edit: (r#""enable.idempotence", "true""#, r#""enable.idempotence", "false""#),
+    failed: "left: Some(2)",
+    recipes: None,
+    type_check: &[],
+};
+
+impl Guide {
+    /// The README. It compiles the `klamm` crate and librdkafka.
+    pub const README: Self = Self {
+        name: "readme",
+        page: "README.md",
+        recipes: Some(recipes::RUST),
+        type_check: &["cargo test --no-run"],
+        ..RUST
+    };
+    /// The Rust quickstart. It compiles the `klamm` crate and librdkafka.
+    pub const RUST: Self = RUST;
+    /// The README of the crate `klamm-process`.
+    pub const RUST_PROCESS: Self = Self {
+        name: "rust-process",
+        page: "crates/klamm-process/README.md",
+        edit: ("idempotence=#true", "idempotence=#false"),
+        ..RUST
+    };
+    /// The Python quickstart.
+    pub const PYTHON: Self = Self {
+        name: "python",
+        page: "docs/guides/quickstart-python.md",
+        init: &["python3 -m venv .venv"],
+        test: "pytest",
+        passed: " 1 passed",
+        edit: ("enable_idempotence=True", "enable_idempotence=False"),
+        failed: "['a book', 'a book'] == ['a book']",
+        recipes: Some(recipes::PYTHON),
+        type_check: &[
+            "pip install mypy --constraint /path/to/klamm/packages/python/tests/requirements.txt",
+            // kafka-python has no type annotations.
+            r"printf '[mypy]\n[mypy-kafka.*]\nignore_missing_imports = True\n' > mypy.ini",
+            "mypy --strict *.py",
+        ],
+    };
+    /// The Java quickstart. It needs [`Artifacts::dist`].
+    pub const JAVA: Self = Self {
+        name: "java",
+        page: "docs/guides/quickstart-java.md",
+        // Maven would reuse a cached jar of the same version.
+        init: &["rm -rf /path/to/klamm/target/install/maven/klamm"],
+        test: "mvn test",
+        passed: "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0",
+        edit: (r#""enable.idempotence", true"#, r#""enable.idempotence", false"#),
+        failed: "but was: <[a book, a book]>",
+        // The run after the edit compiles the recipes.
+        recipes: Some(recipes::JAVA),
+        type_check: &[],
+    };
+    /// The JavaScript quickstart. It needs [`Artifacts::dist`].
+    pub const JAVASCRIPT: Self = Self {
+        name: "javascript",
+        page: "docs/guides/quickstart-javascript.md",
+        init: &["npm init --yes"],
+        test: "node --test",
+        passed: " pass 1\n",
+        edit: ("idempotent: true", "idempotent: false"),
+        failed: "Expected values to be strictly deep-equal",
+        recipes: Some(recipes::TYPESCRIPT),
+        type_check: &[
+            "cp orders.test.mjs orders.mts",
+            // Building the release has installed the compiler.
+            "modules=/path/to/klamm/packages/javascript/node_modules; node $modules/typescript/bin/tsc \
+             --strict --noEmit --module nodenext --types node --typeRoots $modules/@types *.mts",
+        ],
+    };
+    /// The Go quickstart.
+    pub const GO: Self = Self {
+        name: "go",
+        page: "docs/guides/quickstart-go.md",
+        init: &["go mod init orders"],
+        test: "go test",
+        passed: "PASS\nok  \torders",
+        edit: ("kgo.NewClient(", "kgo.NewClient(kgo.DisableIdempotentWrite(), "),
+        failed: "got 2 records, want 1",
+        recipes: Some(recipes::GO),
+        type_check: &["go vet"],
+    };
+    /// The command-line quickstart. It needs the ports 9092 to 9094.
+    pub const COMMAND_LINE: Self = Self {
+        name: "command-line",
+        page: "docs/guides/quickstart.md",
+        init: &[],
+        test: "klamm scenario run orders.kdl",
+        passed: "PASSED",
+        edit: ("idempotence=#true", "idempotence=#false"),
+        failed: "FAILED",
+        recipes: None,
+        type_check: &[],
+    };
+    /// All guides.
+    pub const ALL: [Self; 8] = [
+        Self::COMMAND_LINE,
+        Self::PYTHON,
+        Self::JAVASCRIPT,
+        Self::JAVA,
+        Self::GO,
+        Self::RUST_PROCESS,
+        Self::README,
+        Self::RUST,
+    ];
+
+    /// Follows the page in an empty project, checks the project's types, and checks that the
+    /// example can fail.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the page has a code block that cannot be run, or a command has an unexpected result.
+    pub fn follow(&self, artifacts: Artifacts<'_>) -> Result<()> {
+        self.follow_in(&mut Project::new(self.name, artifacts)?).context(self.page)
+    }
+
+    fn follow_in(&self, project: &mut Project<'_>) -> Result<()> {
+        let instructions = page::instructions(&page::read(self.page)?)?;
+        ensure!(instructions.contains(&Instruction::Run(self.test.to_owned())), "no `{}` command", self.test);
+        self.init.iter().try_for_each(|command| project.run(command).map(drop))?;
+        for instruction in &instructions {
+            match instruction {
+                Instruction::Save { file, code } => project.save(file, code)?,
+                Instruction::Run(command) => {
+                    let output = project.run(command)?;
+                    let has_passed = command != self.test || output.contains(self.passed);
+                    ensure!(has_passed, "`{command}` did not pass the example:\n{}", process::tail(&output));
+                }
+            }
+        }
+        if let Some(recipes) = &self.recipes {
+            project.save(recipes.file, &recipes.source()?)?;
+        }
+        self.type_check.iter().try_for_each(|command| project.run(command).map(drop))?;
+        self.check_example_can_fail(project, &instructions)
+    }
+
+    fn check_example_can_fail(&self, project: &Project<'_>, instructions: &[Instruction]) -> Result<()> {
+        let (old, new) = self.edit;
+        for instruction in instructions {
+            if let Instruction::Save { file, code } = instruction {
+                project.save(file, &code.replace(old, new))?;
+            }
+        }
+        let result = project.try_run(self.test)?;
+        ensure!(
+            !result.status.success() && result.stdout.contains(self.failed),
+            "with `{new}`, the example must fail with `{}`:\n{}\n{}",
+            self.failed,
+            process::tail(&result.stdout),
+            process::tail(&result.stderr)
+        );
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The READMEs of the packages, each with the guide whose code it repeats.
+    const READMES: [(&str, Guide); 4] = [
+        ("packages/python/README.md", Guide::PYTHON),
+        ("packages/java/README.md", Guide::JAVA),
+        ("packages/javascript/README.md", Guide::JAVASCRIPT),
+        ("packages/go/README.md", Guide::GO),
+    ];
+
+    /// Returns a page without the section for klamm's own developers.
+    fn for_users(page: &str) -> String {
+        page::read(page).unwrap().split("\n## Development\n").next().unwrap().to_owned()
+    }
+
+    fn instructions(guide: &Guide) -> Vec<Instruction> {
+        page::instructions(&page::read(guide.page).unwrap()).context(guide.page).unwrap()
+    }
+
+    #[test]
+    fn every_quickstart_has_a_guide() {
+        for entry in std::fs::read_dir(crate::workspace::root().join("docs/guides")).unwrap() {
+            let page = format!("docs/guides/{}", entry.unwrap().file_name().display());
+            let is_followed = Guide::ALL.iter().any(|guide| guide.page == page);
+            assert!(is_followed || !page.contains("quickstart"), "add {page} to Guide::ALL");
+        }
+    }
+
+    #[test]
+    fn every_inline_command_is_run_by_a_guide() {
+        let run: Vec<_> = Guide::ALL.iter().flat_map(instructions).collect();
+        for page in Guide::ALL.map(|guide| guide.page).into_iter().chain(READMES.map(|(page, _)| page)) {
+            for command in page::inline_commands(&for_users(page)) {
+                let is_run = run.contains(&Instruction::Run(command.clone()));
+                assert!(is_run, "{page}: no guide runs `{command}`; move it to an `sh` block");
+            }
+        }
+    }
+
+    #[test]
+    fn package_readmes_repeat_the_code_of_their_quickstarts() {
+        let unindented = |code: &str| code.lines().map(str::trim).collect::<Vec<_>>().join("\n");
+        for (readme, guide) in READMES {
+            let tested = page::blocks(&page::read(guide.page).unwrap()).unwrap();
+            for block in page::blocks(&for_users(readme)).unwrap() {
+                let is_tested =
+                    tested.iter().any(|it| unindented(&it.code).contains(&unindented(&block.code)));
+                assert!(is_tested, "{readme}:{}: this code is not in {}", block.line, guide.page);
+            }
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! Extracts the commands and examples from a Markdown page.
+
+use anyhow::{Context as _, Result, bail};
+
+use crate::workspace;
+
+/// The words before the name of the file that the next code block is saved as.
+const SAVE_AS: &str = "ave this as `";
+
+/// A fenced code block.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Block {
+    pub(super) language: String,
+    pub(super) code: String,
+    /// The paragraph before the block, on one line.
+    introduction: String,
+    /// The line number of the opening fence.
+    pub(super) line: usize,
+}
+
+/// An action that a page asks its reader to take.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Instruction {
+    /// Runs a shell command.
+    Run(String),
+    /// Saves an example in the project.
+    Save { file: String, code: String },
+}
+
+/// Reads a page, given its path in the repository.
+pub(super) fn read(page: &str) -> Result<String> {
+    std::fs::read_to_string(workspace::root().join(page)).with_context(|| format!("cannot read {page}"))
+}
+
+/// Returns a page's code blocks, including those in lists and quotes.
+pub(super) fn blocks(text: &str) -> Result<Vec<Block>> {
+    let (mut blocks, mut paragraph, mut is_new_paragraph) = (Vec::new(), Vec::new(), true);
+    let mut lines = (1..).zip(text.lines());
+    while let Some((number, line)) = lines.next() {
+        let Some((indent, language)) = line.split_once("```") else {
+            let is_indented_code = is_new_paragraph && line.starts_with("    ");
+            if is_indented_code || line.trim_start().starts_with("~~~") {
+                bail!("line {number}: use a code block that starts with three backticks and a language");
+            }
+            if is_new_paragraph && !line.is_empty() {
+                paragraph.clear();
+            }
+            is_new_paragraph = line.is_empty();
+            paragraph.push(line);
+            continue;
+        };
+        let mut code = String::new();
+        loop {
+            let (_, line) =
+                lines.next().with_context(|| format!("line {number}: the block is not closed"))?;
+            let line = line.strip_prefix(indent).unwrap_or(line);
+            if line == "```" {
+                break;
+            }
+            code.extend([line, "\n"]);
+        }
+        let introduction = std::mem::take(&mut paragraph).join(" ");
+        blocks.push(Block { language: language.to_owned(), code, introduction, line: number });
+    }
+    Ok(blocks)
+}
+
+/// Returns a page's instructions in order. Each line of an `sh` block is a command. Any other block
+/// must follow a paragraph that names its file.
+pub(super) fn instructions(text: &str) -> Result<Vec<Instruction>> {
+    let mut instructions = Vec::new();
+    for Block { language, code, introduction, line } in blocks(text)? {
+        let file = introduction.split_once(SAVE_AS).and_then(|(_, rest)| rest.split_once('`'));
+        if let Some((file, _)) = file {
+            instructions.push(Instruction::Save { file: file.to_owned(), code });
+        } else if language == "sh" {
+            let commands =
+                code.lines().map(|line| line.split_once(" #").map_or(line, |(command, _)| command));
+            let commands = commands.map(str::trim).filter(|command| !command.is_empty());
+            instructions.extend(commands.map(|command| Instruction::Run(command.to_owned())));
+        } else {
+            bail!(
+                "line {line}: cannot run this `{language}` block; make it an `sh` block, or introduce it \
+                 with \"Save this as `FILE`\""
+            );
+        }
+    }
+    Ok(instructions)
+}
+
+/// Returns the inline code spans of a page that are commands of a package manager or build tool.
+#[cfg(test)]
+pub(super) fn inline_commands(text: &str) -> Vec<String> {
+    const TOOLS: [&str; 7] = ["cargo ", "go ", "mvn ", "node ", "npm ", "npx ", "pip "];
+    let prose = text.split("```").step_by(2).collect::<String>().replace('\n', " ");
+    let spans = prose.split('`').skip(1).step_by(2);
+    spans.filter(|span| TOOLS.iter().any(|tool| span.starts_with(tool))).map(str::to_owned).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn commands_and_files_are_extracted_in_order() {
+        let text =
+            "```sh\nmake a   # builds\nmake b\n```\n\nSave this\nas `a/b.py`:\n\n```python\nx = 1\n```\n";
+        let save = Instruction::Save { file: "a/b.py".to_owned(), code: "x = 1\n".to_owned() };
+        let run = |command: &str| Instruction::Run(command.to_owned());
+        assert_eq!(instructions(text).unwrap(), [run("make a"), run("make b"), save]);
+    }
+
+    #[test]
+    fn block_that_cannot_be_run_is_an_error() {
+        for (text, error) in [
+            ("An example:\n\n```python\nx = 1\n```\n", "line 3: cannot run this `python` block"),
+            ("Save this as `a.py`.\n\nOr:\n\n```python\nx\n```\n", "line 5: cannot run this `python` block"),
+            (
+                "Save this as `a.py`:\n```python\nx\n```\n```go\ny\n```\n",
+                "line 5: cannot run this `go` block",
+            ),
+            ("- Run:\n  ```console\n  $ make\n  ```\n", "line 2: cannot run this `console` block"),
+            ("Run:\n\n    make\n", "line 3: use a code block"),
+            ("~~~sh\nmake\n~~~\n", "line 1: use a code block"),
+            ("```sh\nmake\n", "line 1: the block is not closed"),
+        ] {
+            let actual = instructions(text).unwrap_err().to_string();
+            assert!(actual.starts_with(error), "{text}\n{actual}");
+        }
+    }
+
+    #[test]
+    fn inline_commands_are_found_outside_of_blocks() {
+        let text = "Run `pip install\nx`, not `x`.\n```sh\necho `go version`\n```\nThen `go test`.";
+        assert_eq!(inline_commands(text), ["pip install x", "go test"]);
+    }
+}

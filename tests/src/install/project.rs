@@ -1,0 +1,151 @@
+//! An empty project outside the repository, in which a page's commands run.
+
+use std::fs::{self, File};
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use tempfile::TempDir;
+
+use super::DEADLINE;
+use crate::process::{self, Finished, Running};
+use crate::{wait_until, workspace};
+
+/// The placeholder that the pages use for the path of the checkout.
+const CHECKOUT: &str = "/path/to/klamm";
+/// The commands that run this test, so that running them here would recurse. The release that the
+/// second one writes is [`Artifacts::dist`].
+const CALLERS: [&str; 2] = ["cargo xtask test", "cargo xtask release"];
+/// The command that builds and runs the binary in a checkout.
+const CARGO_RUN: &str = "cargo run --release --";
+/// The ports of `klamm serve` without options, which the client commands also use by default.
+const DEFAULT_PORTS: [u16; 3] = [9092, 9093, 9094];
+
+/// The files that a page's commands install.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Artifacts<'a> {
+    /// The output of `cargo xtask release`, if the page needs it.
+    pub dist: Option<&'a Path>,
+    /// A binary that replaces the release build in the commands that compile klamm. If it is
+    /// `None`, those commands run as written, too.
+    pub binary: Option<&'a Path>,
+}
+
+/// A temporary project, with its own directory for installed binaries.
+pub(super) struct Project<'a> {
+    name: &'a str,
+    artifacts: Artifacts<'a>,
+    /// The server that a command has started, and the lock on its ports.
+    server: Option<(Running, File)>,
+    home: TempDir,
+}
+
+impl<'a> Project<'a> {
+    /// Creates an empty directory. `name` identifies the log files.
+    pub(super) fn new(name: &'a str, artifacts: Artifacts<'a>) -> Result<Self> {
+        let project = Self { name, artifacts, server: None, home: tempfile::tempdir()? };
+        fs::create_dir(project.directory())?;
+        fs::create_dir(project.home.path().join("bin"))?;
+        Ok(project)
+    }
+
+    fn directory(&self) -> PathBuf {
+        self.home.path().join("orders")
+    }
+
+    /// Replaces the placeholder for the checkout.
+    fn resolve(&self, text: &str) -> String {
+        let root = workspace::root();
+        let dist = self.artifacts.dist.map_or_else(|| root.join("dist"), Path::to_owned);
+        text.replace(&format!("{CHECKOUT}/dist"), &dist.display().to_string())
+            .replace(CHECKOUT, &root.display().to_string())
+    }
+
+    /// Writes a file in the project.
+    pub(super) fn save(&self, file: &str, code: &str) -> Result<()> {
+        let path = self.directory().join(file);
+        fs::create_dir_all(path.parent().context("the file has no directory")?)?;
+        Ok(fs::write(path, self.resolve(code))?)
+    }
+
+    /// Runs a command of a page, and returns its stdout. A server keeps running until the project
+    /// is dropped.
+    pub(super) fn run(&mut self, line: &str) -> Result<String> {
+        if CALLERS.contains(&line) {
+            return Ok(String::new());
+        }
+        let mut line = line.to_owned();
+        if let Some(binary) = self.artifacts.binary {
+            let binary = binary.display();
+            if line.starts_with("cargo install ") {
+                line = self.install_prebuilt(&line, &binary.to_string())?;
+            } else if line.starts_with("pip install ") {
+                // The package's build hook then bundles this binary.
+                line = format!("KLAMM={binary} {line}");
+            } else if let Some(arguments) = line.strip_prefix(CARGO_RUN) {
+                line = format!("{binary}{arguments}");
+            }
+        }
+        if line.split(' ').any(|word| word == "serve") {
+            return self.serve(&line);
+        }
+        Ok(self.try_run(&line)?.success(&line)?.stdout)
+    }
+
+    /// Runs a command that may fail.
+    pub(super) fn try_run(&self, line: &str) -> Result<Finished> {
+        self.start(self.name, line)?.finish(DEADLINE)
+    }
+
+    /// Returns a command that has the effect of a `cargo install` command, without the build.
+    fn install_prebuilt(&self, line: &str, binary: &str) -> Result<String> {
+        let (_, package) = line.split_once(" --path ").context("`cargo install` must end with --path")?;
+        let package = workspace::root().join(self.resolve(package));
+        ensure!(package == workspace::root().join("crates/klamm-cli"), "`{line}` does not install klamm-cli");
+        Ok(format!("ln -sf {binary} \"$CARGO_INSTALL_ROOT/bin/klamm\""))
+    }
+
+    /// Starts a server on the default ports, and waits until it listens there. Later commands must
+    /// not reach any other process on these ports.
+    fn serve(&mut self, line: &str) -> Result<String> {
+        self.server = None;
+        fs::create_dir_all(workspace::cache())?;
+        let lock = File::create(workspace::cache().join("default-ports.lock"))?;
+        lock.lock()?;
+        for port in DEFAULT_PORTS {
+            TcpListener::bind(("127.0.0.1", port))
+                .with_context(|| format!("`{line}` needs port {port}; stop the process that uses it"))?;
+        }
+        let mut server = self.start(&format!("{}-server", self.name), line)?;
+        let address = format!("127.0.0.1:{}", DEFAULT_PORTS[0]);
+        let is_listening = wait_until(DEADLINE, || match server.try_wait() {
+            Ok(None) => server.stdout().contains(&address).then_some(true),
+            _ => Some(false),
+        });
+        if is_listening != Some(true) {
+            bail!("`{line}` did not start a server on {address}\n{}", process::tail(&server.stderr()));
+        }
+        let banner = server.stdout();
+        self.server = Some((server, lock));
+        Ok(banner)
+    }
+
+    fn start(&self, name: &str, line: &str) -> Result<Running> {
+        let (root, home) = (workspace::root(), self.home.path());
+        let is_for_checkout = line.starts_with(CARGO_RUN) || line.contains("--path crates/");
+        let mut bash = Command::new("bash");
+        bash.args(["-o", "pipefail", "-c", &self.resolve(line)]);
+        bash.current_dir(if is_for_checkout { root.clone() } else { self.directory() });
+        // The project must use the binary that it installed. A virtual environment, if there is
+        // one, is active.
+        let inherited = std::env::var_os("PATH").unwrap_or_default();
+        let own = [home.join("bin"), self.directory().join(".venv/bin")];
+        bash.env("PATH", std::env::join_paths(own.into_iter().chain(std::env::split_paths(&inherited)))?);
+        bash.env_remove("KLAMM").env("CARGO_INSTALL_ROOT", home);
+        // Share build artifacts and downloads between projects, but not with the user's own.
+        bash.env("CARGO_TARGET_DIR", root.join("target/install"));
+        bash.env("MAVEN_OPTS", format!("-Dmaven.repo.local={}", root.join("target/install/maven").display()));
+        Running::start(&format!("guide-{name}"), bash, &workspace::cache().join("logs"))
+    }
+}

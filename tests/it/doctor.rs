@@ -1,12 +1,19 @@
-//! Runs `klamm-doctor` against klamm, where faults cause each problem, and against Apache Kafka.
+//! Runs `klamm-doctor` and the other client commands against klamm, where faults cause each
+//! problem, and against Apache Kafka.
 
+mod binary;
 mod brokers;
 mod client;
+mod client_commands;
 mod commands;
+mod credentials;
 mod groups;
 mod kafka;
+mod offsets;
+mod reassignments;
 mod storage;
 mod transactions;
+mod unknown;
 
 use std::time::Duration;
 
@@ -88,7 +95,7 @@ fn healthy_cluster_has_no_findings() {
         (last.0.is_empty() && last.1.is_empty()).then_some(())
     });
     assert!(found.is_some(), "{last:?}");
-    let score = score(&[]);
+    let score = score(&[], &[]);
     assert_eq!((score.points, score.level), (100, Level::Healthy));
 }
 
@@ -98,5 +105,5 @@ fn documented_thresholds_match_defaults() {
     let (_, rest) = page.split_once("```kdl\n").unwrap();
     let (file, _) = rest.split_once("```").unwrap();
     assert_eq!(Thresholds::parse(file).unwrap(), Thresholds::default());
-    assert_eq!(file.lines().count(), 9);
+    assert_eq!(file.lines().count(), 10);
 }

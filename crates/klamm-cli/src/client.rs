@@ -1,12 +1,14 @@
 //! Connection options shared by the commands that act as a Kafka client.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use clap::Args;
 pub(crate) use klamm_net_client::client::{
-    ClientSecurityConfig, Cluster, Connection, OffsetSpec, Topic, check_error,
+    ClientSecurityConfig, Cluster, Connection, OffsetSpec, Partition, Topic, check_error,
 };
 
+use crate::duration::parse_up_to_a_day;
 use crate::errors::UsageError;
 
 /// Options for connecting to a cluster.
@@ -21,10 +23,28 @@ pub(crate) struct Bootstrap {
     command_config: Option<PathBuf>,
 }
 
-impl Bootstrap {
+/// Options of the commands that retry their requests.
+#[derive(Args)]
+pub(crate) struct ClientOptions {
+    #[command(flatten)]
+    bootstrap: Bootstrap,
+    /// How long to retry after a retriable error, such as a leader change; 0s disables retries
+    #[arg(long, global = true, default_value = "30s", value_name = "DURATION", value_parser = parse_up_to_a_day)]
+    retry_timeout: Duration,
+}
+
+impl ClientOptions {
     pub(crate) fn connect(&self) -> anyhow::Result<Cluster> {
-        let (servers, security) = self.resolve()?;
-        Cluster::connect_with(&servers, security)
+        let (servers, security) = self.bootstrap.resolve()?;
+        Ok(Cluster::connect_with(&servers, security)?.with_retry_timeout(self.retry_timeout))
+    }
+}
+
+impl Bootstrap {
+    /// Returns the absolute path of the `--command-config` file.
+    pub(crate) fn command_config(&self) -> Option<String> {
+        let file = self.command_config.as_ref()?;
+        Some(std::path::absolute(file).unwrap_or_else(|_| file.clone()).display().to_string())
     }
 
     /// Returns the bootstrap servers and the security settings.
@@ -33,6 +53,11 @@ impl Bootstrap {
         let configured = self.bootstrap.as_deref().or_else(|| security.bootstrap());
         Ok((configured.unwrap_or("127.0.0.1:9092").to_owned(), security))
     }
+}
+
+/// Returns a list of bootstrap servers without prefixes such as `PLAINTEXT://`.
+pub(crate) fn without_listener_names(servers: &str) -> String {
+    klamm_net_client::bootstrap_addresses(servers).collect::<Vec<_>>().join(",")
 }
 
 /// Reads the `--command-config` file.

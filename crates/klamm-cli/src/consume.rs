@@ -12,7 +12,7 @@ use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::{ErrorCode, Record};
 
-use crate::client::{Bootstrap, Cluster, OffsetSpec, Topic, check_error};
+use crate::client::{ClientOptions, Cluster, OffsetSpec, Partition, check_error};
 use crate::errors::UsageError;
 use crate::record::to_json;
 
@@ -23,7 +23,7 @@ const MAX_DECOMPRESSED_BYTES: usize = 1 << 30;
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
-    bootstrap: Bootstrap,
+    client: ClientOptions,
     /// Topic to read
     topic: String,
     /// Start position: earliest, latest, or an offset
@@ -61,12 +61,19 @@ enum OutputFormat {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
-    let cluster = arguments.bootstrap.connect()?;
+    let mut cluster = arguments.client.connect()?;
+    let name = &arguments.topic;
+    let mut partitions = cluster.topic(name, false)?.partitions;
+    if let Some(only) = arguments.partition {
+        partitions.retain(|partition| partition.index == only);
+        if partitions.is_empty() {
+            return Err(UsageError(format!("topic {name} has no partition {only}")).into());
+        }
+    }
     let mut consumer = Consumer {
-        cluster,
-        name: arguments.topic.clone(),
-        topic: Topic { partitions: Vec::new() },
-        partition: arguments.partition,
+        name: name.clone(),
+        partitions,
+        has_stale_leaders: false,
         positions: BTreeMap::new(),
         remaining: arguments.count.unwrap_or(u64::MAX),
         format: match (arguments.json, arguments.raw) {
@@ -75,46 +82,55 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
             (false, false) => OutputFormat::Text,
         },
     };
-    consumer.refresh()?;
-    let name = &arguments.topic;
-    if let Some(partition) = arguments.partition.filter(|_| consumer.topic.partitions.is_empty()) {
-        return Err(UsageError(format!("topic {name} has no partition {partition}")).into());
-    }
-    consumer.seek(if arguments.from_beginning { "earliest" } else { &arguments.from })?;
-    let ends = if arguments.exit { Some(consumer.offsets(OffsetSpec::Latest)?) } else { None };
+    consumer.seek(&mut cluster, if arguments.from_beginning { "earliest" } else { &arguments.from })?;
+    let ends = if arguments.exit { Some(consumer.offsets(&mut cluster, OffsetSpec::Latest)?) } else { None };
     while consumer.remaining > 0 && !ends.as_ref().is_some_and(|ends| consumer.has_reached(ends)) {
-        consumer.poll()?;
+        consumer.retry(&mut cluster, Consumer::poll)?;
     }
     Ok(())
 }
 
 struct Consumer {
-    cluster: Cluster,
     name: String,
-    topic: Topic,
-    partition: Option<i32>,
+    /// The partitions to read.
+    partitions: Vec<Partition>,
+    /// Whether a request has failed since the leaders were looked up.
+    has_stale_leaders: bool,
     positions: BTreeMap<i32, i64>,
     remaining: u64,
     format: OutputFormat,
 }
 
 impl Consumer {
-    fn refresh(&mut self) -> anyhow::Result<()> {
-        self.topic = self.cluster.topic(&self.name, false)?;
-        if let Some(only) = self.partition {
-            self.topic.partitions.retain(|partition| partition.index == only);
-        }
-        Ok(())
+    /// Runs an operation, and after a retriable error repeats it with the current leaders.
+    fn retry<T>(
+        &mut self,
+        cluster: &mut Cluster,
+        operation: impl Fn(&mut Self, &mut Cluster) -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
+        cluster.retry(|cluster| {
+            if self.has_stale_leaders {
+                let topic = cluster.fetch_topic(&self.name, false)?;
+                for partition in &mut self.partitions {
+                    partition.leader = topic.partition(partition.index).map_or(-1, |current| current.leader);
+                }
+            }
+            let result = operation(self, cluster);
+            self.has_stale_leaders = result.is_err();
+            result
+        })
     }
 
-    fn offsets(&mut self, position: OffsetSpec) -> anyhow::Result<BTreeMap<i32, i64>> {
-        self.cluster.offsets(&self.name, &self.topic.partitions, position)
+    fn offsets(&mut self, cluster: &mut Cluster, position: OffsetSpec) -> anyhow::Result<BTreeMap<i32, i64>> {
+        self.retry(cluster, |consumer, cluster| {
+            cluster.offsets(&consumer.name, &consumer.partitions, position)
+        })
     }
 
-    fn seek(&mut self, from: &str) -> anyhow::Result<()> {
+    fn seek(&mut self, cluster: &mut Cluster, from: &str) -> anyhow::Result<()> {
         self.positions = match from {
-            "earliest" => self.offsets(OffsetSpec::Earliest)?,
-            "latest" => self.offsets(OffsetSpec::Latest)?,
+            "earliest" => self.offsets(cluster, OffsetSpec::Earliest)?,
+            "latest" => self.offsets(cluster, OffsetSpec::Latest)?,
             offset => {
                 let Ok(offset) = offset.parse::<i64>() else {
                     let message = format!(
@@ -122,7 +138,7 @@ impl Consumer {
                     );
                     return Err(UsageError(message).into());
                 };
-                self.topic.partitions.iter().map(|partition| (partition.index, offset)).collect()
+                self.partitions.iter().map(|partition| (partition.index, offset)).collect()
             }
         };
         Ok(())
@@ -134,9 +150,9 @@ impl Consumer {
     }
 
     /// Fetches once from every leader.
-    fn poll(&mut self) -> anyhow::Result<()> {
+    fn poll(&mut self, cluster: &mut Cluster) -> anyhow::Result<()> {
         let mut by_leader: BTreeMap<i32, Vec<FetchPartition>> = BTreeMap::new();
-        for partition in &self.topic.partitions {
+        for partition in &self.partitions {
             let position = self.positions.get(&partition.index).copied().unwrap_or(0);
             let fetch_partition = FetchPartition::default()
                 .with_partition(partition.index)
@@ -146,7 +162,6 @@ impl Consumer {
         }
         // With several leaders, a long poll on one would delay the others.
         let wait = if by_leader.len() == 1 { 1_000 } else { 100 };
-        let mut leader_changed = false;
         for (leader, partitions) in by_leader {
             let request = FetchRequest::default()
                 .with_replica_id(BrokerId(-1))
@@ -158,36 +173,24 @@ impl Consumer {
                         .with_topic(TopicName(StrBytes::from_string(self.name.clone())))
                         .with_partitions(partitions),
                 ]);
-            let response = self.cluster.broker(leader)?.send(12, &request)?;
+            let response = cluster.broker(leader)?.send(12, &request)?;
             check_error(response.error_code, None)?;
             for partition in response.responses.into_iter().flat_map(|topic| topic.partitions) {
-                leader_changed |= self.handle_partition(partition)?;
+                self.handle_partition(partition)?;
             }
-        }
-        if leader_changed {
-            self.cluster.reconnect();
-            self.refresh()?;
         }
         Ok(())
     }
 
-    /// Prints the records fetched from one partition. Returns `true` if its leader has changed.
-    fn handle_partition(&mut self, data: PartitionData) -> anyhow::Result<bool> {
+    /// Prints the records fetched from one partition.
+    fn handle_partition(&mut self, data: PartitionData) -> anyhow::Result<()> {
         let index = data.partition_index;
-        match ErrorCode::from_code(data.error_code) {
-            Some(ErrorCode::None) => {}
-            Some(
-                ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch | ErrorCode::LeaderNotAvailable,
-            ) => {
-                return Ok(true);
-            }
-            Some(ErrorCode::OffsetOutOfRange) => {
-                let position = self.positions.get(&index).copied().unwrap_or(0);
-                bail!("offset {position} is out of range for {}-{index}", self.name);
-            }
-            _ => check_error(data.error_code, None)
-                .with_context(|| format!("cannot fetch from {}-{index}", self.name))?,
+        if data.error_code == ErrorCode::OffsetOutOfRange.code() {
+            let position = self.positions.get(&index).copied().unwrap_or(0);
+            bail!("offset {position} is out of range for {}-{index}", self.name);
         }
+        check_error(data.error_code, None)
+            .with_context(|| format!("cannot fetch from {}-{index}", self.name))?;
         for batch in BatchIter::new(data.records.unwrap_or_default()) {
             let batch = batch?;
             let position = self.positions.entry(index).or_insert(0);
@@ -207,7 +210,7 @@ impl Consumer {
                 }
             }
         }
-        Ok(false)
+        Ok(())
     }
 
     fn print(&self, partition: i32, offset: i64, timestamp: i64, record: &Record<'_>) -> anyhow::Result<()> {

@@ -1,10 +1,11 @@
 //! `klamm groups`: lists, describes and deletes consumer groups.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::{Args, Subcommand};
 use kafka_protocol::protocol::StrBytes;
-use klamm_doctor::collect::assigned_partitions;
+use klamm_net_client::client::{CONSUMER_PROTOCOL_TYPE, OFFSETS_TOPIC, assigned_partitions, lag};
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::consumer_group_describe_response::DescribedGroup as ConsumerGroup;
 use klamm_wire::messages::describe_groups_response::DescribedGroup;
 use klamm_wire::messages::{
@@ -13,7 +14,7 @@ use klamm_wire::messages::{
 };
 use serde_json::json;
 
-use crate::client::{Bootstrap, Cluster, Connection, OffsetSpec, check_error};
+use crate::client::{ClientOptions, Cluster, Connection, check_error};
 use crate::errors::for_each_reporting;
 use crate::output::{self, Table};
 
@@ -21,7 +22,7 @@ use crate::output::{self, Table};
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
-    bootstrap: Bootstrap,
+    client: ClientOptions,
     /// Print one JSON object per line
     #[arg(long, global = true)]
     json: bool,
@@ -48,18 +49,33 @@ enum Action {
 
 pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let json = arguments.json;
-    let mut cluster = arguments.bootstrap.connect()?;
+    let mut cluster = arguments.client.connect()?;
     match arguments.action.unwrap_or(Action::List) {
-        Action::List => list(&mut cluster)?.print(json),
+        Action::List => list(&mut cluster, json),
         Action::Describe { group } => describe(&mut cluster, &group, json),
         Action::Delete { groups } => for_each_reporting(groups, |group| {
-            let result = delete(&mut cluster, &group);
+            let result = cluster.retry(|cluster| delete(cluster, &group));
             output::report_deletion("group", &group, result, json)
         }),
     }
 }
 
-fn list(cluster: &mut Cluster) -> anyhow::Result<Table> {
+/// Prints the groups, then fails if some are missing because they have no coordinator.
+fn list(cluster: &mut Cluster, json: bool) -> anyhow::Result<()> {
+    cluster.retry(list_coordinated)?.print(json)?;
+    let topics =
+        cluster.retry(|cluster| cluster.metadata(Some(vec![OFFSETS_TOPIC.to_owned()]), false))?.topics;
+    let partitions = topics.iter().flat_map(|topic| &topic.partitions);
+    let offline = partitions.filter(|partition| partition.leader_id.0 < 0).count();
+    anyhow::ensure!(
+        offline == 0,
+        "groups may be missing from the list: {OFFSETS_TOPIC} has no leader for {offline} of its partitions; \
+         run `klamm doctor` for details"
+    );
+    Ok(())
+}
+
+fn list_coordinated(cluster: &mut Cluster) -> anyhow::Result<Table> {
     let mut groups = Vec::new();
     for broker in cluster.broker_ids()? {
         // Version 5 added the group type. With older versions, every group is a classic group.
@@ -82,7 +98,17 @@ fn list(cluster: &mut Cluster) -> anyhow::Result<Table> {
     Ok(Table { columns, rows: rows.collect() })
 }
 
-fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()> {
+/// A group as its coordinator describes it.
+struct Description {
+    coordinator: i32,
+    group: DescribedGroup,
+    /// The details of a group that uses the consumer protocol.
+    consumer: Option<ConsumerGroup>,
+    /// The committed offset of each partition.
+    committed: BTreeMap<(String, i32), i64>,
+}
+
+fn fetch_description(cluster: &mut Cluster, name: &str) -> anyhow::Result<Description> {
     let coordinator = cluster.coordinator(name)?;
     let id = GroupId(StrBytes::from_string(name.to_owned()));
     let request = DescribeGroupsRequest::default().with_groups(vec![id.clone()]);
@@ -100,48 +126,54 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
         anyhow::bail!("no classic or consumer group named {name}");
     }
     let request = OffsetFetchRequest::default().with_group_id(id).with_topics(None);
-    let committed = cluster.broker(coordinator)?.send(7, &request)?;
-    check_error(committed.error_code, None)?;
-    let (kind, state, members, mut owners) = match &consumer {
+    let response = cluster.broker(coordinator)?.send(7, &request)?;
+    check_error(response.error_code, None)?;
+    let mut committed = BTreeMap::new();
+    for topic in response.topics {
+        for partition in topic.partitions {
+            check_error(partition.error_code, None)?;
+            if partition.committed_offset >= 0 {
+                committed
+                    .insert((topic.name.to_string(), partition.partition_index), partition.committed_offset);
+            }
+        }
+    }
+    Ok(Description { coordinator, group, consumer, committed })
+}
+
+fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()> {
+    let Description { coordinator, group, consumer, committed } =
+        cluster.retry(|cluster| fetch_description(cluster, name))?;
+    let (kind, state, members, owners) = match &consumer {
         None => ("classic", &group.group_state, group.members.len(), owners(&group)),
         Some(group) => ("consumer", &group.group_state, group.members.len(), consumer_owners(group)),
     };
-    let mut rows = Vec::new();
-    for topic in committed.topics {
-        let topic_name = topic.name.to_string();
-        let mut partitions =
-            cluster.topic(&topic_name, false).map(|topic| topic.partitions).unwrap_or_default();
-        partitions.retain(|partition| partition.leader >= 0);
-        let ends = cluster.offsets(&topic_name, &partitions, OffsetSpec::Latest).unwrap_or_default();
-        for partition in topic.partitions {
-            let index = partition.partition_index;
-            let owner = owners.remove(&(topic_name.clone(), index));
-            let end = ends.get(&index).copied();
-            let lag = end.map(|end| (end - partition.committed_offset).max(0));
-            rows.push((topic_name.clone(), index, Some(partition.committed_offset), end, lag, owner));
-        }
-    }
-    rows.extend(
-        owners
-            .into_iter()
-            .map(|((topic, partition), owner)| (topic, partition, None, None, None, Some(owner))),
-    );
-    rows.sort();
-    let row = |(topic, partition, committed, end, lag, owner): (
-        String,
-        i32,
-        Option<i64>,
-        Option<i64>,
-        Option<i64>,
-        Option<String>,
-    )| {
+    let partitions: BTreeSet<_> = committed.keys().chain(owners.keys()).collect();
+    let (mut rows, mut logs) = (Vec::new(), BTreeMap::new());
+    for key @ (topic, index) in partitions {
+        let ranges = logs.entry(topic).or_insert_with(|| {
+            cluster.offset_ranges(topic).unwrap_or_else(|error| {
+                output::warn(&format!("the lag in {topic} is unknown: {error:#}"));
+                BTreeMap::new()
+            })
+        });
+        let (committed, log) = (committed.get(key).copied(), ranges.get(index));
+        let (end, lag) = (log.map(|log| log.end), log.and_then(|log| lag(committed, log.start, log.end)));
         // In a table, an unassigned partition has an empty member cell, whereas a missing number is
         // a dash.
+        let owner = owners.get(key).cloned();
         let owner = if json { owner.into() } else { owner.unwrap_or_default().into() };
-        vec![topic.into(), partition.into(), committed.into(), end.into(), lag.into(), owner]
-    };
+        rows.push(vec![
+            topic.as_str().into(),
+            (*index).into(),
+            committed.into(),
+            end.into(),
+            lag.into(),
+            owner,
+        ]);
+    }
     let columns = &["topic", "partition", "committed", "end", "lag", "member"];
-    let table = Table { columns, rows: rows.into_iter().map(row).collect() };
+    let table = Table { columns, rows };
     if json {
         let object = json!({
             "group": name, "type": kind, "state": state.as_str(), "members": members, "coordinator": coordinator,
@@ -153,7 +185,8 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
         let (epoch, target) = (group.group_epoch, group.assignment_epoch);
         format!(", group epoch {epoch}, assignment epoch {target}, {}", group.assignor_name)
     });
-    output::line(&format!("{name}: {kind}, {state}, {members} members{epochs}, coordinator {coordinator}"))?;
+    let summary = format!("{name}: {kind}, {state}, {members} members{epochs}, coordinator {coordinator}");
+    output::line(&output::sanitize(&summary))?;
     table.print(false)
 }
 
@@ -164,8 +197,11 @@ fn describe_consumer(broker: &mut Connection, id: &GroupId) -> anyhow::Result<Op
         return Ok(None);
     }
     let request = ConsumerGroupDescribeRequest::default().with_group_ids(vec![id.clone()]);
-    let described = broker.send(0, &request)?.groups.into_iter().next();
-    Ok(described.filter(|group| group.error_code == 0))
+    let mut described = broker.send(0, &request)?.groups.into_iter();
+    let group = described.find(|group| group.error_code != ErrorCode::GroupIdNotFound.code());
+    group
+        .map(|group| check_error(group.error_code, group.error_message.as_deref()).map(|()| group))
+        .transpose()
 }
 
 /// Maps each partition to its member in a consumer-protocol group. Includes the member epoch,
@@ -186,10 +222,17 @@ fn consumer_owners(group: &ConsumerGroup) -> BTreeMap<(String, i32), String> {
 /// Maps each partition to its member in a classic group.
 fn owners(group: &DescribedGroup) -> BTreeMap<(String, i32), String> {
     let mut owners = BTreeMap::new();
+    if group.protocol_type.as_str() != CONSUMER_PROTOCOL_TYPE {
+        return owners;
+    }
     for member in &group.members {
         let label = format!("{} {}", member.client_id, member.client_host);
-        for partition in assigned_partitions(&member.member_assignment) {
-            owners.insert((partition.topic, partition.index), label.clone());
+        let Some(assignment) = assigned_partitions(&member.member_assignment) else {
+            output::warn(&format!("the assignment of member {} is malformed", member.member_id));
+            continue;
+        };
+        for (topic, partitions) in assignment {
+            owners.extend(partitions.into_iter().map(|index| ((topic.clone(), index), label.clone())));
         }
     }
     owners

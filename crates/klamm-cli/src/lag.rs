@@ -1,10 +1,11 @@
 //! `klamm lag`: the lag of every consumer group, and its growth rate.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{bail, ensure};
 use clap::Args;
+use klamm_doctor::findings::Area;
 use klamm_doctor::observed::{Group, GroupPosition, Observed, PartitionId};
 use klamm_doctor::{CollectOptions, collect_groups};
 use serde_json::{Value, json};
@@ -71,16 +72,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         ..CollectOptions::default()
     };
     let mut observed = collect_groups(&servers, &options)?;
-    for broker in &observed.brokers {
-        if let Some(reason) = &broker.unreachable {
-            eprintln!(
-                "klamm: broker {} is unreachable, so its groups and partitions are missing: {reason}",
-                broker.id
-            );
-        }
-    }
     for gap in &observed.gaps {
-        eprintln!("klamm: not inspected: {}: {}", gap.what, gap.reason);
+        output::warn(&format!("not inspected: {}: {}", gap.what, gap.reason));
     }
     ensure_exist(&observed, &options.groups, &filter)?;
     if !filter.is_empty() {
@@ -89,16 +82,19 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         }
     }
     let mut groups: Vec<_> = observed.latest_groups().iter().collect();
-    groups.retain(|group| filter.is_empty() || !group.positions.is_empty());
-    groups.sort_by_key(|group| std::cmp::Reverse(group.lag()));
+    groups.retain(|group| filter.is_empty() || !group.positions.is_empty() || group.error.is_some());
+    groups.sort_by_key(|group| std::cmp::Reverse(group.known_lag()));
     if arguments.json {
-        return groups.iter().try_for_each(|group| output::line(&object(&observed, group).to_string()));
+        groups.iter().try_for_each(|group| output::line(&object(&observed, group).to_string()))?;
+    } else {
+        overview(&observed, &groups).print(false)?;
+        if groups.iter().any(|group| !group.positions.is_empty()) {
+            output::line("")?;
+            partitions(&observed, &groups).print(false)?;
+        }
     }
-    overview(&observed, &groups).print(false)?;
-    if groups.iter().any(|group| !group.positions.is_empty()) {
-        output::line("")?;
-        partitions(&observed, &groups).print(false)?;
-    }
+    let is_complete = observed.gaps.iter().all(|gap| gap.area != Area::Groups);
+    ensure!(is_complete, "the output is incomplete; run `klamm doctor` for details");
     Ok(())
 }
 
@@ -109,14 +105,23 @@ fn ensure_exist(
     topics: &[TopicFilter],
 ) -> anyhow::Result<()> {
     for name in groups {
+        if let Some(reason) = observed.unavailable_groups.get(name) {
+            bail!("cannot inspect group {name}: {reason}");
+        }
         ensure!(
             observed.latest_groups().iter().any(|group| group.name == *name),
             "group {name} does not exist"
         );
     }
     for filter in topics {
-        let topic = observed.topics.iter().find(|topic| topic.name == filter.topic);
-        let Some(topic) = topic else { bail!("topic {} does not exist", filter.topic) };
+        let Some(topic) = observed.topic(&filter.topic) else {
+            let or_hidden = if observed.has_hidden_topics {
+                ", or this client lacks Describe permission on it"
+            } else {
+                ""
+            };
+            bail!("topic {} does not exist{or_hidden}", filter.topic)
+        };
         for index in &filter.partitions {
             let exists = topic.partitions.iter().any(|partition| partition.index == *index);
             let (name, number) = (&topic.name, topic.partitions.len());
@@ -138,14 +143,26 @@ fn rate(growth: Option<f64>) -> Value {
         .map_or(Value::Null, |growth| if growth == 0.0 { "0".into() } else { format!("{growth:+}/s").into() })
 }
 
+fn member_count(group: &Group) -> Option<usize> {
+    group.members.as_ref().map(BTreeMap::len)
+}
+
+/// Formats a group's total lag for a table, as a lower bound if part of it is unknown.
+fn total(group: &Group) -> Value {
+    match (group.lag(), group.known_lag()) {
+        (None, known @ 1..) => format!(">={known}").into(),
+        (lag, _) => lag.into(),
+    }
+}
+
 fn overview(observed: &Observed, groups: &[&Group]) -> Table {
     let row = |group: &&Group| {
         vec![
-            output::sanitize(&group.name).into(),
+            group.name.as_str().into(),
             group.kind.as_str().into(),
             group.state.as_str().into(),
-            group.members.len().into(),
-            group.lag().into(),
+            member_count(group).into(),
+            total(group),
             rate(growth(observed, group, None)),
         ]
     };
@@ -156,33 +173,37 @@ fn overview(observed: &Observed, groups: &[&Group]) -> Table {
 fn partitions(observed: &Observed, groups: &[&Group]) -> Table {
     let row = |group: &Group, partition: &PartitionId, position: &GroupPosition| {
         vec![
-            output::sanitize(&group.name).into(),
+            group.name.as_str().into(),
             partition.topic.as_str().into(),
             partition.index.into(),
             position.committed.into(),
-            position.end.into(),
+            position.log.map(|log| log.end).into(),
             position.lag.into(),
             rate(growth(observed, group, Some(partition))),
-            output::sanitize(position.member.as_deref().unwrap_or_default()).into(),
+            position.status_name().into(),
+            position.member.as_deref().unwrap_or_default().into(),
         ]
     };
     let rows = groups.iter().flat_map(|group| {
         group.positions.iter().map(move |(partition, position)| row(group, partition, position))
     });
-    let columns = &["group", "topic", "partition", "committed", "end", "lag", "growth", "member"];
+    let columns = &["group", "topic", "partition", "committed", "end", "lag", "growth", "status", "member"];
     Table { columns, rows: rows.collect() }
 }
 
 fn object(observed: &Observed, group: &Group) -> Value {
     let partition = |(partition, position): (&PartitionId, &GroupPosition)| {
         json!({
-            "topic": partition.topic, "partition": partition.index, "committed": position.committed, "end": position.end,
+            "topic": partition.topic, "partition": partition.index, "committed": position.committed,
+            "start": position.log.map(|log| log.start), "end": position.log.map(|log| log.end),
+            "last_stable": position.log.map(|log| log.last_stable), "status": position.status_name(),
             "lag": position.lag, "growth": growth(observed, group, Some(partition)), "member": position.member,
         })
     };
     json!({
-        "group": group.name, "type": group.kind, "state": group.state, "members": group.members.len(),
+        "group": group.name, "type": group.kind, "state": group.state, "members": member_count(group),
         "coordinator": group.coordinator, "lag": group.lag(), "growth": growth(observed, group, None),
+        "known_lag": group.known_lag(), "error": group.error,
         "partitions": group.positions.iter().map(partition).collect::<Vec<_>>(),
     })
 }

@@ -36,7 +36,7 @@ impl Table {
 fn cell(value: &Value) -> String {
     match value {
         Value::Null => "-".to_owned(),
-        Value::String(text) => text.clone(),
+        Value::String(text) => sanitize(text),
         Value::Array(values) => values.iter().map(cell).collect::<Vec<_>>().join(","),
         other => other.to_string(),
     }
@@ -56,10 +56,23 @@ fn print_aligned(rows: &[Vec<String>]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Replaces control characters, so that client-chosen names such as group ids cannot inject
-/// terminal escape sequences.
+/// Escapes control characters, as in `\n` and `\u{1b}`, so that client-chosen names such as group
+/// ids cannot inject terminal escape sequences or reverse the direction of the text.
 pub(crate) fn sanitize(text: &str) -> String {
-    text.chars().map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect()
+    let mut escaped = String::new();
+    for c in text.chars() {
+        if c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
+            escaped.extend(c.escape_default());
+        } else {
+            escaped.push(c);
+        }
+    }
+    escaped
+}
+
+/// Prints a warning on standard error.
+pub(crate) fn warn(text: &str) {
+    eprintln!("klamm: {}", sanitize(text));
 }
 
 /// Prints one line.
@@ -81,7 +94,7 @@ pub(crate) fn report_deletion(
         let error = result.as_ref().err().map(|error| format!("{error:#}"));
         line(&serde_json::json!({ kind: name, "deleted": error.is_none(), "error": error }).to_string())?;
     } else if result.is_ok() {
-        line(&format!("deleted {name}"))?;
+        line(&format!("deleted {}", sanitize(name)))?;
     }
     result.map_err(|error| error.context(format!("{kind} {name}")))
 }

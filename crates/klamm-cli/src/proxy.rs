@@ -12,7 +12,7 @@ use klamm_proxy::{Proxy, ProxyError, ProxySettings};
 
 use crate::client::security;
 use crate::errors::UsageError;
-use crate::serve::{ShutdownSignal, listen, log_to_stderr, ready_line, start_error};
+use crate::serve::{ShutdownSignal, log_to_stderr, ready_line, start_error};
 
 /// Run a fault-injection proxy in front of an existing Kafka cluster
 #[derive(Args)]
@@ -42,6 +42,9 @@ pub(crate) struct Arguments {
     #[cfg(feature = "http")]
     #[arg(long, value_name = "PORT")]
     http: Option<String>,
+    #[cfg(feature = "http")]
+    #[command(flatten)]
+    allowed_hosts: crate::serve::AllowedHosts,
     /// Exit when the parent process exits, so that a crashed test does not leave the proxy running
     #[arg(long)]
     exit_with_parent: bool,
@@ -53,7 +56,7 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let parent = arguments.exit_with_parent.then(parent_id);
     #[cfg(feature = "http")]
-    let http = arguments.http.as_deref().map(|at| listen("--http", at)).transpose()?;
+    let http = arguments.http.as_deref().map(|at| crate::serve::listen("--http", at)).transpose()?;
     #[cfg(not(feature = "http"))]
     let http: Option<std::net::TcpListener> = None;
     let api = http.as_ref().map(std::net::TcpListener::local_addr).transpose()?;
@@ -63,7 +66,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     log_to_stderr();
     let settings = ProxySettings {
         security: security(arguments.command_config.as_deref())?,
-        upstream: arguments.upstream,
+        upstream: crate::client::without_listener_names(&arguments.upstream),
         host: arguments.host,
         advertise: arguments.advertise,
         port: arguments.port,
@@ -85,7 +88,10 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let Some(started) = started else { return Ok(()) };
     let proxy = Arc::new(started?.map_err(proxy_error)?);
     #[cfg(feature = "http")]
-    let _api = http.map(|http| klamm_http::ControlServer::open_for_proxy(http, proxy.clone())).transpose()?;
+    let _api = http
+        .map(|socket| arguments.allowed_hosts.listener(socket))
+        .map(|http| klamm_http::ControlServer::open_for_proxy(http, proxy.clone()))
+        .transpose()?;
     print_banner(&proxy, api, arguments.json)?;
     runtime.block_on(shutdown.recv());
     Ok(())

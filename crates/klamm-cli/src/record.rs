@@ -56,7 +56,7 @@ pub(crate) fn to_json(partition: i32, offset: i64, timestamp: i64, record: &Reco
 }
 
 /// Parses the output of [`to_json`], in which only `value` is required. `offset` is ignored,
-/// because the broker assigns it.
+/// because the broker assigns it. Also parses the output of `kcat -J`.
 ///
 /// # Errors
 ///
@@ -66,6 +66,9 @@ pub(crate) fn from_json(text: &[u8]) -> Result<ProducerRecord<'static>, String> 
     let Value::Object(mut object) = value else {
         return Err("a record must be a JSON object, such as {\"key\": \"k\", \"value\": \"v\"}".to_owned());
     };
+    if object.contains_key("payload") && !object.contains_key("value") {
+        convert_kcat_envelope(&mut object);
+    }
     let value = bytes(&mut object, "value")?;
     let Some(value) = value else {
         return Err("missing field \"value\"; use null for a tombstone".to_owned());
@@ -84,6 +87,23 @@ pub(crate) fn from_json(text: &[u8]) -> Result<ProducerRecord<'static>, String> 
             "unknown field {unknown:?}: expected key, value, headers, partition or timestamp, or \
              key_base64, value_base64 or headers_base64 for binary data"
         )),
+    }
+}
+
+/// Rewrites the JSON envelope of `kcat -J` with klamm's field names.
+fn convert_kcat_envelope(object: &mut Map<String, Value>) {
+    for origin in ["topic", "broker", "tstype"] {
+        object.remove(origin);
+    }
+    // A timestamp of -1 is unknown.
+    for (kcat, ours) in [("payload", "value"), ("ts", "timestamp")] {
+        if let Some(value) = object.remove(kcat).filter(|value| kcat != "ts" || *value != -1) {
+            object.insert(ours.to_owned(), value);
+        }
+    }
+    // Header names and values alternate in one list.
+    if let Some(Value::Array(headers)) = object.get_mut("headers") {
+        *headers = headers.chunks(2).map(Value::from).collect();
     }
 }
 
@@ -178,6 +198,22 @@ mod tests {
                 assert_eq!(from_json(json.to_string().as_bytes()).unwrap(), expected);
             }
         }
+    }
+
+    #[test]
+    fn output_of_kcat_is_accepted() {
+        let line = br#"{"topic":"t","partition":2,"offset":0,"tstype":"create","ts":17,"broker":1,
+            "headers":["a","1","a","2","n",null],"key":"k","payload":"v"}"#;
+        let header = |name: &str, value: Option<&str>| (name.into(), value.map(Vec::from));
+        let expected = ProducerRecord {
+            partition: Some(2),
+            timestamp: Some(17),
+            key: Some(Cow::Borrowed(b"k")),
+            value: Some(Cow::Borrowed(b"v")),
+            headers: vec![header("a", Some("1")), header("a", Some("2")), header("n", None)],
+        };
+        assert_eq!(from_json(line).unwrap(), expected);
+        assert_eq!(from_json(br#"{"ts":-1,"key":null,"payload":null}"#).unwrap(), ProducerRecord::default());
     }
 
     #[test]

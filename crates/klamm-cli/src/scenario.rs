@@ -269,9 +269,9 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
                 (Some(_), Some(scenario_server)) => klamm_scenario::run_in(name, text, options, |setting| {
                     LockstepBackend::connect(scenario_server, setting)
                 }),
-                (Some(bootstrap), None) => {
-                    klamm_scenario::run_in(name, text, options, |_| RemoteBackend::open(bootstrap, &security))
-                }
+                (Some(bootstrap), None) => klamm_scenario::run_in(name, text, options, |_| {
+                    RemoteBackend::open(&crate::client::without_listener_names(bootstrap), &security)
+                }),
                 (None, _) if run.live => {
                     klamm_scenario::run_in(name, text, options, LockstepBackend::in_process)
                 }

@@ -1,15 +1,19 @@
 //! `klamm topics`: lists, describes, creates and deletes topics.
 
+use std::time::Duration;
+
+use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use kafka_protocol::protocol::StrBytes;
+use klamm_net_client::client::error_code;
 use klamm_server::TopicSpec;
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
-use klamm_wire::messages::delete_topics_response::DeletableTopicResult;
 use klamm_wire::messages::metadata_response::MetadataResponseTopic;
 use klamm_wire::messages::{BrokerId, CreateTopicsRequest, DeleteTopicsRequest, TopicName};
 use serde_json::{Value, json};
 
-use crate::client::{Bootstrap, Cluster, OffsetSpec, check_error};
+use crate::client::{ClientOptions, Cluster, check_error};
 use crate::errors::{UsageError, for_each_reporting};
 use crate::output::{self, Table};
 
@@ -17,7 +21,7 @@ use crate::output::{self, Table};
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
-    bootstrap: Bootstrap,
+    client: ClientOptions,
     /// Print one JSON object per line
     #[arg(long, global = true)]
     json: bool,
@@ -57,7 +61,7 @@ enum Action {
 
 pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let json = arguments.json;
-    let mut cluster = arguments.bootstrap.connect()?;
+    let mut cluster = arguments.client.connect()?;
     match arguments.action.unwrap_or(Action::List { internal: false }) {
         Action::List { internal } => list(&mut cluster, internal)?.print(json),
         Action::Describe { names } => {
@@ -72,7 +76,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
 }
 
 fn list(cluster: &mut Cluster, internal: bool) -> anyhow::Result<Table> {
-    let mut topics = cluster.metadata(None, false)?.topics;
+    let mut topics = cluster.retry(|cluster| cluster.metadata(None, false))?.topics;
     topics.retain(|topic| internal || !topic.is_internal);
     topics.sort_by(|a, b| a.name.cmp(&b.name));
     let row = |topic: &MetadataResponseTopic| {
@@ -93,17 +97,21 @@ fn name(topic: &MetadataResponseTopic) -> String {
 const DESCRIBE_COLUMNS: &[&str] =
     &["topic", "partition", "leader", "epoch", "replicas", "isr", "start", "end"];
 
-fn describe(cluster: &mut Cluster, names: Vec<String>, rows: &mut Vec<Vec<Value>>) -> anyhow::Result<()> {
-    let filter = if names.is_empty() { None } else { Some(names) };
-    let mut topics = cluster.metadata(filter, false)?.topics;
-    topics.sort_by(|a, b| a.name.cmp(&b.name));
-    for_each_reporting(topics, |topic| {
-        let name = name(&topic);
-        check_error(topic.error_code, None).map_err(|error| error.context(format!("topic {name}")))?;
-        let known = cluster.topic(&name, false)?.partitions;
-        let with_leader: Vec<_> = known.into_iter().filter(|partition| partition.leader >= 0).collect();
-        let starts = cluster.offsets(&name, &with_leader, OffsetSpec::Earliest)?;
-        let ends = cluster.offsets(&name, &with_leader, OffsetSpec::Latest)?;
+fn describe(cluster: &mut Cluster, mut names: Vec<String>, rows: &mut Vec<Vec<Value>>) -> anyhow::Result<()> {
+    if names.is_empty() {
+        names = cluster.retry(|cluster| cluster.metadata(None, false))?.topics.iter().map(name).collect();
+    }
+    names.sort();
+    names.dedup();
+    for_each_reporting(names, |name| {
+        // Wait for a topic that has just been created.
+        cluster.topic(&name, false)?;
+        let (topic, offsets) = cluster.retry(|cluster| {
+            let offsets = cluster.offset_ranges(&name)?;
+            let topic = only(cluster.metadata(Some(vec![name.clone()]), false)?.topics)?;
+            check_error(topic.error_code, None).with_context(|| format!("topic {name}"))?;
+            Ok((topic, offsets))
+        })?;
         let mut partitions = topic.partitions;
         partitions.sort_by_key(|partition| partition.partition_index);
         for partition in partitions {
@@ -116,8 +124,8 @@ fn describe(cluster: &mut Cluster, names: Vec<String>, rows: &mut Vec<Vec<Value>
                 partition.leader_epoch.into(),
                 ids(&partition.replica_nodes),
                 ids(&partition.isr_nodes),
-                starts.get(&index).copied().into(),
-                ends.get(&index).copied().into(),
+                offsets.get(&index).map(|log| log.start).into(),
+                offsets.get(&index).map(|log| log.end).into(),
             ]);
         }
         Ok(())
@@ -125,7 +133,7 @@ fn describe(cluster: &mut Cluster, names: Vec<String>, rows: &mut Vec<Vec<Value>
 }
 
 fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool) -> anyhow::Result<()> {
-    let brokers = u16::try_from(cluster.broker_ids()?.len()).unwrap_or(u16::MAX);
+    let brokers = u16::try_from(cluster.retry(Cluster::broker_ids)?.len()).unwrap_or(u16::MAX);
     let configs = config
         .iter()
         .map(|pair| match pair.split_once('=') {
@@ -145,14 +153,15 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
     // Parse all specs first, so that nothing is created if one is invalid.
     let read = specs.iter().map(|spec| crate::serve::topic(spec, brokers).map(topic));
     let topics = read.collect::<Result<Vec<_>, _>>()?;
-    let names: Vec<_> = topics.iter().map(|topic| topic.name.clone()).collect();
-    let request = CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(30_000);
-    let mut results = cluster.send(7, &request)?.topics;
-    results.sort_by_key(|topic| names.iter().position(|requested| *requested == topic.name));
-    for_each_reporting(results, |topic| {
-        let (name, partitions, replicas) = (topic.name.0, topic.num_partitions, topic.replication_factor);
-        check_error(topic.error_code, topic.error_message.as_deref())
-            .map_err(|error| error.context(format!("topic {name}")))?;
+    for_each_reporting(topics, |topic| {
+        let name = topic.name.0.clone();
+        let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
+        let created = cluster.retry(|cluster| {
+            let result = only(cluster.send(7, &request)?.topics)?;
+            check_error(result.error_code, result.error_message.as_deref())?;
+            Ok((result.num_partitions, result.replication_factor))
+        });
+        let (partitions, replicas) = created.with_context(|| format!("topic {name}"))?;
         output::line(&if json {
             json!({ "topic": name.as_str(), "partitions": partitions, "replicas": replicas }).to_string()
         } else {
@@ -162,15 +171,23 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
 }
 
 fn delete(cluster: &mut Cluster, names: Vec<String>, json: bool) -> anyhow::Result<()> {
-    let requested = names.iter().map(|name| TopicName(StrBytes::from_string(name.clone()))).collect();
-    let request = DeleteTopicsRequest::default().with_topic_names(requested).with_timeout_ms(30_000);
-    let mut results = cluster.send(5, &request)?.responses;
-    let name =
-        |topic: &DeletableTopicResult| topic.name.as_ref().map_or("", |name| name.0.as_str()).to_owned();
-    // Kafka returns the results in random order.
-    results.sort_by_key(|topic| names.iter().position(|requested| *requested == name(topic)));
-    for_each_reporting(results, |topic| {
-        let result = check_error(topic.error_code, topic.error_message.as_deref());
-        output::report_deletion("topic", &name(&topic), result, json)
+    // The controller handles the request, so an unknown topic will not appear later.
+    let limit = |error: &anyhow::Error| match error_code(error) {
+        Some(ErrorCode::UnknownTopicOrPartition) => Duration::ZERO,
+        _ => Duration::MAX,
+    };
+    for_each_reporting(names, |name| {
+        let topic = TopicName(StrBytes::from_string(name.clone()));
+        let request = DeleteTopicsRequest::default().with_topic_names(vec![topic]).with_timeout_ms(30_000);
+        let result = cluster.retry_within(limit, |cluster| {
+            let result = only(cluster.send(5, &request)?.responses)?;
+            check_error(result.error_code, result.error_message.as_deref())
+        });
+        output::report_deletion("topic", &name, result, json)
     })
+}
+
+/// Returns the result for the only topic of a request.
+fn only<T>(results: Vec<T>) -> anyhow::Result<T> {
+    results.into_iter().next().context("the response does not contain the topic")
 }

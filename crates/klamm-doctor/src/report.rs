@@ -11,8 +11,11 @@ use crate::score::Score;
 /// Returns the report as one JSON object. docs/guides/doctor.md describes its fields.
 pub fn report(observed: &Observed, findings: &[Finding], score: &Score) -> Value {
     let lost: BTreeMap<_, _> = score.deducted.iter().map(|(area, lost)| (area.to_string(), lost)).collect();
-    let gaps: Vec<_> =
-        observed.gaps.iter().map(|gap| json!({ "what": gap.what, "why": gap.reason })).collect();
+    let gaps: Vec<_> = observed
+        .gaps
+        .iter()
+        .map(|gap| json!({ "area": gap.area.to_string(), "what": gap.what, "why": gap.reason }))
+        .collect();
     json!({
         "cluster": observed.cluster_id,
         "level": score.level.to_string(),
@@ -38,6 +41,8 @@ fn finding(finding: &Finding) -> Value {
         "subjects": finding.subjects.iter().map(subject).collect::<Vec<_>>(),
         "advice": finding.advice,
         "commands": finding.commands,
+        "alternative": fallback,
+        // The old name of `alternative`.
         "otherwise": fallback,
     })
 }

@@ -3,6 +3,8 @@
 
 use std::fmt::{Display, Write as _};
 
+use crate::observed::Observed;
+
 /// A builder for the command line of one of Kafka's tools.
 #[derive(Debug, Clone)]
 pub(crate) struct ToolCommand {
@@ -10,14 +12,23 @@ pub(crate) struct ToolCommand {
 }
 
 impl ToolCommand {
-    /// Starts the command for a tool such as `kafka-topics`.
-    pub(crate) fn new(name: &str, bootstrap: &str) -> Self {
-        Self { text: format!("{name}.sh") }.option("--bootstrap-server", bootstrap)
+    /// Starts the command for a tool such as `kafka-topics`, with the options that connect it to the
+    /// cluster.
+    pub(crate) fn new(name: &str, cluster: &Observed) -> Self {
+        Self { text: format!("{name}.sh") }.connect_to(cluster)
     }
 
     /// Starts the command for a tool that takes a subcommand before its options.
-    pub(crate) fn with_subcommand(name: &str, subcommand: &str, bootstrap: &str) -> Self {
-        Self { text: format!("{name}.sh {subcommand}") }.option("--bootstrap-server", bootstrap)
+    pub(crate) fn with_subcommand(name: &str, subcommand: &str, cluster: &Observed) -> Self {
+        Self { text: format!("{name}.sh {subcommand}") }.connect_to(cluster)
+    }
+
+    fn connect_to(self, cluster: &Observed) -> Self {
+        let command = self.option("--bootstrap-server", &cluster.bootstrap);
+        match &cluster.command_config {
+            Some(file) => command.option("--command-config", file),
+            None => command,
+        }
     }
 
     /// Appends arguments without quoting them. They must not contain untrusted input.

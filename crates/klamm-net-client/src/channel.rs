@@ -8,7 +8,7 @@ use bytes::Bytes;
 
 use crate::sasl_client::{MechanismProbe, SaslClientAuthenticator, SaslStep};
 use crate::security_config::ClientSecurityConfig;
-use crate::socket::{Stream, Timeouts, connect};
+use crate::socket::{REFUSED_HINT, Stream, Timeouts, bootstrap_addresses, connect};
 use crate::tls::explain_io;
 
 /// Maximum response size. Larger than any response that a broker sends to these clients.
@@ -67,6 +67,13 @@ pub enum ConnectionError {
     /// Any other I/O error.
     #[error(transparent)]
     Socket(#[from] std::io::Error),
+}
+
+impl ConnectionError {
+    /// Returns whether the host is reachable, but nothing listens on the port.
+    pub fn is_refused(&self) -> bool {
+        matches!(self, Self::Unreachable { reason, .. } if reason.ends_with(REFUSED_HINT))
+    }
 }
 
 /// An established broker connection, authenticated if SASL is configured.
@@ -157,7 +164,7 @@ impl Channel {
         security: &ClientSecurityConfig,
         timeouts: Timeouts,
     ) -> Option<ConnectionError> {
-        let address = bootstrap.split(',').next()?.trim();
+        let address = bootstrap_addresses(bootstrap).next()?;
         let reason = match Self::open(address, security, timeouts) {
             Ok(_) => Self::diagnose_close(address, security, timeouts),
             Err(failure) => failure,

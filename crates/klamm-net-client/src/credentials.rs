@@ -7,16 +7,24 @@ use klamm_common::config::LoginModule;
 use klamm_common::sasl::Mechanism;
 use klamm_sorted::SortedMap;
 
+use crate::oauth::{OAUTHBEARER, OAuthLogin};
 use crate::security_config::SecurityConfigError;
 
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 const MECHANISM: &str = "sasl.mechanism";
-const JAAS: &str = "sasl.jaas.config";
+pub(crate) const JAAS: &str = "sasl.jaas.config";
 
-/// A SASL mechanism, user name and password.
-#[derive(Clone, PartialEq, Eq)]
-pub struct Credentials {
+/// A SASL mechanism and the client's secret for it.
+pub struct Credentials(pub(crate) Secret);
+
+pub(crate) enum Secret {
+    Password(Password),
+    OAuth(OAuthLogin),
+}
+
+/// The credentials for PLAIN or SCRAM.
+pub(crate) struct Password {
     pub(crate) mechanism: Mechanism,
     pub(crate) user: String,
     pub(crate) password: String,
@@ -24,36 +32,52 @@ pub struct Credentials {
     pub(crate) is_token: bool,
 }
 
-/// Omits the password.
+/// Omits the secret.
 impl fmt::Debug for Credentials {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Credentials")
-            .field("mechanism", &self.mechanism)
-            .field("user", &self.user)
-            .finish_non_exhaustive()
+        f.debug_struct("Credentials").field("mechanism", &self.mechanism()).finish_non_exhaustive()
     }
 }
 
 impl Credentials {
     /// Reads the credentials from a client's properties.
     pub(crate) fn read(properties: &SortedMap<String, String>) -> Result<Self, SecurityConfigError> {
-        let get = |name: &str| properties.get(name).map(String::as_str).filter(|value| !value.is_empty());
-        let (key, mechanism_name) = match (get(MECHANISM), get("sasl.mechanisms")) {
-            (Some(name), _) => (MECHANISM, name),
-            (None, Some(name)) => ("sasl.mechanisms", name),
-            (None, None) => {
-                return Err(SecurityConfigError::key(
-                    MECHANISM,
-                    "not set: set it to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512",
-                ));
-            }
+        const SUPPORTED: &str = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER";
+        let set = |key: &'static str| Some((key, properties.get(key).filter(|value| !value.is_empty())?));
+        let Some((key, name)) = set(MECHANISM).or_else(|| set("sasl.mechanisms")) else {
+            return Err(SecurityConfigError::key(MECHANISM, format!("not set: set it to {SUPPORTED}")));
         };
-        let Some(mechanism) = Mechanism::of(mechanism_name) else {
-            let reason = format!(
-                "unsupported mechanism {mechanism_name}: klamm supports PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512"
-            );
+        if name == OAUTHBEARER {
+            return Ok(Self(Secret::OAuth(OAuthLogin::read(properties)?)));
+        }
+        let Some(mechanism) = Mechanism::of(name) else {
+            let reason = format!("unsupported mechanism {name}: use {SUPPORTED}");
             return Err(SecurityConfigError::key(key, reason));
         };
+        Ok(Self(Secret::Password(Password::read(mechanism, properties)?)))
+    }
+
+    /// Returns the name of the mechanism.
+    pub(crate) const fn mechanism(&self) -> &'static str {
+        match &self.0 {
+            Secret::Password(password) => password.mechanism.name(),
+            Secret::OAuth(_) => OAUTHBEARER,
+        }
+    }
+
+    #[cfg(test)]
+    pub(crate) fn password(&self) -> &Password {
+        let Secret::Password(password) = &self.0 else { panic!("{self:?} has no password") };
+        password
+    }
+}
+
+impl Password {
+    fn read(
+        mechanism: Mechanism,
+        properties: &SortedMap<String, String>,
+    ) -> Result<Self, SecurityConfigError> {
+        let get = |name: &str| properties.get(name).map(String::as_str).filter(|value| !value.is_empty());
         if let Some(config) = get(JAAS) {
             return Self::from_jaas_config(mechanism, config)
                 .map_err(|reason| SecurityConfigError::key(JAAS, reason));
@@ -105,12 +129,12 @@ mod tests {
     fn reads_java_and_librdkafka_credentials() {
         let jaas = format!("{PLAIN} required username=\"alice\" password=\"a \\\"b\\\" ;=\\\\\";");
         let alice = read(&[(MECHANISM, "PLAIN"), (JAAS, &jaas)]).unwrap();
-        assert_eq!((&*alice.user, &*alice.password), ("alice", "a \"b\" ;=\\"));
-        assert_eq!(format!("{alice:?}"), "Credentials { mechanism: Plain, user: \"alice\", .. }");
+        assert_eq!((&*alice.password().user, &*alice.password().password), ("alice", "a \"b\" ;=\\"));
+        assert_eq!(format!("{alice:?}"), "Credentials { mechanism: \"PLAIN\", .. }");
         let jaas = format!("{SCRAM} required\n username=id password='hmac' tokenauth=true;");
-        assert!(read(&[(MECHANISM, "SCRAM-SHA-256"), (JAAS, &jaas)]).unwrap().is_token);
+        assert!(read(&[(MECHANISM, "SCRAM-SHA-256"), (JAAS, &jaas)]).unwrap().password().is_token);
         let both = [("sasl.mechanisms", "SCRAM-SHA-512"), ("sasl.username", "alice"), ("sasl.password", "p")];
-        assert_eq!(read(&both).unwrap().mechanism, Mechanism::Scram(ScramMechanism::Sha512));
+        assert_eq!(read(&both).unwrap().password().mechanism, Mechanism::Scram(ScramMechanism::Sha512));
     }
 
     #[test]

@@ -9,7 +9,9 @@
 mod async_stream;
 mod channel;
 pub mod client;
+mod config_providers;
 mod credentials;
+mod oauth;
 mod sasl_client;
 mod security_config;
 mod socket;
@@ -24,5 +26,5 @@ pub use channel::{Channel, ConnectionError, MAX_FRAME};
 pub use credentials::Credentials;
 pub use sasl_client::{SaslClientAuthenticator, SaslStep};
 pub use security_config::{ClientSecurityConfig, SecurityConfigError};
-pub use socket::{Stream, Timeouts};
+pub use socket::{Stream, Timeouts, bootstrap_addresses};
 pub use tls::{AsyncTlsStream, Tls, TlsStream};

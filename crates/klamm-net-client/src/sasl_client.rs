@@ -13,7 +13,7 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, ErrorCode, Request, RequestHeader, StrBytes};
 
-use crate::credentials::Credentials;
+use crate::credentials::{Credentials, Password, Secret};
 
 /// The first SaslHandshake version with which tokens are sent in SaslAuthenticate requests
 /// (KIP-152).
@@ -52,6 +52,8 @@ enum SaslState {
     /// Waiting for the SaslHandshake response.
     Handshake,
     Tokens(SaslClientExchange),
+    /// Waiting for the broker to validate an OAuth token.
+    Bearer,
 }
 
 impl SaslClientAuthenticator {
@@ -110,21 +112,20 @@ impl SaslClientAuthenticator {
 
     fn handshake_request(&mut self) -> Bytes {
         self.state = SaslState::Handshake;
-        let mechanism = StrBytes::from_static_str(self.credentials.mechanism.name());
+        let mechanism = StrBytes::from_static_str(self.credentials.mechanism());
         let request = SaslHandshakeRequest::default().with_mechanism(mechanism);
         self.encode(ApiKey::SaslHandshake, HANDSHAKE_VERSION, Request::SaslHandshake(request))
     }
 
     /// Handles the SaslHandshake response and returns the request with the initial token.
     fn handle_handshake_response(&mut self, response: &SaslHandshakeResponse) -> Result<Bytes, String> {
-        let mechanism = self.credentials.mechanism;
+        let mechanism = self.credentials.mechanism();
         match ErrorCode::from_code(response.error_code) {
             Some(ErrorCode::None) => {}
             Some(ErrorCode::UnsupportedSaslMechanism) => {
                 let enabled = names(response);
                 return Err(format!(
-                    "{} is not enabled on this listener: set sasl.mechanism to {enabled}",
-                    mechanism.name()
+                    "{mechanism} is not enabled on this listener: set sasl.mechanism to {enabled}"
                 ));
             }
             Some(ErrorCode::IllegalSaslState) => return Err(SASL_NOT_ENABLED.to_owned()),
@@ -132,10 +133,18 @@ impl SaslClientAuthenticator {
                 return Err(other.map_or_else(|| response.error_code.to_string(), |code| code.to_string()));
             }
         }
-        let Credentials { user, password, is_token, .. } = &*self.credentials;
-        let (exchange, token) =
-            SaslClientExchange::start(mechanism, user, password, *is_token, random_nonce());
-        self.state = SaslState::Tokens(exchange);
+        let token = match &self.credentials.0 {
+            Secret::Password(Password { mechanism, user, password, is_token }) => {
+                let (exchange, token) =
+                    SaslClientExchange::start(*mechanism, user, password, *is_token, random_nonce());
+                self.state = SaslState::Tokens(exchange);
+                token
+            }
+            Secret::OAuth(login) => {
+                self.state = SaslState::Bearer;
+                login.initial_response()?
+            }
+        };
         Ok(self.authenticate_request(token))
     }
 
@@ -148,9 +157,16 @@ impl SaslClientAuthenticator {
             let code = code.map_or_else(|| response.error_code.to_string(), |code| code.to_string());
             return Err(response.error_message.as_ref().map_or(code, ToString::to_string));
         }
+        // The challenge to a bearer token is the reason for rejecting it.
+        if matches!(self.state, SaslState::Bearer) && !response.auth_bytes.is_empty() {
+            return Err(format!(
+                "the broker rejected the token: {}",
+                String::from_utf8_lossy(&response.auth_bytes)
+            ));
+        }
         if let SaslState::Tokens(exchange) = &mut self.state
-            && let Some(token) =
-                exchange.evaluate_challenge(&self.credentials.password, &response.auth_bytes)?
+            && let Secret::Password(Password { password, .. }) = &self.credentials.0
+            && let Some(token) = exchange.evaluate_challenge(password, &response.auth_bytes)?
         {
             return Ok(SaslStep::Send(self.authenticate_request(token)));
         }

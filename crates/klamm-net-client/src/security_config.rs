@@ -8,10 +8,11 @@ use std::sync::Arc;
 use klamm_common::config::read_properties;
 use klamm_sorted::SortedMap;
 
+use crate::config_providers;
 use crate::credentials::Credentials;
 use crate::tls::Tls;
 
-/// Maximum size of a properties file, in bytes.
+/// Maximum size of a properties or token file, in bytes.
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
 /// A client's SASL and TLS settings. The default is `PLAINTEXT`.
@@ -49,21 +50,16 @@ impl SecurityConfigError {
 
 impl ClientSecurityConfig {
     /// Reads a `client.properties` file with Kafka's or librdkafka's key names. Unrelated keys are
-    /// ignored.
+    /// ignored. Variables such as `${env:NAME}` are resolved.
     ///
     /// # Errors
     ///
     /// Returns an error if the file cannot be read or contains an invalid value.
     pub fn read(file: &Path) -> Result<Self, SecurityConfigError> {
         let file_error = |reason: String| SecurityConfigError::File { file: file.to_owned(), reason };
-        let mut bytes = Vec::new();
-        let read = File::open(file).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
-        read.map_err(|error| file_error(format!("cannot read the client properties: {error}")))?;
-        if bytes.len() as u64 > MAX_FILE_BYTES {
-            return Err(file_error("not a properties file: larger than 1 MiB".to_owned()));
-        }
-        let entries = read_properties(&bytes).map_err(|error| file_error(error.to_string()))?.into_iter();
-        let properties = entries.map(|entry| (entry.name, entry.value.trim().to_owned())).collect();
+        let properties = read_properties_file(file, "the client properties").map_err(file_error)?;
+        let properties =
+            config_providers::resolve(&properties).map_err(|error| file_error(error.to_string()))?;
         Self::from_properties(&properties).map_err(|error| file_error(error.to_string()))
     }
 
@@ -116,6 +112,23 @@ impl ClientSecurityConfig {
     }
 }
 
+/// Reads a file of up to 1 MiB. Errors call it `name`.
+pub(crate) fn read_small_file(file: &Path, name: &str) -> Result<Vec<u8>, String> {
+    let mut bytes = Vec::new();
+    let read = File::open(file).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
+    read.map_err(|error| format!("cannot read {name}: {error}"))?;
+    if bytes.len() as u64 > MAX_FILE_BYTES {
+        return Err(format!("cannot read {name}: larger than 1 MiB"));
+    }
+    Ok(bytes)
+}
+
+/// Reads a properties file. Errors call it `name`.
+pub(crate) fn read_properties_file(file: &Path, name: &str) -> Result<SortedMap<String, String>, String> {
+    let entries = read_properties(&read_small_file(file, name)?).map_err(|error| error.to_string())?;
+    Ok(entries.into_iter().map(|entry| (entry.name, entry.value.trim().to_owned())).collect())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -135,12 +148,12 @@ mod tests {
                     required username=\"alice\" password=\"secret\";\r\n";
         let security = read(java).unwrap();
         assert_eq!(
-            (&*security.credentials().unwrap().user, security.bootstrap()),
+            (&*security.credentials().unwrap().password().user, security.bootstrap()),
             ("alice", Some("kafka:9092"))
         );
         let librdkafka =
             "security.protocol=sasl_plaintext\nsasl.mechanisms=PLAIN\nsasl.username=bob\nsasl.password=x\n";
-        assert_eq!(read(librdkafka).unwrap().credentials().unwrap().user, "bob");
+        assert_eq!(read(librdkafka).unwrap().credentials().unwrap().password().user, "bob");
         assert!(read("batch.size=5\n").unwrap().credentials().is_none());
     }
 

@@ -65,6 +65,16 @@ impl Write for Stream {
     }
 }
 
+/// Splits a comma-separated list of bootstrap servers. Like Kafka's clients, ignores a listener
+/// name, as in `PLAINTEXT://host:port`.
+pub fn bootstrap_addresses(servers: &str) -> impl Iterator<Item = &str> {
+    let addresses = servers.split(',').map(str::trim).filter(|address| !address.is_empty());
+    addresses.map(|address| address.split_once("://").map_or(address, |(_, address)| address))
+}
+
+/// The likely causes of a refused connection, most likely first.
+pub(crate) const REFUSED_HINT: &str = "the broker is down, or does not listen at this address";
+
 /// Connects to `host:port`. The error is human-readable.
 pub(crate) fn connect(address: &str, timeout: Duration) -> Result<TcpStream, String> {
     let deadline = Instant::now() + timeout;
@@ -83,7 +93,11 @@ pub(crate) fn connect(address: &str, timeout: Duration) -> Result<TcpStream, Str
             Err(error) => failure = Some(error),
         }
     }
-    Err(failure.map_or_else(|| format!("connection timed out after {timeout:?}"), |error| error.to_string()))
+    Err(match failure {
+        None => format!("connection timed out after {timeout:?}"),
+        Some(error) if error.kind() == ErrorKind::ConnectionRefused => format!("{error}; {REFUSED_HINT}"),
+        Some(error) => error.to_string(),
+    })
 }
 
 /// Resolves a host name. The system resolver has no timeout, so it runs on a separate thread.

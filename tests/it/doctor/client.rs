@@ -64,18 +64,37 @@ pub(super) struct Member {
 impl Member {
     /// Joins a group that has no other member.
     pub(super) fn join(bootstrap: &str, group: &str, topic: &str, partitions: i32) -> Self {
+        Self::join_with(
+            bootstrap,
+            group,
+            "consumer",
+            subscription(topic).freeze(),
+            assignment(topic, partitions),
+        )
+    }
+
+    /// Like [`Member::join`], but with any protocol type.
+    pub(super) fn join_with(
+        bootstrap: &str,
+        group: &str,
+        protocol: &str,
+        metadata: Bytes,
+        assignment: Bytes,
+    ) -> Self {
         let mut cluster = Cluster::connect(bootstrap).unwrap();
         let name = GroupId(text(group));
+        let mut request = join(&name).with_protocol_type(text(protocol));
+        request.protocols[0].metadata = metadata;
         // FindCoordinator may return a coordinator that is still loading.
         let joined = wait_until(TIMEOUT, || {
             let coordinator = cluster.coordinator(group).ok()?;
-            let joined = cluster.broker(coordinator).unwrap().send(3, &join(&name)).unwrap();
+            let joined = cluster.broker(coordinator).unwrap().send(3, &request).unwrap();
             (joined.error_code == 0).then_some((coordinator, joined))
         });
         let ((coordinator, joined), group) = (joined.unwrap(), name);
         let mine = SyncGroupRequestAssignment::default()
             .with_member_id(joined.member_id.clone())
-            .with_assignment(assignment(topic, partitions));
+            .with_assignment(assignment);
         let request = SyncGroupRequest::default()
             .with_group_id(group.clone())
             .with_generation_id(joined.generation_id)
@@ -111,13 +130,26 @@ fn join(group: &GroupId) -> JoinGroupRequest {
         .with_protocols(vec![JoinGroupRequestProtocol::default().with_name(text("range"))])
 }
 
-/// Encodes an assignment like `ConsumerProtocol.serializeAssignment`, version 0.
-fn assignment(topic: &str, partitions: i32) -> Bytes {
+/// Encodes a subscription like `ConsumerProtocol.serializeSubscription`, version 0.
+fn subscription(topic: &str) -> BytesMut {
+    let mut out = one_topic(topic);
+    out.put_i32(-1);
+    out
+}
+
+/// Encodes the version, and the start of a list with one topic.
+fn one_topic(topic: &str) -> BytesMut {
     let mut out = BytesMut::new();
     out.put_i16(0);
     out.put_i32(1);
     out.put_i16(i16::try_from(topic.len()).unwrap());
     out.put_slice(topic.as_bytes());
+    out
+}
+
+/// Encodes an assignment like `ConsumerProtocol.serializeAssignment`, version 0.
+fn assignment(topic: &str, partitions: i32) -> Bytes {
+    let mut out = one_topic(topic);
     out.put_i32(partitions);
     (0..partitions).for_each(|index| out.put_i32(index));
     out.put_i32(-1);

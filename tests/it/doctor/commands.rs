@@ -155,12 +155,13 @@ fn commands_advance_or_delete_groups() {
     cluster.clock().advance(Duration::from_secs(301));
     let abandoned = find(&cluster, "group-abandoned");
     assert_eq!(abandoned.subjects[0].detail, "15 records behind");
-    let text = shell.run(&still.commands[0]);
+    let text = shell.run(&still.fallback.as_ref().unwrap().command);
     assert!(text.lines().any(|line| line.split_whitespace().last() == Some("6")), "{text}");
     assert_eq!(find(&cluster, "group-abandoned").subjects[0].detail, "14 records behind");
-    shell.fix(&cluster, &abandoned, &limits());
-    commit_without_member(&at, "done", "orders", 0);
-    shell.fix(&cluster, &find(&cluster, "group-empty"), &limits());
+    shell.run(&abandoned.fallback.unwrap().command);
+    commit_without_member(&at, "done", "orders", 9);
+    shell.fix(&cluster, &find(&cluster, "group-offset-ahead"), &limits());
+    shell.run(&find(&cluster, "group-empty").fallback.unwrap().command);
     assert_eq!(kinds(&diagnose(&at, &limits())), [""; 0]);
 }
 

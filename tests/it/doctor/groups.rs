@@ -53,8 +53,9 @@ fn groups_without_members_are_reported() {
     commit_without_member(&at, "given up", "orders", 0);
     let abandoned = find(&cluster, "group-abandoned");
     assert_eq!(names(&abandoned), ["given up"]);
-    assert!(abandoned.commands[0].ends_with("--delete --group 'given up'"), "{abandoned:?}");
+    assert!(abandoned.commands[0].ends_with("--describe --group 'given up'"), "{abandoned:?}");
+    assert!(abandoned.fallback.unwrap().command.ends_with("--delete --group 'given up'"));
     let empty = find(&cluster, "group-empty");
     assert_eq!(names(&empty), ["it's done"]);
-    assert!(empty.commands[0].ends_with(r"--delete --group 'it'\''s done'"), "{empty:?}");
+    assert!(empty.fallback.unwrap().command.ends_with(r"--delete --group 'it'\''s done'"));
 }

@@ -21,8 +21,8 @@ use crate::output;
 
 /// Diagnose problems in any Kafka cluster and suggest fixes, most severe first
 ///
-/// The command is read-only. It exits with 0 if the cluster is healthy, 1 if it is not, and 2 if it
-/// could not be inspected.
+/// The command is read-only. It exits with 0 if the cluster is healthy, 1 if it has a problem, and 2
+/// if no problem was found but some or all checks could not run.
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
@@ -36,8 +36,8 @@ pub(crate) struct Arguments {
     /// Interval between diagnoses with --watch
     #[arg(long, default_value = "5s", value_name = "DURATION", value_parser = parse_up_to_a_day)]
     every: Duration,
-    /// How long to sample active consumer groups to see whether they make progress; 0s takes one
-    /// sample
+    /// How long to sample active consumer groups and reassignments to see whether they make
+    /// progress; 0s takes one sample
     #[arg(long = "for", default_value = "6s", value_name = "DURATION", value_parser = parse_up_to_a_day)]
     watched: Duration,
     /// Timeout for connecting to a broker and for each request
@@ -59,7 +59,7 @@ impl Diagnosis {
     fn collect(bootstrap: &str, options: &CollectOptions, thresholds: &Thresholds) -> anyhow::Result<Self> {
         let observed = collect(bootstrap, options)?;
         let findings = findings(&observed, thresholds);
-        let score = score(&findings);
+        let score = score(&findings, &observed.gaps);
         Ok(Self { observed, findings, score })
     }
 
@@ -88,6 +88,7 @@ fn diagnose(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let (bootstrap, security) = arguments.bootstrap.resolve()?;
     let options = CollectOptions {
         security,
+        command_config: arguments.bootstrap.command_config(),
         timeout: arguments.timeout,
         sample_duration: arguments.watched,
         max_transaction_age: Duration::from_secs(thresholds.transaction_seconds),
@@ -100,7 +101,11 @@ fn diagnose(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         });
     }
     first.print(arguments.json)?;
-    Ok(if first.score.level == Level::Healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(match first.score.level {
+        Level::Healthy => ExitCode::SUCCESS,
+        Level::AtRisk | Level::Failing => ExitCode::FAILURE,
+        Level::Incomplete => ExitCode::from(2),
+    })
 }
 
 fn read_thresholds(path: &Path) -> anyhow::Result<Thresholds> {

@@ -20,7 +20,7 @@ pub(super) fn report(diagnosis: &Diagnosis, is_terminal: bool) -> String {
     let (observed, score) = (&diagnosis.observed, &diagnosis.score);
     let worst = match score.level {
         Level::Healthy => None,
-        Level::AtRisk => Some(Severity::Warning),
+        Level::Incomplete | Level::AtRisk => Some(Severity::Warning),
         Level::Failing => Some(Severity::Critical),
     };
     let mut text = paint.bold(worst, &format!("{}, {} of 100", score.level, score.points));
@@ -47,7 +47,7 @@ fn write_finding(text: &mut String, finding: &Finding, paint: Paint) {
     let since = finding.since.and_then(age).map_or_else(String::new, |age| format!(", for {age}"));
     let _ = writeln!(text, "{}  {}{since}", paint.bold(Some(finding.severity), &severity), finding.title);
     let shown = finding.subjects.iter().take(MAX_SUBJECTS);
-    let width = shown.clone().map(|subject| subject.name.chars().count()).max().unwrap_or(0);
+    let width = shown.clone().map(|subject| sanitize(&subject.name).chars().count()).max().unwrap_or(0);
     for subject in shown {
         let name = sanitize(&subject.name);
         let _ = writeln!(text, "  {name:width$}  {}", sanitize(&subject.detail));
@@ -76,7 +76,10 @@ fn write_gaps(text: &mut String, gaps: &[Gap]) {
         text.push_str("\nNot inspected:\n");
     }
     for (reason, what) in reasons {
-        write_wrapped(text, &sanitize(&format!("{}: {reason}", what.join(", "))));
+        let more = what.len().saturating_sub(MAX_SUBJECTS);
+        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        let shown = what[..what.len().min(MAX_SUBJECTS)].join(", ");
+        write_wrapped(text, &sanitize(&format!("{shown}{more}: {reason}")));
     }
 }
 

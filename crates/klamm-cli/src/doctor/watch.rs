@@ -1,15 +1,16 @@
 //! `klamm doctor --watch`: redraws the report on a terminal, and prints only the changes otherwise.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
 use std::thread::sleep;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use klamm_doctor::Finding;
+use klamm_doctor::findings::Area;
 
 use super::{Diagnosis, text};
-use crate::output::{line, sanitize};
+use crate::output::{line, sanitize, warn};
 
 /// Moves the cursor to the top left and clears the screen.
 const CLEAR: &str = "\x1b[H\x1b[J";
@@ -30,7 +31,7 @@ pub(super) fn run(
         match next {
             Ok(mut diagnosis) => {
                 set_start_times(&mut diagnosis.findings, &mut first_seen);
-                let now = summarize(&diagnosis.findings);
+                let now = summarize(&diagnosis, &previous);
                 if json {
                     diagnosis.print(true)?;
                 } else if is_terminal {
@@ -43,7 +44,7 @@ pub(super) fn run(
                 previous = now;
             }
             // Keep watching: the cluster may become reachable again.
-            Err(error) => eprintln!("klamm: {error:#}"),
+            Err(error) => warn(&format!("{error:#}")),
         }
         is_first = false;
         sleep(interval);
@@ -62,17 +63,28 @@ fn set_start_times(findings: &mut [Finding], first_seen: &mut BTreeMap<&'static 
     }
 }
 
-/// Returns one line per finding, without the numbers that change between samples.
-fn summarize(findings: &[Finding]) -> BTreeMap<&'static str, String> {
-    let summaries = findings.iter().map(|finding| {
+/// One line for each finding and each area with skipped checks, by area and kind.
+type Summary = BTreeMap<(Area, &'static str), String>;
+
+/// Summarizes a diagnosis, without the numbers that change between samples. Keeps the `previous`
+/// findings of an area that could not be inspected, because they may not be resolved.
+fn summarize(diagnosis: &Diagnosis, previous: &Summary) -> Summary {
+    let mut summary = Summary::new();
+    for area in diagnosis.observed.gaps.iter().map(|gap| gap.area).collect::<BTreeSet<_>>() {
+        summary
+            .extend(previous.iter().filter(|(key, _)| key.0 == area).map(|(key, text)| (*key, text.clone())));
+        summary.insert((area, "incomplete"), format!("incomplete: some checks of {area} could not run"));
+    }
+    for finding in &diagnosis.findings {
         let subjects: Vec<_> = finding.subjects.iter().map(|subject| sanitize(&subject.name)).collect();
-        (finding.kind, format!("{}: {}: {}", finding.severity, finding.title, subjects.join(", ")))
-    });
-    summaries.collect()
+        let text = format!("{}: {}: {}", finding.severity, finding.title, subjects.join(", "));
+        summary.insert((finding.area, finding.kind), text);
+    }
+    summary
 }
 
 /// Returns the resolved findings (`-`) and the new or changed ones (`+`).
-fn changes(before: &BTreeMap<&'static str, String>, now: &BTreeMap<&'static str, String>) -> Vec<String> {
+fn changes(before: &Summary, now: &Summary) -> Vec<String> {
     let resolved = before.iter().filter(|(kind, _)| !now.contains_key(*kind));
     let resolved = resolved.map(|(_, text)| format!("- {text}"));
     let new = now.iter().filter(|(kind, text)| before.get(*kind) != Some(text));

@@ -1,18 +1,19 @@
 //! `klamm produce`: sends each line of standard input as a record.
 
 use std::collections::BTreeMap;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::Context as _;
 use bytes::Bytes;
 use clap::{Args, ValueEnum};
 use kafka_protocol::protocol::StrBytes;
+use klamm_net_client::client::{error_code, is_retriable};
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use klamm_wire::messages::{ProduceRequest, TopicName};
-use klamm_wire::{BatchBuilder, Compression};
+use klamm_wire::messages::{InitProducerIdRequest, ProduceRequest, TopicName};
+use klamm_wire::{BatchBuilder, Compression, ErrorCode};
 
 use self::format::Format;
-use crate::client::{Bootstrap, Cluster, Topic, check_error};
+use crate::client::{ClientOptions, Cluster, Topic, check_error};
 use crate::errors::UsageError;
 use crate::lines::Lines;
 use crate::output;
@@ -22,12 +23,14 @@ mod format;
 
 /// Batches are sent when they reach this size, or when the input pauses.
 const BATCH_BYTES: usize = 256 * 1024;
+/// How long to wait for a producer id before producing without idempotence.
+const PRODUCER_ID_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Produce each line of standard input as a record to a topic in any Kafka cluster
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
-    bootstrap: Bootstrap,
+    client: ClientOptions,
     /// Topic to write to; created if it does not exist and the cluster allows auto-creation
     topic: String,
     /// Split each line into key and value at the first occurrence of this separator; escapes such
@@ -40,8 +43,8 @@ pub(crate) struct Arguments {
     /// Add this header to every record; can be repeated
     #[arg(long, short = 'H', value_name = "NAME=VALUE", value_parser = format::header)]
     header: Vec<Header>,
-    /// Read each line as a JSON record in the format of `klamm consume --json`; only "value" is
-    /// required
+    /// Read each line as a JSON record in the format of `klamm consume --json`, where only "value"
+    /// is required, or of `kcat -J`
     #[arg(long, conflicts_with_all = ["key", "null_marker"])]
     json: bool,
     /// Produce only to this partition [default: the JSON record's partition, else by key hash, else
@@ -73,10 +76,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         ))
         .into());
     };
-    let mut cluster = arguments.bootstrap.connect()?;
+    let mut cluster = arguments.client.connect()?;
     let topic = cluster.topic(&arguments.topic, true)?;
     if let Some(partition) = arguments.partition
-        && !topic.partitions.iter().any(|candidate| candidate.index == partition)
+        && topic.partition(partition).is_none()
     {
         let count = topic.partitions.len();
         let name = &arguments.topic;
@@ -85,9 +88,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         ))
         .into());
     }
-    let acks = match arguments.acks {
-        Acks::Leader => 1,
-        Acks::All => -1,
+    // As in the Java producer, idempotence requires acks=all.
+    let (acks, producer_id) = match arguments.acks {
+        Acks::Leader => (1, None),
+        Acks::All => (-1, init_producer_id(&mut cluster)),
     };
     let format = if arguments.json {
         Format::Json
@@ -100,6 +104,9 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         name: arguments.topic.clone(),
         topic,
         acks,
+        producer_id,
+        sequences: BTreeMap::new(),
+        may_have_duplicates: false,
         codec,
         headers: arguments.header.clone(),
         fixed_partition: arguments.partition,
@@ -107,6 +114,9 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         batches: BTreeMap::new(),
     };
     producer.produce_lines(&format)?;
+    if producer.may_have_duplicates {
+        output::warn("records may be duplicated, because a request was retried without idempotence");
+    }
     output::line(&format!("produced {} records to {}", producer.count, arguments.topic))
 }
 
@@ -115,6 +125,12 @@ struct Producer {
     name: String,
     topic: Topic,
     acks: i16,
+    /// The producer id and epoch, if the producer is idempotent.
+    producer_id: Option<(i64, i16)>,
+    /// The sequence number of the next record in each partition.
+    sequences: BTreeMap<i32, i32>,
+    /// Whether a batch was retried without idempotence.
+    may_have_duplicates: bool,
     codec: Compression,
     /// Headers added to every record.
     headers: Vec<Header>,
@@ -155,9 +171,7 @@ impl Producer {
     /// Adds a record to its partition's batch. The error is human-readable.
     fn add(&mut self, record: &ProducerRecord<'_>) -> Result<(), String> {
         let partition = match self.fixed_partition.or(record.partition) {
-            Some(partition) if self.topic.partitions.iter().any(|candidate| candidate.index == partition) => {
-                partition
-            }
+            Some(partition) if self.topic.partition(partition).is_some() => partition,
             Some(partition) => {
                 let (name, count) = (&self.name, self.topic.partitions.len());
                 return Err(format!(
@@ -170,10 +184,16 @@ impl Producer {
         let headers = self.headers.iter().chain(&record.headers);
         let headers: Vec<_> = headers.map(|(name, value)| (name.as_slice(), value.as_deref())).collect();
         let timestamp = record.timestamp.unwrap_or_else(now);
-        self.batches
-            .entry(partition)
-            .or_insert_with(|| BatchBuilder::new().compression(self.codec, None))
-            .push(timestamp, record.key.as_deref(), record.value.as_deref(), &headers);
+        let sequence = self.sequences.entry(partition).or_default();
+        let batch = self.batches.entry(partition).or_insert_with(|| {
+            let batch = BatchBuilder::new().compression(self.codec, None);
+            match self.producer_id {
+                Some((id, epoch)) => batch.producer(id, epoch, *sequence),
+                None => batch,
+            }
+        });
+        batch.push(timestamp, record.key.as_deref(), record.value.as_deref(), &headers);
+        *sequence = sequence.checked_add(1).unwrap_or(0);
         self.count += 1;
         Ok(())
     }
@@ -207,14 +227,48 @@ impl Producer {
             .with_acks(self.acks)
             .with_timeout_ms(30_000)
             .with_topic_data(vec![topic]);
-        let candidate = self.topic.partitions.iter().find(|candidate| candidate.index == partition);
-        let leader = candidate.map_or(-1, |candidate| candidate.leader);
-        let response = self.cluster.broker(leader)?.send(9, &request)?;
-        for partition in response.responses.into_iter().flat_map(|topic| topic.partition_responses) {
-            check_error(partition.error_code, partition.error_message.as_deref())?;
-        }
-        Ok(())
+        let mut is_retry = false;
+        self.cluster.retry(|cluster| {
+            if std::mem::replace(&mut is_retry, true) {
+                // Keep the partition count, so that a key stays in its partition.
+                let current = cluster.fetch_topic(&self.name, false)?;
+                for known in &mut self.topic.partitions {
+                    known.leader = current.partition(known.index).map_or(-1, |current| current.leader);
+                }
+            }
+            let target = self.topic.partition(partition).context("the partition does not exist")?;
+            let leader = cluster.broker(target.require_leader(&self.name)?)?;
+            let result = leader.send(9, &request).and_then(|response| {
+                let mut results = response.responses.iter().flat_map(|topic| &topic.partition_responses);
+                let result = results.next().context("the response does not contain the partition")?;
+                check_error(result.error_code, result.error_message.as_deref())
+            });
+            result.inspect_err(|error| {
+                self.may_have_duplicates |= self.producer_id.is_none() && may_be_written(error)
+            })
+        })
     }
+}
+
+/// Returns whether a batch may be in the log although its request failed with a retriable error.
+fn may_be_written(error: &anyhow::Error) -> bool {
+    use ErrorCode::{NotEnoughReplicas, UnknownTopicOrPartition};
+    is_retriable(error) && !matches!(error_code(error), Some(NotEnoughReplicas | UnknownTopicOrPartition))
+}
+
+/// Returns a producer id and epoch, with which the broker discards a batch that is sent twice.
+/// Returns `None` if the cluster cannot provide one, as when it has no controller.
+fn init_producer_id(cluster: &mut Cluster) -> Option<(i64, i16)> {
+    let request =
+        InitProducerIdRequest::default().with_transactional_id(None).with_transaction_timeout_ms(i32::MAX);
+    let response = cluster.retry_within(
+        |_| PRODUCER_ID_TIMEOUT,
+        |cluster| {
+            let response = cluster.send(4, &request)?;
+            check_error(response.error_code, None).map(|()| response)
+        },
+    );
+    response.ok().map(|response| (response.producer_id.0, response.producer_epoch))
 }
 
 /// Returns the time in milliseconds since the Unix epoch.

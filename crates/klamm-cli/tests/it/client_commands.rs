@@ -173,7 +173,16 @@ fn leaderless_partition_error_names_the_partition() {
     KlammProcess::start(&["--data-dir", dir, "--topic", "orders:1"]).signal("TERM");
     let served = KlammProcess::start(&["--data-dir", dir, "--first-broker-id", "10"]);
     for from in ["earliest", "0"] {
-        let output = klamm(&["consume", "--bootstrap", served.bootstrap(), "orders", "--from", from]);
+        let output = klamm(&[
+            "consume",
+            "--bootstrap",
+            served.bootstrap(),
+            "orders",
+            "--from",
+            from,
+            "--retry-timeout",
+            "0s",
+        ]);
         let printed = String::from_utf8_lossy(&output.stderr);
         assert_eq!(printed, "klamm: orders-0 has no leader; run `klamm doctor` for details\n");
     }

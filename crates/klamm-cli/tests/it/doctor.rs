@@ -152,8 +152,8 @@ fn lag_is_shown_by_group_topic_and_partition() {
         "GROUP TYPE STATE MEMBERS LAG GROWTH",
         "readers classic Empty 0 3 0",
         "",
-        "GROUP TOPIC PARTITION COMMITTED END LAG GROWTH MEMBER",
-        "readers numbers 0 1 4 3 0",
+        "GROUP TOPIC PARTITION COMMITTED END LAG GROWTH STATUS MEMBER",
+        "readers numbers 0 1 4 3 0 ok",
     ];
     for arguments in [&[][..], &["--group", "readers"], &["--topic", "numbers:0"]] {
         assert_eq!(lag(arguments), (Some(0), table.map(str::to_owned).into(), String::new()));
@@ -161,10 +161,11 @@ fn lag_is_shown_by_group_topic_and_partition() {
     assert_eq!(lag(&["--topic", "other"]).1, ["GROUP TYPE STATE MEMBERS LAG GROWTH"]);
     let partition = json!({
         "topic": "numbers", "partition": 0, "committed": 1, "end": 4, "lag": 3, "growth": 0.0, "member": null,
+        "start": 0, "last_stable": 4, "status": "ok",
     });
     let group = json!({
         "group": "readers", "type": "classic", "state": "Empty", "members": 0, "coordinator": 1, "lag": 3, "growth": 0.0,
-        "partitions": [partition],
+        "known_lag": 3, "error": null, "partitions": [partition],
     });
     let (_, out, _) = run_klamm(&[&["lag", "--json"], &at[..]].concat());
     assert_eq!(serde_json::from_str::<Value>(&out).unwrap(), group);

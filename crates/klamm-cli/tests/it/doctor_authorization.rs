@@ -1,6 +1,7 @@
 //! Tests the doctor with restricted ACLs: it reports the missing permissions, and does not treat
 //! them as cluster problems.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -64,13 +65,15 @@ fn missing_permissions_are_reported_as_gaps_not_findings() {
         serde_json::from_slice(&klamm(&arguments).stdout).unwrap()
     };
     let report = diagnose();
-    assert_eq!((&report["level"], &report["findings"]), (&"healthy".into(), &json!([])), "{report}");
+    assert_eq!((&report["level"], &report["findings"]), (&"incomplete".into(), &json!([])), "{report}");
     let gaps = report["not_looked_at"].as_array().unwrap();
-    let missing_permission = "this client lacks Describe permission on the cluster";
-    assert!(!gaps.is_empty() && gaps.iter().all(|gap| gap["why"] == missing_permission), "{report}");
+    let reasons: BTreeSet<_> = gaps.iter().map(|gap| gap["why"].as_str().unwrap().to_owned()).collect();
+    let missing = |resource| format!("this client lacks Describe permission on {resource}");
+    assert_eq!(reasons, ["all topics", "the cluster"].map(missing).into());
 
     allow_reading_topics(at, &admin);
     let hidden = json!({
+        "area": "transactions",
         "what": "hanging transactions",
         "why": "this client lacks Describe permission on all transactional ids",
     });

@@ -1,47 +1,65 @@
 //! Reports authorization failures as missing permissions, instead of as cluster problems.
 
-use klamm_net_client::client::Connection;
+use anyhow::{bail, ensure};
+use klamm_net_client::client::{Connection, error_code};
 use klamm_wire::ErrorCode;
-use klamm_wire::messages::{DescribeTransactionsRequest, TransactionalId};
+use klamm_wire::messages::metadata_request::MetadataRequestTopic;
+use klamm_wire::messages::{DescribeTransactionsRequest, MetadataRequest, TransactionalId};
 
+use super::topic_name;
 use crate::observed::Gap;
 
-/// A transactional id that no application uses.
-const PROBE_TRANSACTIONAL_ID: &str = "klamm doctor authorization probe";
+/// A topic name and transactional id that no application uses.
+const PROBE_NAME: &str = "klamm-doctor-authorization-probe";
 
 /// If a gap is caused by `CLUSTER_AUTHORIZATION_FAILED`, replaces its reason with the missing
 /// permission.
 pub(super) fn explain_authorization_failure(gap: &mut Gap) {
     if gap.reason.contains(&ErrorCode::ClusterAuthorizationFailed.to_string()) {
-        gap.reason = missing_permission("Describe", "the cluster");
+        let operation = if gap.reason.contains("configs of broker") { "DescribeConfigs" } else { "Describe" };
+        gap.reason = missing_permission(operation, "the cluster");
     }
 }
 
 /// Formats the message for a missing permission.
-pub(super) fn missing_permission(operation: &str, resource: &str) -> String {
+fn missing_permission(operation: &str, resource: &str) -> String {
     format!("this client lacks {operation} permission on {resource}")
 }
 
-/// Returns an error that names the missing permission if any of the topic error codes is
-/// `TOPIC_AUTHORIZATION_FAILED`.
-pub(super) fn check_topic_authorization(
-    operation: &str,
-    errors: impl IntoIterator<Item = i16>,
-) -> anyhow::Result<()> {
-    let unauthorized = |code: &i16| *code == ErrorCode::TopicAuthorizationFailed.code();
-    match errors.into_iter().filter(unauthorized).count() {
-        0 => Ok(()),
-        1 => Err(anyhow::anyhow!(missing_permission(operation, "1 topic"))),
-        count => Err(anyhow::anyhow!(missing_permission(operation, &format!("{count} topics")))),
+/// Takes one error per topic. Returns the missing permission if any of them is
+/// `TOPIC_AUTHORIZATION_FAILED`, and otherwise the first error.
+pub(super) fn check_topic_authorization(operation: &str, errors: Vec<anyhow::Error>) -> anyhow::Result<()> {
+    let unauthorized =
+        |error: &&anyhow::Error| error_code(error) == Some(ErrorCode::TopicAuthorizationFailed);
+    match errors.iter().filter(unauthorized).count() {
+        0 => errors.into_iter().next().map_or(Ok(()), Err),
+        1 => bail!(missing_permission(operation, "1 topic")),
+        count => bail!(missing_permission(operation, &format!("{count} topics"))),
     }
 }
 
-/// Returns whether this client may describe all transactions. Coordinators silently omit those that
-/// it may not describe.
-pub(super) fn can_describe_all_transactions(connection: &mut Connection) -> anyhow::Result<bool> {
-    let id = TransactionalId(PROBE_TRANSACTIONAL_ID.to_owned().into());
+/// Checks that this client may describe any topic. Brokers silently omit those that it may not.
+pub(super) fn check_all_topics_visible(connection: &mut Connection) -> anyhow::Result<()> {
+    // Older versions would create the topic.
+    ensure!(connection.version::<MetadataRequest>(13)? >= 4, "cannot check permissions before Kafka 0.11");
+    let topic = MetadataRequestTopic::default().with_name(Some(topic_name(PROBE_NAME)));
+    let request =
+        MetadataRequest::default().with_topics(Some(vec![topic])).with_allow_auto_topic_creation(false);
+    let topics = connection.query(13, &request)?.topics;
+    let is_allowed =
+        topics.iter().all(|topic| topic.error_code != ErrorCode::TopicAuthorizationFailed.code());
+    ensure!(is_allowed, missing_permission("Describe", "all topics"));
+    Ok(())
+}
+
+/// Checks that this client may describe any transaction. Coordinators silently omit those that it
+/// may not.
+pub(super) fn check_all_transactions_visible(connection: &mut Connection) -> anyhow::Result<()> {
+    let id = TransactionalId(PROBE_NAME.to_owned().into());
     let request = DescribeTransactionsRequest::default().with_transactional_ids(vec![id]);
     let unauthorized = ErrorCode::TransactionalIdAuthorizationFailed.code();
-    let states = connection.send(0, &request)?.transaction_states;
-    Ok(states.iter().all(|state| state.error_code != unauthorized))
+    let states = connection.query(0, &request)?.transaction_states;
+    let is_allowed = states.iter().all(|state| state.error_code != unauthorized);
+    ensure!(is_allowed, missing_permission("Describe", "all transactional ids"));
+    Ok(())
 }

@@ -2,30 +2,37 @@
 
 mod authorization;
 mod brokers;
+mod configs;
 mod groups;
+mod leaders;
+mod members;
+mod offsets;
 mod quorum;
+mod reassignments;
 mod topics;
 mod transactions;
 
-pub use groups::assigned_partitions;
-
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 use klamm_net_client::client::{ClientSecurityConfig, Connection, Timeouts, check_error};
-use klamm_wire::messages::{MetadataRequest, MetadataResponse};
+use klamm_wire::StrBytes;
+use klamm_wire::messages::{MetadataRequest, MetadataResponse, TopicName};
 
-use crate::observed::{Gap, Group, Observed};
+use crate::findings::Area;
+use crate::observed::{Gap, Group, Observed, PartitionId};
 
 /// Options for collecting a cluster's state.
 #[derive(Debug, Clone)]
 pub struct CollectOptions {
     pub security: ClientSecurityConfig,
+    /// The file that `security` was read from, for the suggested commands.
+    pub command_config: Option<String>,
     /// Timeout for connecting to a broker and for each request.
     pub timeout: Duration,
-    /// Duration for which groups are sampled, to see whether they make progress.
+    /// Duration for which groups and reassignments are sampled, to see whether they make progress.
     pub sample_duration: Duration,
     /// Age above which an open transaction is reported.
     pub max_transaction_age: Duration,
@@ -37,6 +44,7 @@ impl Default for CollectOptions {
     fn default() -> Self {
         Self {
             security: ClientSecurityConfig::default(),
+            command_config: None,
             timeout: Duration::from_secs(5),
             sample_duration: Duration::from_secs(6),
             max_transaction_age: Duration::from_secs(15 * 60),
@@ -45,7 +53,7 @@ impl Default for CollectOptions {
     }
 }
 
-/// Number of group samples after the first one.
+/// Number of samples after the first one.
 const SAMPLES: u32 = 3;
 
 /// Collects the state of the whole cluster. `bootstrap` is a comma-separated list of `host:port`.
@@ -57,8 +65,9 @@ const SAMPLES: u32 = 3;
 pub fn collect(bootstrap: &str, options: &CollectOptions) -> anyhow::Result<Observed> {
     let mut collector = Collector::open(bootstrap, options)?;
     collector.collect_topics();
+    collector.collect_reassignments();
     collector.collect_brokers();
-    collector.collect_groups(options, |group| !group.members.is_empty());
+    collector.sample(options, Group::has_members);
     collector.collect_transactions(options.max_transaction_age);
     collector.collect_quorum();
     Ok(collector.finish())
@@ -71,7 +80,7 @@ pub fn collect(bootstrap: &str, options: &CollectOptions) -> anyhow::Result<Obse
 /// See [`collect`].
 pub fn collect_groups(bootstrap: &str, options: &CollectOptions) -> anyhow::Result<Observed> {
     let mut collector = Collector::open(bootstrap, options)?;
-    collector.collect_groups(options, |group| !group.positions.is_empty());
+    collector.sample(options, |group| !group.positions.is_empty());
     Ok(collector.finish())
 }
 
@@ -79,6 +88,8 @@ pub fn collect_groups(bootstrap: &str, options: &CollectOptions) -> anyhow::Resu
 struct Collector {
     bootstrap_connection: Connection,
     nodes: Vec<Node>,
+    /// The current leader of every partition.
+    leaders: BTreeMap<PartitionId, Option<i32>>,
     observed: Observed,
 }
 
@@ -90,8 +101,8 @@ struct Node {
 
 impl Node {
     /// Returns the gap for a failed request to this broker.
-    fn gap(&self, what: &str, reason: &anyhow::Error) -> Gap {
-        Gap { what: format!("{what} of broker {}", self.id), reason: format!("{reason:#}") }
+    fn gap(&self, area: Area, what: &str, reason: &anyhow::Error) -> Gap {
+        Gap::new(area, format!("{what} of broker {}", self.id), reason)
     }
 }
 
@@ -102,17 +113,26 @@ impl Collector {
         let mut bootstrap_connection = Connection::open_any(bootstrap, &options.security, timeouts)?;
         let version = bootstrap_connection.version::<MetadataRequest>(13)?;
         ensure!(version >= 1, "{bootstrap} is older than Kafka 0.10, which is not supported");
-        // A null topic list requests all topics, and creates none.
-        let request = MetadataRequest::default().with_topics(None);
-        let metadata =
-            bootstrap_connection.send(13, &request).context("cannot fetch the cluster metadata")?;
-        check_error(metadata.error_code, None)?;
-        let mut collector = Self { bootstrap_connection, nodes: Vec::new(), observed: Observed::default() };
-        let first = bootstrap.split(',').map(str::trim).find(|address| !address.is_empty());
-        collector.observed.bootstrap = first.unwrap_or(bootstrap).to_owned();
-        collector.observed.cluster_id = metadata.cluster_id.as_ref().map(ToString::to_string);
+        let metadata = fetch_metadata(&mut bootstrap_connection)?;
+        let observed = Observed {
+            bootstrap: bootstrap_connection.address().to_owned(),
+            command_config: options.command_config.clone(),
+            cluster_id: metadata.cluster_id.as_ref().map(ToString::to_string),
+            ..Observed::default()
+        };
+        let mut collector =
+            Self { bootstrap_connection, nodes: Vec::new(), leaders: BTreeMap::new(), observed };
         collector.connect(&metadata, &options.security, timeouts);
-        collector.record_topics(metadata);
+        collector.record_topics(&metadata);
+        collector.record_leaders(&metadata);
+        if let Err(error) = authorization::check_all_topics_visible(&mut collector.bootstrap_connection) {
+            collector.observed.has_hidden_topics = true;
+            collector.observed.gaps.push(Gap::new(
+                Area::Partitions,
+                "other topics, and the lag in them",
+                error,
+            ));
+        }
         Ok(collector)
     }
 
@@ -128,19 +148,37 @@ impl Collector {
         parallel_map(&mut self.nodes, query)
     }
 
-    /// Samples the groups once, and repeatedly if any group satisfies `is_active`.
-    fn collect_groups(&mut self, options: &CollectOptions, is_active: fn(&Group) -> bool) {
+    /// Samples the groups and reassignments once, and repeatedly if there is a reassignment or a
+    /// group satisfies `is_active`.
+    fn sample(&mut self, options: &CollectOptions, is_active: fn(&Group) -> bool) {
         let start = Instant::now();
         self.sample_groups(Duration::ZERO, &options.groups);
-        if options.sample_duration.is_zero() || !self.observed.latest_groups().iter().any(is_active) {
+        self.sample_reassignments();
+        let is_idle =
+            self.observed.adding_replicas.is_empty() && !self.observed.latest_groups().iter().any(is_active);
+        if options.sample_duration.is_zero() || is_idle {
             return;
         }
         for nth in 1..=SAMPLES {
             let due = options.sample_duration * nth / SAMPLES;
             thread::sleep(due.saturating_sub(start.elapsed()));
             self.sample_groups(start.elapsed(), &options.groups);
+            self.sample_reassignments();
         }
     }
+}
+
+/// Fetches the metadata of all topics.
+fn fetch_metadata(connection: &mut Connection) -> anyhow::Result<MetadataResponse> {
+    // A null topic list requests all topics, and creates none.
+    let request = MetadataRequest::default().with_topics(None);
+    let metadata = connection.query(13, &request).context("cannot fetch the cluster metadata")?;
+    check_error(metadata.error_code, None)?;
+    Ok(metadata)
+}
+
+fn topic_name(name: &str) -> TopicName {
+    TopicName(StrBytes::from_string(name.to_owned()))
 }
 
 /// Calls `action` on every item in parallel, and returns the results in order.

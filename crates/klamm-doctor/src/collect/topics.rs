@@ -1,46 +1,51 @@
 //! Collects topics: leaders, replicas, ISRs and `min.insync.replicas`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use kafka_protocol::protocol::StrBytes;
-use klamm_net_client::client::{Connection, check_error};
-use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
-use klamm_wire::messages::describe_topic_partitions_request::TopicRequest;
-use klamm_wire::messages::{
-    DescribeConfigsRequest, DescribeTopicPartitionsRequest, ListPartitionReassignmentsRequest,
-    MetadataResponse, TopicName,
-};
+use anyhow::Context as _;
+use klamm_net_client::client::{Connection, check_error, error_code};
+use klamm_wire::ErrorCode;
+use klamm_wire::messages::describe_topic_partitions_request::{Cursor, TopicRequest};
+use klamm_wire::messages::{BrokerId, DescribeTopicPartitionsRequest, MetadataResponse};
 
-use super::Collector;
 use super::authorization::check_topic_authorization;
-use crate::observed::{Gap, Partition, PartitionId, Topic};
+use super::configs::{TOPIC_RESOURCE, describe_configs};
+use super::{Collector, topic_name};
+use crate::findings::Area;
+use crate::observed::{Gap, Partition, Topic};
 
-/// The `ConfigResource.Type` id of a topic.
-const TOPIC_RESOURCE: i8 = 2;
-/// Maximum number of topics per request.
-const BATCH_SIZE: usize = 500;
+/// The number of partitions to request per page, which is also Kafka's default limit.
+const PAGE_SIZE: i32 = 2_000;
+
+fn ids(brokers: &[BrokerId]) -> Vec<i32> {
+    brokers.iter().map(|id| id.0).collect()
+}
 
 impl Collector {
     /// Records the topics of a Metadata response.
-    pub(super) fn record_topics(&mut self, metadata: MetadataResponse) {
+    pub(super) fn record_topics(&mut self, metadata: &MetadataResponse) {
         let present: BTreeSet<i32> = self.observed.brokers.iter().map(|broker| broker.id).collect();
-        for topic in metadata.topics {
-            let Some(name) = topic.name else { continue };
+        for topic in &metadata.topics {
+            let Some(name) = topic.name.as_ref().map(|name| name.to_string()) else { continue };
+            if let Err(error) = check_error(topic.error_code, None) {
+                self.observed.gaps.push(Gap::new(Area::Partitions, format!("topic {name}"), error));
+            }
             let mut partitions: Vec<_> = topic
                 .partitions
                 .iter()
                 .map(|partition| Partition {
                     index: partition.partition_index,
                     leader: Some(partition.leader_id.0).filter(|leader| *leader >= 0),
-                    replicas: partition.replica_nodes.iter().map(|id| id.0).collect(),
-                    isr: partition.isr_nodes.iter().map(|id| id.0).collect(),
-                    eligible: Vec::new(),
+                    replicas: ids(&partition.replica_nodes),
+                    isr: ids(&partition.isr_nodes),
+                    // With KIP-966 the ISR may be empty. Otherwise it keeps the last leader.
+                    eligible: ids(&partition.isr_nodes),
+                    last_known_leader: Vec::new(),
                 })
                 .collect();
             partitions.sort_by_key(|partition| partition.index);
             let replicas = partitions.iter().flat_map(|partition| &partition.replicas);
             self.observed.offline_brokers.extend(replicas.filter(|id| !present.contains(id)));
-            let name = name.to_string();
             self.observed.topics.push(Topic {
                 name,
                 is_internal: topic.is_internal,
@@ -53,99 +58,68 @@ impl Collector {
 
     /// Fetches the topic details that the Metadata response does not contain.
     pub(super) fn collect_topics(&mut self) {
-        let mut gap = |what: &str, result: anyhow::Result<()>| {
-            if let Err(error) = result {
-                self.observed.gaps.push(Gap { what: what.to_owned(), reason: format!("{error:#}") });
+        let (connection, observed) = (&mut self.bootstrap_connection, &mut self.observed);
+        if let Err(error) = fetch_min_isr(connection, &mut observed.topics) {
+            observed.gaps.push(Gap::new(Area::Durability, "min.insync.replicas", error));
+        }
+        for topic in &mut observed.topics {
+            if let Err(error) = fetch_eligible_leaders(connection, topic) {
+                observed.gaps.push(Gap::new(Area::Partitions, "eligible leader replicas", error));
             }
-        };
-        let mut topics = std::mem::take(&mut self.observed.topics);
-        gap("min.insync.replicas", fetch_min_isr(&mut self.bootstrap_connection, &mut topics));
-        gap("eligible leader replicas", fetch_eligible_leaders(&mut self.bootstrap_connection, &mut topics));
-        gap("reassignments", exclude_adding_replicas(&mut self.bootstrap_connection, &mut topics));
-        self.observed.topics = topics;
-    }
-
-    /// Returns the leader of each partition that has one.
-    pub(super) fn leaders(&self) -> BTreeMap<PartitionId, i32> {
-        let led = self.observed.partitions().filter_map(|(topic, partition)| {
-            let id = PartitionId { topic: topic.name.clone(), index: partition.index };
-            Some((id, partition.leader?))
-        });
-        led.collect()
+        }
     }
 }
 
 fn fetch_min_isr(connection: &mut Connection, topics: &mut [Topic]) -> anyhow::Result<()> {
     const KEY: &str = "min.insync.replicas";
+    let names: Vec<_> = topics.iter().map(|topic| topic.name.as_str()).collect();
+    let mut described = describe_configs(connection, TOPIC_RESOURCE, &names, &[KEY])?;
     let mut errors = Vec::new();
-    for batch in topics.chunks_mut(BATCH_SIZE) {
-        let resource = |topic: &Topic| {
-            DescribeConfigsResource::default()
-                .with_resource_type(TOPIC_RESOURCE)
-                .with_resource_name(StrBytes::from_string(topic.name.clone()))
-                .with_configuration_keys(Some(vec![StrBytes::from_static_str(KEY)]))
-        };
-        let resources = batch.iter().map(resource).collect();
-        let response = connection.send(4, &DescribeConfigsRequest::default().with_resources(resources))?;
-        let mut reported = BTreeMap::new();
-        for result in response.results {
-            errors.push(result.error_code);
-            let config = result.configs.iter().find(|config| config.name.as_str() == KEY);
-            let value = config.and_then(|config| config.value.as_ref()?.parse().ok());
-            reported.insert(result.resource_name.to_string(), value);
-        }
-        for topic in batch {
-            topic.min_isr = reported.remove(&topic.name).flatten();
+    for topic in topics {
+        let configs = described.remove(&topic.name).unwrap_or_else(|| Ok(Default::default()));
+        let value = configs.and_then(|configs| {
+            let value = configs.get(KEY).and_then(|value| value.as_ref()?.parse().ok());
+            value.context("the broker did not report the value")
+        });
+        match value {
+            Ok(value) => topic.min_isr = Some(value),
+            // The topic has just been deleted.
+            Err(error) if error_code(&error) == Some(ErrorCode::UnknownTopicOrPartition) => {}
+            Err(error) => errors.push(error.context(format!("topic {}", topic.name))),
         }
     }
     check_topic_authorization("DescribeConfigs", errors)
 }
 
-/// Fetches the eligible leaders of leaderless partitions, whose ISR may be empty (KIP-966).
-fn fetch_eligible_leaders(connection: &mut Connection, topics: &mut [Topic]) -> anyhow::Result<()> {
-    let is_leaderless = |topic: &Topic| topic.partitions.iter().any(|partition| partition.leader.is_none());
-    for topic in topics.iter_mut().filter(|topic| is_leaderless(topic)) {
-        for partition in &mut topic.partitions {
-            partition.eligible.clone_from(&partition.isr);
-        }
-        // Kafka before 3.8 does not report eligible leader replicas.
-        if connection.version::<DescribeTopicPartitionsRequest>(0).is_err() {
-            continue;
-        }
-        let name = TopicName(StrBytes::from_string(topic.name.clone()));
-        let request = DescribeTopicPartitionsRequest::default()
-            .with_topics(vec![TopicRequest::default().with_name(name)])
-            .with_response_partition_limit(2_000);
-        for reported in connection.send(0, &request)?.topics.into_iter().flat_map(|topic| topic.partitions) {
-            let partition =
-                topic.partitions.iter_mut().find(|candidate| candidate.index == reported.partition_index);
-            let Some(partition) = partition else { continue };
-            let others = [reported.eligible_leader_replicas, reported.last_known_elr].into_iter().flatten();
-            if let Some(others) = others.into_iter().find(|others| !others.is_empty()) {
-                partition.eligible.extend(others.iter().map(|id| id.0));
+/// Fetches the eligible leader replicas (KIP-966) of a topic's leaderless partitions.
+fn fetch_eligible_leaders(connection: &mut Connection, topic: &mut Topic) -> anyhow::Result<()> {
+    // Kafka before 3.8 has no eligible leader replicas.
+    if topic.partitions.iter().all(|partition| partition.leader.is_some())
+        || connection.version::<DescribeTopicPartitionsRequest>(0).is_err()
+    {
+        return Ok(());
+    }
+    let mut request = DescribeTopicPartitionsRequest::default()
+        .with_topics(vec![TopicRequest::default().with_name(topic_name(&topic.name))])
+        .with_response_partition_limit(PAGE_SIZE);
+    loop {
+        let page = connection.query(0, &request)?;
+        for reported in page.topics {
+            check_error(reported.error_code, None)?;
+            for reported in reported.partitions {
+                let Some(partition) = topic.partition_mut(reported.partition_index) else { continue };
+                partition.eligible = ids(&reported.isr_nodes);
+                partition.eligible.extend(ids(&reported.eligible_leader_replicas.unwrap_or_default()));
+                partition.last_known_leader = ids(&reported.last_known_elr.unwrap_or_default());
             }
         }
+        let Some(next) = page.next_cursor else { return Ok(()) };
+        let (previous, index) =
+            (request.cursor.map_or(0, |cursor| cursor.partition_index), next.partition_index);
+        anyhow::ensure!(
+            index > previous && usize::try_from(index).is_ok_and(|index| index <= topic.partitions.len()),
+            "the broker returned an invalid cursor: partition {index}"
+        );
+        request.cursor = Some(Cursor::default().with_topic_name(next.topic_name).with_partition_index(index));
     }
-    Ok(())
-}
-
-/// Removes replicas that a reassignment is still adding, so that they do not count as out of sync.
-fn exclude_adding_replicas(connection: &mut Connection, topics: &mut [Topic]) -> anyhow::Result<()> {
-    let request = ListPartitionReassignmentsRequest::default().with_topics(None).with_timeout_ms(5_000);
-    let response = connection.send(0, &request)?;
-    check_error(response.error_code, response.error_message.as_deref())?;
-    for reassignment in response.topics {
-        let Some(topic) = topics.iter_mut().find(|topic| topic.name == reassignment.name.as_str()) else {
-            continue;
-        };
-        for reassignment in reassignment.partitions {
-            let partition =
-                topic.partitions.iter_mut().find(|candidate| candidate.index == reassignment.partition_index);
-            let Some(partition) = partition else { continue };
-            let added = |id: &i32| reassignment.adding_replicas.iter().any(|added| added.0 == *id);
-            partition.replicas.retain(|id| !added(id));
-            partition.isr.retain(|id| !added(id));
-        }
-    }
-    Ok(())
 }

@@ -5,14 +5,16 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use kafka_protocol::protocol::StrBytes;
 use klamm_net_client::client::{Connection, check_error};
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_producers_request::TopicRequest;
 use klamm_wire::messages::describe_transactions_response::TransactionState;
 use klamm_wire::messages::{
-    DescribeProducersRequest, DescribeTransactionsRequest, ListTransactionsRequest, ProducerId, TopicName,
+    DescribeProducersRequest, DescribeTransactionsRequest, ListTransactionsRequest, ProducerId,
 };
 
-use super::authorization::{can_describe_all_transactions, check_topic_authorization, missing_permission};
-use super::{Collector, Node};
+use super::authorization::{check_all_transactions_visible, check_topic_authorization};
+use super::{Collector, Node, topic_name};
+use crate::findings::Area;
 use crate::observed::{Gap, PartitionId, Transaction};
 
 /// The internal topic in which coordinators store transaction state.
@@ -29,8 +31,18 @@ impl Collector {
     /// Collects transactions that have been open for longer than `max_age`, and hanging
     /// transactions.
     pub(super) fn collect_transactions(&mut self, max_age: Duration) {
-        if !self.observed.topics.iter().any(|topic| topic.name == TRANSACTION_STATE_TOPIC) {
+        if self.observed.topic(TRANSACTION_STATE_TOPIC).is_none() {
             return;
+        }
+        let prepared = check_all_transactions_visible(&mut self.bootstrap_connection);
+        // Without one coordinator, its transactions would be missed, or mistaken for hanging ones.
+        let prepared = prepared
+            .and_then(|()| self.refresh_leaders())
+            .and_then(|()| self.check_coordinators(TRANSACTION_STATE_TOPIC));
+        if let Err(error) = &prepared {
+            for what in ["long-running transactions", "hanging transactions"] {
+                self.observed.gaps.push(Gap::new(Area::Transactions, what, error));
+            }
         }
         let filter = i64::try_from(max_age.as_millis()).unwrap_or(i64::MAX);
         let reported = self.on_all_brokers(|node| listed(node, &[], filter));
@@ -41,7 +53,9 @@ impl Collector {
             since: (reported.transaction_start_time_ms > 0).then_some(reported.transaction_start_time_ms),
             partitions: partitions(&reported).collect(),
         }));
-        self.find_hanging();
+        if prepared.is_ok() {
+            self.find_hanging();
+        }
     }
 
     /// Finds hanging transactions.
@@ -54,25 +68,12 @@ impl Collector {
         if before.is_empty() {
             return;
         }
-        let what = "hanging transactions".to_owned();
-        let reason = match self
-            .bootstrap_connection
-            .reconnect_if_broken()
-            .and_then(|()| can_describe_all_transactions(&mut self.bootstrap_connection))
-        {
-            Ok(true) => None,
-            Ok(false) => Some(missing_permission("Describe", "all transactional ids")),
-            Err(error) => Some(format!("{error:#}")),
-        };
-        if let Some(reason) = reason {
-            return self.observed.gaps.push(Gap { what, reason });
-        }
         let producers: BTreeSet<i64> = before.keys().map(|(_, producer, _)| *producer).collect();
         let producers: Vec<i64> = producers.into_iter().collect();
         let reported = self.on_all_brokers(|node| listed(node, &producers, -1));
         let (known, is_complete) = self.merge_results(reported);
         // A coordinator that did not respond may know all of them.
-        if !is_complete || self.observed.brokers.iter().any(|broker| broker.unreachable.is_some()) {
+        if !is_complete {
             return;
         }
         let known: BTreeSet<(PartitionId, i64)> = known
@@ -98,16 +99,23 @@ impl Collector {
     /// record.
     fn open_in_logs(&mut self) -> BTreeMap<OpenTransaction, i64> {
         let mut by_leader: BTreeMap<i32, Vec<PartitionId>> = BTreeMap::new();
-        for (partition, leader) in self.leaders() {
-            by_leader.entry(leader).or_default().push(partition);
+        for partition in self.leaders.keys() {
+            match self.connected_leader(partition) {
+                Ok(leader) => by_leader.entry(leader).or_default().push(partition.clone()),
+                Err(_) => {
+                    let what = "hanging transactions in some partitions";
+                    let reason = "they have no reachable leader";
+                    self.observed.gaps.push(Gap::new(Area::Transactions, what, reason));
+                }
+            }
         }
         let reported = self.on_all_brokers(|node| {
             let (mut open, mut errors) = (BTreeMap::new(), BTreeMap::new());
             let mut batches = by_leader.get(&node.id).map_or(&[][..], Vec::as_slice).chunks(BATCH_SIZE);
             let result = batches
                 .try_for_each(|batch| describe_producers(&mut node.connection, batch, &mut open, &mut errors))
-                .and_then(|()| check_topic_authorization("Read", errors.into_values()));
-            (open, result.map_err(|error| node.gap("producers", &error)))
+                .and_then(|()| check_topic_authorization("Read", errors.into_values().collect()));
+            (open, result.map_err(|error| node.gap(Area::Transactions, "producers", &error)))
         });
         let mut open = BTreeMap::new();
         for (broker_open, result) in reported {
@@ -140,7 +148,8 @@ impl Collector {
 /// Returns the open transactions that a broker coordinates and that are older than `max_age`
 /// milliseconds. An empty `producers` matches all producers.
 fn listed(node: &mut Node, producers: &[i64], max_age: i64) -> Result<Vec<TransactionState>, Gap> {
-    describe(&mut node.connection, producers, max_age).map_err(|error| node.gap("transactions", &error))
+    describe(&mut node.connection, producers, max_age)
+        .map_err(|error| node.gap(Area::Transactions, "transactions", &error))
 }
 
 fn describe(
@@ -154,18 +163,18 @@ fn describe(
         .with_state_filters(OPEN_STATES.map(StrBytes::from_static_str).to_vec())
         .with_producer_id_filters(producers.iter().map(|id| ProducerId(*id)).collect())
         .with_duration_filter(if by_coordinator { max_age } else { -1 });
-    let listed = connection.send(1, &request)?;
+    let listed = connection.query(1, &request)?;
     check_error(listed.error_code, None)?;
     if listed.transaction_states.is_empty() {
         return Ok(Vec::new());
     }
     let ids = listed.transaction_states.into_iter().map(|listed| listed.transactional_id).collect();
     let described =
-        connection.send(0, &DescribeTransactionsRequest::default().with_transactional_ids(ids))?;
+        connection.query(0, &DescribeTransactionsRequest::default().with_transactional_ids(ids))?;
     let mut open = described.transaction_states;
-    open.retain(|reported| {
-        reported.error_code == 0 && OPEN_STATES.contains(&reported.transaction_state.as_str())
-    });
+    open.retain(|reported| reported.error_code != ErrorCode::TransactionalIdNotFound.code());
+    open.iter().try_for_each(|reported| check_error(reported.error_code, None))?;
+    open.retain(|reported| OPEN_STATES.contains(&reported.transaction_state.as_str()));
     if !by_coordinator && max_age >= 0 {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
         let now = i64::try_from(now).unwrap_or(i64::MAX);
@@ -185,21 +194,21 @@ fn describe_producers(
     connection: &mut Connection,
     partitions: &[PartitionId],
     open: &mut BTreeMap<OpenTransaction, i64>,
-    errors: &mut BTreeMap<String, i16>,
+    errors: &mut BTreeMap<String, anyhow::Error>,
 ) -> anyhow::Result<()> {
     let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
     for partition in partitions {
         topics.entry(&partition.topic).or_default().push(partition.index);
     }
     let topic = |(name, indexes): (&str, Vec<i32>)| {
-        TopicRequest::default()
-            .with_name(TopicName(StrBytes::from_string(name.to_owned())))
-            .with_partition_indexes(indexes)
+        TopicRequest::default().with_name(topic_name(name)).with_partition_indexes(indexes)
     };
     let request = DescribeProducersRequest::default().with_topics(topics.into_iter().map(topic).collect());
-    for topic in connection.send(0, &request)?.topics {
+    for topic in connection.query(0, &request)?.topics {
         for partition in topic.partitions {
-            errors.insert(topic.name.to_string(), partition.error_code);
+            if let Err(error) = check_error(partition.error_code, None) {
+                errors.insert(topic.name.to_string(), error);
+            }
             for producer in partition.active_producers {
                 if producer.current_txn_start_offset >= 0 {
                     let id = PartitionId { topic: topic.name.to_string(), index: partition.partition_index };

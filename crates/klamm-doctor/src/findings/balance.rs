@@ -17,7 +17,9 @@ pub(super) fn leaders(context: RuleContext<'_>) -> Option<Finding> {
     for leader in context.observed.partitions().filter_map(|(_, partition)| partition.leader) {
         *leader_count.entry(leader).or_default() += 1;
     }
-    if !context.thresholds.is_leader_skewed(leader_count.values().copied()) {
+    if context.observed.has_hidden_topics
+        || !context.thresholds.is_leader_skewed(leader_count.values().copied())
+    {
         return None;
     }
     let mut subjects: Vec<_> = leader_count.into_iter().collect();
@@ -47,13 +49,13 @@ pub(super) fn leaders(context: RuleContext<'_>) -> Option<Finding> {
 }
 
 pub(super) fn sizes(context: RuleContext<'_>) -> Option<Finding> {
-    // Skip brokers that did not report their size, instead of counting them as empty.
-    let with_size = || context.observed.brokers.iter().filter(|broker| !broker.directories.is_empty());
-    if !context.thresholds.is_size_skewed(with_size().map(|broker| broker.size())) {
+    // Skip brokers whose size is unknown, instead of counting them as empty.
+    let brokers = context.observed.brokers.iter();
+    let mut brokers: Vec<_> = brokers.filter_map(|broker| Some((broker.id, broker.size()?))).collect();
+    if !context.thresholds.is_size_skewed(brokers.iter().map(|(_, size)| *size)) {
         return None;
     }
-    let mut brokers: Vec<_> = with_size().collect();
-    brokers.sort_by_key(|broker| (-broker.size(), broker.id));
+    brokers.sort_by_key(|(id, size)| (std::cmp::Reverse(*size), *id));
     Some(Finding {
         kind: "sizes-uneven",
         severity: Severity::Notice,
@@ -63,7 +65,7 @@ pub(super) fn sizes(context: RuleContext<'_>) -> Option<Finding> {
         since: None,
         subjects: brokers
             .iter()
-            .map(|broker| Subject::new(format!("broker {}", broker.id), bytes(broker.size())))
+            .map(|(id, size)| Subject::new(format!("broker {id}"), bytes(*size)))
             .collect(),
         advice: ADVICE.to_owned(),
         commands: reassign_all_topics(context),

@@ -16,6 +16,19 @@ pub(super) fn unreachable(context: RuleContext<'_>) -> Option<Finding> {
     if subjects.is_empty() {
         return None;
     }
+    let refused = context.observed.brokers.iter().filter(|broker| broker.is_refused);
+    let refused: Vec<_> = refused.map(|broker| broker.id).collect();
+    let fix_address = "advertised.listeners in the broker's server.properties to an address that clients can \
+         reach, and restart the broker. If the address is correct, check whether the broker is hung or a \
+         firewall blocks the connection.";
+    let advice = match refused[..] {
+        [] => format!("Set {fix_address}"),
+        _ => format!(
+            "Broker {} is probably down, because nothing listens at its address: start it on its host. If \
+             it is running, set {fix_address}",
+            list(refused)
+        ),
+    };
     Some(Finding {
         kind: "unreachable",
         severity: Severity::Critical,
@@ -25,10 +38,7 @@ pub(super) fn unreachable(context: RuleContext<'_>) -> Option<Finding> {
              by these brokers cannot be read or written from this host.",
         since: None,
         subjects,
-        advice: "Set advertised.listeners in each broker's server.properties to an address that clients \
-             can reach, and restart the broker. If the address is correct, check whether the broker is \
-             hung or a firewall blocks the connection."
-            .to_owned(),
+        advice,
         commands: vec![START_BROKER.to_owned()],
         fallback: None,
     })
@@ -44,7 +54,8 @@ pub(super) fn offline(context: RuleContext<'_>) -> Option<Finding> {
     let affected = |id: &i32| {
         let partitions =
             context.observed.partitions().filter(|(_, partition)| partition.replicas.contains(id));
-        Subject::new(format!("broker {id}"), count(partitions.count(), "replica"))
+        let at_least = if context.observed.has_hidden_topics { "at least " } else { "" };
+        Subject::new(format!("broker {id}"), format!("{at_least}{}", count(partitions.count(), "replica")))
     };
     Some(Finding {
         kind: "broker-away",
@@ -70,8 +81,13 @@ pub(super) fn offline(context: RuleContext<'_>) -> Option<Finding> {
 }
 
 /// Returns the commands that move replicas off the offline brokers and unregister them, if enough
-/// brokers remain.
+/// brokers remain and no partition may need them.
 fn decommission(context: RuleContext<'_>) -> Option<Fallback> {
+    let has_offline_partitions =
+        context.observed.partitions().any(|(_, partition)| partition.leader.is_none());
+    if has_offline_partitions || context.observed.has_hidden_topics {
+        return None;
+    }
     let offline = &context.observed.offline_brokers;
     let is_affected = |topic: &&Topic| {
         topic.partitions.iter().any(|partition| partition.replicas.iter().any(|id| offline.contains(id)))
@@ -86,10 +102,8 @@ fn decommission(context: RuleContext<'_>) -> Option<Fallback> {
     if !affected.is_empty() {
         commands.extend(reassignment_commands(context, affected.into_iter()));
     }
-    let unregister = |id| {
-        ToolCommand::with_subcommand("kafka-cluster", "unregister", &context.observed.bootstrap)
-            .option("--id", id)
-    };
+    let unregister =
+        |id| ToolCommand::with_subcommand("kafka-cluster", "unregister", context.observed).option("--id", id);
     commands.extend(offline.iter().map(|id| unregister(id).text()));
     Some(Fallback {
         when: "If the broker will not return, reassign its replicas and unregister it".to_owned(),

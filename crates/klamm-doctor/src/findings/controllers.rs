@@ -39,16 +39,17 @@ pub(super) fn lagging(context: RuleContext<'_>) -> Option<Finding> {
     let is_lagging = |voter: &&Voter| match voter.lag_ms {
         _ if voter.id == *leader => false,
         Some(lagging) => lagging > allowed,
-        None => has_times || voter.lag_records > MAX_LAG_RECORDS,
+        None => has_times || voter.lag_records.is_none_or(|lag| lag > MAX_LAG_RECORDS),
     };
     let lagging: Vec<_> = voters.iter().filter(is_lagging).collect();
     if lagging.is_empty() {
         return None;
     }
     let subject = |voter: &&Voter| {
-        let detail = match voter.lag_ms {
-            Some(lagging) => format!("{} s and {} records behind", lagging / 1_000, voter.lag_records),
-            None => "no contact since the current leader was elected".to_owned(),
+        let detail = match (voter.lag_ms, voter.lag_records) {
+            (Some(millis), Some(records)) => format!("{} s and {records} records behind", millis / 1_000),
+            (None, Some(records)) => format!("{records} records behind"),
+            (_, None) => "no contact since the current leader was elected".to_owned(),
         };
         Subject::new(format!("controller {}", voter.id), detail)
     };

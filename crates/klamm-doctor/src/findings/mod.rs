@@ -5,6 +5,7 @@ mod brokers;
 mod controllers;
 mod durability;
 mod groups;
+mod offsets;
 mod partitions;
 mod reassignment;
 mod storage;
@@ -138,7 +139,12 @@ struct RuleContext<'a> {
 impl RuleContext<'_> {
     /// Starts a command line for one of Kafka's tools, aimed at this cluster.
     fn tool(&self, name: &str) -> ToolCommand {
-        ToolCommand::new(name, &self.observed.bootstrap)
+        ToolCommand::new(name, self.observed)
+    }
+
+    /// Returns the threshold for a group's lag.
+    fn max_lag(&self) -> i64 {
+        i64::try_from(self.thresholds.lag_records).unwrap_or(i64::MAX)
     }
 }
 
@@ -152,18 +158,24 @@ const RULES: &[fn(RuleContext<'_>) -> Option<Finding>] = &[
     transactions::hanging,
     brokers::offline,
     partitions::under_replicated,
+    reassignment::stalled,
     durability::one_replica,
     durability::min_isr_too_high,
     controllers::lagging,
     storage::nearly_full,
+    offsets::expired,
+    offsets::after_end,
+    groups::blocked,
     groups::lagging,
     groups::stalled,
+    offsets::never_committed,
     groups::rebalancing,
     groups::abandoned,
     transactions::long_running,
     partitions::non_preferred_leader,
     durability::min_isr_too_low,
     durability::one_broker,
+    offsets::stale,
     groups::empty,
     balance::leaders,
     balance::sizes,
@@ -181,6 +193,11 @@ pub fn findings(observed: &Observed, thresholds: &Thresholds) -> Vec<Finding> {
 /// Formats a count, as in `1 group` or `3 groups`.
 fn count(number: usize, item: &str) -> String {
     if number == 1 { format!("1 {item}") } else { format!("{number} {item}s") }
+}
+
+/// Formats a number of records.
+fn records(number: i64) -> String {
+    count(usize::try_from(number).unwrap_or(0), "record")
 }
 
 /// Formats a list, as in `1, 2 and 3`.

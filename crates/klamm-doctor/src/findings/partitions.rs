@@ -1,7 +1,7 @@
 //! Findings about partitions that are offline, under min ISR, under-replicated, or not led by the
 //! preferred replica.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::brokers::START_BROKER;
 use super::{Area, Fallback, Finding, RuleContext, Severity, Subject, count, list};
@@ -12,7 +12,7 @@ fn id(topic: &Topic, partition: &Partition) -> PartitionId {
 }
 
 /// Formats alternatives, as in `1 or 2`.
-fn either(ids: Vec<i32>) -> String {
+fn either(ids: &[i32]) -> String {
     let ids: Vec<_> = ids.iter().map(ToString::to_string).collect();
     ids.join(" or ")
 }
@@ -25,22 +25,77 @@ fn missing<'a>(partitions: impl Iterator<Item = &'a Partition>) -> BTreeSet<i32>
     partitions.flat_map(missing).collect()
 }
 
+/// Whether the replicas that a leaderless partition waits for have all acknowledged records.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Completeness {
+    Complete,
+    MayLackRecords,
+    Unknown,
+}
+
+fn leader_candidates(partition: &Partition) -> (Completeness, &[i32]) {
+    match (&partition.eligible[..], &partition.last_known_leader[..]) {
+        ([], []) => (Completeness::Unknown, &partition.replicas),
+        ([], last_leader) => (Completeness::MayLackRecords, last_leader),
+        (eligible, _) => (Completeness::Complete, eligible),
+    }
+}
+
+/// Returns the advice on which brokers bring the leaderless partitions back.
+fn restart_advice<'a>(context: RuleContext<'_>, partitions: impl Iterator<Item = &'a Partition>) -> String {
+    let (mut stopped, mut running) = (BTreeMap::<_, BTreeSet<i32>>::new(), BTreeSet::new());
+    for (completeness, brokers) in partitions.map(leader_candidates) {
+        for id in brokers {
+            if context.observed.offline_brokers.contains(id) {
+                stopped.entry(completeness).or_default().insert(*id);
+            } else if completeness != Completeness::Unknown {
+                running.insert(*id);
+            }
+        }
+    }
+    let sentence = |(completeness, brokers): (Completeness, BTreeSet<i32>)| {
+        let reason = match (completeness, brokers.len()) {
+            (Completeness::Complete, 1) => "it has all acknowledged records",
+            (Completeness::Complete, _) => {
+                "each partition's listed brokers have all its acknowledged records"
+            }
+            (Completeness::MayLackRecords, _) => {
+                "it was the last leader, but may have lost records in a crash"
+            }
+            (Completeness::Unknown, _) => "it is unknown which replica has all acknowledged records",
+        };
+        format!("Start broker {} on its host: {reason}.", list(brokers))
+    };
+    let mut advice: Vec<_> = stopped.into_iter().map(sentence).collect();
+    if !running.is_empty() {
+        advice.push(format!(
+            "Broker {} is running but is not elected: check its log directories.",
+            list(running)
+        ));
+    }
+    if advice.is_empty() {
+        advice.push("The brokers of all replicas are running: check their log directories.".to_owned());
+    }
+    advice.join(" ")
+}
+
 pub(super) fn without_leader(context: RuleContext<'_>) -> Option<Finding> {
     let partitions: Vec<_> =
         context.observed.partitions().filter(|(_, partition)| partition.leader.is_none()).collect();
     partitions.first()?;
-    // If the eligible leader replicas are unknown, any replica may have all the records.
-    let candidates = |partition: &'_ Partition| match &partition.eligible[..] {
-        [] => partition.replicas.clone(),
-        eligible => eligible.to_vec(),
-    };
     let subject = |(topic, partition): &(&Topic, &Partition)| {
-        Subject::new(id(topic, partition), format!("waiting for broker {}", either(candidates(partition))))
+        let (completeness, brokers) = leader_candidates(partition);
+        let caveat = match completeness {
+            Completeness::Complete => "",
+            Completeness::MayLackRecords => ", which may have lost records",
+            Completeness::Unknown => "; the last in-sync replica is unknown",
+        };
+        Subject::new(id(topic, partition), format!("waiting for broker {}{caveat}", either(brokers)))
     };
-    let needed_brokers: BTreeSet<i32> =
-        partitions.iter().flat_map(|(_, partition)| candidates(partition)).collect();
-    // An unclean election needs a second replica.
-    let other = partitions.iter().find(|(_, partition)| partition.replicas.len() > 1);
+    // An unclean election needs a second replica, and it must be known which broker it replaces.
+    let other = partitions.iter().find(|(_, partition)| {
+        partition.replicas.len() > 1 && leader_candidates(partition).0 != Completeness::Unknown
+    });
     let unclean_election = |(topic, partition): &(&Topic, &Partition)| Fallback {
         when: "Only if the broker is permanently lost, run an unclean leader election, which loses records"
             .to_owned(),
@@ -59,10 +114,7 @@ pub(super) fn without_leader(context: RuleContext<'_>) -> Option<Finding> {
         impact: "These partitions are offline: clients cannot produce to them or consume from them.",
         since: None,
         subjects: partitions.iter().map(subject).collect(),
-        advice: format!(
-            "Start broker {} on its host: it has all acknowledged records.",
-            list(needed_brokers)
-        ),
+        advice: restart_advice(context, partitions.iter().map(|(_, partition)| *partition)),
         commands: vec![START_BROKER.to_owned()],
         fallback: other.map(unclean_election),
     })
@@ -98,7 +150,8 @@ fn isr_subject((topic, partition): &(&Topic, &Partition)) -> Subject {
 
 pub(super) fn under_min_isr(context: RuleContext<'_>) -> Option<Finding> {
     let below = |(topic, partition): &(&Topic, &Partition)| {
-        partition.leader.is_some() && partition.isr.len() < partition.effective_min_isr(topic)
+        partition.leader.is_some()
+            && partition.effective_min_isr(topic).is_some_and(|min| partition.isr.len() < min)
     };
     let partitions: Vec<_> = context.observed.partitions().filter(below).collect();
     if partitions.is_empty() {
@@ -126,7 +179,7 @@ pub(super) fn under_replicated(context: RuleContext<'_>) -> Option<Finding> {
     let under = |(topic, partition): &(&Topic, &Partition)| {
         partition.leader.is_some()
             && partition.isr.len() < partition.replicas.len()
-            && partition.isr.len() >= partition.effective_min_isr(topic)
+            && partition.effective_min_isr(topic).is_none_or(|min| partition.isr.len() >= min)
     };
     let partitions: Vec<_> = context.observed.partitions().filter(under).collect();
     if partitions.is_empty() {

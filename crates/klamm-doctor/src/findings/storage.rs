@@ -104,7 +104,10 @@ pub(super) fn uneven(context: RuleContext<'_>) -> Option<Finding> {
     }
     let sizes = |broker: &&Broker| {
         let size = |dir: &Directory| format!("{} {}", dir.path, bytes(dir.size));
-        Subject::new(format!("broker {}", broker.id), list(broker.directories.iter().map(size)))
+        Subject::new(
+            format!("broker {}", broker.id),
+            list(broker.directories.iter().filter(|dir| dir.error.is_none()).map(size)),
+        )
     };
     Some(Finding {
         kind: "log-dirs-differ",

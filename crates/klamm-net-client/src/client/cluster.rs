@@ -1,21 +1,40 @@
 //! A cluster client: broker addresses, partition leaders, and lazily opened broker connections.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
 use kafka_protocol::protocol::{Request, StrBytes};
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::{
     BrokerId, FindCoordinatorRequest, ListOffsetsRequest, MetadataRequest, MetadataResponse, TopicName,
 };
 
-use super::{ClientSecurityConfig, Connection, Timeouts, check_error};
+use super::error::Transient;
+use super::{ClientSecurityConfig, Connection, Timeouts, check_error, error_code, is_retriable};
+
+const DEFAULT_RETRY_TIMEOUT: Duration = Duration::from_secs(30);
+const FIRST_BACKOFF: Duration = Duration::from_millis(20);
+const MAX_BACKOFF: Duration = Duration::from_millis(500);
+/// How long a broker may take to learn of a topic that another client has just created.
+const PROPAGATION_TIME: Duration = Duration::from_secs(2);
+/// How long a broker may take to auto-create a topic.
+const CREATION_TIME: Duration = Duration::from_secs(10);
 
 /// A topic's partitions from a Metadata response, sorted by index.
 #[derive(Debug, Clone)]
 pub struct Topic {
     pub partitions: Vec<Partition>,
+}
+
+impl Topic {
+    /// Returns the partition with this index.
+    pub fn partition(&self, index: i32) -> Option<&Partition> {
+        self.partitions.iter().find(|partition| partition.index == index)
+    }
 }
 
 /// A partition from a Metadata response.
@@ -33,7 +52,10 @@ impl Partition {
     ///
     /// Returns an error if the partition has no leader.
     pub fn require_leader(&self, topic: &str) -> anyhow::Result<i32> {
-        ensure!(self.leader >= 0, "{topic}-{} has no leader; run `klamm doctor` for details", self.index);
+        ensure!(
+            self.leader >= 0,
+            Transient(format!("{topic}-{} has no leader; run `klamm doctor` for details", self.index))
+        );
         Ok(self.leader)
     }
 }
@@ -51,7 +73,9 @@ pub enum OffsetSpec {
 /// A client for a cluster, bootstrapped from any of its brokers.
 #[derive(Debug)]
 pub struct Cluster {
+    bootstrap: String,
     security: ClientSecurityConfig,
+    retry_timeout: Duration,
     bootstrap_connection: Connection,
     brokers: BTreeMap<i32, String>,
     connections: BTreeMap<i32, Connection>,
@@ -75,15 +99,71 @@ impl Cluster {
     /// If no broker is reachable, returns the error of [`Connection::open`] for the first one.
     pub fn connect_with(bootstrap: &str, security: ClientSecurityConfig) -> anyhow::Result<Self> {
         let bootstrap_connection = Connection::open_any(bootstrap, &security, Timeouts::default())?;
-        Ok(Self { security, bootstrap_connection, brokers: BTreeMap::new(), connections: BTreeMap::new() })
+        Ok(Self {
+            bootstrap: bootstrap.to_owned(),
+            security,
+            retry_timeout: DEFAULT_RETRY_TIMEOUT,
+            bootstrap_connection,
+            brokers: BTreeMap::new(),
+            connections: BTreeMap::new(),
+        })
     }
 
-    /// Sends a request to the bootstrap broker.
+    /// Sets for how long [`retry`](Self::retry) repeats an operation. The default is 30 s.
+    #[must_use]
+    pub const fn with_retry_timeout(mut self, timeout: Duration) -> Self {
+        self.retry_timeout = timeout;
+        self
+    }
+
+    /// Repeats an operation, with exponential backoff, while it fails with a retriable error. Each
+    /// attempt should look up leaders and coordinators again.
+    ///
+    /// # Errors
+    ///
+    /// Returns the first error that is not retriable, or the last one after the retry timeout.
+    pub fn retry<T>(&mut self, attempt: impl FnMut(&mut Self) -> anyhow::Result<T>) -> anyhow::Result<T> {
+        self.retry_within(|_| Duration::MAX, attempt)
+    }
+
+    /// Like [`retry`](Self::retry), but gives up after `limit(error)` if that is shorter.
+    ///
+    /// # Errors
+    ///
+    /// See [`retry`](Self::retry).
+    pub fn retry_within<T>(
+        &mut self,
+        limit: impl Fn(&anyhow::Error) -> Duration,
+        mut attempt: impl FnMut(&mut Self) -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
+        let (start, mut backoff) = (Instant::now(), FIRST_BACKOFF);
+        loop {
+            match attempt(self) {
+                Err(error)
+                    if is_retriable(&error) && start.elapsed() < limit(&error).min(self.retry_timeout) =>
+                {
+                    std::thread::sleep(backoff);
+                    backoff = MAX_BACKOFF.min(backoff * 2);
+                }
+                result => return result,
+            }
+        }
+    }
+
+    /// Sends a request to the bootstrap broker. If that connection has failed, uses any other known
+    /// broker.
     ///
     /// # Errors
     ///
     /// See [`Connection::send`].
     pub fn send<R: Request>(&mut self, max_version: i16, request: &R) -> anyhow::Result<R::Response> {
+        if self.bootstrap_connection.is_broken() {
+            let mut addresses: Vec<_> = self.brokers.values().map(String::as_str).collect();
+            addresses.push(&self.bootstrap);
+            addresses.sort_by_key(|address| *address == self.bootstrap_connection.address());
+            self.bootstrap_connection =
+                Connection::open_any(&addresses.join(","), &self.security, Timeouts::default())?;
+        }
         self.bootstrap_connection.send(max_version, request)
     }
 
@@ -96,8 +176,9 @@ impl Cluster {
         if !self.brokers.contains_key(&id) {
             self.metadata(Some(Vec::new()), false)?;
         }
-        let address =
-            self.brokers.get(&id).with_context(|| format!("broker {id} is not in the cluster metadata"))?;
+        let missing = || Transient(format!("broker {id} is not in the cluster metadata"));
+        let address = self.brokers.get(&id).ok_or_else(missing)?;
+        self.connections.retain(|_, connection| !connection.is_broken());
         match self.connections.entry(id) {
             std::collections::btree_map::Entry::Occupied(entry) => Ok(entry.into_mut()),
             std::collections::btree_map::Entry::Vacant(entry) => {
@@ -114,12 +195,6 @@ impl Cluster {
     pub fn broker_ids(&mut self) -> anyhow::Result<Vec<i32>> {
         self.metadata(Some(Vec::new()), false)?;
         Ok(self.brokers.keys().copied().collect())
-    }
-
-    /// Drops the broker connections, so that they are reopened on next use. Call this after a
-    /// connection error.
-    pub fn reconnect(&mut self) {
-        self.connections.clear();
     }
 
     /// Fetches the metadata of the given topics, or of all topics for `None`.
@@ -139,7 +214,7 @@ impl Cluster {
             names.into_iter().map(named).collect()
         });
         let request = MetadataRequest::default().with_topics(topics).with_allow_auto_topic_creation(create);
-        let response = self.bootstrap_connection.send(12, &request)?;
+        let response = self.send(12, &request)?;
         self.brokers = response
             .brokers
             .iter()
@@ -148,44 +223,52 @@ impl Cluster {
         Ok(response)
     }
 
-    /// Returns a topic's partitions. With `create`, a missing topic is auto-created if the cluster
-    /// allows it.
+    /// Returns a topic's partitions, and retries like [`retry`](Self::retry). With `create`, a
+    /// missing topic is auto-created if the cluster allows it.
     ///
     /// # Errors
     ///
     /// Returns an error if the topic does not exist.
     pub fn topic(&mut self, name: &str, create: bool) -> anyhow::Result<Topic> {
-        // Retry, because an auto-created topic has no leaders at first.
-        for attempt in 0.. {
-            let response = self.metadata(Some(vec![name.to_owned()]), create)?;
-            let Some(topic) = response.topics.into_iter().next() else {
-                bail!("the Metadata response does not contain topic {name}");
-            };
-            let mut partitions: Vec<_> = topic
-                .partitions
-                .iter()
-                .map(|partition| Partition {
-                    index: partition.partition_index,
-                    leader: partition.leader_id.0,
-                })
-                .collect();
-            partitions.sort_by_key(|partition| partition.index);
-            let has_leaders =
-                !partitions.is_empty() && partitions.iter().all(|partition| partition.leader >= 0);
-            let settled = match topic.error_code {
-                0 => has_leaders,
-                // UNKNOWN_TOPIC_OR_PARTITION, LEADER_NOT_AVAILABLE
-                3 => !create,
-                5 => false,
-                _ => true,
-            };
-            if settled || attempt == 50 {
-                check_error(topic.error_code, None).with_context(|| format!("topic {name}"))?;
-                return Ok(Topic { partitions });
-            }
-            std::thread::sleep(std::time::Duration::from_millis(20));
-        }
-        unreachable!("the loop always returns")
+        let limit = |error: &anyhow::Error| match error_code(error) {
+            Some(ErrorCode::UnknownTopicOrPartition) if create => CREATION_TIME,
+            Some(ErrorCode::UnknownTopicOrPartition) => PROPAGATION_TIME,
+            _ => Duration::MAX,
+        };
+        self.retry_within(limit, |cluster| cluster.fetch_topic(name, create))
+    }
+
+    /// Like [`topic`](Self::topic), but makes only one attempt.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the bootstrap broker does not know the topic.
+    pub fn fetch_topic(&mut self, name: &str, create: bool) -> anyhow::Result<Topic> {
+        let response = self.metadata(Some(vec![name.to_owned()]), create)?;
+        let Some(topic) = response.topics.into_iter().next() else {
+            bail!("the Metadata response does not contain topic {name}");
+        };
+        check_error(topic.error_code, None).with_context(|| format!("topic {name}"))?;
+        ensure!(!topic.partitions.is_empty(), Transient(format!("topic {name} has no partitions")));
+        let partitions = topic.partitions.iter();
+        let mut partitions: Vec<_> = partitions
+            .map(|partition| Partition { index: partition.partition_index, leader: partition.leader_id.0 })
+            .collect();
+        partitions.sort_by_key(|partition| partition.index);
+        Ok(Topic { partitions })
+    }
+
+    /// Returns the range of offsets in each partition of a topic that has a leader.
+    ///
+    /// # Errors
+    ///
+    /// See [`fetch_topic`](Self::fetch_topic) and [`offsets`](Self::offsets).
+    pub fn offset_ranges(&mut self, name: &str) -> anyhow::Result<BTreeMap<i32, Range<i64>>> {
+        let mut partitions = self.fetch_topic(name, false)?.partitions;
+        partitions.retain(|partition| partition.leader >= 0);
+        let starts = self.offsets(name, &partitions, OffsetSpec::Earliest)?;
+        let ends = self.offsets(name, &partitions, OffsetSpec::Latest)?;
+        Ok(starts.into_iter().filter_map(|(index, start)| Some((index, start..*ends.get(&index)?))).collect())
     }
 
     /// Returns the earliest or latest offsets of the given partitions.
@@ -231,20 +314,10 @@ impl Cluster {
     ///
     /// Returns an error if no coordinator is available.
     pub fn coordinator(&mut self, group: &str) -> anyhow::Result<i32> {
-        // Retry, because a cluster that has never had a group must first create
-        // `__consumer_offsets`.
-        for attempt in 0.. {
-            let key = StrBytes::from_string(group.to_owned());
-            let response =
-                self.bootstrap_connection.send(3, &FindCoordinatorRequest::default().with_key(key))?;
-            // COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE
-            if !matches!(response.error_code, 14 | 15) || attempt == 50 {
-                check_error(response.error_code, response.error_message.as_deref())
-                    .with_context(|| format!("cannot find the coordinator of group {group}"))?;
-                return Ok(response.node_id.0);
-            }
-            std::thread::sleep(std::time::Duration::from_millis(20));
-        }
-        unreachable!("the loop always returns")
+        let key = StrBytes::from_string(group.to_owned());
+        let response = self.send(3, &FindCoordinatorRequest::default().with_key(key))?;
+        check_error(response.error_code, response.error_message.as_deref())
+            .with_context(|| format!("cannot find the coordinator of group {group}"))?;
+        Ok(response.node_id.0)
     }
 }

@@ -2,12 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context as _, anyhow, bail, ensure};
+use anyhow::{Context as _, bail, ensure};
 use bytes::BytesMut;
-use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Request, StrBytes};
-use klamm_wire::messages::{ApiKey, ApiVersionsRequest, RequestHeader, ResponseHeader};
+use kafka_protocol::protocol::{Decodable, Encodable, Request, StrBytes};
+use klamm_wire::api::split_response;
+use klamm_wire::messages::{ApiVersionsRequest, RequestHeader};
+use klamm_wire::{Api, FrameError};
 
-use crate::{Channel, ClientSecurityConfig, ConnectionError, Timeouts};
+use super::error::{Transient, is_retriable, is_timeout};
+use crate::{Channel, ClientSecurityConfig, ConnectionError, Timeouts, bootstrap_addresses};
 
 /// A broker connection, with the API versions that the broker supports.
 #[derive(Debug)]
@@ -21,6 +24,9 @@ pub struct Connection {
     /// Whether the connection is unusable, because the next frame may be the response to an earlier
     /// request.
     is_broken: bool,
+    /// The error of a failed reconnection. It is not attempted again, so that a hung broker does not
+    /// cost a timeout for every request.
+    reconnect_error: Option<String>,
 }
 
 impl Connection {
@@ -39,6 +45,7 @@ impl Connection {
             versions: BTreeMap::new(),
             correlation_id: 0,
             is_broken: false,
+            reconnect_error: None,
         };
         let api_versions = connection
             .round_trip(0, &ApiVersionsRequest::default())
@@ -63,7 +70,7 @@ impl Connection {
         timeouts: Timeouts,
     ) -> anyhow::Result<Self> {
         let mut failure = None;
-        for address in addresses.split(',').map(str::trim).filter(|address| !address.is_empty()) {
+        for address in bootstrap_addresses(addresses) {
             match Self::open(address, security, timeouts) {
                 Ok(connection) => return Ok(connection),
                 Err(error) => failure = failure.or(Some(error)),
@@ -72,27 +79,54 @@ impl Connection {
         Err(failure.unwrap_or_else(|| anyhow::anyhow!("no bootstrap address was given")))
     }
 
+    /// Returns the broker's `host:port`.
+    pub fn address(&self) -> &str {
+        &self.address
+    }
+
+    pub(super) const fn is_broken(&self) -> bool {
+        self.is_broken
+    }
+
     /// Reconnects if an earlier request got no response.
     ///
     /// # Errors
     ///
     /// See [`open`](Self::open).
     pub fn reconnect_if_broken(&mut self) -> anyhow::Result<()> {
+        if let Some(error) = &self.reconnect_error {
+            bail!("{error}");
+        }
         if self.is_broken {
-            *self = Self::open(&self.address, &self.security, self.timeouts)?;
+            let opened = Self::open(&self.address, &self.security, self.timeouts);
+            *self = opened.inspect_err(|error| self.reconnect_error = Some(format!("{error:#}")))?;
         }
         Ok(())
     }
 
     /// Sends a request, using the highest version up to `max_version` that the broker supports.
+    /// Reconnects first if an earlier request got no response.
     ///
     /// # Errors
     ///
     /// Returns an error if there is no such version, the request times out, or the response cannot
     /// be decoded.
     pub fn send<R: Request>(&mut self, max_version: i16, request: &R) -> anyhow::Result<R::Response> {
+        self.reconnect_if_broken()?;
         let version = self.version::<R>(max_version)?;
         self.round_trip(version, request)
+    }
+
+    /// Sends a read-only request. If the connection closes, sends it once more on a new connection.
+    ///
+    /// # Errors
+    ///
+    /// See [`send`](Self::send).
+    pub fn query<R: Request>(&mut self, max_version: i16, request: &R) -> anyhow::Result<R::Response> {
+        match self.send(max_version, request) {
+            Err(error) if is_retriable(&error) && !is_timeout(&error) => self.send(max_version, request),
+            result => result,
+        }
     }
 
     /// Returns the version that [`send`](Self::send) would use.
@@ -101,7 +135,7 @@ impl Connection {
     ///
     /// Returns an error if the broker and this client have no version in common.
     pub fn version<R: Request>(&self, max_version: i16) -> anyhow::Result<i16> {
-        let name = ApiKey::try_from(R::KEY).map_or_else(|()| R::KEY.to_string(), |key| format!("{key:?}"));
+        let name = api::<R>()?.name;
         let Some(&(min, max)) = self.versions.get(&R::KEY) else {
             bail!("the broker does not support {name}");
         };
@@ -117,7 +151,7 @@ impl Connection {
     }
 
     fn round_trip<R: Request>(&mut self, version: i16, request: &R) -> anyhow::Result<R::Response> {
-        ensure!(!self.is_broken, "the connection failed during an earlier request");
+        let key = api::<R>()?.key;
         self.correlation_id += 1;
         let header = RequestHeader::default()
             .with_request_api_key(R::KEY)
@@ -131,27 +165,27 @@ impl Connection {
         let size = u32::try_from(frame.len() - 4).context("the request is too large")?;
         frame[..4].copy_from_slice(&size.to_be_bytes());
         self.is_broken = true;
-        let mut response = self.channel.exchange(&frame).map_err(|failure| self.explain(failure))?;
-        let header = ResponseHeader::decode(&mut response, R::Response::header_version(version))?;
-        ensure!(
-            header.correlation_id == self.correlation_id,
-            "the response has an unexpected correlation id"
-        );
+        let response = self.channel.exchange(&frame).map_err(|failure| self.explain(failure))?;
+        let (correlation_id, mut body) = split_response(key, version, response)?;
+        ensure!(correlation_id == self.correlation_id, "the response has an unexpected correlation id");
         self.is_broken = false;
-        R::Response::decode(&mut response, version)
+        R::Response::decode(&mut body, version).map_err(|error| {
+            FrameError::MalformedResponse { key, version, reason: format!("{error:#}") }.into()
+        })
     }
 
     /// Adds the likely cause if the broker closed the connection instead of responding.
     fn explain(&self, failure: ConnectionError) -> anyhow::Error {
+        let closed = |text: &str| Transient(text.to_owned()).into();
         match (failure, self.correlation_id) {
             (ConnectionError::Closed, 1) if self.security.credentials().is_none() => {
-                anyhow!("the broker closed the connection: it requires TLS, or is older than Kafka 0.10")
+                closed("the broker closed the connection: it requires TLS, or is older than Kafka 0.10")
             }
             (ConnectionError::Closed, 2) if self.security.credentials().is_none() => {
                 match Channel::diagnose_close(&self.address, &self.security, self.timeouts) {
-                    ConnectionError::Closed => anyhow!(
+                    ConnectionError::Closed => closed(
                         "the broker closed the connection on the first request: it may require SASL \
-                         authentication"
+                         authentication",
                     ),
                     failure => failure.into(),
                 }
@@ -159,4 +193,8 @@ impl Connection {
             (failure, _) => failure.into(),
         }
     }
+}
+
+fn api<R: Request>() -> anyhow::Result<&'static Api> {
+    Api::by_number(R::KEY).with_context(|| format!("unknown API key {}", R::KEY))
 }

@@ -3,24 +3,26 @@
 
 mod cluster;
 mod connection;
+mod consumer_protocol;
+mod error;
 
 pub use crate::{ClientSecurityConfig, SecurityConfigError, Timeouts};
 pub use cluster::{Cluster, OffsetSpec, Partition, Topic};
 pub use connection::Connection;
+pub use consumer_protocol::{CONSUMER_PROTOCOL_TYPE, assigned_partitions, subscribed_topics};
+pub use error::{check_error, error_code, is_retriable, is_timeout};
 
-use klamm_wire::ErrorCode;
+/// The internal topic whose partition leaders are the group coordinators.
+pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
-/// Converts a response's error code to a `Result`.
+/// Returns the number of offsets that a group has yet to read in a log that spans `start..end`.
+/// Deleted records do not count.
 ///
-/// # Errors
-///
-/// Unless the code is `NONE`, returns Kafka's name for it, with the broker's message if there is
-/// one.
-pub fn check_error(code: i16, message: Option<&str>) -> anyhow::Result<()> {
-    match (ErrorCode::from_code(code), message.filter(|message| !message.is_empty())) {
-        (Some(ErrorCode::None), _) => Ok(()),
-        (Some(code), Some(message)) => anyhow::bail!("{message} ({code})"),
-        (Some(code), None) => anyhow::bail!("{code}"),
-        (None, _) => anyhow::bail!("unknown error code {code}"),
+/// Returns `None` if that depends on the consumer's `auto.offset.reset`, because the group has no
+/// committed offset or one after the end of the log.
+pub fn lag(committed: Option<i64>, start: i64, end: i64) -> Option<i64> {
+    match committed {
+        Some(committed) => (committed <= end).then(|| end.saturating_sub(committed.max(start)).max(0)),
+        None => (start == end).then_some(0),
     }
 }

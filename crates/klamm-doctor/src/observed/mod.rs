@@ -1,14 +1,20 @@
 //! The observed state of a cluster.
 
+mod groups;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display};
-use std::time::Duration;
+
+pub use self::groups::{Group, GroupPosition, GroupsSample, LogOffsets, PositionStatus};
+use crate::findings::Area;
 
 /// A cluster's state, as reported by its brokers.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Observed {
-    /// The first bootstrap address, used in the suggested commands.
+    /// The bootstrap address that responded, used in the suggested commands.
     pub bootstrap: String,
+    /// The client properties file, used in the suggested commands.
+    pub command_config: Option<String>,
     pub cluster_id: Option<String>,
     /// The brokers in the cluster metadata, sorted by id.
     pub brokers: Vec<Broker>,
@@ -16,8 +22,14 @@ pub struct Observed {
     pub offline_brokers: BTreeSet<i32>,
     /// All topics, sorted by name, with internal topics last.
     pub topics: Vec<Topic>,
+    /// Whether there may be topics that the client lacks permission to see. Brokers omit them, and
+    /// the groups' offsets in them, without an error.
+    pub has_hidden_topics: bool,
+    pub adding_replicas: Vec<AddingReplica>,
     /// The group samples, oldest first.
     pub groups: Vec<GroupsSample>,
+    /// The requested groups that were not found but may exist, each with the reason.
+    pub unavailable_groups: BTreeMap<String, String>,
     /// Long-running and hanging transactions.
     pub transactions: Vec<Transaction>,
     pub quorum: Quorum,
@@ -32,12 +44,11 @@ impl Observed {
     }
 
     /// Returns a group's lag growth in records per second, in total or for one partition. Returns
-    /// `None` if the group was sampled only once.
+    /// `None` if the group was sampled only once, or its lag is unknown.
     pub fn growth(&self, group: &Group, partition: Option<&PartitionId>) -> Option<f64> {
         let last = self.groups.last()?;
-        let (first, earlier) = self.groups.iter().find_map(|sample| {
-            Some((sample, sample.groups.iter().find(|earlier| earlier.name == group.name)?))
-        })?;
+        let (first, earlier) =
+            self.groups.iter().find_map(|sample| Some((sample, sample.group(&group.name)?)))?;
         let lag = |group: &Group| match partition {
             Some(partition) => group.positions.get(partition)?.lag,
             None => group.lag(),
@@ -45,6 +56,11 @@ impl Observed {
         let seconds = last.elapsed.saturating_sub(first.elapsed).as_secs_f64();
         (seconds > 0.0).then_some(())?;
         Some((lag(group)? - lag(earlier)?) as f64 / seconds)
+    }
+
+    /// Returns the topic with this name.
+    pub fn topic(&self, name: &str) -> Option<&Topic> {
+        self.topics.iter().find(|topic| topic.name == name)
     }
 
     /// Returns every partition with its topic.
@@ -56,8 +72,15 @@ impl Observed {
 /// A part of the cluster that could not be inspected.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Gap {
+    pub area: Area,
     pub what: String,
     pub reason: String,
+}
+
+impl Gap {
+    pub(crate) fn new(area: Area, what: impl Into<String>, reason: impl Display) -> Self {
+        Self { area, what: what.into(), reason: format!("{reason:#}") }
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -67,14 +90,19 @@ pub struct Broker {
     pub address: String,
     /// The connection error, or `None` if the broker is reachable.
     pub unreachable: Option<String>,
+    /// Whether the error is that nothing listens at the address.
+    pub is_refused: bool,
     /// Empty if the broker did not report its log directories.
     pub directories: Vec<Directory>,
 }
 
 impl Broker {
-    /// Returns the total size of the broker's logs, in bytes.
-    pub fn size(&self) -> i64 {
-        self.directories.iter().map(|directory| directory.size).sum()
+    /// Returns the total size of the broker's logs in bytes, or `None` if the size of any log
+    /// directory is unknown.
+    pub fn size(&self) -> Option<i64> {
+        let sizes =
+            self.directories.iter().map(|directory| directory.error.is_none().then_some(directory.size));
+        sizes.reduce(|a, b| Some(a?.saturating_add(b?)))?
     }
 }
 
@@ -104,21 +132,32 @@ pub struct Topic {
     pub partitions: Vec<Partition>,
 }
 
+impl Topic {
+    pub(crate) fn partition_mut(&mut self, index: i32) -> Option<&mut Partition> {
+        let at = self.partitions.binary_search_by_key(&index, |partition| partition.index).ok()?;
+        self.partitions.get_mut(at)
+    }
+}
+
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Partition {
     pub index: i32,
     pub leader: Option<i32>,
-    /// The replicas, preferred leader first. Excludes those that a reassignment is adding.
+    /// The replicas, preferred leader first. Excludes those that a reassignment is still copying.
     pub replicas: Vec<i32>,
     pub isr: Vec<i32>,
     /// For a leaderless partition, the replicas known to have every acknowledged record.
     pub eligible: Vec<i32>,
+    /// For a leaderless partition, the last leader. Unless it is also eligible, it shut down
+    /// uncleanly and may have lost records.
+    pub last_known_leader: Vec<i32>,
 }
 
 impl Partition {
-    /// Returns the ISR size that `acks=all` requires. Kafka caps it at the number of replicas.
-    pub fn effective_min_isr(&self, topic: &Topic) -> usize {
-        topic.min_isr.unwrap_or(1).min(self.replicas.len())
+    /// Returns the ISR size that `acks=all` requires, or `None` if it is unknown. Kafka caps it at
+    /// the number of replicas.
+    pub fn effective_min_isr(&self, topic: &Topic) -> Option<usize> {
+        Some(topic.min_isr?.min(self.replicas.len()))
     }
 }
 
@@ -135,59 +174,27 @@ impl Display for PartitionId {
     }
 }
 
-/// A sample of all groups.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub struct GroupsSample {
-    /// The time since the first sample.
-    pub elapsed: Duration,
-    /// Sorted by name.
-    pub groups: Vec<Group>,
+/// A replica that a reassignment is adding, and that is not in sync yet.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AddingReplica {
+    pub partition: PartitionId,
+    pub broker: i32,
+    /// The partition's leader, from which the replica copies.
+    pub leader: Option<i32>,
+    /// The bytes left to copy in each sample, or `None` if they could not be measured.
+    pub remaining: Vec<Option<i64>>,
+    /// The throttles that apply to the copy.
+    pub throttles: Vec<Throttle>,
 }
 
-/// A group's state in one sample.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub struct Group {
-    pub name: String,
-    /// The group type: `classic`, `consumer`, `share` or `streams`.
-    pub kind: String,
-    /// Kafka's name for the group state.
-    pub state: String,
-    /// The coordinator's broker id.
-    pub coordinator: i32,
-    /// Maps each member id to its client id and host. Empty for streams groups.
-    pub members: BTreeMap<String, String>,
-    /// A value that changes with every completed rebalance.
-    pub generation: u64,
-    /// The group's position in each partition that is assigned or has a committed offset.
-    pub positions: BTreeMap<PartitionId, GroupPosition>,
-}
-
-impl Group {
-    /// Returns the total lag, or `None` if no partition's lag is known.
-    pub fn lag(&self) -> Option<i64> {
-        let known = self.positions.values().filter_map(|position| position.lag);
-        known.fold(None, |sum, lag| Some(sum.unwrap_or(0) + lag))
-    }
-
-    pub fn is_rebalancing(&self) -> bool {
-        matches!(
-            self.state.as_str(),
-            "PreparingRebalance" | "CompletingRebalance" | "Assigning" | "Reconciling"
-        )
-    }
-}
-
-/// A group's position in a partition.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct GroupPosition {
-    /// The committed offset, which is the next offset to consume.
-    pub committed: Option<i64>,
-    /// The partition's end offset.
-    pub end: Option<i64>,
-    /// The number of records between the two.
-    pub lag: Option<i64>,
-    /// The assigned member.
-    pub member: Option<String>,
+/// A replication throttle of a broker.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Throttle {
+    pub broker: i32,
+    /// The name of the broker config.
+    pub key: &'static str,
+    /// The rate in bytes per second, or `None` if the broker hides it.
+    pub rate: Option<i64>,
 }
 
 /// A transaction that should have completed.
@@ -236,8 +243,8 @@ pub enum Quorum {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Voter {
     pub id: i32,
-    /// The lag in metadata records.
-    pub lag_records: i64,
+    /// The lag in metadata records, or `None` if the voter has not fetched from this leader.
+    pub lag_records: Option<i64>,
     /// The last caught-up timestamp, in milliseconds since the Unix epoch.
     pub caught_up: Option<i64>,
     /// The time from `caught_up` to the leader's own timestamp, in milliseconds.

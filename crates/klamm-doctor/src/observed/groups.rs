@@ -1,0 +1,134 @@
+//! The observed state of groups, and their lag.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::PartitionId;
+
+/// A sample of all groups.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct GroupsSample {
+    /// The time since the first sample.
+    pub elapsed: Duration,
+    /// Sorted by name.
+    pub groups: Vec<Group>,
+}
+
+impl GroupsSample {
+    /// Returns the group with this name.
+    pub fn group(&self, name: &str) -> Option<&Group> {
+        self.groups.get(self.groups.binary_search_by(|group| group.name.as_str().cmp(name)).ok()?)
+    }
+}
+
+/// A group's state in one sample.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Group {
+    pub name: String,
+    /// The group type: `classic`, `consumer`, `share` or `streams`.
+    pub kind: String,
+    /// Kafka's name for the group state.
+    pub state: String,
+    /// The coordinator's broker id.
+    pub coordinator: i32,
+    /// Maps each member id to its client id and host. `None` if the group could not be described.
+    pub members: Option<BTreeMap<String, String>>,
+    /// A value that changes with every completed rebalance.
+    pub generation: u64,
+    /// The group's position in each partition that is assigned or has a committed offset.
+    pub positions: BTreeMap<PartitionId, GroupPosition>,
+    /// The first error that left the members, an offset or a lag unknown.
+    pub error: Option<String>,
+}
+
+impl Group {
+    /// Returns the total lag, or `None` if the lag of any partition is unknown or there is no
+    /// partition.
+    pub fn lag(&self) -> Option<i64> {
+        let is_known = self.error.is_none()
+            && !self.positions.is_empty()
+            && self.consumed().all(|(_, position)| position.lag.is_some());
+        is_known.then(|| self.known_lag())
+    }
+
+    /// Returns the lag of the partitions for which it is known: a lower bound of the total.
+    pub fn known_lag(&self) -> i64 {
+        self.consumed().filter_map(|(_, position)| position.lag).fold(0, i64::saturating_add)
+    }
+
+    /// Returns the positions, without those in topics that the group no longer subscribes to.
+    pub fn consumed(&self) -> impl Iterator<Item = (&PartitionId, &GroupPosition)> {
+        self.positions.iter().filter(|(_, position)| !position.is_unsubscribed)
+    }
+
+    /// Returns whether the group is known to have members.
+    pub fn has_members(&self) -> bool {
+        self.members.as_ref().is_some_and(|members| !members.is_empty())
+    }
+
+    pub fn is_rebalancing(&self) -> bool {
+        matches!(
+            self.state.as_str(),
+            "PreparingRebalance" | "CompletingRebalance" | "Assigning" | "Reconciling"
+        )
+    }
+
+    /// Returns whether the group's consumers commit offsets. In a share group, the broker does.
+    pub fn commits_offsets(&self) -> bool {
+        self.kind != "share"
+    }
+}
+
+/// A group's position in a partition.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct GroupPosition {
+    /// The committed offset, which is the next offset to consume.
+    pub committed: Option<i64>,
+    /// The partition's offsets, or `None` if they could not be fetched.
+    pub log: Option<LogOffsets>,
+    /// The number of unread offsets in the log, or `None` if it is unknown.
+    pub lag: Option<i64>,
+    /// The assigned member.
+    pub member: Option<String>,
+    /// Whether the group has members, of which none subscribes to the topic.
+    pub is_unsubscribed: bool,
+    pub status: PositionStatus,
+}
+
+/// The offsets of a partition's log.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct LogOffsets {
+    pub start: i64,
+    /// The last stable offset. It is before `end` if a transaction is open.
+    pub last_stable: i64,
+    /// The high watermark.
+    pub end: i64,
+}
+
+/// How a committed offset relates to the partition's log.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum PositionStatus {
+    /// The committed offset or the log's offsets could not be fetched.
+    #[default]
+    Unknown,
+    InRange,
+    NoCommit,
+    /// The records at the committed offset have been deleted.
+    BeforeStart,
+    /// The log ends before the committed offset.
+    AfterEnd,
+}
+
+impl GroupPosition {
+    /// Returns the status as `klamm lag` reports it.
+    pub const fn status_name(&self) -> &'static str {
+        match self.status {
+            _ if self.is_unsubscribed => "unsubscribed",
+            PositionStatus::Unknown => "unknown",
+            PositionStatus::InRange => "ok",
+            PositionStatus::NoCommit => "no-commit",
+            PositionStatus::BeforeStart => "before-start",
+            PositionStatus::AfterEnd => "after-end",
+        }
+    }
+}

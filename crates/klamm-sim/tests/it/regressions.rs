@@ -42,3 +42,13 @@ fn stale_leader_may_compact_in_favor_of_records_that_it_truncates_later() {
 fn classic_member_whose_join_timed_out_may_outlive_its_session() {
     assert_passes(include_str!("plans/join-without-session.kdl"));
 }
+
+#[test]
+fn stale_leader_may_compact_transactions_that_it_committed() {
+    assert_passes(include_str!("plans/transactions-compacted-by-stale-leader.kdl"));
+}
+
+#[test]
+fn stale_coordinator_may_let_record_join_previous_transaction() {
+    assert_passes(include_str!("plans/partition-added-by-stale-coordinator.kdl"));
+}

@@ -103,6 +103,8 @@ pub(super) struct InFlightCommit {
 pub(super) enum InFlightTransactionRequest {
     /// InitProducerId, which bumps the producer epoch.
     Init,
+    /// A producer's AddPartitionsToTxn, which only `transaction.version` 0 and 1 use.
+    AddPartitions { id: StrBytes },
     /// EndTxn.
     End { id: StrBytes, commit: bool },
     /// OffsetFetch for a single group.
@@ -114,6 +116,9 @@ impl InFlightTransactionRequest {
     pub(super) fn of(request: &Request, transactions: &Transactions) -> Option<Self> {
         match request {
             Request::InitProducerId(request) if request.transactional_id.is_some() => Some(Self::Init),
+            Request::AddPartitionsToTxn(request) if request.transactions.is_empty() => {
+                Some(Self::AddPartitions { id: request.v3_and_below_transactional_id.0.clone() })
+            }
             Request::EndTxn(request) => {
                 Some(Self::End { id: request.transactional_id.0.clone(), commit: request.committed })
             }
@@ -130,16 +135,18 @@ impl InFlightTransactionRequest {
     pub(super) fn key(&self) -> Option<(&StrBytes, bool)> {
         match self {
             Self::Init => None,
-            Self::End { id, .. } => Some((id, true)),
+            Self::AddPartitions { id } | Self::End { id, .. } => Some((id, true)),
             Self::Offsets(request) => Some((&request.group, false)),
         }
     }
 
-    /// Checks the response. `current` is set if the coordinator was not stale.
+    /// Checks the response. `current` is set if the coordinator was not stale, and `immediate` if
+    /// it responded without waiting for a write.
     pub(super) fn on_response(
         self,
         response: &ResponseKind,
         current: bool,
+        immediate: bool,
         transactions: &mut Transactions,
         report: &mut Report,
     ) {
@@ -151,10 +158,20 @@ impl InFlightTransactionRequest {
                 let fence = transactions.fences.entry(response.producer_id.0).or_default();
                 *fence = (*fence).max(response.producer_epoch);
             }
-            (Self::End { id, commit }, ResponseKind::EndTxn(response))
-                if response.error_code == 0 && current =>
+            (Self::AddPartitions { id }, ResponseKind::AddPartitionsToTxn(response))
+                if immediate && !current =>
             {
-                transactions.states.on_end_txn(&id, commit, report);
+                let topics = response.results_by_topic_v3_and_below.iter();
+                let mut results = topics.flat_map(|topic| &topic.results_by_partition);
+                if results.all(|result| result.partition_error_code == 0) {
+                    transactions.added_by_stale.insert(id);
+                }
+            }
+            (Self::End { id, commit }, ResponseKind::EndTxn(response)) if response.error_code == 0 => {
+                transactions.added_by_stale.remove(&id);
+                if current {
+                    transactions.states.on_end_txn(&id, commit, report);
+                }
             }
             (Self::Offsets(request), ResponseKind::OffsetFetch(response)) if current => {
                 let groups = response.groups.iter().filter(|group| group.error_code == 0);

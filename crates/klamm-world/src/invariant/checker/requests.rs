@@ -336,6 +336,7 @@ impl Checker {
                     requested.on_response(
                         response,
                         current && still_current,
+                        immediate,
                         &mut self.transactions,
                         &mut self.report,
                     );

@@ -1,6 +1,7 @@
 //! The checker's model of transactions, built batch by batch from what the current leaders have
 //! committed in data partitions, `__transaction_state` and `__consumer_offsets`.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -55,8 +56,7 @@ struct ObservedBatch {
 /// The transaction state that is not specific to one partition.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Transactions {
-    /// Batch contents, keyed by partition, offset and CRC. The CRC alone is not enough, because
-    /// collisions are plausible among ten thousand batches.
+    /// Batch contents, by `content_key`.
     contents: SortedMap<(usize, i64, u32), ObservedBatch>,
     pub(super) states: t06_states::States,
     pub(super) tags: t04_atomic::Tags,
@@ -65,6 +65,11 @@ pub(super) struct Transactions {
     pub(super) offsets: t09_offsets::Offsets,
     /// The latest epoch issued to each producer.
     pub(super) fences: SortedMap<i64, i16>,
+    /// The transactional ids whose current transaction a stale coordinator took for the previous
+    /// one, and to which it added a partition without a write.
+    pub(super) added_by_stale: SortedSet<StrBytes>,
+    /// The transactions that wrote records after such a response.
+    started_by_stale: SortedSet<Tag>,
     /// The partitions in which each producer has an open transaction.
     pub(super) open_in: SortedMap<i64, SortedSet<usize>>,
     /// The markers of this step: the partition's index, the batch, and whether it is a commit.
@@ -123,7 +128,7 @@ impl Transactions {
         let topic = name.topic.as_str();
         let is_relevant = |entry: &&Entry| {
             let internal = !entry.control && (topic == STATE_TOPIC || topic == OFFSETS_TOPIC);
-            let new = || !self.contents.contains_key(&(index, entry.base, entry.crc));
+            let new = || !self.contents.contains_key(&content_key(index, entry));
             (internal || entry.transactional) && new()
         };
         let (Some(first), Some(last)) = (entries.iter().find(is_relevant), entries.iter().rfind(is_relevant))
@@ -136,12 +141,17 @@ impl Transactions {
             let before = from;
             for batch in BatchIter::new(batches.concat().into()).flatten() {
                 from = from.max(batch.header.next_offset());
-                let key = (index, batch.header.base_offset, batch.header.crc);
+                let key = content_key(index, &Entry::from(&batch.header));
                 if let Some(content) = read(topic, &batch).filter(|_| !self.contents.contains_key(&key)) {
                     if let Content::States(states) = &content {
                         self.states.appended(states);
                     }
                     let producer_id = batch.header.producer_id;
+                    if let Content::Data { tag, .. } = content
+                        && self.states.id_of(producer_id).is_some_and(|id| self.added_by_stale.contains(id))
+                    {
+                        self.started_by_stale.insert(tag);
+                    }
                     let observed = ObservedBatch {
                         content,
                         at,
@@ -168,15 +178,66 @@ impl Transactions {
         if from >= to {
             return;
         }
-        let log_start = leader.view.log_start;
+        let (log_start, leader_compacts) = (leader.view.log_start, leader.view.compacted);
         let new: Vec<Entry> =
             leader.log.range(from, to).iter().filter(|entry| entry.base >= from).copied().collect();
         if log_start > from {
             self.skip(index, partition, log_start);
         }
+        if leader_compacts {
+            self.skip_compacted(index, from..to, &new);
+        }
         partition.txns.applied = to;
         for entry in &new {
+            if let Some(detail) = self.joins_previous_transaction(index, partition, entry) {
+                let cause = "a stale coordinator accepted AddPartitionsToTxn".to_owned();
+                report.loss(&partition.name, detail, cause);
+                return self.disable_after_loss(&partition.name);
+            }
             self.apply_entry(index, partition, entry, report);
+        }
+    }
+
+    /// Describes a batch that is in its producer's previous transaction because of a stale
+    /// coordinator.
+    ///
+    /// A coordinator responds without a write if its ongoing transaction has the partition
+    /// (`TransactionCoordinator.handleAddPartitionsToTransaction`). If its successor has ended that
+    /// transaction in the same producer epoch, the next one's records can precede the marker.
+    fn joins_previous_transaction(
+        &self,
+        index: usize,
+        partition: &Partition,
+        entry: &Entry,
+    ) -> Option<String> {
+        if self.started_by_stale.is_empty() {
+            return None;
+        }
+        let Content::Data { tag, .. } = self.contents.get(&content_key(index, entry))?.content else {
+            return None;
+        };
+        let open = partition.txns.open.get(&entry.producer_id)?;
+        let previous = open.tag.filter(|previous| *previous != tag && open.epoch == entry.producer_epoch)?;
+        self.started_by_stale.contains(&tag).then(|| {
+            let (client, number) = tag;
+            format!(
+                "offset {} of transaction {number} of client {client} is in transaction {}",
+                entry.base, previous.1
+            )
+        })
+    }
+
+    /// Excludes transactions from the record counts if compaction removed one of their batches in
+    /// `offsets` before it was observed as committed. `kept` are the leader's batches there.
+    fn skip_compacted(&mut self, index: usize, offsets: Range<i64>, kept: &[Entry]) {
+        let range = (index, offsets.start, 0)..(index, offsets.end, 0);
+        for ((_, base, _), observed) in self.contents.range(range) {
+            let next = kept.get(kept.partition_point(|entry| entry.last < *base));
+            if let Content::Data { tag, .. } = observed.content
+                && next.is_none_or(|entry| entry.base > *base)
+            {
+                self.tags.uncounted(tag);
+            }
         }
     }
 
@@ -206,7 +267,7 @@ impl Transactions {
     }
 
     fn apply_entry(&mut self, index: usize, partition: &mut Partition, entry: &Entry, report: &mut Report) {
-        let observed = self.contents.get_mut(&(index, entry.base, entry.crc));
+        let observed = self.contents.get_mut(&content_key(index, entry));
         let (at, fence) =
             observed.as_ref().map_or((report.at, None), |observed| (observed.at, observed.fence));
         let content = observed.map(|observed| {
@@ -336,6 +397,16 @@ impl Transactions {
             }
         }
     }
+}
+
+/// Returns the key of a batch's content: its partition, its offset, and a value that distinguishes
+/// it from divergent batches at that offset.
+///
+/// Compaction changes the CRC of a producer's batch, so its leader epoch is used. Coordinators can
+/// write different batches at one offset in the same leader epoch, so theirs need the CRC.
+const fn content_key(index: usize, entry: &Entry) -> (usize, i64, u32) {
+    let is_from_producer = entry.sequence >= 0;
+    (index, entry.base, if is_from_producer { entry.epoch.cast_unsigned() } else { entry.crc })
 }
 
 /// Decodes the transactional content of a batch.
@@ -489,6 +560,43 @@ mod tests {
         let mut all = transactional(&mut partition);
         all.contents.values_mut().for_each(|observed| observed.fence = Some(4));
         assert_eq!(violations(|report| all.apply_committed(0, &mut partition, report)), ["T8"]);
+    }
+
+    #[test]
+    fn compacted_batch_keeps_the_content_that_was_first_observed() {
+        let sent = Entry { sequence: 0, ..entry(0, 4, 0) };
+        assert_eq!(content_key(0, &sent), content_key(0, &Entry { crc: sent.crc + 1, ..sent }));
+        assert_ne!(content_key(0, &sent), content_key(0, &Entry { epoch: 1, ..sent }));
+    }
+
+    #[test]
+    fn records_compacted_before_being_observed_are_not_counted() {
+        for (compacted, expected) in [(true, vec![]), (false, vec!["T4"])] {
+            let mut partition = healthy();
+            let mut all = transactional(&mut partition);
+            let leader = replica_mut(&mut partition, LEADER);
+            (leader.log, leader.view.compacted) = (log(&[(5, 9, 0)]), compacted);
+            all.apply_committed(0, &mut partition, &mut Report::default());
+            let outcomes = [(4, TransactionOutcome::Committed { records: 5 })].into();
+            let observed = TransactionalReport { outcomes, fenced: 0, expired: 0 };
+            assert_eq!(violations(|report| all.tags.check_outcomes(1, &observed, report)), expected);
+        }
+    }
+
+    #[test]
+    fn record_may_join_previous_transaction_only_through_stale_coordinator() {
+        for (started_by_stale, open_epoch, expected) in
+            [((1, 4), 3, vec![]), ((1, 2), 3, vec!["T10"]), ((1, 4), 2, vec!["T10"])]
+        {
+            let mut partition = healthy();
+            let mut all = transactional(&mut partition);
+            all.started_by_stale.insert(started_by_stale);
+            let open =
+                OpenTxn { first: 0, epoch: open_epoch, tag: Some((1, 3)), records: 1, read: Vec::new() };
+            partition.txns.open.insert(7, open);
+            assert_eq!(violations(|report| all.apply_committed(0, &mut partition, report)), expected);
+            assert_eq!(all.is_disabled(), expected.is_empty());
+        }
     }
 
     #[test]

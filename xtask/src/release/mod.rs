@@ -30,8 +30,8 @@ pub(crate) struct Arguments {
     /// Output directory; its contents are deleted
     #[arg(long, value_name = "DIR", default_value = "dist")]
     to: PathBuf,
-    /// Also verify each packaged crate and install everything in empty projects, including from
-    /// source (an hour on two cores)
+    /// Also test the replication fast path on 1,000 seeds, verify each packaged crate, and install
+    /// everything in empty projects, including from source (over an hour on two cores)
     #[arg(long)]
     check: bool,
 }
@@ -80,11 +80,18 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     crates::pack(&release)?;
     checksums::write(&release.dist)?;
     if arguments.check {
+        test_fast_path(&release.root)?;
         crates::verify(&release)?;
         install::everything(&release.dist)?;
     }
     eprintln!("==> wrote {}", release.dist.display());
     Ok(())
+}
+
+/// Runs the equivalence test of the replication fast path on more seeds than CI has time for.
+fn test_fast_path(root: &Path) -> anyhow::Result<()> {
+    let test = ["test", "--locked", "--package", "klamm-world", "--test", "it", "replication_fast_path::"];
+    call(cargo(root).args(test).env("KLAMM_SEED", "1..1000"))
 }
 
 /// Recreates the output directory. Deletes it only if it is empty or contains a previous release.

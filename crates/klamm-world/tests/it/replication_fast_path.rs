@@ -3,8 +3,12 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, Rng};
-use klamm_world::fault::{Fate, Link, Messages, NetworkFault, NodeFault};
-use klamm_world::{Command, Fault, FaultId, Input, Output, World};
+use klamm_world::fault::{
+    DiskFault, DiskOperation, DiskScope, Fate, Link, Messages, NetworkFault, NodeFault,
+};
+use klamm_world::{
+    ClientSpec, Command, ConsumerSpec, Fault, FaultId, Input, ProducerSpec, TransactionalSpec,
+};
 
 use crate::idle::{Cluster, settings};
 use crate::seeds;
@@ -26,6 +30,9 @@ impl Twins {
                 ("offsets.topic.num.partitions", "2"),
                 ("offsets.topic.replication.factor", "3"),
                 ("replica.lag.time.max.ms", "5000"),
+                ("transaction.state.log.num.partitions", "2"),
+                ("log.retention.check.interval.ms", "1000"),
+                ("log.cleaner.backoff.ms", "1000"),
             ];
             let mut settings =
                 settings(BROKERS as i32, 1, &config.map(|(key, value)| (key, value.to_owned())));
@@ -46,13 +53,19 @@ impl Twins {
         self.compare(action_name);
     }
 
+    /// Applies a command to both clusters, and compares them and their outputs.
+    fn command(&mut self, action_name: &str, command: &Command) {
+        self.both(action_name, |cluster| format!("{:?}", cluster.input(Input::Command(command.clone()))));
+    }
+
     fn compare(&mut self, action_name: &str) {
         self.tapped.world.take_tapped(&mut Vec::new());
-        let dump = |world: &World| format!("{:#?}", world.fork().unwrap());
-        let (fast, tapped) = (dump(&self.fast.world), dump(&self.tapped.world));
-        if fast == tapped {
+        let (fast, tapped) = (self.fast.world.fork().unwrap(), self.tapped.world.fork().unwrap());
+        // The compact format is several times faster than the indented one.
+        if format!("{fast:?}") == format!("{tapped:?}") {
             return;
         }
+        let (fast, tapped) = (format!("{fast:#?}"), format!("{tapped:#?}"));
         let lines = || fast.lines().zip(tapped.lines());
         let at = lines().position(|(a, b)| a != b).unwrap_or(0);
         let above: Vec<_> = fast.lines().take(at).collect();
@@ -91,7 +104,7 @@ fn fault(rng: &mut Rng, node: NodeId) -> Fault {
 
 #[test]
 fn fast_path_matches_message_path_on_random_clusters() {
-    for seed in seeds(0..3) {
+    for seed in seeds(0..4) {
         let mut rng = Rng::stream(seed, "at once");
         let mut twins = Twins::start(seed);
         for (topic, replicas) in [("t3", 3), ("t2", 2)] {
@@ -104,34 +117,96 @@ fn fast_path_matches_message_path_on_random_clusters() {
             let topic = ["t3", "t2"][rng.below(2) as usize];
             let (partition, node) = (rng.below(3) as i32, NodeId(1 + rng.below(BROKERS) as i32));
             let time = Duration::from_millis([0, 1, 300, 2_000][rng.below(4) as usize]);
-            let command = |command: fn(NodeId) -> Command| {
-                move |cluster: &mut Cluster| {
-                    let out = cluster.input(Input::Command(command(node)));
-                    out.iter().map(|output: &Output| format!("{output:?}")).collect::<Vec<_>>()
-                }
-            };
             match kind {
-                0 => twins.both("a crash", command(Command::Crash)),
-                1 => twins.both("a stop", command(Command::Stop)),
-                2 | 3 => twins.both("a start", command(Command::Start)),
+                0 => twins.command("a crash", &Command::Crash(node)),
+                1 => twins.command("a stop", &Command::Stop(node)),
+                2 | 3 => twins.command("a start", &Command::Start(node)),
                 4 if step < 20 => twins.both("a commit", |cluster| cluster.commit("group", topic)),
                 5 => twins.both("a long poll", |cluster| cluster.long_poll(topic, 700)),
                 6 | 7 => twins.both("time", |cluster| cluster.tick(time)),
                 8 if step >= 20 => {
-                    let fault = fault(&mut rng, node);
-                    twins.both("a fault", |cluster| {
-                        let fault = Box::new(fault.clone());
-                        cluster.input(Input::Command(Command::Inject { id: FaultId(step), fault })).len()
-                    });
+                    let fault = Box::new(fault(&mut rng, node));
+                    twins.command("a fault", &Command::Inject { id: FaultId(step), fault });
                 }
-                9 => twins.both("healing all faults", |cluster| {
-                    cluster.input(Input::Command(Command::HealAll)).len()
-                }),
+                9 => twins.command("healing all faults", &Command::HealAll),
                 _ => {
                     let key = format!("k{step}");
                     twins.both("a record", |cluster| cluster.produce(topic, partition, &key, None));
                 }
             }
+        }
+    }
+}
+
+/// Returns clients whose requests coincide with each other and with the followers' fetches.
+fn clients(rng: &mut Rng) -> Vec<ClientSpec> {
+    let interval = |rng: &mut Rng| Duration::from_millis([250, 500][rng.below(2) as usize]);
+    let mut clients = Vec::new();
+    for topic in ["t3", "t3", "t2"] {
+        let acks = [-1, -1, 1, 0][rng.below(4) as usize];
+        clients.push(ClientSpec::Producer(ProducerSpec {
+            topic: topic.into(),
+            acks,
+            idempotent: acks == -1,
+            records: 1_000,
+            batch: 1 + rng.below(3) as u32,
+            interval: interval(rng),
+            in_flight: 1 + rng.below(5) as usize,
+        }));
+    }
+    clients.push(ClientSpec::Transactional(TransactionalSpec {
+        id: "id".into(),
+        topic: "t2".into(),
+        reads: rng.chance(0.5).then(|| "t3".into()),
+        timeout: Duration::from_secs(3),
+        transactions: 1_000,
+        batches: 2,
+        batch: 2,
+        interval: interval(rng),
+        aborts: 20,
+        rest: Duration::from_millis(500),
+        v2: rng.chance(0.5),
+        hasty: false,
+    }));
+    let read_committed = rng.chance(0.5);
+    clients.push(ClientSpec::Consumer(ConsumerSpec { topic: "t2".into(), max_wait_ms: 500, read_committed }));
+    clients
+}
+
+#[test]
+fn fast_path_matches_message_path_with_concurrent_clients() {
+    for seed in seeds(0..4) {
+        let mut rng = Rng::stream(seed, "concurrent clients");
+        let mut twins = Twins::start(seed);
+        for (topic, replicas) in [("t3", 3), ("t2", 2)] {
+            let partitions = 1 + rng.below(3) as i32;
+            let policy = ["delete", "compact", "compact,delete"][rng.below(3) as usize];
+            let configs = [("cleanup.policy", policy), ("retention.ms", "3000"), ("segment.ms", "2000")];
+            let configs = configs.map(|(key, value)| (key, value.to_owned()));
+            twins.both("a new topic", |cluster| cluster.create(topic, partitions, replicas, &configs));
+        }
+        for client in clients(&mut rng) {
+            twins.command("a new client", &Command::AddClient(client));
+        }
+        for step in 0..20 {
+            let node = NodeId(1 + rng.below(BROKERS) as i32);
+            let inject = |fault| Command::Inject { id: FaultId(step), fault: Box::new(fault) };
+            match rng.below(16) {
+                0 => twins.command("a crash", &Command::Crash(node)),
+                1 => twins.command("a power loss", &Command::PowerLoss(node)),
+                2 => twins.command("a stop", &Command::Stop(node)),
+                3 => twins.command("a fault", &inject(fault(&mut rng, node))),
+                4 => {
+                    let (scope, on) = (DiskScope::Everything, DiskOperation::Write);
+                    let fault = DiskFault::Error { scope, on, times: Some(1) };
+                    twins.command("a disk error", &inject(Fault::Disk { node, fault }));
+                }
+                5..=7 => twins.command("healing all faults", &Command::HealAll),
+                8..=13 => twins.command("a start", &Command::Start(node)),
+                _ => {}
+            }
+            let time = Duration::from_millis([1, 500, 1_000, 3_000][rng.below(4) as usize]);
+            twins.both("time", |cluster| cluster.tick(time));
         }
     }
 }

@@ -1,14 +1,20 @@
 //! The HTTP client for one cluster's control API.
 
 use std::sync::Mutex;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
 
-use minreq::{Method, Request};
+use minreq::{Method, Request, Response};
 use tinyjson::JsonValue;
 
 use crate::error::Error;
 use crate::json::Json as _;
 use crate::process::{Process, lock};
 use crate::status::World;
+use crate::timeout;
+
+/// The requests whose duration the caller chooses. They run for as long as the cluster responds.
+const LONG_REQUESTS: [&str; 2] = ["/v1/steps", "/v1/clock/advance"];
 
 /// A control API client, and the process that serves the API.
 #[derive(Debug)]
@@ -16,12 +22,21 @@ pub(crate) struct Api {
     /// The base URL, `http://host:port`.
     pub(crate) address: String,
     pub(crate) process: Process,
+    /// While the clock's scale is 0, whether the test has also paused the clock.
+    pub(crate) paused_at_zero_scale: Mutex<Option<bool>>,
+    timeout: Duration,
     last_error: Mutex<Option<Error>>,
 }
 
 impl Api {
-    pub(crate) const fn new(address: String, process: Process) -> Self {
-        Self { address, process, last_error: Mutex::new(None) }
+    pub(crate) const fn new(address: String, process: Process, timeout: Duration) -> Self {
+        Self {
+            address,
+            process,
+            paused_at_zero_scale: Mutex::new(None),
+            timeout,
+            last_error: Mutex::new(None),
+        }
     }
 
     /// Returns the latest error that was returned to the test.
@@ -36,32 +51,32 @@ impl Api {
     }
 
     pub(crate) fn get(&self, path: &str) -> Result<JsonValue, Error> {
-        self.json(self.request(Method::Get, path))
+        self.json(path, self.request(Method::Get, path))
     }
 
     pub(crate) fn post(&self, path: &str) -> Result<JsonValue, Error> {
-        self.json(self.request(Method::Post, path))
+        self.json(path, self.request(Method::Post, path))
     }
 
     pub(crate) fn delete(&self, path: &str) -> Result<JsonValue, Error> {
-        self.json(self.request(Method::Delete, path))
+        self.json(path, self.request(Method::Delete, path))
     }
 
     /// Posts a JSON object and returns the response body.
     pub(crate) fn post_json(&self, path: &str, object: String) -> Result<Vec<u8>, Error> {
         let request = self.request(Method::Post, path).with_body(object);
-        self.execute(request.with_header("Content-Type", "application/json"))
+        self.execute(path, request.with_header("Content-Type", "application/json"))
     }
 
     /// Posts lines of the scenario language.
     pub(crate) fn post_steps(&self, path: &str, lines: &str) -> Result<JsonValue, Error> {
         let request = self.request(Method::Post, path).with_body(lines);
-        self.json(request.with_header("Content-Type", "text/plain"))
+        self.json(path, request.with_header("Content-Type", "text/plain"))
     }
 
     /// Downloads a file.
     pub(crate) fn download(&self, path: &str) -> Result<Vec<u8>, Error> {
-        self.execute(self.request(Method::Get, path))
+        self.execute(path, self.request(Method::Get, path))
     }
 
     /// Applies an action such as `crash` or `stop` to a node's process.
@@ -88,14 +103,32 @@ impl Api {
         Request::new(method, format!("{}{path}", self.address))
     }
 
-    fn json(&self, request: Request) -> Result<JsonValue, Error> {
-        let response = String::from_utf8(self.execute(request)?).unwrap_or_default();
+    fn json(&self, path: &str, request: Request) -> Result<JsonValue, Error> {
+        let response = String::from_utf8(self.execute(path, request)?).unwrap_or_default();
         let invalid_json = |error| Error::Dead(format!("the control API returned invalid JSON: {error}"));
         response.trim_end().parse().map_err(invalid_json)
     }
 
-    fn execute(&self, request: Request) -> Result<Vec<u8>, Error> {
-        let response = request.send().map_err(|_| Error::Dead(self.process.failure_reason()))?;
+    /// Sends a request from another thread, which ends at the latest with the process.
+    fn send(&self, path: &str, request: Request) -> Result<Response, Error> {
+        let (sender, receiver) = mpsc::channel();
+        std::thread::spawn(move || sender.send(request.send().ok()).is_ok());
+        loop {
+            match receiver.recv_timeout(self.timeout) {
+                Ok(Some(response)) => return Ok(response),
+                Ok(None) | Err(RecvTimeoutError::Disconnected) => {
+                    return Err(Error::Dead(self.process.failure_reason()));
+                }
+                Err(RecvTimeoutError::Timeout) if LONG_REQUESTS.contains(&path) => {
+                    self.get("/v1/cluster")?;
+                }
+                Err(RecvTimeoutError::Timeout) => return Err(timeout::error(self.timeout)),
+            }
+        }
+    }
+
+    fn execute(&self, path: &str, request: Request) -> Result<Vec<u8>, Error> {
+        let response = self.send(path, request)?;
         if response.status_code < 400 {
             return Ok(response.into_bytes());
         }

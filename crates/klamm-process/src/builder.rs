@@ -17,6 +17,7 @@ use crate::error::Error;
 use crate::json::Json as _;
 use crate::process::Process;
 use crate::spawn_blocking::spawn_blocking;
+use crate::timeout;
 use crate::topic::TopicSpec;
 
 /// A builder that configures and starts a cluster. Options that are not set have the defaults of
@@ -147,8 +148,13 @@ impl Builder {
     /// Turns one legacy replication or controller behavior on or off, regardless of the Kafka
     /// release. For example, `elr=off` disables eligible leader replicas, and `truncate_to_hw`
     /// enables the old truncation to the high watermark.
+    pub fn legacy_behavior(self, switch: impl Into<String>) -> Self {
+        self.with_flag("legacy-behavior", switch.into())
+    }
+
+    #[doc(hidden)]
     pub fn era(self, switch: impl Into<String>) -> Self {
-        self.with_flag("era", switch.into())
+        self.legacy_behavior(switch)
     }
 
     /// Sets the brokers' racks, in order of broker id.
@@ -276,7 +282,7 @@ impl Builder {
 
     /// Starts the klamm process and creates the remaining topics.
     fn spawn(mut self, report_enabled: bool) -> Result<(Api, JsonValue), Error> {
-        let program = binary::find()?;
+        let (program, call_timeout) = (binary::find()?, timeout::from_environment()?);
         let (plain, with_configs): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.topics).into_iter().partition(TopicSpec::fits_cli_argument);
         for TopicSpec { name, partitions, replication, .. } in plain {
@@ -291,7 +297,7 @@ impl Builder {
         self.arguments.insert(0, if self.is_proxy { "proxy" } else { "serve" }.into());
         let started = Process::start(&program, &self.arguments, self.start_timeout);
         let (process, ready) = started.map_err(|error| binary::add_version_hint(&program, error))?;
-        let api = Api::new(ready.at("http").string_or_empty(), process);
+        let api = Api::new(ready.at("http").string_or_empty(), process, call_timeout);
         let cluster_info = api.get("/v1/cluster")?;
         binary::warn_on_version_mismatch(&cluster_info.at("klamm_version").string_or_empty());
         with_configs.iter().try_for_each(|topic| topic.create(&api))?;

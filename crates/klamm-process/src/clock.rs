@@ -8,6 +8,10 @@ use crate::api::Api;
 use crate::json::{Json as _, object};
 use crate::line::time;
 use crate::or_panic;
+use crate::process::lock;
+
+/// The highest scale that the control API accepts. No machine can simulate a cluster this fast.
+const MAX_SCALE: f64 = 1e6;
 
 /// A cluster's clock. It follows real time from startup until it is paused, scaled or advanced.
 #[derive(Debug, Clone, Copy)]
@@ -27,13 +31,13 @@ impl Clock<'_> {
     /// with latency are not delivered.
     #[track_caller]
     pub fn pause(&self) {
-        self.set("pause", []);
+        self.set_paused(true);
     }
 
     /// Resumes the cluster's time.
     #[track_caller]
     pub fn resume(&self) {
-        self.set("resume", []);
+        self.set_paused(false);
     }
 
     /// Runs the cluster's time at `scale` times the speed of real time, or as fast as this machine
@@ -41,10 +45,24 @@ impl Clock<'_> {
     ///
     /// # Panics
     ///
-    /// Panics if `scale` is not greater than 0, or is greater than 1,000,000.
+    /// Panics if `scale` is negative, infinite or NaN.
     #[track_caller]
     pub fn scale(&self, scale: f64) {
-        self.set("scale", [("scale", scale.into())]);
+        assert!(
+            scale.is_finite() && scale >= 0.0,
+            "clock scale must be a finite number of at least 0, got {scale}"
+        );
+        let mut paused_at_zero_scale = lock(&self.api.paused_at_zero_scale);
+        if scale > 0.0 {
+            self.set("scale", [("scale", scale.min(MAX_SCALE).into())]);
+            if paused_at_zero_scale.take() == Some(false) {
+                self.set("resume", []);
+            }
+        } else if paused_at_zero_scale.is_none() {
+            // The control API has no scale of 0, so pause the clock instead.
+            *paused_at_zero_scale = Some(or_panic(self.api.get("/v1/clock")).at("paused").is_true());
+            self.set("pause", []);
+        }
     }
 
     /// Advances the cluster's time by `by` immediately, even while the clock is paused. Every timer
@@ -52,6 +70,14 @@ impl Clock<'_> {
     #[track_caller]
     pub fn advance(&self, by: Duration) {
         self.set("advance", [("by", time(by).into())]);
+    }
+
+    #[track_caller]
+    fn set_paused(&self, paused: bool) {
+        match &mut *lock(&self.api.paused_at_zero_scale) {
+            Some(is_paused) => *is_paused = paused,
+            None => self.set(if paused { "pause" } else { "resume" }, []),
+        }
     }
 
     #[track_caller]

@@ -123,14 +123,14 @@ impl Drop for ClusterHandle {
         // A second panic would abort a test that is already failing.
         if std::thread::panicking() {
             report::write(&self.api, self.report.as_ref(), None);
-            self.api.process.stop();
+            self.api.process.stop_and_print_log();
             return;
         }
         let ended = if self.faults_must_fire { self.end_session() } else { Ok(()) };
         if let Err(error) = &ended {
             report::write(&self.api, self.report.as_ref(), Some(error.to_string()));
         }
-        self.api.process.stop();
+        self.api.process.stop_and_print_log();
         if let Err(error) = ended {
             panic!("{error}");
         }

@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::io::{BufRead as _, BufReader, Read as _};
+use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Child, ChildStderr, ChildStdout, Command, Stdio};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,6 +12,7 @@ use std::time::{Duration, Instant};
 use tinyjson::JsonValue;
 
 use crate::error::Error;
+use crate::json::Json as _;
 
 /// The timeout for a graceful shutdown, after which the process is killed.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -36,6 +38,8 @@ pub(crate) struct Process {
     /// The tail of the process's stderr, which `reader` fills until the process exits.
     stderr_tail: Arc<Mutex<Vec<u8>>>,
     reader: JoinHandle<()>,
+    /// The startup warnings, which have been printed.
+    warnings: Vec<String>,
     /// Kept open while the process runs, because it may write more.
     _stdout: Option<BufReader<ChildStdout>>,
 }
@@ -50,6 +54,8 @@ impl Process {
         let mut command = Command::new(program);
         command.args(arguments).args(["--json", "--http=0", "--exit-with-parent"]);
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        // Ctrl-C signals the terminal's whole process group, even in a debugger.
+        command.process_group(0);
         let mut child = command
             .spawn()
             .map_err(|error| Error::Start(format!("cannot start {}: {error}", program.display())))?;
@@ -59,7 +65,13 @@ impl Process {
         let reader = std::thread::spawn(move || {
             stderr.into_iter().for_each(|stderr| read_tail(stderr, &reader_output))
         });
-        let mut process = Self { child: Mutex::new(child), stderr_tail: output, reader, _stdout: None };
+        let mut process = Self {
+            child: Mutex::new(child),
+            stderr_tail: output,
+            reader,
+            warnings: Vec::new(),
+            _stdout: None,
+        };
         let line = std::thread::spawn(move || {
             let (mut line, mut stdout) = (String::new(), stdout);
             // A read error leaves the line empty, which fails to parse below.
@@ -75,8 +87,15 @@ impl Process {
         }
         let (line, stdout) = line.join().unwrap_or_default();
         process._stdout = stdout;
-        match line.trim().parse() {
-            Ok(ready) => Ok((process, ready)),
+        match line.trim().parse::<JsonValue>() {
+            Ok(ready) => {
+                process.warnings =
+                    ready.at("warnings").elements().iter().map(|it| it.string_or_empty()).collect();
+                for warning in &process.warnings {
+                    eprintln!("klamm: warning: {warning}");
+                }
+                Ok((process, ready))
+            }
             Err(_) => {
                 process.stop();
                 let output = [line.trim(), &process.final_output()].join(" ");
@@ -117,6 +136,15 @@ impl Process {
             // The only possible error means that the process has already exited.
             let _ = child.kill();
             let _ = child.wait();
+        }
+    }
+
+    /// Stops the process and prints what it has logged, except the startup warnings.
+    pub(crate) fn stop_and_print_log(&self) {
+        self.stop();
+        let shown = || self.warnings.iter().flat_map(|warning| warning.lines()).filter(|it| !it.is_empty());
+        for line in self.final_output().lines().filter(|line| !shown().any(|it| line.ends_with(it))) {
+            eprintln!("klamm: {}", line.trim_start_matches("klamm: "));
         }
     }
 

@@ -33,7 +33,7 @@ pub enum Error {
         message: String,
     },
     /// The broker does not exist.
-    #[error("broker {broker} does not exist; the brokers are 1 to {last}")]
+    #[error("broker {broker} does not exist; the highest broker id is {last}")]
     NoBroker {
         /// The requested broker id.
         broker: i32,

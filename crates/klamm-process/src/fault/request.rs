@@ -29,7 +29,7 @@ impl<'a> RequestRule<'a> {
 
     /// Adds the action and injects the fault.
     #[track_caller]
-    pub(super) fn then(self, name: &str, value: impl Display) -> Result<FaultHandle<'a>, Error> {
+    pub(super) fn inject(self, name: &str, value: impl Display) -> Result<FaultHandle<'a>, Error> {
         inject(self.handle, self.line.prop(name, &value).text())
     }
 }

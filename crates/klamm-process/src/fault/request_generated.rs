@@ -71,108 +71,108 @@ impl<'a> RequestRule<'a> {
     /// Drop the request without processing it; the connection goes silent.
     #[track_caller]
     pub fn drop_request(self) -> Result<FaultHandle<'a>, Error> {
-        self.then("do", "drop")
+        self.inject("do", "drop")
     }
 
     /// Process the request but drop the response, like a lost acknowledgement.
     #[track_caller]
     pub fn drop_response(self) -> Result<FaultHandle<'a>, Error> {
-        self.then("do", "drop-response")
+        self.inject("do", "drop-response")
     }
 
     /// Hold the request until the fault is healed.
     #[track_caller]
     pub fn hold(self) -> Result<FaultHandle<'a>, Error> {
-        self.then("do", "hold")
+        self.inject("do", "hold")
     }
 
     /// Process the request but hold the response until the fault is healed.
     #[track_caller]
     pub fn hold_response(self) -> Result<FaultHandle<'a>, Error> {
-        self.then("do", "hold-response")
+        self.inject("do", "hold-response")
     }
 
     /// Close the connection without processing the request.
     #[track_caller]
     pub fn close_before(self) -> Result<FaultHandle<'a>, Error> {
-        self.then("do", "close-before")
+        self.inject("do", "close-before")
     }
 
     /// Process the request, then close the connection instead of responding.
     #[track_caller]
     pub fn close_after(self) -> Result<FaultHandle<'a>, Error> {
-        self.then("do", "close-after")
+        self.inject("do", "close-after")
     }
 
     /// An alias of `drop-response`.
     #[doc(hidden)]
     #[track_caller]
     pub fn drop_answer(self) -> Result<FaultHandle<'a>, Error> {
-        self.then("do", "drop-answer")
+        self.inject("do", "drop-answer")
     }
 
     /// An alias of `hold-response`.
     #[doc(hidden)]
     #[track_caller]
     pub fn hold_answer(self) -> Result<FaultHandle<'a>, Error> {
-        self.then("do", "hold-answer")
+        self.inject("do", "hold-answer")
     }
 
     /// Respond with this error without processing the request.
     #[track_caller]
     pub fn error(self, value: ErrorCode) -> Result<FaultHandle<'a>, Error> {
-        self.then("answer", value.name())
+        self.inject("answer", value.name())
     }
 
     /// Delay the request by this duration.
     #[track_caller]
     pub fn delay(self, value: Duration) -> Result<FaultHandle<'a>, Error> {
-        self.then("delay", time(value))
+        self.inject("delay", time(value))
     }
 
     /// Delay the response by this duration.
     #[track_caller]
     pub fn delay_response(self, value: Duration) -> Result<FaultHandle<'a>, Error> {
-        self.then("delay-response", time(value))
+        self.inject("delay-response", time(value))
     }
 
     /// An alias of `delay-response`.
     #[doc(hidden)]
     #[track_caller]
     pub fn delay_answer(self, value: Duration) -> Result<FaultHandle<'a>, Error> {
-        self.then("delay-answer", time(value))
+        self.inject("delay-answer", time(value))
     }
 
     /// Deliver only this many bytes of the response, then close the connection.
     #[track_caller]
     pub fn truncate_response(self, value: u32) -> Result<FaultHandle<'a>, Error> {
-        self.then("truncate-response", value)
+        self.inject("truncate-response", value)
     }
 
     /// An alias of `truncate-response`.
     #[doc(hidden)]
     #[track_caller]
     pub fn truncate_answer(self, value: u32) -> Result<FaultHandle<'a>, Error> {
-        self.then("truncate", value)
+        self.inject("truncate", value)
     }
 
     /// Flip the byte at this position in the response.
     #[track_caller]
     pub fn corrupt_response(self, value: u32) -> Result<FaultHandle<'a>, Error> {
-        self.then("corrupt-response", value)
+        self.inject("corrupt-response", value)
     }
 
     /// An alias of `corrupt-response`.
     #[doc(hidden)]
     #[track_caller]
     pub fn corrupt_answer(self, value: u32) -> Result<FaultHandle<'a>, Error> {
-        self.then("corrupt", value)
+        self.inject("corrupt", value)
     }
 
     /// Throttle the client for this duration, and report that in the response.
     #[track_caller]
     pub fn throttle(self, value: Duration) -> Result<FaultHandle<'a>, Error> {
-        self.then("throttle", time(value))
+        self.inject("throttle", time(value))
     }
 
     /// A name for the fault, for use with `heal` and `fired`.

@@ -48,3 +48,12 @@ fn startup_error_includes_reason() {
     assert!(error.to_string().contains("did you mean min.insync.replicas?"), "{error}");
     assert_eq!(error.name(), "START_FAILED");
 }
+
+#[test]
+fn legacy_behavior_reaches_binary() {
+    for builder in [local_binary::cluster().legacy_behavior("els=on"), local_binary::cluster().era("els=on")]
+    {
+        let error = builder.start_blocking().unwrap_err();
+        assert!(error.to_string().contains("unknown legacy behavior \"els\""), "{error}");
+    }
+}

@@ -113,7 +113,7 @@ fn wait_for_new_leader_rejects_unknown_partition_or_broker() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     let error = |topic, old: i32| cluster.wait_for_new_leader(topic, 0, old).unwrap_err().to_string();
     assert_eq!(error("u", 1), "partition u-0 does not exist; the topics are t");
-    assert_eq!(error("t", 4), "broker 4 does not exist; the brokers are 1 to 3");
+    assert_eq!(error("t", 4), "broker 4 does not exist; the highest broker id is 3");
 }
 
 #[test]
@@ -290,7 +290,12 @@ fn errors_include_hints() {
     assert!(message.contains("retention.ms"), "{message}");
 
     let cluster = Cluster::builder().brokers(1).topic("t", 2, 1).start_blocking().unwrap();
-    assert_eq!(cluster.broker(4).unwrap_err().to_string(), "broker 4 does not exist; the brokers are 1 to 1");
+    assert_eq!(
+        cluster.broker(4).unwrap_err().to_string(),
+        "broker 4 does not exist; the highest broker id is 1"
+    );
+    let from_ten = Cluster::builder().brokers(2).first_broker_id(10).start_blocking().unwrap();
+    assert!(matches!(from_ten.broker(1), Err(Error::NoBroker { broker: 1, last: 11 })));
     assert_eq!(
         cluster.partition("t", 2).unwrap_err().to_string(),
         "partition t-2 does not exist; the topic has partitions 0 to 1"

@@ -232,7 +232,7 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
         let _ = if injects {
             writeln!(
                 out,
-                "func (o *On) {name}({parameters}) *Fault {{\n\to.api.Helper()\n\treturn o.happen({call})\n}}\n"
+                "func (o *On) {name}({parameters}) *Fault {{\n\to.api.Helper()\n\treturn o.inject({call})\n}}\n"
             )
         } else {
             writeln!(out, "func (o *On) {name}({parameters}) *On {{\n\treturn o.put({call})\n}}\n")
@@ -259,7 +259,6 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
             );
         }
         _ => {
-            let name = if prop.name == "answer" { "Error" } else { &*name };
             // The value is `clients`, `nodes` or a node id.
             let kind = if prop.name == "from" { Kind::Acks } else { prop.kind };
             let (typed, value) = typed(kind);

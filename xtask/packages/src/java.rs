@@ -269,7 +269,7 @@ fn request_fault_builder() -> String {
         javadoc(&format!("{}.", capitalize(doc)), &tags, "  ", &mut out);
         let _ = writeln!(out, "  public {of} {name}({}) {{", typed.join(", "));
         let _ = if fault {
-            writeln!(out, "    return happen({call});\n  }}")
+            writeln!(out, "    return inject({call});\n  }}")
         } else {
             writeln!(out, "    put({call});\n    return this;\n  }}")
         };
@@ -299,7 +299,6 @@ fn request_fault_builder() -> String {
                 );
             }
             _ => {
-                let name = if prop.name == "answer" { "error" } else { &*name };
                 // The value is `clients`, `nodes` or a node id.
                 let kind = if prop.name == "from" { Kind::Peer } else { prop.kind };
                 for (typed, value) in types(kind) {

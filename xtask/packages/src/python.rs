@@ -2,9 +2,11 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
+use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope};
 
-use super::shared::{File, do_actions, fault, is_action, keywords_in, props, sentence, wrapped};
+use super::shared::{
+    File, do_actions, fault, is_action, keywords_in, keywords_with_aliases, props, sentence, wrapped,
+};
 
 const FILE: &str = "packages/python/src/klamm/_generated.py";
 
@@ -38,7 +40,7 @@ class Steps(ABC, Generic[T]):
     @abstractmethod
     def _line(
         self,
-        word: str,
+        keyword: str,
         args: Sequence[Scalar | None],
         props: Mapping[str, Scalar | None],
         block: Sequence[Line] = (),
@@ -51,10 +53,10 @@ class RequestWords(ABC, Generic[Chain, Handle]):
     """The filters and actions of a request fault."""
 
     @abstractmethod
-    def _that(self, name: str, value: Scalar | None) -> Chain: ...
+    def _filter(self, name: str, value: Scalar | None) -> Chain: ...
 
     @abstractmethod
-    def _do(self, name: str, value: Scalar | None) -> Handle: ...
+    def _inject(self, name: str, value: Scalar | None) -> Handle: ...
 "#;
 
 /// Returns the generated files.
@@ -76,7 +78,7 @@ fn module() -> String {
         (Scope::Topic, "Placed", "The lines to pass to `create_topic`, which specify the replica placement."),
     ] {
         let _ = write!(out, "\n\nclass {name}:\n    \"\"\"{doc}\"\"\"\n");
-        keywords()
+        keywords_with_aliases()
             .filter(|keyword| keyword.scope == scope)
             .for_each(|keyword| method(keyword, false, &mut out));
     }
@@ -201,30 +203,30 @@ fn method(keyword: &Keyword, is_step: bool, out: &mut String) {
 
 fn documentation(keyword: &Keyword, out: &mut String) {
     let indent = "        ";
-    let mut rows = Vec::new();
+    let mut lines = Vec::new();
     // A string argument needs no description beyond its type.
     for arg in keyword.args.iter().filter(|arg| !matches!(arg.kind, Kind::Text | Kind::Name)) {
-        rows.push(format!("{}: {}", name(arg.name), prose(arg.kind.describe())));
+        lines.push(format!("{}: {}", name(arg.name), prose(arg.kind.describe())));
     }
     for prop in keyword.props {
-        rows.push(format!("{}: {}", name(prop.name), prose(prop.doc)));
+        lines.push(format!("{}: {}", name(prop.name), prose(prop.doc)));
     }
     if keyword.configs {
-        rows.push("config: configs, by their Kafka names".to_owned());
+        lines.push("config: configs, by their Kafka names".to_owned());
     }
     let first = wrapped(&format!("\"\"\"{}", prose(keyword.doc)), indent, WIDTH);
-    if rows.is_empty() && !first.contains('\n') {
+    if lines.is_empty() && !first.contains('\n') {
         let _ = writeln!(out, "{first}\"\"\"");
         return;
     }
     let _ = writeln!(out, "{first}");
-    if !rows.is_empty() {
+    if !lines.is_empty() {
         out.push('\n');
     }
-    for row in rows {
+    for line in lines {
         // Indent continuation lines further.
-        let row = wrapped(&row, "            ", WIDTH);
-        let _ = writeln!(out, "{indent}{}", row.trim_start());
+        let line = wrapped(&line, "            ", WIDTH);
+        let _ = writeln!(out, "{indent}{}", line.trim_start());
     }
     let _ = writeln!(out, "{indent}\"\"\"");
 }
@@ -239,27 +241,26 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
     match prop.name {
         "do" => {
             for (value, doc) in do_actions() {
-                add(&name(value), "", &sentence(doc), "Handle", &format!("_do(\"do\", \"{value}\")"));
+                add(&name(value), "", &sentence(doc), "Handle", &format!("_inject(\"do\", \"{value}\")"));
             }
         }
         "of" => {
             let parameters = ", topic: str, partition: int";
             let doc = sentence(prop.doc);
-            add("partition", parameters, &doc, "Chain", "_that(\"of\", f\"{topic}-{partition}\")");
+            add("partition", parameters, &doc, "Chain", "_filter(\"of\", f\"{topic}-{partition}\")");
         }
         "may-not-fire" => {
             let doc = "Allow the fault to never fire without failing the test.";
-            add(&method_name, "", doc, "Chain", "_that(\"may-not-fire\", True)");
+            add(&method_name, "", doc, "Chain", "_filter(\"may-not-fire\", True)");
         }
         _ => {
-            let method = if prop.name == "answer" { "error" } else { &*method_name };
             let parameter = match (prop.name, prop.kind) {
                 ("from", _) => "Peer",
                 (_, of) => kind(of),
             };
-            let (result, call) = if is_action(prop) { ("Handle", "_do") } else { ("Chain", "_that") };
+            let (result, call) = if is_action(prop) { ("Handle", "_inject") } else { ("Chain", "_filter") };
             let call = format!("{call}(\"{}\", {})", prop.name, value(prop.kind, "value"));
-            add(method, &format!(", value: {parameter}"), &sentence(prop.doc), result, &call);
+            add(&method_name, &format!(", value: {parameter}"), &sentence(prop.doc), result, &call);
         }
     }
 }

@@ -32,7 +32,8 @@ pub(super) fn props(keyword: &Keyword) -> Vec<Prop> {
     let mut props = Vec::new();
     for prop in keyword.props {
         props.push(Prop { ..*prop });
-        if let Some(name) = keyword.old_name_of(prop) {
+        // The method for `answer` has always been called `error`.
+        if let Some(name) = keyword.old_name_of(prop).filter(|name| *name != "answer") {
             props.push(Prop { name, kind: prop.kind, doc: format!("an alias of `{}`", prop.name).leak() });
         }
     }
@@ -44,19 +45,31 @@ pub(super) fn is_alias(doc: &str) -> bool {
     doc.to_lowercase().starts_with("an alias of ")
 }
 
+/// Returns all keywords. Each renamed one that works on a running cluster is followed by an alias
+/// with its old name.
+pub(super) fn keywords_with_aliases() -> impl Iterator<Item = &'static Keyword> {
+    keywords().flat_map(|keyword| {
+        let alias = keyword.old_name().filter(|_| keyword.is_live()).map(|name| {
+            let doc = format!("An alias of `{}`.", keyword.name).leak();
+            &*Box::leak(Box::new(Keyword { name, doc, ..*keyword }))
+        });
+        std::iter::once(keyword).chain(alias)
+    })
+}
+
 /// Returns the keywords of a scope that work on a running cluster.
 pub(super) fn keywords_in(scope: Scope) -> impl Iterator<Item = &'static Keyword> {
     // Clients can be created at any time. The other header keywords configure a new cluster, and
     // `when` distinguishes the runs of a scenario file.
-    let is_client = |word: &Keyword| matches!(word.name, "producer" | "consumer" | "share-consumer");
-    keywords().filter(move |word| {
-        (word.scope == scope && word.name != "when") || (scope == Scope::Step && is_client(word))
+    let is_client = |keyword: &Keyword| matches!(keyword.name, "producer" | "consumer" | "share-consumer");
+    keywords_with_aliases().filter(move |keyword| {
+        (keyword.scope == scope && keyword.name != "when") || (scope == Scope::Step && is_client(keyword))
     })
 }
 
 /// Returns the `fault` keyword, whose properties become the methods of the request fault builder.
 pub(super) fn fault() -> &'static Keyword {
-    let fault = keywords().find(|word| word.name == "fault").expect("the grammar has `fault`");
+    let fault = keywords().find(|keyword| keyword.name == "fault").expect("the grammar has `fault`");
     let values = fault.props.iter().find(|prop| prop.name == "do").expect("`fault` has `do`").doc;
     let known = DO_ACTIONS.map(|(value, _)| value).join(", ").replace(", close-after", " or close-after");
     assert_eq!(values, known, "a value of `do` has no method");
@@ -65,7 +78,7 @@ pub(super) fn fault() -> &'static Keyword {
 
 /// Returns `true` if a property of `fault` is an action rather than a filter.
 pub(super) fn is_action(prop: &Prop) -> bool {
-    let actions = ["answer", "delay", "delay-response", "truncate-response", "corrupt-response", "throttle"];
+    let actions = ["error", "delay", "delay-response", "truncate-response", "corrupt-response", "throttle"];
     actions.contains(&prop.name) || is_alias(prop.doc)
 }
 

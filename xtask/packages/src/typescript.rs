@@ -2,11 +2,12 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
+use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope};
 
 use super::python::WIDTH;
 use super::shared::{
-    File, capitalize, do_actions, fault, is_action, is_alias, keywords_in, props, sentence, wrapped,
+    File, capitalize, do_actions, fault, is_action, is_alias, keywords_in, keywords_with_aliases, props,
+    sentence, wrapped,
 };
 
 const FILE: &str = "packages/javascript/src/generated.ts";
@@ -24,8 +25,8 @@ import { Line, type Many, type Nodes, type Peer, type Scalar, type Time } from "
 const FAULT: &str = r#"
 /** The filters and actions of a request fault. */
 export abstract class RequestWords<Chain, Handle> {
-  protected abstract that(name: string, value: Scalar): Chain;
-  protected abstract act(name: string, value: Scalar): Handle;
+  protected abstract filter(name: string, value: Scalar): Chain;
+  protected abstract inject(name: string, value: Scalar): Handle;
 "#;
 
 /// The class that holds the keywords of one scope.
@@ -51,7 +52,7 @@ fn module() -> String {
         (Scope::PowerLoss, "Kept", "The lines to pass to `powerLoss`, which specify the data that survives."),
         (Scope::Topic, "Placed", "The lines to pass to `createTopic`, which specify the replica placement."),
     ] {
-        let in_scope: Vec<_> = keywords().filter(|keyword| keyword.scope == scope).collect();
+        let in_scope: Vec<_> = keywords_with_aliases().filter(|keyword| keyword.scope == scope).collect();
         Class { name, doc, is_steps: false }.write(&in_scope, &mut out);
     }
     out.push_str(FAULT);
@@ -61,18 +62,18 @@ fn module() -> String {
 }
 
 impl Class {
-    fn write(&self, words: &[&Keyword], out: &mut String) {
-        for keyword in words {
+    fn write(&self, keywords: &[&Keyword], out: &mut String) {
+        for keyword in keywords {
             self.options(keyword, out);
         }
         let _ = write!(out, "\n/** {} */\n", self.doc);
         if self.is_steps {
             let _ = writeln!(out, "export abstract class {}<T> {{", self.name);
-            out.push_str("  protected abstract line(word: string, given: unknown[]): T;\n");
+            out.push_str("  protected abstract line(keyword: string, values: unknown[]): T;\n");
         } else {
             let _ = writeln!(out, "export class {} {{", self.name);
         }
-        for keyword in words {
+        for keyword in keywords {
             self.method(keyword, out);
         }
         out.push_str("}\n");
@@ -120,12 +121,13 @@ impl Class {
             parameters.push(format!("options?: {}", self.options_of(keyword)));
             values.push("options".to_owned());
         }
-        let mut rows = vec![prose(keyword.doc)];
+        let mut lines = vec![prose(keyword.doc)];
         let described = keyword.args.iter().filter(|arg| !matches!(arg.kind, Kind::Text | Kind::Name));
-        rows.extend(described.map(|arg| format!("@param {} {}", name(arg.name), prose(arg.kind.describe()))));
+        lines
+            .extend(described.map(|arg| format!("@param {} {}", name(arg.name), prose(arg.kind.describe()))));
         // No blank line before the first method of a class.
         let gap = if out.ends_with(" {\n") { "" } else { "\n" };
-        let _ = writeln!(out, "{gap}{}", comment(&rows, "  "));
+        let _ = writeln!(out, "{gap}{}", comment(&lines, "  "));
         let (modifier, result, call) =
             if self.is_steps { ("", "T", "this.line") } else { ("static ", "Line", "Line.of") };
         let mut head = format!("  {modifier}{}({}): {result} {{", name(keyword.name), parameters.join(", "));
@@ -182,20 +184,20 @@ fn argument(arg: &Arg) -> (String, String) {
 }
 
 /// Formats a doc comment from a summary and further lines.
-fn comment(rows: &[String], indent: &str) -> String {
-    let mut rows: Vec<_> = rows.iter().map(|row| prose(row)).collect();
-    if is_alias(&rows[0]) {
-        rows.push("@hidden".to_owned());
+fn comment(lines: &[String], indent: &str) -> String {
+    let mut lines: Vec<_> = lines.iter().map(|line| prose(line)).collect();
+    if is_alias(&lines[0]) {
+        lines.push("@hidden".to_owned());
     }
-    let one = format!("{indent}/** {} */", rows[0]);
-    if rows.len() == 1 && one.len() <= WIDTH {
+    let one = format!("{indent}/** {} */", lines[0]);
+    if lines.len() == 1 && one.len() <= WIDTH {
         return one;
     }
     let inner = format!("{indent} * ");
-    let mut out = format!("{indent}/**\n{}", wrapped(&rows[0], &inner, WIDTH));
-    for (at, row) in rows.iter().enumerate().skip(1) {
+    let mut out = format!("{indent}/**\n{}", wrapped(&lines[0], &inner, WIDTH));
+    for (at, line) in lines.iter().enumerate().skip(1) {
         let gap = if at == 1 { format!("\n{indent} *") } else { String::new() };
-        let _ = write!(out, "{gap}\n{}", wrapped(row, &inner, WIDTH));
+        let _ = write!(out, "{gap}\n{}", wrapped(line, &inner, WIDTH));
     }
     out + &format!("\n{indent} */")
 }
@@ -210,23 +212,22 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
     match prop.name {
         "do" => {
             for (value, doc) in do_actions() {
-                add(&name(value), "", &sentence(doc), "Handle", &format!("act(\"do\", \"{value}\")"));
+                add(&name(value), "", &sentence(doc), "Handle", &format!("inject(\"do\", \"{value}\")"));
             }
         }
         "of" => {
-            let call = "that(\"of\", `${topic}-${partition}`)";
+            let call = "filter(\"of\", `${topic}-${partition}`)";
             add("partition", "topic: string, partition: number", &sentence(prop.doc), "Chain", call);
         }
         "may-not-fire" => {
             let doc = "Allow the fault to never fire without failing the test.";
-            add(&method_name, "", doc, "Chain", "that(\"may-not-fire\", true)");
+            add(&method_name, "", doc, "Chain", "filter(\"may-not-fire\", true)");
         }
         _ => {
-            let method = if prop.name == "answer" { "error" } else { &*method_name };
             let parameter = if prop.name == "from" { "Peer" } else { kind(prop.kind) };
-            let (result, call) = if is_action(prop) { ("Handle", "act") } else { ("Chain", "that") };
+            let (result, call) = if is_action(prop) { ("Handle", "inject") } else { ("Chain", "filter") };
             let call = format!("{call}(\"{}\", value)", prop.name);
-            add(method, &format!("value: {parameter}"), &sentence(prop.doc), result, &call);
+            add(&method_name, &format!("value: {parameter}"), &sentence(prop.doc), result, &call);
         }
     }
 }

@@ -68,4 +68,14 @@ impl Clock<'_> {
     pub fn advance(&self, by: Duration) {
         self.server.advance_clock(by);
     }
+
+    /// Like [`Clock::advance`], but calls `should_continue` with the cluster time that has passed so
+    /// far, at least once for each second that cannot be skipped. Stops if it returns `false`.
+    ///
+    /// Use it to show progress or to set a timeout when the cluster is not idle, for example while
+    /// a fault affects the traffic between brokers.
+    pub fn advance_while(&self, by: Duration, mut should_continue: impl FnMut(Duration) -> bool) {
+        let start = self.elapsed();
+        self.server.advance_clock_while(by, || should_continue(self.elapsed().saturating_sub(start)));
+    }
 }

@@ -21,6 +21,9 @@ use crate::requests::Timing;
 
 /// The shortest idle period that is skipped.
 const MIN_SKIP: Duration = Duration::from_secs(1);
+/// The shortest idle period that is skipped while a fault is armed. Recordings of earlier releases
+/// pass such time in steps of about a second without skipping, and must replay that way.
+const MIN_SKIP_WITH_FAULTS: Duration = Duration::from_secs(3);
 /// The time to wait before checking for an idle period again after none was found.
 const RECHECK_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -68,8 +71,8 @@ fn nanos(duration: Duration) -> u64 {
 
 impl World {
     /// Returns the end of the idle period that starts now, at most `end`. The cluster is not idle
-    /// while a message is in transit, a fault is armed, a node's monotonic clock differs from world
-    /// time, or a link has jitter.
+    /// while a message is in transit, a fault could fire on the periodic traffic, a node's monotonic
+    /// clock differs from world time, or a link has jitter.
     pub fn idle_until(&self, end: Timestamp) -> Timestamp {
         self.find_idle(end).map_or(self.now, |(until, _)| until)
     }
@@ -121,8 +124,17 @@ impl World {
 
     /// Returns the end of the idle period that starts now, and its cycles.
     fn find_idle(&self, end: Timestamp) -> Option<(Timestamp, Vec<Cycle>)> {
+        let has_faults = self.faults.registry.armed().next().is_some();
+        let earliest = if has_faults { self.now + MIN_SKIP_WITH_FAULTS } else { self.now };
+        if end < earliest {
+            return None;
+        }
+        self.find_idle_of_any_length(end).filter(|(until, _)| *until >= earliest)
+    }
+
+    fn find_idle_of_any_length(&self, end: Timestamp) -> Option<(Timestamp, Vec<Cycle>)> {
         let undisturbed = self.stall.is_none()
-            && self.faults.registry.armed().next().is_none()
+            && !self.faults_affect_idle_nodes()
             && self
                 .slots
                 .iter()
@@ -166,7 +178,8 @@ impl World {
         cycles.is_empty().then_some((until, cycles))
     }
 
-    /// Returns the fetch cycles that are idle at both ends, or `None` if a link has jitter.
+    /// Returns the fetch cycles that are idle at both ends, or `None` if one of them has jitter or
+    /// is affected by a fault.
     fn fetch_cycles(
         &self,
         traffic: &SortedMap<NodeId, IdleTraffic>,
@@ -179,6 +192,9 @@ impl World {
             let at = traffic.get(&fetch.to);
             let parked = at.and_then(|at| at.parked.iter().find(|p| (p.from, p.call) == (from, fetch.call)));
             let Some(parked) = parked else { continue };
+            if self.faults_affect_cycle(ApiKey::Fetch, from, fetch.to) {
+                return None;
+            }
             let period = fetch.wait + self.network.round_trip(from, fetch.to)?;
             peers.entry(from).or_default().fetches.insert(fetch.call);
             peers.entry(fetch.to).or_default().parked.insert((from, fetch.call));
@@ -199,6 +215,9 @@ impl World {
             let Some(Node::Controller(controller)) = controller else { continue };
             if !controller.is_idle_heartbeat(broker, &heartbeat) {
                 continue;
+            }
+            if self.faults_affect_cycle(ApiKey::BrokerHeartbeat, broker, heartbeat.controller) {
+                return None;
             }
             let period = heartbeat.interval + self.network.round_trip(broker, heartbeat.controller)?;
             peers.entry(broker).or_default().heartbeat = true;

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_common::{ConnectionId, NodeId, Rng, Timestamp, TraceKind, WallTime};
+use klamm_common::breakpoint::PausePoint;
+use klamm_common::{ConnectionId, NodeId, Rng, Timestamp, TopicPartition, TraceKind, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
@@ -13,7 +14,11 @@ use klamm_wire::messages::{
     ResponseKind, TopicName,
 };
 use klamm_wire::record::builder::BatchBuilder;
-use klamm_wire::{ApiKey, Request, Response};
+use klamm_wire::{ApiKey, Request, Response, StrBytes};
+use klamm_world::fault::{
+    Breakpoint, ClusterFault, DiskFault, DiskOperation, DiskScope, Fate, Fault, Keep, Link, NetworkFault,
+    NodeFault, Peer, RequestAction, RequestMatch,
+};
 use klamm_world::{
     BrokerSpec, ClientRequest, Command, Input, LinkSettings, Output, Snapshot, World, WorldSettings,
 };
@@ -366,6 +371,100 @@ fn skipping_idle_time_matches_processing_every_event() {
         2 * skipping_clusters >= seeds.len(),
         "only {skipping_clusters} clusters skipped more than a minute"
     );
+}
+
+/// Returns faults that cannot fire on idle traffic.
+fn faults_that_spare_idle_traffic(topic: &str) -> Vec<Fault> {
+    let topic = StrBytes::from_string(topic.to_owned());
+    let partition = TopicPartition::new(topic.clone(), 0);
+    let (node, scope) = (NodeId(1), DiskScope::Partition(partition.clone()));
+    let clients = Link::between(Peer::Clients, node);
+    let request = |on: RequestMatch| Fault::Request(on.then(RequestAction::DropAnswer));
+    vec![
+        request(RequestMatch::api(ApiKey::Produce).nth(1)),
+        request(RequestMatch::api(ApiKey::Fetch).from_clients().topic(topic)),
+        request(RequestMatch::any().client_id("billing")),
+        request(RequestMatch::api(ApiKey::Fetch).topic("absent")),
+        Fault::Network(NetworkFault::cut(clients)),
+        Fault::Network(NetworkFault::Jitter { link: clients, up_to: SECOND }),
+        Fault::Network(NetworkFault::Partition {
+            groups: vec![vec![Peer::Clients], vec![Peer::Anyone]],
+            fate: Fate::Lost,
+        }),
+        Fault::Cluster(ClusterFault::HoldIsr { partition }),
+        Fault::Breakpoint(Breakpoint::at(PausePoint::FollowerFetchAnswerInFlight)),
+        Fault::Breakpoint(Breakpoint::at(PausePoint::CoordinatorLoading)),
+        Fault::Node { node, fault: NodeFault::WallClock { millis: 5_000 } },
+        Fault::Disk {
+            node,
+            fault: DiskFault::AtPowerLoss { scope: DiskScope::Everything, keep: Keep::Nothing },
+        },
+        Fault::Disk { node, fault: DiskFault::Full { scope: scope.clone(), after_bytes: 1 << 20 } },
+        Fault::Disk { node, fault: DiskFault::Slow { scope, on: DiskOperation::Read, by: SECOND / 1_000 } },
+    ]
+}
+
+/// Returns faults that count idle traffic, or fire on it.
+fn faults_on_idle_traffic() -> Vec<Fault> {
+    let node = NodeId(1);
+    let request = |on: RequestMatch| Fault::Request(on.then(RequestAction::DelayAnswer(SECOND / 10)));
+    vec![
+        request(RequestMatch::api(ApiKey::BrokerHeartbeat).nth(40)),
+        request(RequestMatch::api(ApiKey::Fetch).nth(300)),
+        request(RequestMatch::api(ApiKey::Fetch).topic("t0").nth(100)),
+        request(RequestMatch::any().from_node(node).nth(1)),
+        Fault::Network(NetworkFault::Latency { link: Link::one_way(Peer::Anyone, node), by: SECOND / 100 }),
+        Fault::Node { node, fault: NodeFault::Slow { by: SECOND / 10_000 } },
+    ]
+}
+
+#[test]
+fn skipping_idle_time_with_an_armed_fault_matches_processing_every_event() {
+    let faults = [faults_that_spare_idle_traffic("t0"), faults_on_idle_traffic()].concat();
+    for seed in seeds(0..faults.len() as u64) {
+        let (mut cluster, _) = random_cluster(seed);
+        let start = cluster.world.now();
+        let fault = faults[seed as usize % faults.len()].clone();
+        if !cluster.world.is_up(NodeId(1)) {
+            cluster.input(Input::Command(Command::Start(NodeId(1))));
+        }
+        cluster.world.inject(start, fault, &mut Vec::new()).unwrap();
+        let from = cluster.world.trace().recorded();
+        let (mut stepped, mut short) = (cluster.world.fork().unwrap(), cluster.world.fork().unwrap());
+        let end = start + 200 * SECOND;
+        stepped.run_until(end, |_, _| ());
+        short.handle(end, Input::Pass { from: start }, &mut Vec::new());
+        compare(seed, &stepped, &short, from);
+        assert_eq!(stepped.faults(), short.faults(), "KLAMM_SEED={seed}");
+    }
+}
+
+#[test]
+fn fault_that_cannot_match_idle_traffic_does_not_prevent_skipping() {
+    let cluster = idle_week_cluster();
+    for fault in faults_that_spare_idle_traffic("aged") {
+        let mut world = cluster.world.fork().unwrap();
+        let start = world.now();
+        world.inject(start, fault.clone(), &mut Vec::new()).unwrap();
+        let messages = world.messages();
+        world.handle(start + 3_600 * SECOND, Input::Pass { from: start }, &mut Vec::new());
+        let sent = world.messages() - messages;
+        assert!(sent < 500, "{sent} messages were sent in an idle hour with the fault {fault}");
+    }
+}
+
+/// Recordings of earlier releases contain such steps, and their digests have no skips.
+#[test]
+fn one_second_steps_are_not_skipped_while_a_fault_is_armed() {
+    let mut world = idle_week_cluster().world;
+    let fault = RequestMatch::api(ApiKey::Produce).then(RequestAction::Drop);
+    world.inject(world.now(), fault, &mut Vec::new()).unwrap();
+    let from = world.trace().recorded();
+    for _ in 0..20 {
+        let start = world.now();
+        world.handle(start + SECOND + SECOND / 100, Input::Pass { from: start }, &mut Vec::new());
+    }
+    assert_eq!(skipped(&world, from), Duration::ZERO);
 }
 
 fn idle_week_cluster() -> Cluster {

@@ -31,6 +31,23 @@ fn paused_clock_delays_long_poll_until_advanced() {
 }
 
 #[test]
+fn advance_reports_progress_and_can_be_stopped() {
+    let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
+    // This fault counts every heartbeat, so no time can be skipped.
+    cluster.faults().on(ApiKey::BrokerHeartbeat).nth(1_000_000).drop_request().unwrap();
+    let clock = cluster.clock();
+    clock.pause();
+    let before = clock.elapsed();
+    let mut reported = Vec::new();
+    clock.advance_while(1_000 * HOUR, |done| {
+        reported.push(done.as_secs());
+        done.as_secs() < 3
+    });
+    assert_eq!(reported, [0, 1, 2, 3]);
+    assert_eq!(clock.elapsed() - before, Duration::from_secs(3));
+}
+
+#[test]
 fn cluster_is_healthy_after_advancing_an_hour() {
     let cluster = Cluster::builder().topic("t", 3, 3).start_blocking().unwrap();
     cluster.clock().advance(HOUR);

@@ -70,7 +70,7 @@ pub enum Passage {
 }
 
 impl Peer {
-    fn matches(self, node: NodeId) -> bool {
+    pub(crate) fn matches(self, node: NodeId) -> bool {
         match self {
             Self::Node(id) => id == node,
             Self::Client(id) => node_of(id) == node,

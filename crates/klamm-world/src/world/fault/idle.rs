@@ -1,0 +1,73 @@
+//! Decides whether armed faults could fire on traffic that is skipped as idle.
+
+use klamm_common::{NodeId, ReplyTo};
+use klamm_metadata::METADATA_TOPIC;
+use klamm_wire::ApiKey;
+
+use crate::fault::armed::RequestRule;
+use crate::fault::{Asked, DiskFault, DiskScope, Fault, NetworkFault, NodeFault};
+use crate::world::World;
+
+impl World {
+    /// Returns `true` if a fault could fire on a node's steps or on the files that its periodic
+    /// tasks access while there is nothing to do.
+    pub(in crate::world) fn faults_affect_idle_nodes(&self) -> bool {
+        self.faults.registry.armed().any(|(_, fault)| match fault {
+            Fault::Node { fault, .. } => matches!(fault, NodeFault::Slow { .. }),
+            Fault::Disk { fault, .. } => match fault {
+                DiskFault::Full { scope, .. }
+                | DiskFault::Error { scope, .. }
+                | DiskFault::Slow { scope, .. }
+                | DiskFault::LostDirectory { scope } => !matches!(scope, DiskScope::Partition(_)),
+                DiskFault::AtPowerLoss { .. } | DiskFault::BitRot { .. } => false,
+            },
+            Fault::Request(_) | Fault::Network(_) | Fault::Cluster(_) | Fault::Breakpoint(_) => false,
+        })
+    }
+
+    /// Returns `true` if a fault could count or fire on the periodic `api` requests that `from`
+    /// sends to `to`, or on their responses.
+    pub(in crate::world) fn faults_affect_cycle(&self, api: ApiKey, from: NodeId, to: NodeId) -> bool {
+        let has_pending_response_fault = self.faults.responses.iter().any(|(caller, pending)| {
+            (pending.api, pending.node) == (api, to)
+                && matches!(caller, ReplyTo::Node { node, .. } if *node == from)
+        });
+        has_pending_response_fault
+            || self.faults.requests.iter().any(|rule| self.rule_matches_cycle(rule, api, from, to))
+            || self.faults.registry.armed().any(|(_, fault)| match fault {
+                Fault::Network(fault) => affects_link(fault, from, to),
+                _ => false,
+            })
+    }
+
+    fn rule_matches_cycle(&self, rule: &RequestRule, api: ApiKey, from: NodeId, to: NodeId) -> bool {
+        // A rule that matches responses fires only on those with records.
+        if rule.is_exhausted() || rule.extra_filter.matches_responses() {
+            return false;
+        }
+        let request = Asked { api: Some(api), client_id: None, connection: None, from: Some(from), to };
+        let may_include_topic = match &rule.on.topic {
+            _ if !rule.on.names_topics() => true,
+            _ if api != ApiKey::Fetch => false,
+            Some(topic) if self.settings.controllers.contains(&to) => topic.as_str() == METADATA_TOPIC,
+            Some(topic) => self.metadata().is_none_or(|image| image.topics.id(topic).is_some()),
+            None => true,
+        };
+        may_include_topic && rule.on.fits(&request)
+    }
+}
+
+/// Returns `true` if a network fault applies to messages between two nodes, in either direction.
+fn affects_link(fault: &NetworkFault, a: NodeId, b: NodeId) -> bool {
+    match fault {
+        NetworkFault::Cut { link, .. }
+        | NetworkFault::Latency { link, .. }
+        | NetworkFault::Jitter { link, .. }
+        | NetworkFault::Bandwidth { link, .. }
+        | NetworkFault::Reset { link } => link.joins(a, b),
+        NetworkFault::Partition { groups, .. } => {
+            let group = |node| groups.iter().position(|group| group.iter().any(|peer| peer.matches(node)));
+            group(a).zip(group(b)).is_some_and(|(a, b)| a != b)
+        }
+    }
+}

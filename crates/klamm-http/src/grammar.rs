@@ -90,7 +90,12 @@ fn line_schema(keyword: &Keyword) -> Value {
         // Kafka config names, such as `retention.ms`.
         props["patternProperties"] = json!({ r"\.": schema_ref(&kind_name(Kind::Any)) });
     }
-    let mut fields = json!({ "word": { "const": keyword.name }, "args": args, "props": props });
+    let mut fields = json!({
+        "keyword": { "const": keyword.name },
+        "word": { "const": keyword.name, "deprecated": true, "description": "The old name of `keyword`." },
+        "args": args,
+        "props": props,
+    });
     let block = keyword.block.and_then(|scope| SCOPES.iter().find(|(known, ..)| *known == scope));
     if let Some((_, any, _)) = block {
         fields["block"] =
@@ -101,7 +106,8 @@ fn line_schema(keyword: &Keyword) -> Value {
         "title": keyword.name,
         "description": format!("{}\n\nExample:\n\n    {}", keyword.doc, keyword.example.replace('\n', "\n    ")),
         "properties": fields,
-        "required": if min_items > 0 { vec!["word", "args"] } else { vec!["word"] },
+        "required": if min_items > 0 { vec!["args"] } else { Vec::new() },
+        "oneOf": [{ "required": ["keyword"] }, { "required": ["word"] }],
         "additionalProperties": false,
     })
 }

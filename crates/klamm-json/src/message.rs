@@ -19,26 +19,39 @@ pub struct Message {
     client: Option<String>,
     /// The Kafka API name, such as `Fetch`.
     api: &'static str,
-    says: MessageKind,
+    kind: MessageKind,
+    /// The old name of `kind`, in which a response is `answer`.
+    says: OldMessageKind,
     sent_ms: f64,
     /// The arrival time in milliseconds, or null if the message does not arrive.
     arrives_ms: Option<f64>,
+    delivery: Delivery,
+    /// The old name of `delivery`.
     fate: Delivery,
 }
 
 /// The kind of a message.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[schemars(rename = "MessageSays")]
 enum MessageKind {
     Request,
-    Answer,
+    Response,
     /// The receiver sees a connection failure.
     Failure,
 }
 
-/// The delivery outcome of a message.
+/// The old values of a message's kind.
 #[derive(Debug, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[schemars(rename = "MessageSays")]
+enum OldMessageKind {
+    Request,
+    Answer,
+    Failure,
+}
+
+/// The delivery outcome of a message.
+#[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "MessageFate")]
 enum Delivery {
@@ -55,23 +68,27 @@ pub fn messages(flights: &[CapturedMessage], start: Timestamp) -> Vec<Message> {
 
 fn message(flight: &CapturedMessage, start: Timestamp) -> Message {
     let ms = |time: Duration| time.as_secs_f64() * 1e3;
+    let (kind, says) = match flight.says {
+        MessageSummary::Request => (MessageKind::Request, OldMessageKind::Request),
+        MessageSummary::Response => (MessageKind::Response, OldMessageKind::Answer),
+        MessageSummary::Failure => (MessageKind::Failure, OldMessageKind::Failure),
+    };
+    let delivery = match flight.arrives {
+        Ok(_) => Delivery::Arrives,
+        Err(Fate::Held) => Delivery::Held,
+        Err(Fate::Lost) => Delivery::Lost,
+    };
     Message {
         from: node_id(flight.from),
         to: node_id(flight.to),
         client: flight.client.as_deref().map(str::to_owned),
         api: flight.api,
-        says: match flight.says {
-            MessageSummary::Request => MessageKind::Request,
-            MessageSummary::Response => MessageKind::Answer,
-            MessageSummary::Failure => MessageKind::Failure,
-        },
+        kind,
+        says,
         sent_ms: ms(flight.sent.since(start)),
         arrives_ms: flight.arrives.ok().map(|at| ms(at.since(start))),
-        fate: match flight.arrives {
-            Ok(_) => Delivery::Arrives,
-            Err(Fate::Held) => Delivery::Held,
-            Err(Fate::Lost) => Delivery::Lost,
-        },
+        delivery,
+        fate: delivery,
     }
 }
 

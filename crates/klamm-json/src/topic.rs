@@ -33,6 +33,8 @@ pub struct Partition {
     /// The leader's high watermark, or null if there is no leader.
     high_watermark: Option<i64>,
     /// The leader's log end offset, or null if there is no leader.
+    log_end_offset: Option<i64>,
+    /// The old name of `log_end_offset`.
     log_end: Option<i64>,
     /// The log of each replica whose broker is running.
     logs: Vec<Log>,
@@ -44,7 +46,11 @@ struct Log {
     /// The node id of the replica's broker.
     broker: i32,
     leader_epoch: i32,
+    log_start_offset: i64,
+    log_end_offset: i64,
+    /// The old name of `log_start_offset`.
     log_start: i64,
+    /// The old name of `log_end_offset`.
     log_end: i64,
     high_watermark: i64,
     last_stable_offset: i64,
@@ -60,6 +66,8 @@ impl Partition {
         let log = |(broker, log): (&NodeId, &ReplicaStatus)| Log {
             broker: broker.0,
             leader_epoch: log.leader_epoch,
+            log_start_offset: log.log_start,
+            log_end_offset: log.log_end,
             log_start: log.log_start,
             log_end: log.log_end,
             high_watermark: log.high_watermark,
@@ -75,6 +83,7 @@ impl Partition {
             isr: ids(&status.isr),
             elr: ids(&status.elr),
             high_watermark: status.high_watermark(),
+            log_end_offset: status.log_end(),
             log_end: status.log_end(),
             logs: status.logs.iter().map(log).collect(),
         }

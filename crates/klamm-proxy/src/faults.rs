@@ -256,6 +256,6 @@ pub(crate) fn validate_fault(fault: &Fault, brokers: &[NodeId]) -> Result<(), Fa
                 _ => invalid(format!("{link} does not pass through this proxy; {PROXY_LIMITS}")),
             }
         }
-        _ => invalid(format!("`{fault}` requires klamm's own brokers; {PROXY_LIMITS}")),
+        _ => invalid(format!("`{}` requires klamm's own brokers; {PROXY_LIMITS}", fault.describe())),
     }
 }

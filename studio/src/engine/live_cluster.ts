@@ -37,7 +37,7 @@ export class LiveCluster implements Source {
     while (!signal.aborted) {
       let found = false;
       try {
-        const response = await fetch("/v1/rows?follow=true&messages=true", { signal });
+        const response = await fetch("/v1/timeline?follow=true&messages=true", { signal });
         if (!response.ok || !response.body) throw await responseError(response);
         for await (const line of lines(response.body)) {
           const { messages, ...row }: Row & { messages: Message[] } = JSON.parse(line);
@@ -69,7 +69,7 @@ export class LiveCluster implements Source {
     const failure = isClientError ? undefined : last?.failures[0];
     if (failure) throw new Error(`${failure.what}: expected ${failure.expected}, got ${failure.actual}`);
     // The entries returned for steps contain no records.
-    const { state, at_ms }: Row = JSON.parse(await text("/v1/rows"));
+    const { state, at_ms }: Row = JSON.parse(await text("/v1/timeline"));
     for (const row of steps) this.#add({ ...row, at_ms, state, held: true, failures: [], trace: [] });
     return { ...(followed(studio, this, { rows: this.#rows, error: null }) ?? studio), at: this.#rows.length - 1 };
   }

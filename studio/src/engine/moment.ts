@@ -10,11 +10,11 @@ export interface Message {
   /** The Kafka API name, such as `Fetch`. */
   api: string;
   /** `failure` means that the connection was found to be broken. */
-  says: "request" | "answer" | "failure";
+  kind: "request" | "response" | "failure";
   sent_ms: number;
   arrives_ms: number | null;
   /** A held message is sent again when its fault is healed. */
-  fate: "arrives" | "held" | "lost";
+  delivery: "arrives" | "held" | "lost";
 }
 
 /** A metric under its Kafka name, with its cluster-wide value. */

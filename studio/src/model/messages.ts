@@ -18,8 +18,8 @@ export interface Flight {
   from: string;
   to: string;
   api: string;
-  says: Message["says"];
-  fate: Message["fate"];
+  kind: Message["kind"];
+  delivery: Message["delivery"];
   count: number;
   /** The departure and arrival times, in animation milliseconds. */
   leaves: number;
@@ -47,7 +47,7 @@ export function animation(messages: Message[]): MessageAnimation {
   }
 }
 
-const kind = ({ from, to, client, api, says, fate }: Message) => [from, to, client, api, says, fate].join("\n");
+const groupKey = ({ from, to, client, api, kind, delivery }: Message) => [from, to, client, api, kind, delivery].join("\n");
 
 /**
  * Keeps the first few messages of each kind, because heartbeats and empty fetches repeat
@@ -56,8 +56,8 @@ const kind = ({ from, to, client, api, says, fate }: Message) => [from, to, clie
 function limitRepeats(messages: Message[], repeats: number): Message[] {
   const seen = new Map<string, number>();
   return messages.filter((message) => {
-    const count = (seen.get(kind(message)) ?? 0) + 1;
-    seen.set(kind(message), count);
+    const count = (seen.get(groupKey(message)) ?? 0) + 1;
+    seen.set(groupKey(message), count);
     return count <= repeats;
   });
 }
@@ -79,7 +79,7 @@ function schedule(messages: Message[]): MessageAnimation {
   const clock: MessageAnimation["clock"] = [];
   let [now, earlier, latest] = [0, 0, 0];
   for (const { message, leaves, cluster } of inOrder(messages)) {
-    const { from, to, client, fate } = messages[message] as Message;
+    const { from, to, client, delivery } = messages[message] as Message;
     const time = times[message] as (typeof times)[number];
     if (cluster > now || !clock.length) {
       earlier = latest + (clock.length ? PAUSE * Math.log10(1 + cluster - now) : 0);
@@ -95,7 +95,7 @@ function schedule(messages: Message[]): MessageAnimation {
     const animation = leaves ? time.leaves : time.arrives;
     latest = Math.max(latest, animation);
     clock.push({ animation, cluster });
-    if (fate !== "arrives") latest = Math.max(latest, time.arrives);
+    if (delivery !== "arrives") latest = Math.max(latest, time.arrives);
   }
   clock.sort((one, other) => one.animation - other.animation || one.cluster - other.cluster);
   return { flights: mergeFlights(messages, times), length: latest, clock };
@@ -118,19 +118,19 @@ function mergeFlights(messages: Message[], times: { leaves: number; arrives: num
   const flights = new Map<string, Flight>();
   for (const [index, message] of messages.entries()) {
     const { leaves, arrives } = times[index] ?? { leaves: 0, arrives: 0 };
-    const key = `${kind(message)}\n${leaves}`;
+    const key = `${groupKey(message)}\n${leaves}`;
     const same = flights.get(key);
     if (same) {
       same.count += 1;
       continue;
     }
-    const { from, to, client, api, says, fate } = message;
+    const { from, to, client, api, kind, delivery } = message;
     flights.set(key, {
       from: endpointKey(from, client),
       to: endpointKey(to, client),
       api,
-      says,
-      fate,
+      kind,
+      delivery,
       count: 1,
       leaves,
       arrives,
@@ -162,8 +162,8 @@ export interface MessageSummary {
   from: string;
   to: string;
   api: string;
-  says: Message["says"];
-  fate: Message["fate"];
+  kind: Message["kind"];
+  delivery: Message["delivery"];
   count: number;
   first_ms: number;
 }
@@ -172,18 +172,18 @@ export interface MessageSummary {
 export function summarize(messages: Message[]): MessageSummary[] {
   const found = new Map<string, MessageSummary>();
   for (const message of messages) {
-    const known = found.get(kind(message));
+    const known = found.get(groupKey(message));
     if (known) {
       known.count += 1;
       continue;
     }
-    const { from, to, client, api, says, fate, sent_ms: first_ms } = message;
-    found.set(kind(message), {
+    const { from, to, client, api, kind, delivery, sent_ms: first_ms } = message;
+    found.set(groupKey(message), {
       from: endpointKey(from, client),
       to: endpointKey(to, client),
       api,
-      says,
-      fate,
+      kind,
+      delivery,
       count: 1,
       first_ms,
     });

@@ -95,7 +95,7 @@ function List({ messages, names }: Pick<Props, "messages" | "names">) {
       <summary>{messages.length === 1 ? "1 message" : `${messages.length} messages`}</summary>
       <ol class="talks">
         {all.map((talk) => (
-          <li key={`${talk.from} ${talk.to} ${talk.api} ${talk.says} ${talk.fate}`} class={talk.fate}>
+          <li key={`${talk.from} ${talk.to} ${talk.api} ${talk.kind} ${talk.delivery}`} class={talk.delivery}>
             <small>{time(talk.first_ms)}</small> {describe(talk, names)}
           </li>
         ))}
@@ -104,10 +104,10 @@ function List({ messages, names }: Pick<Props, "messages" | "names">) {
   );
 }
 
-const SAYS = { request: "request", answer: "response", failure: "broken connection" };
+const KIND_LABELS = { request: "request", response: "response", failure: "broken connection" };
 
-function describe({ from, to, api, says, fate, count }: MessageSummary, names: Props["names"]): string {
+function describe({ from, to, api, kind, delivery, count }: MessageSummary, names: Props["names"]): string {
   const name = (place: string) => names.get(place) ?? place;
   const times = count > 1 ? `, ${count} times` : "";
-  return `${name(from)} → ${name(to)}: ${api} ${SAYS[says]}${times}${fate === "arrives" ? "" : `, ${fate}`}`;
+  return `${name(from)} → ${name(to)}: ${api} ${KIND_LABELS[kind]}${times}${delivery === "arrives" ? "" : `, ${delivery}`}`;
 }

@@ -65,7 +65,7 @@ interface Sign extends Mark {
 export function Wires({ layout, animation, at, cuts }: Props) {
   // Held and lost messages stay where they stopped.
   const seen = animation.flights.filter(
-    ({ leaves, arrives, fate }) => leaves <= at && (at < arrives || fate !== "arrives"),
+    ({ leaves, arrives, delivery }) => leaves <= at && (at < arrives || delivery !== "arrives"),
   );
   const signs = [
     ...cuts.flatMap((cut) => cutSign(layout, cut)),
@@ -103,24 +103,24 @@ function cutSign(layout: Layout, { from, to, one_way }: Cut): Sign[] {
 }
 
 function message(layout: Layout, flight: Flight, now: number): Sign[] {
-  const { from, to, api, says, fate, count, leaves, arrives } = flight;
+  const { from, to, api, kind, delivery, count, leaves, arrives } = flight;
   const curve = wire(layout, from, to);
   if (!curve) return [];
   const part = Math.min(1, (now - leaves) / (arrives - leaves || 1));
-  const at = along(curve, fate === "arrives" ? part : part * STOP);
-  const stopped = fate !== "arrives" && part === 1 ? fate : null;
+  const at = along(curve, delivery === "arrives" ? part : part * STOP);
+  const stopped = delivery !== "arrives" && part === 1 ? delivery : null;
   const text = [api, count > 1 && `×${count}`, stopped].filter(Boolean).join(" ");
-  const shape = stopped ?? says;
-  return [{ key: `${from} ${to} ${api} ${says} ${leaves}`, kind: `message ${shape}`, curve, at, shape, text }];
+  const shape = stopped ?? kind;
+  return [{ key: `${from} ${to} ${api} ${kind} ${leaves}`, kind: `message ${shape}`, curve, at, shape, text }];
 }
 
 /** Merges held or lost messages that stopped at the same position. */
 function stacked(flights: Flight[]): Flight[] {
   const found = new Map<string, Flight>();
-  const flying = flights.filter(({ fate }) => fate === "arrives");
+  const flying = flights.filter(({ delivery }) => delivery === "arrives");
   for (const flight of flights) {
-    if (flight.fate === "arrives") continue;
-    const key = `${flight.from} ${flight.to} ${flight.fate}`;
+    if (flight.delivery === "arrives") continue;
+    const key = `${flight.from} ${flight.to} ${flight.delivery}`;
     const other = found.get(key);
     const api = other && !other.api.split(", ").includes(flight.api) ? `${other.api}, ${flight.api}` : flight.api;
     found.set(key, other ? { ...other, api, count: other.count + flight.count } : flight);
@@ -131,7 +131,7 @@ function stacked(flights: Flight[]): Flight[] {
 /** The symbol shapes, centered on the origin. No symbol is distinguished by color alone. */
 const SIGNS = {
   request: "M-5 0a5 5 0 1 0 10 0a5 5 0 1 0 -10 0",
-  answer: "M-4 0a4 4 0 1 0 8 0a4 4 0 1 0 -8 0",
+  response: "M-4 0a4 4 0 1 0 8 0a4 4 0 1 0 -8 0",
   failure: "M0 -6L6 0L0 6L-6 0Z",
   held: "M-3 -6V6M3 -6V6",
   lost: "M-5 -5L5 5M5 -5L-5 5",

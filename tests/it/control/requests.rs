@@ -43,6 +43,21 @@ fn node_lifecycle_endpoints_change_node_state() {
 }
 
 #[test]
+fn silent_power_loss_ends_however_the_node_is_started() {
+    let api = Api::start(&[]);
+    let is_silent = || api.get("/v1/faults").as_array().unwrap().iter().any(|fault| fault["armed"] == true);
+    let run = |steps: &str| api.request("POST /v1/steps", &json!({ "steps": steps }));
+    assert_eq!(api.post("/v1/nodes/1/silent-power-loss")["state"], "down");
+    assert!(is_silent());
+    run("start 1");
+    assert!(!is_silent());
+    run("power-loss 1 silent=#true");
+    assert!(is_silent());
+    assert_eq!(api.post("/v1/nodes/1/start")["up"], true);
+    assert!(!is_silent());
+}
+
+#[test]
 fn topics_are_created_described_and_deleted() {
     let api = Api::start(&[]);
     let new = json!({ "name": "a b", "partitions": 2, "replication_factor": 2, "configs": { "retention.ms": "60000" } });
@@ -113,6 +128,66 @@ fn clock_can_be_paused_advanced_and_scaled() {
         (elapsed(&api.get("/v1/clock")) > elapsed(&advanced) + 60_000.0).then_some(())
     });
     assert!(late.is_some(), "a minute passes in 60 ms");
+}
+
+#[test]
+fn long_advance_logs_progress_and_is_cancelled_by_disconnect_or_signal() {
+    let api = Api::start(&[]);
+    api.post("/v1/clock/pause");
+    // This fault counts every heartbeat, so no time can be skipped.
+    api.request_ok("POST /v1/faults", &json!({ "step": "fault BrokerHeartbeat nth=1000000000 do=drop" }));
+    let elapsed = || api.get("/v1/clock")["elapsed_ms"].as_f64().unwrap();
+    let advance = || api.start_request("POST /v1/clock/advance", "", br#"{"by": "10000d"}"#);
+    let request = advance();
+    let logged =
+        wait_until(TIMEOUT, || Some(api.serve.log()).filter(|log| log.contains("of 864000000 s done")));
+    assert!(logged.unwrap().contains("heal faults that affect traffic between nodes (armed: 1)"));
+
+    drop(request);
+    let has_stopped = || {
+        let readings: Vec<_> = (0..20).map(|_| elapsed().to_bits()).collect();
+        readings.iter().all(|reading| *reading == readings[0]).then_some(())
+    };
+    assert!(wait_until(TIMEOUT, has_stopped).is_some(), "the advance continues after the disconnect");
+
+    let stopped_at = elapsed();
+    let _request = advance();
+    wait_until(TIMEOUT, || (elapsed() > stopped_at).then_some(())).unwrap();
+    assert!(api.serve.stop().unwrap().success());
+}
+
+#[test]
+fn old_and_standard_names_are_equivalent() {
+    let api = Api::start(&["--topic", "orders:1:3"]);
+    api.post("/v1/clock/pause");
+    assert_eq!(api.text("/v1/rows"), api.text("/v1/timeline"));
+    for name in ["keyword", "word"] {
+        let steps = json!([{ name: "producer", "args": [name] }, { name: "produce", "args": [name, "a"] }]);
+        assert_eq!(api.request_ok("POST /v1/steps", &json!({ "steps": steps }))["passed"], true);
+    }
+    let partition = api.get("/v1/topics/orders/partitions/0");
+    assert_eq!((&partition["log_end_offset"], &partition["log_end"]), (&json!(2), &json!(2)));
+    assert_eq!(partition["logs"][0]["log_start_offset"], 0);
+
+    let injected = |steps: &str| {
+        api.post("/v1/reset");
+        api.run_steps(steps);
+        let faults = api.get("/v1/faults");
+        faults
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|fault| fault["text"].as_str().unwrap().to_owned())
+            .collect::<Vec<_>>()
+    };
+    let old = injected(
+        "jump 2 by=1s\nreset 1 2\nfault Produce answer=NOT_LEADER_OR_FOLLOWER\npower-loss 3 keeps=nothing",
+    );
+    let standard = injected(
+        "clock-jump 2 by=1s\nreset-connections 1 2\nfault Produce error=NOT_LEADER_OR_FOLLOWER\n\
+         power-loss 3 survives=nothing",
+    );
+    assert_eq!((old.len(), &old), (5, &standard));
 }
 
 #[test]

@@ -263,7 +263,7 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
             let kind = if prop.name == "from" { Kind::Acks } else { prop.kind };
             let (typed, value) = typed(kind);
             let call = format!("\"{}\", {}", prop.name, value.replace('$', "value"));
-            method(name, prop.doc, &format!("value {typed}"), is_action(prop), &call);
+            method(&name, prop.doc, &format!("value {typed}"), is_action(prop), &call);
         }
     }
 }

@@ -303,7 +303,7 @@ fn request_fault_builder() -> String {
                 let kind = if prop.name == "from" { Kind::Peer } else { prop.kind };
                 for (typed, value) in types(kind) {
                     let call = format!("\"{}\", {}", prop.name, value.replace('$', "value"));
-                    method(name, &doc, &[(typed, "value", &of)], is_action(prop), &call);
+                    method(&name, &doc, &[(typed, "value", &of)], is_action(prop), &call);
                 }
             }
         }

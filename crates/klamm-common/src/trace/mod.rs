@@ -29,7 +29,7 @@ pub use narrative::{NarrativeEvent, narrate, phrases};
 pub use pattern::TracePattern;
 pub use share::ShareEvent;
 pub use transaction::TransactionEvent;
-pub use wording::standard_wording;
+pub use wording::{injected_fault, standard_wording};
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};

@@ -36,7 +36,7 @@ impl From<FaultStatus> for Fault {
     fn from(status: FaultStatus) -> Self {
         Self {
             id: status.id.0,
-            text: status.fault.to_string(),
+            text: status.fault.describe(),
             armed: status.armed,
             fired: status.fired,
             held: status.held,

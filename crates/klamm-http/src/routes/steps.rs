@@ -44,7 +44,7 @@ impl<'de> Deserialize<'de> for Script {
             lines @ Value::Array(_) => serde_json::from_value(lines).map(Self::Lines),
             line @ Value::Object(_) => serde_json::from_value(line).map(Self::Line),
             _ => Err(Error::custom(
-                "steps must be a string, or objects such as {\"word\": \"crash\", \"args\": [1]}",
+                "steps must be a string, or objects such as {\"keyword\": \"crash\", \"args\": [1]}",
             )),
         };
         script.map_err(Error::custom)
@@ -56,8 +56,8 @@ impl<'de> Deserialize<'de> for Script {
 #[serde(deny_unknown_fields)]
 pub(super) struct Step {
     /// The keyword, such as `crash`, `produce` or `expect`.
-    #[serde(deserialize_with = "word")]
-    word: String,
+    #[serde(alias = "word", deserialize_with = "keyword")]
+    keyword: String,
     /// The positional arguments, in order.
     #[serde(default)]
     args: Vec<Scalar>,
@@ -86,13 +86,13 @@ impl JsonSchema for Step {
 
 /// Deserializes a keyword. Other characters are rejected, because they could turn the line into a
 /// comment when it is rendered as scenario text.
-fn word<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
-    let word = String::deserialize(deserializer)?;
-    if !word.is_empty() && word.chars().all(|c| c.is_ascii_alphabetic() || c == '-') {
-        return Ok(word);
+fn keyword<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    let keyword = String::deserialize(deserializer)?;
+    if !keyword.is_empty() && keyword.chars().all(|c| c.is_ascii_alphabetic() || c == '-') {
+        return Ok(keyword);
     }
     Err(Error::custom(format!(
-        "invalid step keyword {word:?}; expected a keyword such as crash, with its arguments in `args`"
+        "invalid step keyword {keyword:?}; expected a keyword such as crash, with its arguments in `args`"
     )))
 }
 
@@ -134,7 +134,7 @@ impl From<Scalar> for klamm_scenario::Value {
 
 impl From<Step> for Line {
     fn from(step: Step) -> Self {
-        let line = step.args.into_iter().fold(Self::new(step.word), Self::arg);
+        let line = step.args.into_iter().fold(Self::new(step.keyword), Self::arg);
         let line = step.props.into_iter().fold(line, |line, (name, value)| line.prop(name, value));
         step.block.into_iter().map(Self::from).fold(line, Self::child)
     }

@@ -43,7 +43,7 @@ fn line(entry: report::TimelineEntry, network: Option<&mut NetworkCapture>) -> S
 
 pub(super) fn routes() -> Vec<Route> {
     vec![query(
-        ("GET", "/v1/rows"),
+        ("GET", "/v1/timeline"),
         "rows",
         "Returns the cluster's current state, with the latest records of each log, as a timeline \
          entry in the format of a step result. With `follow`, streams another entry whenever a trace \

@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::lifecycle::{get, open, request_json};
 
 const MARKER: &str =
-    "<!-- series: written from the table of metrics; KLAMM_WRITE_DOCS=1 writes them anew -->\n";
+    "<!-- series: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
 
 fn read_reference() -> (PathBuf, String) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/metrics.md");

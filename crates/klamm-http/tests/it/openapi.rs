@@ -38,12 +38,13 @@ fn every_step_keyword_has_a_schema() {
     let schemas = description["components"]["schemas"].as_object().unwrap();
     for word in keywords().filter(|word| word.scope == Scope::Step && word.is_live()) {
         // An expectation may have the same keyword as a step.
-        let mut named = schemas.values().filter(|schema| schema["properties"]["word"]["const"] == word.name);
+        let mut named =
+            schemas.values().filter(|schema| schema["properties"]["keyword"]["const"] == word.name);
         let has_doc = |schema: &Value| schema["description"].as_str().unwrap().starts_with(word.doc);
         assert!(named.any(has_doc), "{} is not described", word.name);
     }
     let crash = &schemas["CrashStep"];
-    assert_eq!(crash["required"], serde_json::json!(["word", "args"]));
+    assert_eq!(crash["required"], serde_json::json!(["args"]));
     let fault = &schemas["FaultStep"]["properties"]["props"];
     assert_eq!(fault["properties"]["delay"]["description"], "delay the request by this duration");
     assert_eq!(fault["additionalProperties"], false);

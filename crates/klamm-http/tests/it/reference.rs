@@ -8,7 +8,7 @@ use klamm_http::openapi;
 use serde_json::Value;
 
 const MARKER: &str =
-    "<!-- requests: written from the API's description; KLAMM_WRITE_DOCS=1 writes them anew -->\n";
+    "<!-- requests: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
 
 /// The section headings, by path prefix. All other paths go in the section "Cluster".
 const SECTIONS: [(&str, &str); 12] = [

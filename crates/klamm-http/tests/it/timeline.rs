@@ -11,7 +11,7 @@ use crate::lifecycle::{get, open, request_json};
 fn timeline_streams_an_entry_for_each_change() {
     let (control, _server) = open();
     let at = control.address();
-    let stream = http::start_request(at, "GET /v1/rows?follow=true&messages=true", "", b"").unwrap();
+    let stream = http::start_request(at, "GET /v1/timeline?follow=true&messages=true", "", b"").unwrap();
     let lines = BufReader::new(stream).lines().map(Result::unwrap);
     let mut entries = lines.skip_while(|line| !line.starts_with('{'));
     let mut next = |text: &str| -> Value {

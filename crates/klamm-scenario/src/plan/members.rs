@@ -173,7 +173,7 @@ impl Planner<'_> {
                 Some(_) => Some(self.broker(line, 1)?),
                 None => None,
             }),
-            "end" => return Some(Step::KillMember(client)),
+            "kill-consumer" => return Some(Step::KillMember(client)),
             _ => return None,
         };
         Some(Step::Member { client, op, error, wait, timeout })

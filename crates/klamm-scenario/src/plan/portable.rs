@@ -44,7 +44,7 @@ const STEPS: &[&str] = &[
 ];
 const CLIENTS: [&str; 2] = ["producer", "consumer"];
 /// The additional keywords that a proxy supports.
-const FAULTS: &[&str] = &["fault", "cut", "delay-link", "reset", "await-fired", "heal"];
+const FAULTS: &[&str] = &["fault", "cut", "delay-link", "reset-connections", "await-fired", "heal"];
 /// Expectations that a client can check.
 const EXPECTATIONS: &[&str] = &["partition", "topic", "result", "consumed", "disconnected", "load"];
 /// The partition properties that a client can read from metadata.
@@ -87,7 +87,7 @@ fn check_steps(lines: &[Line], access: ClusterAccess, diagnostics: &mut Vec<Scen
                     "a proxy supports client steps and, between clients and brokers: {}",
                     FAULTS.join(", ")
                 )),
-                "config" | "cluster" | "era" | "versions" | "profile" => diagnostic.help(
+                "config" | "cluster" | "legacy-behavior" | "versions" | "for-versions" => diagnostic.help(
                     "configure the external cluster before the run; topic configuration can go in the \
                      `topic` line",
                 ),

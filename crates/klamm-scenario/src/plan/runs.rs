@@ -33,7 +33,8 @@ pub(super) fn report_unused_blocks(
     diagnostics: &mut Vec<ScenarioError>,
 ) {
     for line in lines {
-        if matches!(line.keyword.as_str(), "profile" | "when") && !used_blocks.contains(&line.span.start) {
+        if matches!(line.keyword.as_str(), "for-versions" | "when") && !used_blocks.contains(&line.span.start)
+        {
             diagnostics.push(
                 ScenarioError::new(
                     "this block applies to no run, so it would never be checked",
@@ -70,12 +71,12 @@ pub(super) fn matches_condition(version: usize, condition: &str) -> Option<bool>
 }
 
 impl Planner<'_> {
-    /// Returns `true` if a `profile` or `when` block applies to this run.
+    /// Returns `true` if a `for-versions` or `when` block applies to this run.
     pub(super) fn applies(&mut self, line: &Line) -> bool {
         let mut applies = false;
         for arg in &line.args {
             let Value::Text(text) = &arg.value else { continue };
-            if line.keyword == "profile" {
+            if line.keyword == "for-versions" {
                 let version = self
                     .run
                     .version

@@ -40,13 +40,35 @@ pub struct Keyword {
 
 /// The properties that were renamed, as `(keyword, old name, name)`. The old names are still
 /// accepted, but are not documented.
-const RENAMED_PROPS: [(&str, &str, &str); 3] = [
+const RENAMED_PROPS: [(&str, &str, &str); 5] = [
+    ("power-loss", "keeps", "survives"),
+    ("fault", "answer", "error"),
     ("fault", "delay-answer", "delay-response"),
     ("fault", "truncate", "truncate-response"),
     ("fault", "corrupt", "corrupt-response"),
 ];
 
+/// The keywords that were renamed, as `(old name, name)`. The parser replaces the old names.
+const RENAMED_KEYWORDS: [(&str, &str); 6] = [
+    ("end", "kill-consumer"),
+    ("era", "legacy-behavior"),
+    ("jump", "clock-jump"),
+    ("keeps", "survives"),
+    ("profile", "for-versions"),
+    ("reset", "reset-connections"),
+];
+
+/// Returns the current name of a keyword that may have been renamed.
+pub(crate) fn current_name(name: &str) -> &str {
+    RENAMED_KEYWORDS.iter().find(|(old, _)| *old == name).map_or(name, |(_, current)| current)
+}
+
 impl Keyword {
+    /// Returns the old name of a keyword that was renamed. The old name is still accepted.
+    pub fn old_name(&self) -> Option<&'static str> {
+        RENAMED_KEYWORDS.iter().find(|(_, name)| *name == self.name).map(|(old, _)| *old)
+    }
+
     /// Returns the old name of a property that was renamed. The old name is still accepted.
     pub fn old_name_of(&self, prop: &Prop) -> Option<&'static str> {
         let renamed =
@@ -64,7 +86,7 @@ impl Keyword {
     pub fn is_live(&self) -> bool {
         match self.scope {
             Scope::Head => matches!(self.name, "producer" | "consumer" | "share-consumer"),
-            _ => !matches!(self.name, "profile" | "when"),
+            _ => !matches!(self.name, "for-versions" | "when"),
         }
     }
 }
@@ -200,7 +222,7 @@ pub fn keywords() -> impl Iterator<Item = &'static Keyword> {
 
 /// Looks up a keyword that is allowed in a scope.
 pub(crate) fn keyword(scope: Scope, name: &str) -> Option<&'static Keyword> {
-    keywords().find(|keyword| keyword.name == name && is_allowed_in(keyword.scope, scope))
+    keywords().find(|keyword| keyword.name == current_name(name) && is_allowed_in(keyword.scope, scope))
 }
 
 /// Returns `true` if a keyword of the first scope may appear in the second. The top level of a file

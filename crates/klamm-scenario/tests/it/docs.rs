@@ -7,7 +7,7 @@ use klamm_scenario::syntax::grammar::{Scope, keywords, reference};
 use klamm_scenario::{Options, parse, run};
 
 const BEGIN: &str =
-    "<!-- reference: written from the grammar's table; KLAMM_WRITE_DOCS=1 writes it anew -->\n";
+    "<!-- reference: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
 
 fn page() -> (PathBuf, String) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/scenarios.md");

@@ -83,6 +83,13 @@ pub enum Fault {
     Breakpoint(Breakpoint),
 }
 
+impl Fault {
+    /// Describes the fault for messages. `Display` gives the text that traces store instead.
+    pub fn describe(&self) -> String {
+        klamm_common::trace::injected_fault(&self.to_string())
+    }
+}
+
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -138,7 +145,7 @@ pub struct FaultStatus {
 impl fmt::Display for FaultStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let state = if self.armed { "armed" } else { "ended" };
-        write!(f, "fault {} ({}): {state}, fired {} times", self.id, self.fault, self.fired)?;
+        write!(f, "fault {} ({}): {state}, fired {} times", self.id, self.fault.describe(), self.fired)?;
         if self.held > 0 {
             write!(f, ", holding {}", self.held)?;
         }

@@ -35,7 +35,7 @@ pub fn standard_wording(stored: &str) -> String {
 }
 
 /// Describes the `text` of a `FaultArmed` event.
-pub(super) fn injected_fault(stored: &str) -> String {
+pub fn injected_fault(stored: &str) -> String {
     request_fault(stored, false).unwrap_or_else(|| standard_wording(stored))
 }
 

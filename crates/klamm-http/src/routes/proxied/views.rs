@@ -76,6 +76,7 @@ pub(super) fn topic(cluster: &RemoteBackend, topic: &MetadataResponseTopic) -> V
             "isr": ids(&at.isr_nodes),
             "elr": [],
             "high_watermark": high_watermarks.get(&at.partition_index),
+            "log_end_offset": null,
             "log_end": null,
             "logs": [],
         })

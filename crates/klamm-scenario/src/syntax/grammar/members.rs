@@ -116,10 +116,10 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         ..DEFAULTS
     },
     Keyword {
-        name: "end",
+        name: "kill-consumer",
         args: &[arg("consumer", Kind::Name)],
         doc: "Kills a consumer's process, so that it does not leave its group gracefully.",
-        example: "consumer m group=g\nsubscribe m t\npoll m within=10s\nend m",
+        example: "consumer m group=g\nsubscribe m t\npoll m within=10s\nkill-consumer m",
         ..DEFAULTS
     },
     Keyword {

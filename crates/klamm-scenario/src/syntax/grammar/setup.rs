@@ -60,13 +60,13 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         ..DEFAULTS
     },
     Keyword {
-        name: "era",
+        name: "legacy-behavior",
         scope: Scope::Head,
         args: &[some("switch", Kind::Text)],
         doc: "Turns individual legacy behaviors of older Kafka releases on or off. Write `NAME`, or \
              `NAME=on` or `NAME=off` in quotes. The behaviors are listed in [Kafka \
              versions](kafka-versions.md).",
-        example: "era truncate_to_hw \"elr=off\"",
+        example: "legacy-behavior truncate_to_hw \"elr=off\"",
         ..DEFAULTS
     },
     Keyword {

@@ -406,12 +406,12 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         ..DEFAULTS
     },
     Keyword {
-        name: "profile",
+        name: "for-versions",
         args: &[some("release", Kind::Version)],
         block: Some(Scope::Step),
         doc: "Applies the block only to runs whose Kafka version matches one of the conditions, such \
              as \"3.6\", \">=3.7\" or \"<4.0\".",
-        example: "profile \">=3.7\" {\n    expect { partition high-watermark=0; }\n}",
+        example: "for-versions \">=3.7\" {\n    expect { partition high-watermark=0; }\n}",
         ..DEFAULTS
     },
     Keyword {

@@ -49,8 +49,8 @@ const fn penalty(severity: Severity) -> u32 {
     }
 }
 
-/// Computes the score from the findings. An area with checks that could not run counts like one more
-/// warning.
+/// Computes the score from the findings. An area with checks that could not run counts like one
+/// more warning.
 pub fn score(findings: &[Finding], gaps: &[Gap]) -> Score {
     let mut deducted: BTreeMap<Area, u32> = Area::ALL.into_iter().map(|area| (area, 0)).collect();
     for finding in findings {

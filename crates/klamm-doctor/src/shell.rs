@@ -12,8 +12,8 @@ pub(crate) struct ToolCommand {
 }
 
 impl ToolCommand {
-    /// Starts the command for a tool such as `kafka-topics`, with the options that connect it to the
-    /// cluster.
+    /// Starts the command for a tool such as `kafka-topics`, with the options that connect it to
+    /// the cluster.
     pub(crate) fn new(name: &str, cluster: &Observed) -> Self {
         Self { text: format!("{name}.sh") }.connect_to(cluster)
     }

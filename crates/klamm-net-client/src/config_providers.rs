@@ -1,4 +1,4 @@
-//! Resolves variables such as `${env:NAME}` in a client's properties (KIP-297, `ConfigTransformer`).
+//! Resolves variables such as `${env:NAME}` in client properties (KIP-297, `ConfigTransformer`).
 
 use std::path::Path;
 

@@ -205,3 +205,21 @@ fn oversized_count_in_a_response_is_rejected() {
     );
     broker.join().unwrap();
 }
+
+#[test]
+fn watch_does_not_resolve_a_finding_that_it_cannot_check() {
+    use std::io::{BufRead as _, BufReader};
+    let cluster = with_backlog(healthy());
+    let mut watch = std::process::Command::new(klamm_tests::serve::binary().unwrap())
+        .args(["doctor", "--watch", "--every", "50ms", "--timeout", "30s", "--bootstrap", &up(&cluster)])
+        .stdout(std::process::Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(watch.stdout.take().unwrap()).lines().map(Result::unwrap);
+    lines.next();
+    let _fault = cluster.faults().on(ApiKey::ListGroups).error(ErrorCode::UnknownServerError).unwrap();
+    let change = lines.find(|line| line.starts_with(['+', '-']));
+    watch.kill().unwrap();
+    watch.wait().unwrap();
+    assert_eq!(change.unwrap(), "+ incomplete: some checks of groups could not run");
+}

@@ -21,8 +21,8 @@ use crate::output;
 
 /// Diagnose problems in any Kafka cluster and suggest fixes, most severe first
 ///
-/// The command is read-only. It exits with 0 if the cluster is healthy, 1 if it has a problem, and 2
-/// if no problem was found but some or all checks could not run.
+/// The command is read-only. It exits with 0 if the cluster is healthy, 1 if it has a problem, and
+/// 2 if no problem was found but some or all checks could not run.
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]

@@ -24,8 +24,8 @@ pub struct Connection {
     /// Whether the connection is unusable, because the next frame may be the response to an earlier
     /// request.
     is_broken: bool,
-    /// The error of a failed reconnection. It is not attempted again, so that a hung broker does not
-    /// cost a timeout for every request.
+    /// The error of a failed reconnection. It is not attempted again, so that a hung broker does
+    /// not cost a timeout for every request.
     reconnect_error: Option<String>,
 }
 

@@ -52,3 +52,8 @@ fn stale_leader_may_compact_transactions_that_it_committed() {
 fn stale_coordinator_may_let_record_join_previous_transaction() {
     assert_passes(include_str!("plans/partition-added-by-stale-coordinator.kdl"));
 }
+
+#[test]
+fn uncommitted_state_that_coordinator_loaded_may_be_lost() {
+    assert_passes(include_str!("plans/loaded-state-is-lost.kdl"));
+}

@@ -7,6 +7,7 @@
 mod coordinators;
 mod groups;
 mod in_flight;
+mod loaded_states;
 mod nodes;
 mod previous_views;
 mod requests;
@@ -371,6 +372,7 @@ impl Checker {
                         self.coordinators.forget();
                     }
                 }
+                self.transactions.detect_lost_state(*index, partition, report);
                 self.transactions.apply_committed(*index, partition, report);
                 s02_leader_completeness::check(partition, report);
                 s04_replication_quorum::check(partition, report);

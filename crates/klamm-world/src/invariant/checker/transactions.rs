@@ -17,6 +17,7 @@ use klamm_wire::record::control::EndTxnMarker;
 use klamm_wire::record::record::Record;
 use klamm_wire::{RecordBatch, StrBytes};
 
+use super::loaded_states::LoadedStates;
 use crate::invariant::model::{
     CompletedTxn, Entry, OFFSETS_TOPIC, OpenTxn, Partition, Replica, STATE_TOPIC, Tag,
 };
@@ -59,6 +60,7 @@ pub(super) struct Transactions {
     /// Batch contents, by `content_key`.
     contents: SortedMap<(usize, i64, u32), ObservedBatch>,
     pub(super) states: t06_states::States,
+    loaded: LoadedStates,
     pub(super) tags: t04_atomic::Tags,
     /// The decisions that were not committed when their markers were, with their transactions.
     in_doubt: Vec<(Tag, DecisionId)>,
@@ -165,6 +167,30 @@ impl Transactions {
             if from == before {
                 return;
             }
+        }
+    }
+
+    /// Reports an expected loss if an `Ongoing` state that a coordinator had loaded is lost.
+    pub(super) fn detect_lost_state(&mut self, index: usize, partition: &Partition, report: &mut Report) {
+        if self.is_disabled() || &*partition.name.topic != STATE_TOPIC {
+            return;
+        }
+        let is_ongoing = |entry: &Entry| {
+            let content = self.contents.get(&(index, entry.base, entry.crc)).map(|batch| &batch.content);
+            let Some(Content::States(states)) = content else { return false };
+            states
+                .iter()
+                .filter_map(|(_, state)| state.as_ref())
+                .any(|state| state.status == t06_states::ONGOING)
+        };
+        if let Some(offset) = self.loaded.update(index, partition, is_ongoing) {
+            let detail = format!("the transaction state at offset {offset} was lost");
+            report.loss(
+                &partition.name,
+                detail,
+                "a coordinator loaded it before it was committed".to_owned(),
+            );
+            self.disable_after_loss(&partition.name);
         }
     }
 

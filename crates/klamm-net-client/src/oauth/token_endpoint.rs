@@ -131,7 +131,7 @@ impl TokenEndpoint {
     async fn post(&self) -> Result<(StatusCode, Bytes), String> {
         let socket = TcpStream::connect(&self.address).await.map_err(|error| error.to_string())?;
         let stream = match &self.tls {
-            Some(tls) => AsyncStream::Tls(tls.connect_async(&self.address, socket).await?),
+            Some(tls) => AsyncStream::Tls(tls.connect_async(&self.address, socket).await.map_err(tls_error)?),
             None => AsyncStream::Plain(socket),
         };
         let (mut sender, connection) =
@@ -150,6 +150,12 @@ impl TokenEndpoint {
         let body = Limited::new(response.into_body(), MAX_RESPONSE_BYTES).collect().await;
         Ok((status, body.map_err(|error| error.to_string())?.to_bytes()))
     }
+}
+
+/// Adapts the explanation of a failed handshake, which is written for a broker.
+fn tls_error(reason: String) -> String {
+    let reason = reason.replace("the broker", "the endpoint");
+    format!("{reason} (for the token endpoint, ssl.* settings are options in sasl.jaas.config)")
 }
 
 fn form_encode(text: &str) -> String {

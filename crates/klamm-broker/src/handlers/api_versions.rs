@@ -5,12 +5,13 @@
 //!
 //! A request with an unknown version gets a version 0 response before it reaches this handler.
 //!
-//! Differences from Kafka: none known.
+//! Differences from Kafka: the client telemetry APIs are advertised while a subscription exists.
+//! Kafka advertises them if a plugin receives the metrics (`DefaultApiVersionManager`).
 
 use klamm_common::{Ctx, RequestContext};
 use klamm_metadata::handlers::api_versions::{api_versions_response, is_valid};
 use klamm_wire::messages::{ApiVersionsRequest, ApiVersionsResponse, ResponseKind};
-use klamm_wire::{Api, ErrorCode, StrBytes};
+use klamm_wire::{Api, ApiKey, ErrorCode, StrBytes};
 
 use crate::components::BrokerComponents;
 
@@ -28,12 +29,13 @@ pub(crate) fn handle(
                 let (name, version) = (&request.client_software_name, &request.client_software_version);
                 broker.telemetry.record_client_software(&rc.origin, name, version);
             }
-            api_versions_response(
-                broker.services.image(),
-                release,
-                rc.api_version,
-                Api::is_advertised_by_broker,
-            )
+            let is_advertised = |api: &Api| match api.key {
+                ApiKey::GetTelemetrySubscriptions | ApiKey::PushTelemetry => {
+                    broker.telemetry.has_subscriptions()
+                }
+                _ => api.is_advertised_by_broker(),
+            };
+            api_versions_response(broker.services.image(), release, rc.api_version, is_advertised)
         }
         Err(error) => ApiVersionsResponse::default().with_error_code(error.code()),
     };

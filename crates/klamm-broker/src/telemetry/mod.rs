@@ -59,6 +59,11 @@ impl ClientMetricsManager {
         self.version += 1;
     }
 
+    /// Returns whether any subscription exists.
+    pub(crate) const fn has_subscriptions(&self) -> bool {
+        !self.subscriptions.is_empty()
+    }
+
     /// Records a connection's client software name and version.
     pub(crate) fn record_client_software(&mut self, origin: &Origin, name: &StrBytes, version: &StrBytes) {
         if let Origin::Client { connection, .. } = origin {

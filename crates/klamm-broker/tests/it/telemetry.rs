@@ -7,11 +7,11 @@ use klamm_common::{ClientAddress, EventKind, NodeId};
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::{
-    DescribeConfigsRequest, GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse,
-    IncrementalAlterConfigsRequest, PushTelemetryRequest, ResponseKind,
+    ApiVersionsRequest, DescribeConfigsRequest, GetTelemetrySubscriptionsRequest,
+    GetTelemetrySubscriptionsResponse, IncrementalAlterConfigsRequest, PushTelemetryRequest, ResponseKind,
 };
 use klamm_wire::record::compress::compress;
-use klamm_wire::{Compression, ErrorCode, StrBytes, Uuid};
+use klamm_wire::{ApiKey, Compression, ErrorCode, StrBytes, Uuid};
 
 use crate::cluster::Cluster;
 use crate::share::error;
@@ -201,4 +201,21 @@ fn a_subscription_is_configured_like_a_topic() {
     let configs: Vec<_> =
         configs.map(|one| (&*one.name, one.value.as_deref().unwrap(), one.config_source)).collect();
     assert_eq!(configs, [("interval.ms", "100", 7), ("match", "", 5), ("metrics", "", 5)]);
+}
+
+#[test]
+fn telemetry_apis_are_advertised_only_while_a_subscription_exists() {
+    let advertised = |c: &mut Cluster| {
+        let ResponseKind::ApiVersions(response) = c.call(1, 0, ApiVersionsRequest::default()) else {
+            panic!("unexpected response type")
+        };
+        [ApiKey::GetTelemetrySubscriptions, ApiKey::PushTelemetry]
+            .map(|key| response.api_keys.iter().any(|api| api.api_key == key as i16))
+    };
+    let mut c = Cluster::start(1, &[]);
+    assert_eq!(advertised(&mut c), [false; 2]);
+    assert_eq!(subscribe(&mut c, "all", &[("metrics", Some("*"))]), ErrorCode::None);
+    assert_eq!(advertised(&mut c), [true; 2]);
+    assert_eq!(subscribe(&mut c, "all", &[("metrics", None)]), ErrorCode::None);
+    assert_eq!(advertised(&mut c), [false; 2]);
 }

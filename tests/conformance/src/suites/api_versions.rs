@@ -16,8 +16,8 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     for version in 0..=5 {
         let request = if version < 3 { ApiVersionsRequest::default() } else { named("a", "1") };
         let mut response = s.call_unrecorded(version, &request)?;
-        // klamm supports fewer APIs, but always advertises the telemetry APIs, which Kafka
-        // advertises only with a client metrics plugin.
+        // klamm supports fewer APIs, and advertises the telemetry APIs while a subscription exists.
+        // Kafka advertises them only with a client metrics plugin.
         let of_metrics = [ApiKey::GetTelemetrySubscriptions as i16, ApiKey::PushTelemetry as i16];
         response.api_keys.retain(|api| {
             let served = Api::by_number(api.api_key).is_some_and(Api::is_advertised_by_broker);

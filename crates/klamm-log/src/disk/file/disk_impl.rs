@@ -24,7 +24,8 @@ impl Disk for FileDisk {
             Some(FileEntry { slot: Some(slot), .. }) => return Ok(FileId(slot)),
             Some(entry) => {
                 self.complete_pending_ops(path, entry);
-                FileData::load(&self.write_behind.root().join(path), kind).map_err(|e| error(path, &e))?
+                FileData::load(&self.write_behind.root().join(path), kind)
+                    .map_err(|e| self.write_behind.reporter.error(path, &e))?
             }
             None => {
                 if !self.write_behind.write_in_pending_dir(path, &[]) {
@@ -121,7 +122,7 @@ impl Disk for FileDisk {
         if written > 0 {
             let mut buffer = BytesMut::zeroed(written);
             let read = read_full(&*self.reader(file)?, position, &mut buffer);
-            let read = read.map_err(|e| error(&file.path, &e))?;
+            let read = read.map_err(|e| self.write_behind.reporter.error(&file.path, &e))?;
             buffer.truncate(read);
             out.push(buffer.freeze());
             if read < written {
@@ -148,7 +149,7 @@ impl Disk for FileDisk {
         let (in_file, in_tail) = buffer.split_at_mut(written);
         if written > 0 {
             let read = read_full(&*self.reader(file)?, position, in_file);
-            let read = read.map_err(|e| error(&file.path, &e))?;
+            let read = read.map_err(|e| self.write_behind.reporter.error(&file.path, &e))?;
             if read < written {
                 return Ok(read);
             }
@@ -207,7 +208,7 @@ impl Disk for FileDisk {
             handle
                 .unwrap_or_else(|| Err(DiskError::new(DiskErrorKind::Io, &*path, "it was flushed before")))?
                 .sync_data()
-                .map_err(|e| error(&path, &e))
+                .map_err(|e| write_behind.reporter.error(&path, &e))
         }));
         Ok(FlushState::Pending(flush))
     }
@@ -355,7 +356,7 @@ impl Disk for FileDisk {
         match fs::read(self.write_behind.root().join(path)) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(cause) if cause.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(cause) => Err(error(path, &cause)),
+            Err(cause) => Err(self.write_behind.reporter.error(path, &cause)),
         }
     }
 
@@ -389,7 +390,7 @@ impl Disk for FileDisk {
             write_behind.complete_pending_ops(&path, before);
             let real = write_behind.root().join(&path);
             let temp_path = write_behind.root().join(format!("{path}.{}.part", flush.0));
-            replace(&real, &temp_path, &contents, &alive).map_err(|e| error(&path, &e))
+            replace(&real, &temp_path, &contents, &alive).map_err(|e| write_behind.reporter.error(&path, &e))
         }));
         Ok(FlushState::Pending(flush))
     }

@@ -3,7 +3,7 @@
 use klamm_sorted::Entry;
 use std::fs::{self, File};
 use std::io::{self, IoSlice, Seek as _, SeekFrom, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
@@ -11,8 +11,9 @@ use klamm_sorted::{SortedMap, SortedSet};
 use smallvec::SmallVec;
 
 use super::fd_cache::{FdCache, open_write};
-use super::os::{error, ignore_not_found};
+use super::os::ignore_not_found;
 use super::pending_dirs::Files;
+use super::reporter::ErrorReporter;
 
 use crate::disk::{DiskError, DiskErrorKind};
 
@@ -77,7 +78,7 @@ impl FileOp {
 /// Executes file operations in order.
 #[derive(Debug)]
 pub(super) struct FileOpExecutor {
-    root: PathBuf,
+    reporter: ErrorReporter,
     handles: FdCache,
     /// Open files with a failed operation. Later writes are skipped, because they would leave a
     /// hole.
@@ -87,8 +88,8 @@ pub(super) struct FileOpExecutor {
 }
 
 impl FileOpExecutor {
-    pub(super) fn new(root: PathBuf) -> Self {
-        Self { root, handles: FdCache::default(), broken: SortedSet::new(), failed: Vec::new() }
+    pub(super) fn new(reporter: ErrorReporter) -> Self {
+        Self { reporter, handles: FdCache::default(), broken: SortedSet::new(), failed: Vec::new() }
     }
 
     /// Executes the operations and returns their errors. Consecutive appends are coalesced into one
@@ -151,16 +152,16 @@ impl FileOpExecutor {
     }
 
     fn handle(&self, file: u64, path: &str) -> io::Result<Arc<File>> {
-        self.handles.get(file, || open_write(&self.root.join(path)))
+        self.handles.get(file, || open_write(&self.reporter.root.join(path)))
     }
 
     fn fail(&mut self, path: &str, cause: &io::Error) -> DiskError {
         self.failed.push(path.to_owned());
-        error(path, cause)
+        self.reporter.error(path, cause)
     }
 
     fn execute(&mut self, op: FileOp) -> Result<(), DiskError> {
-        let root = &self.root;
+        let root = &self.reporter.root;
         let (result, path) = match op {
             FileOp::Append(append) => return self.append(&append),
             FileOp::SetLen { file, path, len } => {
@@ -170,7 +171,7 @@ impl FileOpExecutor {
             FileOp::ShareHandle { file, path, to } => {
                 let handle_result = match self.broken.contains(&file) {
                     true => Err(DiskError::new(DiskErrorKind::Io, &*path, "not everything was written")),
-                    false => self.handle(file, &path).map_err(|cause| error(&path, &cause)),
+                    false => self.handle(file, &path).map_err(|cause| self.reporter.error(&path, &cause)),
                 };
                 *to.lock().unwrap_or_else(PoisonError::into_inner) = Some(handle_result);
                 return Ok(());

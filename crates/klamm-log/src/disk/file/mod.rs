@@ -10,6 +10,7 @@
 use std::cell::{RefCell, RefMut};
 use std::collections::VecDeque;
 use std::fs::{self, File};
+use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
@@ -20,6 +21,7 @@ use self::executor::{Append, FileOp};
 use self::fd_cache::FdCache;
 use self::open::{FileData, OpenFile};
 use self::os::error;
+use self::reporter::ErrorReporter;
 use self::table::OpenFiles;
 use self::tree::{FileEntry, FileTree, LOCK_FILE};
 use self::write_behind::WriteBehindQueue;
@@ -31,6 +33,7 @@ mod fd_cache;
 mod open;
 mod os;
 mod pending_dirs;
+mod reporter;
 mod table;
 mod tail;
 mod tree;
@@ -86,6 +89,15 @@ impl FileDisk {
     /// Opens the disk at `root`, creating the directory if needed. Fails if another process or disk
     /// has locked it.
     pub fn open(root: impl AsRef<Path>) -> Result<Self, DiskError> {
+        Self::open_observed(root, |_, _| {})
+    }
+
+    /// Like [`FileDisk::open`], and calls `on_error` with the real path whenever the operating system
+    /// fails a later operation. It may be called on any thread, and must not use the disk.
+    pub fn open_observed(
+        root: impl AsRef<Path>,
+        on_error: impl Fn(&Path, &io::Error) + Send + Sync + 'static,
+    ) -> Result<Self, DiskError> {
         let root = root.as_ref().to_owned();
         let shown = root.display().to_string();
         fs::create_dir_all(&root).map_err(|e| error(&shown, &e))?;
@@ -98,7 +110,10 @@ impl FileDisk {
             DiskError::new(DiskErrorKind::Io, shown, message)
         })?;
         Ok(Self {
-            write_behind: Arc::new(WriteBehindQueue::new(root)),
+            write_behind: Arc::new(WriteBehindQueue::new(ErrorReporter {
+                root,
+                observer: Arc::new(on_error),
+            })),
             names: RefCell::new(None),
             files: OpenFiles::default(),
             readers: FdCache::default(),
@@ -119,7 +134,7 @@ impl FileDisk {
         RefMut::map(self.names.borrow_mut(), |names| {
             names.get_or_insert_with(|| {
                 self.write_behind.finish();
-                FileTree::scan(self.write_behind.root())
+                FileTree::scan(&self.write_behind.reporter)
             })
         })
     }
@@ -195,7 +210,7 @@ impl FileDisk {
             self.write_behind.execute_through(file.rename_op);
             File::open(self.write_behind.root().join(&*file.path))
                 .map(Arc::new)
-                .map_err(|e| error(&file.path, &e))
+                .map_err(|e| self.write_behind.reporter.error(&file.path, &e))
         })
     }
 

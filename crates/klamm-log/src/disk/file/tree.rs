@@ -6,7 +6,7 @@ use std::path::Path;
 
 use klamm_sorted::SortedMap;
 
-use super::os::error;
+use super::reporter::ErrorReporter;
 use crate::disk::paths::Paths;
 use crate::disk::{DirEntry, DiskError};
 
@@ -33,12 +33,12 @@ pub(super) struct FileTree {
 }
 
 impl FileTree {
-    /// Scans `root` recursively.
-    pub(super) fn scan(root: &Path) -> Self {
+    /// Scans the disk's root directory recursively.
+    pub(super) fn scan(reporter: &ErrorReporter) -> Self {
         let (mut names, mut pending) = (Self::default(), vec![String::new()]);
         while let Some(dir) = pending.pop() {
-            if let Err(cause) = names.scan_one(root, &dir, &mut pending) {
-                names.unreadable.insert(dir.clone(), error(&dir, &cause));
+            if let Err(cause) = names.scan_one(&reporter.root, &dir, &mut pending) {
+                names.unreadable.insert(dir.clone(), reporter.error(&dir, &cause));
             }
         }
         names

@@ -1,12 +1,13 @@
 //! The write-behind queue: file operations that have not been applied to the real files yet.
 
 use std::collections::VecDeque;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::executor::{FileOp, FileOpExecutor};
 use super::pending_dirs::PendingDirs;
+use super::reporter::ErrorReporter;
 use crate::disk::DiskError;
 
 /// The number of bytes written in one batch before their buffers are released.
@@ -16,7 +17,7 @@ const WRITE_BATCH_BYTES: u64 = 4 << 20;
 /// one at a time, so the files always reflect a state that the disk was in at some point.
 #[derive(Debug)]
 pub(super) struct WriteBehindQueue {
-    root: PathBuf,
+    pub(super) reporter: ErrorReporter,
     queue: Mutex<Queue>,
     executor: Mutex<FileOpExecutor>,
     /// The number of completed operations.
@@ -87,17 +88,17 @@ impl Queue {
 }
 
 impl WriteBehindQueue {
-    pub(super) fn new(root: PathBuf) -> Self {
+    pub(super) fn new(reporter: ErrorReporter) -> Self {
         Self {
-            executor: Mutex::new(FileOpExecutor::new(root.clone())),
-            root,
+            executor: Mutex::new(FileOpExecutor::new(reporter.clone())),
+            reporter,
             queue: Mutex::default(),
             done: AtomicU64::new(0),
         }
     }
 
     pub(super) fn root(&self) -> &Path {
-        &self.root
+        &self.reporter.root
     }
 
     /// Queues an operation on `path` and returns its number.

@@ -47,6 +47,13 @@ func (n *Node) PowerLoss() {
 	n.act("power-loss")
 }
 
+// SilentPowerLoss simulates a power loss after which nothing responds. Connections stay open and
+// new ones time out, until the node is started.
+func (n *Node) SilentPowerLoss() {
+	n.api.Helper()
+	n.act("silent-power-loss")
+}
+
 // Stop shuts the node down gracefully. A broker first transfers its partition leaderships.
 func (n *Node) Stop() {
 	n.api.Helper()

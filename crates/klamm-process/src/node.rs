@@ -70,6 +70,16 @@ macro_rules! node {
                 self.act("power-loss").await
             }
 
+            /// Simulates a power loss after which nothing responds. Connections stay open and
+            /// new ones time out, until the node is started.
+            ///
+            /// # Errors
+            ///
+            /// Returns an error if the cluster is no longer running.
+            pub async fn silent_power_loss(&self) -> Result<(), Error> {
+                self.act("silent-power-loss").await
+            }
+
             /// Restarts the node with its existing disk and port. A running node is shut down
             /// gracefully first.
             ///

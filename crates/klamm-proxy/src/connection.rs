@@ -80,6 +80,8 @@ pub(crate) async fn run(shared: Arc<Shared>, node_key: (Role, NodeId), client: T
                 // Send a TCP reset to both ends, discarding any data in flight.
                 let _ = SockRef::from(socket).set_linger(Some(Duration::ZERO));
             }
+            // Dropping the write half would send a FIN first, which looks like a clean close.
+            connection.to_client.forget();
             Err(Disconnect::Closed)
         }
     };

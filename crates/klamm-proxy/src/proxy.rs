@@ -57,6 +57,8 @@ impl Proxy {
         if let Some(invalid) = addresses.iter().find(|address| !is_address(address)) {
             return Err(ProxyError::Address((*invalid).to_owned()));
         }
+        // Each client connection needs two file descriptors.
+        klamm_server::raise_file_limit();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let listeners = Listeners::new(settings, runtime.handle().clone())?;
         let brokers = runtime.block_on(async {

@@ -1,18 +1,21 @@
-//! The world behind its lock, its timer task, and the routing of its outputs to connections.
+//! The world behind its lock, and its timer task. The submodules connect it to sockets and files.
 
+mod connections;
 mod disks;
+mod listeners;
+mod progress;
 mod recording;
+mod routing;
 
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use klamm_common::{ClientAddress, ConnectionId, NodeId, Timestamp, TraceEvent};
+use klamm_common::{ConnectionId, NodeId, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
-use klamm_wire::StrBytes;
-use klamm_wire::record::recompress::Codecs;
-use klamm_world::{ClientRequest, Command, Fault, FaultError, FaultId, Input, Output, World};
+use klamm_world::fault::NodeFault;
+use klamm_world::{Command, Fault, FaultError, FaultId, Input, Output, World};
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 use tokio::sync::{Notify, broadcast, watch};
@@ -20,25 +23,21 @@ use tokio::sync::{Notify, broadcast, watch};
 use crate::clock::Clock;
 #[cfg(feature = "oauth")]
 use crate::jwks::JwksSources;
-use crate::net::outbox::{CloseReason, Outbox, Reply};
+use crate::net::listener::ListenerState;
+use crate::net::outbox::Outbox;
 use crate::recording::mirror::InputPublisher;
 use crate::recording::network_capture::CaptureBuffer;
 use crate::recording::recorder::{FileRecorder, MemoryRecorder, NoRecording};
 use crate::recording::trace::TraceStream;
+use crate::storage::disk_errors::DiskErrors;
 use crate::storage::write_barrier::WriteBarrier;
 
 use self::disks::Disks;
+use self::progress::AdvanceProgress;
 
 /// Maximum cluster time simulated per lock acquisition when the clock is advanced or runs fast.
 /// Idle time does not count.
 const ADVANCE_STEP: Duration = Duration::from_secs(1);
-
-/// Time for which one connection's requests may hold the lock. The last batch of
-/// [`REQUESTS_PER_TIME_CHECK`] may exceed it.
-const TIME_SLICE: Duration = Duration::from_micros(250);
-
-/// Number of requests handled between checks of the elapsed time.
-const REQUESTS_PER_TIME_CHECK: usize = 4;
 
 /// Number of trace events buffered for a slow subscriber. It misses older events, and is notified
 /// of that.
@@ -74,11 +73,15 @@ pub(crate) struct State {
     pub(crate) publisher: Option<InputPublisher>,
     #[cfg(feature = "oauth")]
     pub(crate) jwks_sources: Arc<JwksSources>,
-    /// The errors of nodes that failed to start, kept until they are read.
+    /// The errors of nodes that failed to start or stopped after an error, until they are read.
     pub(crate) failures: SortedMap<NodeId, String>,
-    connections: FxHashMap<ConnectionId, Arc<Outbox>>,
-    /// For each listener, its node and whether it should accept connections.
-    listening: Vec<(NodeId, watch::Sender<bool>)>,
+    pub(crate) disk_errors: Arc<DiskErrors>,
+    /// The open connections, each with its node.
+    connections: FxHashMap<ConnectionId, (NodeId, Arc<Outbox>)>,
+    /// The number of times that a fault has reset each node's client connections.
+    resets: SortedMap<NodeId, u64>,
+    /// For each listener, its node and its desired state.
+    listening: Vec<(NodeId, watch::Sender<ListenerState>)>,
     outputs: Vec<Output>,
     /// The connections to wake after the lock is released.
     wakes: Vec<Arc<Outbox>>,
@@ -114,7 +117,9 @@ impl Driver {
             #[cfg(feature = "oauth")]
             jwks_sources: Arc::default(),
             failures: SortedMap::new(),
+            disk_errors: Arc::default(),
             connections: FxHashMap::default(),
+            resets: SortedMap::new(),
             listening: Vec::new(),
             outputs: Vec::new(),
             wakes: Vec::new(),
@@ -214,6 +219,7 @@ impl Driver {
     /// only idle traffic are skipped. Stops early if `should_continue` returns `false`.
     pub(crate) fn advance(&self, by: Duration, mut should_continue: impl FnMut() -> bool) {
         let mut remaining = by;
+        let mut progress = AdvanceProgress::start(by);
         while !remaining.is_zero() && should_continue() {
             remaining -= self.with("advance", |state| {
                 if state.dead.is_some() {
@@ -221,6 +227,7 @@ impl Driver {
                     state.clock.advance(remaining);
                     return remaining;
                 }
+                progress.report(remaining, &state.world);
                 state.input(Input::Tick);
                 let from = state.clock.now();
                 let idle = state.world.idle_until(from + remaining).since(from);
@@ -392,6 +399,10 @@ impl State {
         if let Some(publisher) = &mut self.publisher {
             publisher.input(now, &input);
         }
+        let is_command = matches!(input, Input::Command(_));
+        if let Input::Command(Command::Inject { fault, .. }) = &input {
+            self.mark_reset_connections(fault);
+        }
         let mut outputs = std::mem::take(&mut self.outputs);
         self.world.handle(now, input, &mut outputs);
         self.record_handled();
@@ -401,10 +412,14 @@ impl State {
                 self.submit_disk_job(node, job);
             }
         }
+        self.mark_killed_connections(&outputs);
         for output in outputs.drain(..) {
             self.route(output);
         }
         self.outputs = outputs;
+        if is_command {
+            self.close_healed_listeners();
+        }
     }
 
     /// Injects a fault.
@@ -427,159 +442,19 @@ impl State {
 
     /// Applies a command to the world.
     pub(crate) fn command(&mut self, command: Command) {
+        if let Some(node) = node_to_start(&command) {
+            self.failures.remove(&node);
+            self.disk_errors.clear(node);
+            if let Some(silence) = self.world.silencing_fault(node) {
+                self.input(Input::Command(Command::Heal(silence)));
+            }
+        }
         self.input(Input::Command(command));
-    }
-
-    /// Registers a new connection.
-    pub(crate) fn connect(
-        &mut self,
-        connection: ConnectionId,
-        broker: NodeId,
-        host: ClientAddress,
-        sasl_listener: Option<StrBytes>,
-        outbox: Arc<Outbox>,
-    ) {
-        if self.dead.is_some() {
-            outbox.close(CloseReason::Closed("the cluster is no longer running"));
-            self.wakes.push(outbox);
-            return;
-        }
-        self.connections.insert(connection, outbox);
-        self.input(Input::Connect { connection, broker, host, login: sasl_listener });
-    }
-
-    /// Reports the distinguished name of the certificate that a connection's client presented.
-    pub(crate) fn set_client_certificate(
-        &mut self,
-        connection: ConnectionId,
-        listener: StrBytes,
-        name: StrBytes,
-    ) {
-        self.input(Input::Certificate { connection, listener, name });
-    }
-
-    /// Reports that a connection's client has disconnected.
-    pub(crate) fn disconnect(&mut self, connection: ConnectionId) {
-        if self.connections.remove(&connection).is_some() {
-            self.input(Input::Disconnect { connection });
-        }
-    }
-
-    /// Handles a request. The caller is the connection's task, which checks its outbox afterwards.
-    pub(crate) fn request(&mut self, connection: ConnectionId, request: ClientRequest) {
-        self.lock_holder = Some(connection);
-        self.input(Input::Request(request));
-        self.lock_holder = None;
-    }
-
-    /// Like [`State::request`], for several requests.
-    ///
-    /// Stops at the first request whose records need recompression, which must not run under the
-    /// lock, and returns its codecs. Also stops when the time slice is used up. Unhandled requests
-    /// remain in `requests`.
-    pub(crate) fn requests(
-        &mut self,
-        connection: ConnectionId,
-        requests: &mut Vec<ClientRequest>,
-    ) -> Option<Codecs> {
-        let remaining = requests.iter().enumerate().find_map(|(at, it)| Some((at, self.world.codecs(it)?)));
-        let (mut count, codecs) = remaining.map_or((requests.len(), None), |(at, codecs)| (at, Some(codecs)));
-        let started_at = Instant::now();
-        while count > 0 {
-            if started_at.elapsed() > TIME_SLICE {
-                return None;
-            }
-            let batch = count.min(REQUESTS_PER_TIME_CHECK);
-            for request in requests.drain(..batch) {
-                self.request(connection, request);
-            }
-            count -= batch;
-        }
-        codecs
-    }
-
-    /// Registers a broker's listener. `listening` controls whether it accepts connections.
-    pub(crate) fn add_listener(&mut self, broker: NodeId, listening: watch::Sender<bool>) {
-        self.listening.push((broker, listening));
-    }
-
-    fn set_listening(&self, broker: NodeId, up: bool) {
-        for (_, listening) in self.listening.iter().filter(|(node, _)| *node == broker) {
-            listening.send_replace(up);
-        }
     }
 
     /// Returns the reason that the world has stopped, if it has.
     pub(crate) fn dead(&self) -> Option<&str> {
         self.dead.as_deref()
-    }
-
-    fn route(&mut self, output: Output) {
-        match output {
-            Output::Response { connection, correlation_id, api_key, api_version, response } => {
-                self.send_reply(
-                    connection,
-                    Reply::Response { correlation_id, api_key, api_version, response },
-                );
-            }
-            Output::Damaged { connection, correlation_id, api_key, api_version, response, damage } => {
-                let reply = Reply::Damaged { correlation_id, api_key, api_version, response, damage };
-                self.send_reply(connection, reply);
-            }
-            Output::NoResponse { connection, .. } => self.send_reply(connection, Reply::NoResponse),
-            Output::Close { connection } => {
-                if let Some(outbox) = self.connections.remove(&connection) {
-                    outbox.close(self.close_reason(connection));
-                    self.wakes.push(outbox);
-                }
-            }
-            Output::NodeStarted { node } => {
-                self.set_listening(node, true);
-            }
-            Output::NodeStopped { node, .. } => {
-                self.set_listening(node, false);
-            }
-            Output::NodeFailed { node, message } => {
-                tracing::error!(node = node.0, message, "node failed");
-                self.failures.insert(node, message);
-            }
-            #[cfg(feature = "oauth")]
-            Output::KeyMissing { url, key } => self.jwks_sources.on_unknown_key((url, key), self.world.now()),
-            #[cfg(not(feature = "oauth"))]
-            Output::KeyMissing { .. } => {}
-            Output::FaultRefused { id, error } => {
-                tracing::warn!(fault = id.0, %error, "fault rejected");
-                self.fault_error = Some(error);
-            }
-            Output::LoginRefused { client, cause } => {
-                if let Some(cause) = cause {
-                    tracing::warn!(%client, why = cause, "client authentication failed");
-                }
-                // That warning already explains why the connection is closed.
-                self.lock_holder = None;
-            }
-            Output::Stalled(stall) => self.die(stall.to_string()),
-        }
-    }
-
-    fn close_reason(&self, connection: ConnectionId) -> CloseReason {
-        if self.lock_holder == Some(connection) {
-            return CloseReason::Dropped(
-                "a request failed with acks=0, has no response, or was hit by a fault",
-            );
-        }
-        CloseReason::Closed("closed by the broker")
-    }
-
-    fn send_reply(&mut self, connection: ConnectionId, reply: Reply) {
-        let Some(outbox) = self.connections.get(&connection) else { return };
-        match self.disks {
-            Some(_) => self.write_barrier.send(outbox, reply),
-            None => outbox.push(reply),
-        }
-        if self.lock_holder != Some(connection) {
-            self.wakes.push(outbox.clone());
-        }
     }
 
     /// Stops this world after a fatal error: closes every connection and ignores further inputs.
@@ -594,13 +469,9 @@ impl State {
             tracing::error!("preceding event: {event}");
         }
         self.dead = Some(why);
-        #[expect(clippy::iter_over_hash_type, reason = "the order in which sockets close does not matter")]
-        for (_, outbox) in self.connections.drain() {
-            outbox.abort(CloseReason::Closed("the cluster stopped after a fatal error"));
-            self.wakes.push(outbox);
-        }
+        self.abort_connections("the cluster stopped after a fatal error");
         for (_, listening) in &self.listening {
-            listening.send_replace(false);
+            listening.send_replace(ListenerState::Closed);
         }
     }
 
@@ -609,13 +480,21 @@ impl State {
         self.publish_trace();
         self.trace_subscribers = None;
         self.dead.get_or_insert_with(|| "the cluster was stopped".to_owned());
-        #[expect(clippy::iter_over_hash_type, reason = "the order in which sockets close does not matter")]
-        for (_, outbox) in self.connections.drain() {
-            outbox.abort(CloseReason::Closed("the cluster was stopped"));
-            self.wakes.push(outbox);
-        }
+        self.abort_connections("the cluster was stopped");
         self.listening.clear();
         self.disks = None;
+    }
+}
+
+/// Returns the node that a command starts or restarts.
+fn node_to_start(command: &Command) -> Option<NodeId> {
+    match command {
+        Command::Start(node) => Some(*node),
+        Command::Inject { fault, .. } => match **fault {
+            Fault::Node { node, fault: NodeFault::Start | NodeFault::Restart } => Some(node),
+            _ => None,
+        },
+        _ => None,
     }
 }
 
@@ -629,7 +508,8 @@ mod tests {
     fn panic_under_the_lock_stops_the_world_and_is_reported() {
         let driver = Arc::new(Driver::new(World::new(WorldSettings::default(), SortedMap::new())));
         let outbox = Outbox::new();
-        driver.with("connect", |state| state.connections.insert(ConnectionId(1), outbox.clone()));
+        driver
+            .with("connect", |state| state.connections.insert(ConnectionId(1), (NodeId(1), outbox.clone())));
         let panicking = driver.clone();
         std::thread::spawn(move || panicking.with("bad luck", |_| panic!("bad luck"))).join().unwrap_err();
 

@@ -4,36 +4,53 @@
 //! one connection's request completes another's, the wakeup does not cross threads. Bulk
 //! connections are spread over all threads.
 
+use std::io;
 use std::pin::pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::Thread;
 
 use klamm_common::NodeId;
+use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle};
 
-static WORKERS: LazyLock<Box<[LazyLock<Handle>]>> = LazyLock::new(|| {
+/// The runtimes, each started on first use.
+static WORKERS: LazyLock<Box<[OnceLock<Handle>]>> = LazyLock::new(|| {
     raise_file_limit();
     let threads = std::thread::available_parallelism().map_or(2, std::num::NonZero::get).clamp(2, 8);
-    (0..threads).map(|_| LazyLock::new(start_worker as fn() -> Handle)).collect()
+    (0..threads).map(|_| OnceLock::new()).collect()
 });
 
-/// Starts a thread that runs the tasks spawned on the returned handle, for the lifetime of the
-/// process.
-fn start_worker() -> Handle {
-    let runtime = Builder::new_current_thread().enable_all().build().expect("a tokio runtime can be created");
+/// Returns a runtime, starting its thread if needed. The thread never exits.
+fn worker(index: usize) -> io::Result<&'static Handle> {
+    static STARTING: Mutex<()> = Mutex::new(());
+    let slot = &WORKERS[index % WORKERS.len()];
+    let _starting = slot.get().is_none().then(|| STARTING.lock());
+    if let Some(handle) = slot.get() {
+        return Ok(handle);
+    }
+    let runtime = Builder::new_current_thread().enable_all().build()?;
     let handle = runtime.handle().clone();
     std::thread::Builder::new()
         .name("klamm".to_owned())
-        .spawn(move || runtime.block_on(std::future::pending::<()>()))
-        .expect("a runtime thread can be spawned");
-    handle
+        .spawn(move || runtime.block_on(std::future::pending::<()>()))?;
+    Ok(slot.get_or_init(|| handle))
 }
 
-/// Returns the shared runtime for the servers' waits and timers, starting it on first use.
+/// Returns a runtime, or the shared one if the process lacks the resources to start it.
+fn worker_or_shared(index: usize) -> &'static Handle {
+    worker(index).unwrap_or_else(|_| handle())
+}
+
+/// Starts the shared runtime, unless it is running.
+pub(crate) fn start() -> io::Result<()> {
+    worker(0).map(drop)
+}
+
+/// Returns the shared runtime for the servers' waits and timers.
 pub(crate) fn handle() -> &'static Handle {
-    &WORKERS[0]
+    worker(0).expect("a server starts the shared runtime before it spawns tasks")
 }
 
 /// Returns the runtime for a new server's brokers, in round-robin order.
@@ -42,13 +59,13 @@ pub(crate) fn handle() -> &'static Handle {
 /// move between CPU caches on every acquisition, which costs more than handling a small request.
 pub(crate) fn for_next_server() -> &'static Handle {
     static NEXT: AtomicUsize = AtomicUsize::new(0);
-    &WORKERS[NEXT.fetch_add(1, Ordering::Relaxed) % WORKERS.len()]
+    worker_or_shared(NEXT.fetch_add(1, Ordering::Relaxed))
 }
 
 /// Returns the runtime for a broker's bulk connections. Most of their work is outside the lock, so
 /// they benefit from more threads.
 pub(crate) fn for_bulk(broker: NodeId) -> &'static Handle {
-    &WORKERS[usize::try_from(broker.0).unwrap_or(0) % WORKERS.len()]
+    worker_or_shared(usize::try_from(broker.0).unwrap_or(0))
 }
 
 /// Runs a future to completion on this thread, even if the thread is inside another runtime.
@@ -77,15 +94,16 @@ pub fn block_on<F: Future>(future: F) -> F::Output {
 pub(crate) async fn enter<F: Future>(future: F) -> F::Output {
     let mut future = pin!(future);
     std::future::poll_fn(|context| {
-        let _entered = handle().enter();
+        // If the runtime cannot start, starting a server reports the error.
+        let _entered = worker(0).map(Handle::enter);
         future.as_mut().poll(context)
     })
     .await
 }
 
-/// Raises the file descriptor limit. Hundreds of clusters need more than the common default of
-/// 1,024.
-fn raise_file_limit() {
+/// Raises the process's soft limit on file descriptors to its hard limit. Many clusters or clients
+/// need more than the common default of 1,024. Starting a server does this automatically.
+pub fn raise_file_limit() {
     // On failure the limit is unchanged. An `accept` that hits it logs a warning and retries.
     let _ = rlimit::increase_nofile_limit(u64::MAX);
 }

@@ -43,10 +43,10 @@ pub enum Input {
         /// The certificate's distinguished name, such as `CN=alice,OU=Orders`.
         name: StrBytes,
     },
-    /// A broker presented the invalid certificate of a fault to a client
-    /// ([`World::wrong_certificate`](crate::World::wrong_certificate)).
+    /// A fault affected a client's TLS handshake: a broker presented an invalid certificate
+    /// ([`World::wrong_certificate`](crate::World::wrong_certificate)), or the handshake is held.
     WrongCertificate {
-        /// The certificate fault.
+        /// The fault.
         fault: FaultId,
     },
     /// A client's connection closed. Requests already received on it are still handled, but their

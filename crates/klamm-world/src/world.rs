@@ -333,7 +333,7 @@ impl World {
             Input::Certificate { connection, listener, name } => {
                 self.on_client_certificate(connection, &listener, &name, out);
             }
-            Input::WrongCertificate { fault } => self.on_invalid_certificate_presented(fault),
+            Input::WrongCertificate { fault } => self.on_handshake_fault(fault),
             Input::Disconnect { connection } => self.on_external_disconnect(connection, out),
             Input::Request(request) => self.on_external_request(request, out),
             Input::Command(command) => self.handle_command(command, out),

@@ -32,6 +32,14 @@ export class Node {
     return this.#do("power-loss");
   }
 
+  /**
+   * Simulates a power loss after which nothing responds. Connections stay open and new ones time
+   * out, until the node is started.
+   */
+  silentPowerLoss(): Promise<void> {
+    return this.#do("silent-power-loss");
+  }
+
   /** Shuts the node down gracefully. A broker first transfers its partition leaderships. */
   stop(): Promise<void> {
     return this.#do("stop");

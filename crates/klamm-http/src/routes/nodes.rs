@@ -100,6 +100,13 @@ pub(super) fn routes() -> Vec<Route> {
             |server, node| block_on(server.power_loss(node.id)).map_err(to_api_error),
         ),
         act(
+            "/v1/nodes/{node}/silent-power-loss",
+            "silentPowerLoss",
+            "Simulates a power loss after which nothing responds. Connections stay open and new ones \
+             time out, until the node is started.",
+            |server, node| block_on(server.silent_power_loss(node.id)).map_err(to_api_error),
+        ),
+        act(
             "/v1/nodes/{node}/pause",
             "pauseNode",
             "Pauses a node's process, like SIGSTOP. Its connections stay open, but it processes \

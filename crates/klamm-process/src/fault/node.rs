@@ -54,6 +54,12 @@ impl<'a> Node<'a> {
         self.handle.api.act(self.id, "power-loss")
     }
 
+    /// Simulates a power loss after which nothing responds. Connections stay open and
+    /// new ones time out, until the node is started.
+    pub fn silent_power_loss(self) -> Result<(), Error> {
+        self.handle.api.act(self.id, "silent-power-loss")
+    }
+
     /// Starts the node again.
     pub fn start(self) -> Result<(), Error> {
         self.handle.api.act(self.id, "start")

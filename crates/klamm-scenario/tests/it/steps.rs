@@ -44,16 +44,15 @@ fn list_offsets_checks_leader_response() {
 
 #[test]
 fn silent_power_loss_makes_a_producer_time_out_and_ends_at_the_start() {
-    let lines = |option: &str| {
-        format!(
-            "topic t replicas=\"1,2,3\"\nproducer p retries=0 request-timeout=3s\nproduce p a\n\
-             power-loss 1 {option}\nsend p b\nadvance 4s\n\
-             expect {{ result p b error=REQUEST_TIMED_OUT; }}\n\
-             start 1\nexpect-eventually within=60s {{ partition t-0 isr=\"1,2,3\" leader=2; }}"
-        )
-    };
-    assert_passes(&lines("silent=#true").replace("start 1", "advance 10s\nstart 1"));
-    assert!(failure_of(&lines("")).contains("expected REQUEST_TIMED_OUT"));
+    let head = "topic t replicas=\"1,2,3\"\nproducer p request-timeout=3s\nproduce p a";
+    let failed = "expect { result p b error=DISCONNECTED; }";
+    assert_passes(&format!("{head}\npower-loss 1\nsend p b\nadvance 2s\n{failed}"));
+    let silent = format!("{head}\npower-loss 1 silent=#true\nsend p b");
+    assert!(failure_of(&format!("{silent}\nadvance 2s\n{failed}")).ends_with("actual PENDING"));
+    assert_passes(&format!(
+        "{silent}\nadvance 14s\n{failed}\nstart 1\n\
+         expect-eventually within=10s {{ partition t-0 isr=\"1,2,3\" leader=2; }}"
+    ));
 }
 
 #[test]

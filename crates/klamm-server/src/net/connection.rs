@@ -24,7 +24,7 @@ use crate::net::advertised_addresses::AdvertisedAddresses;
 use crate::net::codec::{self, Received};
 use crate::net::listener::{ListenerConfig, awaiting_unfence};
 use crate::net::outbox::{CloseReason, Outbox, Reply};
-use crate::net::stream::Stream;
+use crate::net::stream::{Ending, Stream};
 use crate::net::tls::{Keyring, ReloadError};
 use crate::runtime;
 
@@ -253,6 +253,14 @@ impl Connection {
 
     /// Serves the connection until it ends. Returns `None` if it must move to the bulk runtime.
     async fn run(&mut self) -> io::Result<Option<CloseReason>> {
+        let ended = self.exchange_frames().await;
+        if !matches!(ended, Ok(None)) {
+            self.stream.end(self.outbox.ending());
+        }
+        ended
+    }
+
+    async fn exchange_frames(&mut self) -> io::Result<Option<CloseReason>> {
         let mut active = Instant::now();
         loop {
             let mut progress = self.dispatch_requests();
@@ -280,6 +288,9 @@ impl Connection {
             progress |= !self.responses.is_empty();
             self.encode();
             if let Some(reason) = closed {
+                if self.outbox.ending() == Ending::Reset {
+                    return Ok(Some(reason));
+                }
                 self.close_after_responses(reason);
             }
             progress |= self.write()?;

@@ -4,7 +4,7 @@
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use klamm_common::{ClientAddress, NodeId};
 use klamm_wire::StrBytes;
@@ -18,11 +18,25 @@ use crate::net::advertised_addresses::AdvertisedAddresses;
 use crate::net::connection::{self, AcceptedConnection, Limits};
 use crate::net::stream::Stream;
 use crate::net::tls::Keyring;
+use crate::os_error::explain;
 
 /// The listen backlog.
 const BACKLOG: i32 = 1024;
+/// The minimum time between two warnings about connections that cannot be accepted.
+const ACCEPT_WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// The incarnation of a node that has been started once.
 const FIRST_INCARNATION: u32 = 1;
+
+/// The desired state of a listener.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ListenerState {
+    /// The node is running, and connections are accepted.
+    Open,
+    /// The node is down, and the kernel rejects connections.
+    Closed,
+    /// The node's machine is off, and connection attempts get no response.
+    Silent,
+}
 
 /// A port that stays reserved whether or not it is being listened on.
 #[derive(Debug)]
@@ -105,41 +119,60 @@ fn socket(address: SocketAddr) -> io::Result<Socket> {
     Ok(socket)
 }
 
-/// Runs one broker's listener until the `listening` channel is closed. `listening` is the desired
-/// state, and `is_listening` reports the actual state.
+/// Runs one broker's listener until the `desired` channel is closed. `is_listening` reports whether
+/// it accepts connections.
 pub(crate) async fn run(
     driver: Arc<Driver>,
     broker: NodeId,
-    Listening { mut port, mut socket, config }: Listening,
-    mut listening: watch::Receiver<bool>,
+    Listening { mut port, socket, config }: Listening,
+    mut desired: watch::Receiver<ListenerState>,
     is_listening: watch::Sender<bool>,
     limits: Limits,
     alive: mpsc::Sender<()>,
 ) {
-    let address = port.address;
+    let mut socket = Ok(socket);
     loop {
-        match TcpListener::from_std(socket.into()) {
+        match socket.and_then(|socket| TcpListener::from_std(socket.into())) {
             Ok(listener) => {
                 is_listening.send_replace(true);
-                accept(&driver, broker, listener, &config, &mut listening, limits, &alive).await;
+                accept(&driver, broker, &listener, &config, &mut desired, limits, &alive).await;
+                if *desired.borrow() == ListenerState::Silent {
+                    drop_incoming_packets(&listener);
+                    is_listening.send_replace(false);
+                    // An error means that the server is shutting down, which is detected below.
+                    let _ = desired.wait_for(|state| *state != ListenerState::Silent).await;
+                }
             }
-            Err(error) => tracing::error!(%address, %error, "cannot listen"),
+            Err(error) => {
+                let message = format!("cannot listen on {}: {}", port.address, explain(&error));
+                driver.with("listen", |state| state.fail_listener(broker, message));
+            }
         }
         // The listener is closed now.
         port.reserve();
         is_listening.send_replace(false);
-        if listening.has_changed().is_err() || listening.wait_for(|up| *up).await.is_err() {
+        let is_open = |state: &ListenerState| *state == ListenerState::Open;
+        if desired.has_changed().is_err() || desired.wait_for(is_open).await.is_err() {
             return;
         }
-        socket = match port.listen() {
-            Ok(socket) => socket,
-            Err(error) => {
-                tracing::error!(%address, %error, "cannot reopen the listener");
-                return;
-            }
-        };
+        socket = port.listen();
         config.keyring.reload_on_restart(broker);
     }
+}
+
+/// Makes connection attempts time out. Without a socket filter, the kernel completes them, and they
+/// then get no response.
+fn drop_incoming_packets(listener: &TcpListener) {
+    #[cfg(target_os = "linux")]
+    {
+        /// The classic BPF instruction `ret #0`, which accepts no bytes of a packet.
+        const DROP: socket2::SockFilter = socket2::SockFilter::new(0x06, 0, 0, 0);
+        if let Err(error) = SockRef::from(listener).attach_filter(&[DROP]) {
+            tracing::debug!(%error, "cannot attach a socket filter");
+        }
+    }
+    #[cfg(not(target_os = "linux"))]
+    let _ = listener;
 }
 
 /// Returns a broker's incarnation if it has started but the controller has not unfenced it yet.
@@ -197,32 +230,33 @@ async fn handshake(
 async fn accept(
     driver: &Arc<Driver>,
     broker: NodeId,
-    listener: TcpListener,
+    listener: &TcpListener,
     config: &ListenerConfig,
-    listening: &mut watch::Receiver<bool>,
+    desired: &mut watch::Receiver<ListenerState>,
     limits: Limits,
     alive: &mpsc::Sender<()>,
 ) {
+    let mut last_warning: Option<Instant> = None;
     loop {
         let accepted = tokio::select! {
             biased;
-            _ = listening.wait_for(|up| !*up) => return,
+            _ = desired.wait_for(|state| *state != ListenerState::Open) => return,
             accepted = listener.accept() => accepted,
         };
         match accepted {
             Ok((stream, peer)) => {
                 let (driver, config, alive) = (driver.clone(), config.clone(), alive.clone());
-                let mut listening = listening.clone();
+                let mut desired = desired.clone();
                 // The task is spawned on the server's own runtime, where this loop runs.
                 tokio::spawn(async move {
                     tokio::select! {
                         biased;
                         () = wait_until_first_unfenced(&driver, broker) => {}
-                        _ = listening.wait_for(|up| !*up) => {}
+                        _ = desired.wait_for(|state| *state != ListenerState::Open) => {}
                     }
                     let established = tokio::select! {
                         biased;
-                        _ = listening.wait_for(|up| !*up), if config.has_tls => None,
+                        _ = desired.wait_for(|state| *state == ListenerState::Closed), if config.has_tls => None,
                         established = handshake(&driver, broker, stream, peer, &config, limits) => established,
                     };
                     if let Some(established) = established {
@@ -234,7 +268,10 @@ async fn accept(
             Err(error) => {
                 // Running out of file descriptors, or a connection that failed before it was
                 // accepted, must not stop the listener.
-                tracing::warn!(broker = broker.0, %error, "cannot accept a connection");
+                if last_warning.is_none_or(|at| at.elapsed() >= ACCEPT_WARNING_INTERVAL) {
+                    last_warning = Some(Instant::now());
+                    tracing::warn!("node {broker} cannot accept a connection: {}", explain(&error));
+                }
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         }

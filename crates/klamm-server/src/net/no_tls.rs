@@ -97,6 +97,10 @@ impl TlsStream {
         match self.0 {}
     }
 
+    pub(crate) fn send_close_notify(&mut self) {
+        match self.0 {}
+    }
+
     pub(crate) fn has_buffered_output(&self) -> bool {
         match self.0 {}
     }

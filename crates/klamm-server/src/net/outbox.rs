@@ -10,6 +10,8 @@ use klamm_wire::{ApiKey, Response};
 use klamm_world::Damage;
 use parking_lot::Mutex;
 
+use crate::net::stream::Ending;
+
 /// The outcome of one request. Replies are queued in request order.
 #[derive(Debug)]
 pub(crate) enum Reply {
@@ -44,6 +46,7 @@ struct Contents {
     /// write that it waits for.
     held: VecDeque<(u64, Reply)>,
     closed: Option<CloseReason>,
+    ending: Ending,
     /// Whether the task has been woken and has not polled since.
     woken: bool,
     /// The waker of the waiting task.
@@ -90,6 +93,17 @@ impl Outbox {
         let mut contents = self.contents.lock();
         contents.held.clear();
         contents.closed = Some(reason);
+    }
+
+    /// Sets how the socket is closed. A more abrupt ending that was set earlier remains.
+    pub(crate) fn set_ending(&self, ending: Ending) {
+        let mut contents = self.contents.lock();
+        contents.ending = contents.ending.max(ending);
+    }
+
+    /// Returns how the socket is to be closed.
+    pub(crate) fn ending(&self) -> Ending {
+        self.contents.lock().ending
     }
 
     /// Wakes the task. Do not call this under the world's lock, because waking may make a system

@@ -3,12 +3,33 @@
 use std::io::{self, IoSlice};
 use std::pin::pin;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use bytes::BytesMut;
+use socket2::SockRef;
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 
 use crate::net::tls::TlsStream;
+
+/// The manner in which a connection ends, from the least to the most abrupt.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Ending {
+    /// A TLS `close_notify`, then a TCP FIN.
+    #[default]
+    Graceful,
+    /// Only a TCP FIN, which the kernel sends for a killed process.
+    Abrupt,
+    /// A TCP reset, which discards unsent data.
+    Reset,
+}
+
+/// Makes closing `socket` send a TCP reset.
+pub(crate) fn reset_on_close(socket: &TcpStream) {
+    if let Err(error) = SockRef::from(socket).set_linger(Some(Duration::ZERO)) {
+        tracing::debug!(%error, "cannot set SO_LINGER");
+    }
+}
 
 /// The server side of a client connection.
 pub(crate) enum Stream {
@@ -21,6 +42,15 @@ impl Stream {
         match self {
             Self::Plain(socket) => socket,
             Self::Tls(stream) => stream.socket(),
+        }
+    }
+
+    /// Prepares the stream to be dropped with this ending.
+    pub(crate) fn end(&mut self, ending: Ending) {
+        match (ending, &mut *self) {
+            (Ending::Graceful, Self::Tls(stream)) => stream.send_close_notify(),
+            (Ending::Reset, _) => reset_on_close(self.socket()),
+            (Ending::Graceful | Ending::Abrupt, _) => {}
         }
     }
 

@@ -3,6 +3,7 @@
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use klamm_common::NodeId;
 use klamm_log::disk::FileDisk;
@@ -12,6 +13,7 @@ use klamm_wire::StrBytes;
 use klamm_world::cluster_id;
 
 use crate::config::settings::StartError;
+use crate::storage::disk_errors::DiskErrors;
 
 /// The file with the cluster id. The id must persist across runs, because a node rejects a disk
 /// from another cluster.
@@ -33,6 +35,8 @@ pub(crate) struct DataDir {
     /// Directories that belong to another node or cluster. They are an error only if that node is
     /// started.
     foreign: SortedMap<NodeId, MetaProperties>,
+    /// The errors of the disks.
+    pub(crate) errors: Arc<DiskErrors>,
     /// Held while the cluster runs.
     pub(crate) lock: File,
 }
@@ -58,6 +62,7 @@ impl DataDir {
             disks: SortedMap::new(),
             log_dirs: Vec::new(),
             foreign: SortedMap::new(),
+            errors: Arc::default(),
             lock,
         };
         let entries = fs::read_dir(path)
@@ -111,8 +116,10 @@ impl DataDir {
             }
             if !self.disks.contains_key(&node) {
                 let path = self.path.join(format!("{NODE_DIR_PREFIX}{node}"));
-                let disk = FileDisk::open(&path)
-                    .map_err(|error| StartError::DataDir { path, source: io::Error::other(error) })?;
+                let errors = self.errors.clone();
+                let disk =
+                    FileDisk::open_observed(&path, move |file, error| errors.report(node, file, error))
+                        .map_err(|error| StartError::DataDir { path, source: io::Error::other(error) })?;
                 self.disks.insert(node, Box::new(disk));
             }
         }

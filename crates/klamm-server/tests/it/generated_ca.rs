@@ -18,7 +18,7 @@ use crate::client::{Client, socket};
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Starts a TLS cluster and returns its first user's certificates.
-fn secured(users: &[&str]) -> (Server, ClientCertificates) {
+pub(crate) fn secured(users: &[&str]) -> (Server, ClientCertificates) {
     let users = users.iter().map(|user| user.parse().unwrap()).collect();
     let mut cluster = ServerSettings { brokers: 1, users, ..ServerSettings::default() };
     let clients = cluster.secure(SecurityProtocol::Ssl, None).unwrap();
@@ -26,7 +26,7 @@ fn secured(users: &[&str]) -> (Server, ClientCertificates) {
 }
 
 /// Returns a client TLS configuration with these certificates.
-fn config_with(
+pub(crate) fn config_with(
     ClientCertificates { ca_certificate, certificate, key }: &ClientCertificates,
 ) -> Arc<ClientConfig> {
     let properties = settings(&[

@@ -4,9 +4,12 @@
 #[path = "../../../klamm-tls/tests/it/authority.rs"]
 mod authority;
 mod client;
+#[cfg(feature = "authority")]
+mod connection_endings;
 mod early_clients;
 #[cfg(feature = "authority")]
 mod generated_ca;
 mod keystore_reload;
+mod node_lifecycle;
 mod tls;
 mod tls_errors;

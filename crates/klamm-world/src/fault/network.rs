@@ -149,6 +149,13 @@ impl NetworkFault {
     pub const fn cut(link: Link) -> Self {
         Self::Cut { link, messages: Messages::All, fate: Fate::Held }
     }
+
+    /// Creates the first half of a silent power loss: a partition between `node` and all other
+    /// peers, which loses messages. Cut the node's power next, and heal this fault before the node
+    /// starts. Servers and scenario runners heal it automatically.
+    pub fn silence(node: NodeId) -> Self {
+        Self::Partition { groups: vec![vec![Peer::Node(node)], vec![Peer::Anyone]], fate: Fate::Lost }
+    }
 }
 
 impl fmt::Display for NetworkFault {

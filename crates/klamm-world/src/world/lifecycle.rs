@@ -145,6 +145,11 @@ impl World {
         if self.faults.disks {
             self.collect_disk_faults(slot);
         }
+        if exit == ExitKind::PowerLoss
+            && let Some(silence) = self.silencing_fault(id)
+        {
+            self.fired(silence, Some(id), || "the node stops responding".to_owned());
+        }
         for connection in self.connections.close_all(id) {
             self.send_to_client(id, Output::Close { connection }, out);
         }

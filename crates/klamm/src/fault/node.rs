@@ -60,6 +60,14 @@ impl<'a> Node<'a> {
         self.fault(NodeFault::PowerLoss).map(drop)
     }
 
+    /// Simulates a power loss after which nothing responds. Connections stay open and
+    /// new ones time out, until the node is started.
+    pub fn silent_power_loss(self) -> Result<(), Error> {
+        let power_loss = Fault::Node { node: self.id, fault: NodeFault::PowerLoss };
+        self.handle.inspect(|world| world.check_fault(&power_loss))?;
+        Ok(klamm_server::block_on(self.handle.silent_power_loss(self.id.0))?)
+    }
+
     /// Starts the node again.
     pub fn start(self) -> Result<(), Error> {
         self.fault(NodeFault::Start).map(drop)

@@ -34,6 +34,13 @@ class Node:
         """Simulates a power loss. Flushed data survives."""
         self._do("power-loss")
 
+    def silent_power_loss(self) -> None:
+        """Simulates a power loss after which nothing responds.
+
+        Connections stay open and new ones time out, until the node is started.
+        """
+        self._do("silent-power-loss")
+
     def stop(self) -> None:
         """Shuts the node down gracefully. A broker first transfers its partition leaderships."""
         self._do("stop")

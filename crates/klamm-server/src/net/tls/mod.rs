@@ -2,6 +2,7 @@
 
 #[cfg(feature = "authority")]
 mod fault;
+mod gate;
 #[cfg(feature = "authority")]
 mod generated;
 mod keyring;

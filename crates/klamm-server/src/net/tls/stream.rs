@@ -6,10 +6,13 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::BytesMut;
+use klamm_tls::describe;
 use klamm_tls::rustls::{self, ServerConfig, ServerConnection};
 use tokio::io::Interest;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
+
+use super::gate::HandshakeGate;
 
 /// A client socket with a TLS session.
 pub(crate) struct TlsStream {
@@ -51,25 +54,32 @@ impl TlsStream {
         socket: TcpStream,
         config: Arc<ServerConfig>,
         max_idle: Option<Duration>,
+        mut gate: HandshakeGate<'_>,
     ) -> Result<Self, String> {
         let session = ServerConnection::new(config).map_err(|error| error.to_string())?;
         let mut stream = Self { socket: Some(socket), session };
         let mut is_first_read = true;
         while stream.session.is_handshaking() || stream.session.wants_write() {
             let wants = if stream.session.wants_write() { Interest::WRITABLE } else { Interest::READABLE };
-            let waited = async {
-                match max_idle {
-                    Some(max_idle) => timeout(max_idle, stream.socket().ready(wants)).await.ok(),
-                    None => Some(stream.socket().ready(wants).await),
-                }
+            // A new socket may be reported as readable before it has data, so wait for the first
+            // byte too.
+            let is_first = std::mem::take(&mut is_first_read);
+            let ready = async {
+                stream.socket().ready(wants).await?;
+                io::Result::Ok(is_first && stream.is_plaintext().await)
             };
-            let ready = waited.await.ok_or("the client was idle for connections.max.idle.ms")?;
-            ready.map_err(|error| error.to_string())?;
+            let waited = match max_idle {
+                Some(max_idle) => timeout(max_idle, ready).await.ok(),
+                None => Some(ready.await),
+            };
+            let ready = waited.ok_or("the client was idle for connections.max.idle.ms")?;
+            let is_plaintext = ready.map_err(|error| error.to_string())?;
+            gate.pass(stream.socket()).await?;
             if wants.is_writable() {
                 stream.flush_buffered().map_err(|error| error.to_string())?;
                 continue;
             }
-            if std::mem::take(&mut is_first_read) && stream.is_plaintext().await {
+            if is_plaintext {
                 // Read the input and send an alert. Closing with unread input would send a reset
                 // that could overtake the alert.
                 let _ = stream.receive();
@@ -121,9 +131,10 @@ impl TlsStream {
         let flushed = self.flush_buffered();
         processed.map_err(|error| match error {
             rustls::Error::PeerIncompatible(_) => io::Error::other(format!(
-                "the client supports none of this listener's TLS versions or cipher suites: {error}"
+                "the client supports none of this listener's TLS versions or cipher suites: {}",
+                describe(&error)
             )),
-            error => io::Error::new(io::ErrorKind::InvalidData, error),
+            error => io::Error::new(io::ErrorKind::InvalidData, describe(&error)),
         })?;
         flushed?;
         Ok(count)
@@ -202,11 +213,9 @@ impl TlsStream {
         }
         Ok(flushed)
     }
-}
 
-/// Sends `close_notify` if the socket accepts it without blocking.
-impl Drop for TlsStream {
-    fn drop(&mut self) {
+    /// Sends `close_notify` if the socket accepts it without blocking.
+    pub(crate) fn send_close_notify(&mut self) {
         self.session.send_close_notify();
         let _ = self.flush_buffered();
     }

@@ -28,9 +28,12 @@ impl FileRecorder {
     pub(crate) fn create(path: &Path, settings: &WorldSettings) -> io::Result<Self> {
         let file = File::create(path)?;
         let (sender, receiver) = sync_channel(MAX_QUEUED_CHUNKS);
-        let thread = std::thread::Builder::new()
-            .name("klamm record".to_owned())
-            .spawn(move || write_chunks(&receiver, file))?;
+        let path = path.to_owned();
+        let thread = std::thread::Builder::new().name("klamm record".to_owned()).spawn(move || {
+            write_chunks(&receiver, file).inspect_err(|error| {
+                tracing::error!("cannot write the recording {}: {error}", path.display());
+            })
+        })?;
         let spool = Spool { chunk: Vec::with_capacity(CHUNK), sender };
         Ok(Self { recorder: Recorder::new(spool, settings)?, thread })
     }

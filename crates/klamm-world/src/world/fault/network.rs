@@ -7,9 +7,9 @@ use klamm_sim_client::{self as client, ClientEvent};
 
 use crate::event::Event;
 use crate::fault::armed::{HeldMessage, Passage};
-use crate::fault::{Fate, FaultId, Link, Messages, NetworkFault};
+use crate::fault::{Fate, Fault, FaultId, Link, Messages, NetworkFault};
 use crate::input::Output;
-use crate::network::{Body, Message, PeerName, client_of};
+use crate::network::{Body, Message, OUTSIDE, PeerName, client_of};
 use crate::world::World;
 
 impl World {
@@ -30,6 +30,24 @@ impl World {
         for HeldMessage { from, to, kind, event, .. } in self.faults.network.disarm(id) {
             self.transmit_with_faults(from, to, kind, event);
         }
+    }
+
+    /// Returns the armed [`NetworkFault::silence`] of a node that is down.
+    pub fn silencing_fault(&self, node: NodeId) -> Option<FaultId> {
+        if self.is_up(node) {
+            return None;
+        }
+        let silence = Fault::Network(NetworkFault::silence(node));
+        self.faults.registry.armed().find(|(_, fault)| **fault == silence).map(|(id, _)| id)
+    }
+
+    /// Returns the fault that keeps a broker from completing the TLS handshake of an external
+    /// client: a pause, or a cut in either direction. The driver reports each handshake that it
+    /// holds with [`Input::WrongCertificate`](crate::Input::WrongCertificate).
+    #[doc(hidden)]
+    pub fn handshake_blocker(&self, broker: NodeId) -> Option<FaultId> {
+        let pause = || self.slots[self.slot(broker)?].inbox.paused;
+        self.faults.network.blocking_fault(OUTSIDE, broker).or_else(pause)
     }
 
     /// Like [`World::transmit`], but applies network faults. Used once any has been armed.

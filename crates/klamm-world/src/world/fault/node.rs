@@ -93,13 +93,14 @@ impl World {
         })
     }
 
-    /// Records that an invalid certificate was presented to a client.
-    pub(crate) fn on_invalid_certificate_presented(&mut self, id: FaultId) {
-        if let Some(Fault::Node { node, fault: NodeFault::Certificate { wrong } }) =
-            self.faults.registry.get(id).filter(|_| self.faults.registry.is_armed(id))
-        {
-            let (node, wrong) = (*node, *wrong);
-            self.fired(id, Some(node), || format!("a client is shown {wrong}"));
+    /// Records that a fault affected a client's TLS handshake.
+    pub(crate) fn on_handshake_fault(&mut self, id: FaultId) {
+        match self.faults.registry.get(id).filter(|_| self.faults.registry.is_armed(id)) {
+            Some(&Fault::Node { node, fault: NodeFault::Certificate { wrong } }) => {
+                self.fired(id, Some(node), || format!("a client is shown {wrong}"));
+            }
+            Some(Fault::Network(_)) => self.fired(id, None, || "a TLS handshake is held".to_owned()),
+            _ => {}
         }
     }
 

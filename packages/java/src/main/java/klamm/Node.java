@@ -29,6 +29,14 @@ public final class Node {
     act("power-loss");
   }
 
+  /**
+   * Simulates a power loss after which nothing responds. Connections stay open and new ones time
+   * out, until the node is started.
+   */
+  public void silentPowerLoss() {
+    act("silent-power-loss");
+  }
+
   /** Shuts the node down gracefully. A broker first transfers its partition leaderships. */
   public void stop() {
     act("stop");

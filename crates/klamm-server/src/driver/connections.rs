@@ -1,0 +1,140 @@
+//! Passes connections and their requests to the world, and decides how each connection ends.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use klamm_common::{ClientAddress, ConnectionId, NodeId};
+use klamm_wire::StrBytes;
+use klamm_wire::record::recompress::Codecs;
+use klamm_world::fault::{NetworkFault, OUTSIDE};
+use klamm_world::{ClientRequest, Fault, Input, Output};
+
+use super::State;
+use crate::net::outbox::{CloseReason, Outbox};
+use crate::net::stream::Ending;
+
+/// Time for which one connection's requests may hold the lock. The last batch of
+/// [`REQUESTS_PER_TIME_CHECK`] may exceed it.
+const TIME_SLICE: Duration = Duration::from_micros(250);
+
+/// Number of requests handled between checks of the elapsed time.
+const REQUESTS_PER_TIME_CHECK: usize = 4;
+
+/// The cause in [`Output::NodeStopped`] if the process exited by itself.
+pub(super) const SHUTDOWN: &str = "shutdown";
+
+impl State {
+    /// Registers a new connection.
+    pub(crate) fn connect(
+        &mut self,
+        connection: ConnectionId,
+        broker: NodeId,
+        host: ClientAddress,
+        sasl_listener: Option<StrBytes>,
+        outbox: Arc<Outbox>,
+    ) {
+        if self.dead.is_some() {
+            outbox.close(CloseReason::Closed("the cluster is no longer running"));
+            self.wakes.push(outbox);
+            return;
+        }
+        self.connections.insert(connection, (broker, outbox));
+        self.input(Input::Connect { connection, broker, host, login: sasl_listener });
+    }
+
+    /// Reports the distinguished name of the certificate that a connection's client presented.
+    pub(crate) fn set_client_certificate(
+        &mut self,
+        connection: ConnectionId,
+        listener: StrBytes,
+        name: StrBytes,
+    ) {
+        self.input(Input::Certificate { connection, listener, name });
+    }
+
+    /// Reports that a connection's client has disconnected.
+    pub(crate) fn disconnect(&mut self, connection: ConnectionId) {
+        if self.connections.remove(&connection).is_some() {
+            self.input(Input::Disconnect { connection });
+        }
+    }
+
+    /// Handles a request. The caller is the connection's task, which checks its outbox afterwards.
+    pub(crate) fn request(&mut self, connection: ConnectionId, request: ClientRequest) {
+        self.lock_holder = Some(connection);
+        self.input(Input::Request(request));
+        self.lock_holder = None;
+    }
+
+    /// Like [`State::request`], for several requests.
+    ///
+    /// Stops at the first request whose records need recompression, which must not run under the
+    /// lock, and returns its codecs. Also stops when the time slice is used up. Unhandled requests
+    /// remain in `requests`.
+    pub(crate) fn requests(
+        &mut self,
+        connection: ConnectionId,
+        requests: &mut Vec<ClientRequest>,
+    ) -> Option<Codecs> {
+        let remaining = requests.iter().enumerate().find_map(|(at, it)| Some((at, self.world.codecs(it)?)));
+        let (mut count, codecs) = remaining.map_or((requests.len(), None), |(at, codecs)| (at, Some(codecs)));
+        let started_at = Instant::now();
+        while count > 0 {
+            if started_at.elapsed() > TIME_SLICE {
+                return None;
+            }
+            let batch = count.min(REQUESTS_PER_TIME_CHECK);
+            for request in requests.drain(..batch) {
+                self.request(connection, request);
+            }
+            count -= batch;
+        }
+        codecs
+    }
+
+    /// Makes the connections that `fault` is about to reset end with a TCP reset.
+    pub(super) fn mark_reset_connections(&mut self, fault: &Fault) {
+        if let Fault::Network(NetworkFault::Reset { link }) = fault
+            && self.world.check_fault(fault).is_ok()
+        {
+            for status in self.world.nodes().iter().filter(|status| link.joins(OUTSIDE, status.node)) {
+                *self.resets.entry(status.node).or_default() += 1;
+                self.set_ending(status.node, Ending::Reset);
+            }
+        }
+    }
+
+    /// Returns the number of times that a fault has reset a node's client connections.
+    #[cfg(feature = "tls")]
+    pub(crate) fn resets(&self, node: NodeId) -> u64 {
+        self.resets.get(&node).copied().unwrap_or(0)
+    }
+
+    /// Makes the connections of the nodes that were killed end abruptly. Call this before routing
+    /// `outputs`, in which the closes precede their cause.
+    pub(super) fn mark_killed_connections(&self, outputs: &[Output]) {
+        for output in outputs {
+            if let Output::NodeStopped { node, cause } = *output
+                && cause != SHUTDOWN
+            {
+                // A machine that comes back resets the connections that it no longer knows.
+                let is_silent = self.world.silencing_fault(node).is_some();
+                self.set_ending(node, if is_silent { Ending::Reset } else { Ending::Abrupt });
+            }
+        }
+    }
+
+    fn set_ending(&self, node: NodeId, ending: Ending) {
+        let connections = self.connections.values().filter(|(broker, _)| *broker == node);
+        connections.for_each(|(_, outbox)| outbox.set_ending(ending));
+    }
+
+    /// Closes every connection, discarding the responses that wait for writes.
+    pub(super) fn abort_connections(&mut self, reason: &'static str) {
+        #[expect(clippy::iter_over_hash_type, reason = "the order in which sockets close does not matter")]
+        for (_, (_, outbox)) in self.connections.drain() {
+            outbox.abort(CloseReason::Closed(reason));
+            self.wakes.push(outbox);
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! Injects and heals faults.
+
+use klamm_common::NodeId;
+use klamm_world::fault::{ClusterFault, NodeFault};
+use klamm_world::{Command, Fault, FaultError, FaultId};
+
+use super::tasks::listen;
+use super::{Core, Server};
+use crate::net::added_controller::UnassignedListener;
+use crate::runtime::block_on;
+
+impl Server {
+    /// Applies a command that involves no listener, such as changing a link or skewing a clock.
+    pub fn command(&self, command: Command) {
+        self.core.driver.with("command", |state| state.command(command));
+    }
+
+    /// Injects a fault.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the fault is invalid, in which case it has no effect, or if a node
+    /// that it starts cannot listen on its port.
+    pub fn inject(&self, fault: Fault) -> Result<FaultId, FaultError> {
+        match fault {
+            Fault::Cluster(ClusterFault::AddController { node }) => self.core.add_controller(node, fault),
+            Fault::Node { node, fault: NodeFault::Start | NodeFault::Restart } => {
+                self.core.inject_start(node, fault)
+            }
+            _ => self.core.driver.with("fault", |state| state.inject(fault)),
+        }
+    }
+
+    /// Heals a fault.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the fault does not exist or has already ended.
+    pub fn heal(&self, id: FaultId) -> Result<(), FaultError> {
+        self.core.driver.with("fault", |state| state.heal(id))
+    }
+}
+
+impl Core {
+    /// Injects a `fault` that starts or restarts a node. If the node was down, blocks until it
+    /// accepts connections.
+    fn inject_start(&self, node: NodeId, fault: Fault) -> Result<FaultId, FaultError> {
+        let (id, has_started) = self.driver.with("fault", |state| {
+            let was_up = state.world.is_up(node);
+            state.inject(fault).map(|id| (id, !was_up && state.world.is_up(node)))
+        })?;
+        if has_started {
+            block_on(self.until_accepting(node)).map_err(|error| FaultError::Senseless(error.to_string()))?;
+        }
+        Ok(id)
+    }
+
+    /// Opens a listener for a new controller, and injects the `fault` that starts it.
+    fn add_controller(&self, node: NodeId, fault: Fault) -> Result<FaultId, FaultError> {
+        let failed = |error| FaultError::Senseless(format!("controller {node} cannot listen: {error}"));
+        let UnassignedListener { address, socket, reservation } =
+            self.controller_listeners.open().map_err(failed)?;
+        let id = self.driver.with("fault", |state| {
+            state.world.check_fault(&fault)?;
+            state.command(Command::SetControllerAddress { node, address });
+            state.inject(fault)
+        })?;
+        if self.controller_listeners.is_enabled
+            && let Some(alive) = self.controller_listeners.alive.upgrade()
+        {
+            let listener =
+                listen(&self.driver, vec![(node, socket, self.controller_listeners.limits)], &alive);
+            self.is_listening.lock().extend(listener);
+            self.ports.lock().extend(reservation);
+        }
+        Ok(id)
+    }
+}

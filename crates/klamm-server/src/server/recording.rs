@@ -1,0 +1,61 @@
+//! Access to a cluster's trace, network capture and recording.
+
+use klamm_common::TraceEvent;
+
+use super::{Core, Server};
+use crate::driver::State;
+use crate::recording::network_capture::NetworkCapture;
+use crate::recording::recorder::NoRecording;
+use crate::recording::trace::TraceStream;
+use crate::runtime::{self, enter};
+
+impl Server {
+    /// Subscribes to the trace from now on. If [`ServerSettings::trace_from_start`] is set, the
+    /// first subscriber receives all events since startup.
+    pub fn trace(&self) -> TraceStream {
+        if let Some(startup_trace) = self.startup_trace.lock().take() {
+            return startup_trace;
+        }
+        TraceStream::new(self.core.driver.with("listen", State::subscribe_trace))
+    }
+
+    /// Starts capturing network messages.
+    pub fn network(&self) -> NetworkCapture {
+        NetworkCapture::watch(self.core.driver.clone())
+    }
+
+    /// Finishes the file recording, if there is one. The cluster keeps running.
+    pub async fn end_recording(&self) {
+        enter(self.core.end_recording()).await;
+    }
+
+    /// Returns the recording so far, in the format that [`ServerSettings::record`] writes.
+    /// Recording continues. Requires [`ServerSettings::keep_recording`].
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if there is no in-memory recording.
+    pub fn recording(&self) -> Result<Vec<u8>, NoRecording> {
+        self.core.driver.recording()
+    }
+
+    /// Returns the buffered trace events, oldest first.
+    ///
+    /// If the trace is not buffered, returns the latest events since the in-memory recording grew
+    /// too large. Those are returned only once.
+    pub fn known_events(&self) -> Vec<TraceEvent> {
+        self.core.driver.known_events()
+    }
+}
+
+impl Core {
+    /// Finishes the recording, which covers the run but not the shutdown.
+    pub(super) async fn end_recording(&self) {
+        if !self.driver.inspect("recording", |state| state.recorder.is_some()) {
+            return;
+        }
+        let driver = self.driver.clone();
+        // This blocks on file I/O.
+        let _ = runtime::handle().spawn_blocking(move || driver.end_recording()).await;
+    }
+}

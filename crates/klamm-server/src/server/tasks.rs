@@ -1,0 +1,53 @@
+//! Spawns a server's background tasks, which it waits for during shutdown.
+
+use std::sync::Arc;
+
+use klamm_common::NodeId;
+use tokio::runtime::Handle;
+use tokio::sync::{mpsc, watch};
+
+use crate::driver::Driver;
+use crate::net::connection::Limits;
+use crate::net::listener::{self, ListenerState, Listening};
+use crate::runtime;
+
+/// Spawns a task that the server waits for during shutdown.
+pub(super) fn spawn(alive: &mpsc::Sender<()>, task: impl Future<Output = ()> + Send + 'static) {
+    spawn_on(runtime::handle(), alive, task);
+}
+
+fn spawn_on(runtime: &Handle, alive: &mpsc::Sender<()>, task: impl Future<Output = ()> + Send + 'static) {
+    let alive = alive.clone();
+    runtime.spawn(async move {
+        task.await;
+        drop(alive);
+    });
+}
+
+pub(super) async fn unless_stopped(task: impl Future<Output = ()>, mut stop: watch::Receiver<bool>) {
+    tokio::select! {
+        () = task => {}
+        _ = stop.wait_for(|stop| *stop) => {}
+    }
+}
+
+/// Spawns a task for each listener. Returns each one's node, and whether it accepts connections.
+pub(super) fn listen(
+    driver: &Arc<Driver>,
+    sockets: Vec<(NodeId, Listening, Limits)>,
+    alive: &mpsc::Sender<()>,
+) -> Vec<(NodeId, watch::Receiver<bool>)> {
+    let mut is_listening = Vec::new();
+    let server_runtime = runtime::for_next_server();
+    for (node, socket, limits) in sockets {
+        let (listening, desired) = watch::channel(ListenerState::Open);
+        // Start as `true`: the kernel already completes connections, so there is no need to wait
+        // for the accept task.
+        let (accepting, is_accepting) = watch::channel(true);
+        driver.with("listen", |state| state.add_listener(node, listening));
+        is_listening.push((node, is_accepting));
+        let task = listener::run(driver.clone(), node, socket, desired, accepting, limits, alive.clone());
+        spawn_on(server_runtime, alive, task);
+    }
+    is_listening
+}

@@ -32,6 +32,16 @@ use mimalloc::MiMalloc;
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
 
+/// Returns the allocator's unused pages to the operating system. An idle process keeps them.
+fn release_free_memory() {
+    // SAFETY: this is the signature in `mimalloc.h`, and any thread may call the function at any
+    // time. The `mimalloc` crate links it, but has no wrapper for it.
+    unsafe extern "C" {
+        safe fn mi_collect(force: bool);
+    }
+    mi_collect(true);
+}
+
 #[derive(Parser)]
 #[command(
     name = "klamm",

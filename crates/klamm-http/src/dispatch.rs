@@ -26,6 +26,8 @@ const MAX_DRAIN: usize = 64 << 20;
 pub(crate) struct Api {
     pub(crate) backend: ApiBackend,
     pub(crate) routes: Vec<Route>,
+    /// The host names that are accepted in addition to local ones.
+    pub(crate) allowed_hosts: Vec<String>,
 }
 
 /// A guard that sets the request's cancellation flag when dropped, which happens when the client
@@ -46,7 +48,7 @@ pub(crate) async fn handle_request(
     request: Request<Incoming>,
 ) -> HttpResponse {
     let wants_web_ui = request.method() == "GET" && request.uri().path() == "/" && api.backend.is_hosted();
-    if wants_web_ui && origin_check::check(request.headers()).is_ok() {
+    if wants_web_ui && origin_check::check(request.headers(), &api.allowed_hosts).is_ok() {
         return web_ui::page();
     }
     match dispatch(api, socket, request).await {
@@ -71,7 +73,7 @@ async fn dispatch(
     request: Request<Incoming>,
 ) -> Result<Reply, (ApiError, Option<String>)> {
     let without_allow = |api_error| (api_error, None);
-    origin_check::check(request.headers()).map_err(without_allow)?;
+    origin_check::check(request.headers(), &api.allowed_hosts).map_err(without_allow)?;
     let (parts, body) = request.into_parts();
     let (method, path) = (parts.method.as_str(), parts.uri.path());
     if (method, path) == ("GET", "/v1/openapi.json") {

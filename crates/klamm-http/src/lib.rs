@@ -24,4 +24,4 @@ mod step_queue;
 mod web_ui;
 
 pub use openapi::openapi;
-pub use server::ControlServer;
+pub use server::{ControlListener, ControlServer};

@@ -11,15 +11,17 @@ use hyper::header::{HOST, ORIGIN};
 
 use crate::error::ApiError;
 
-/// Returns an error if the `Host` header is not a local name, or if the `Origin` header is from
-/// another site.
-pub(crate) fn check(headers: &HeaderMap) -> Result<(), ApiError> {
+/// Returns an error if the `Host` header is neither a local name nor one of `allowed_hosts`, or if
+/// the `Origin` header is from another site.
+pub(crate) fn check(headers: &HeaderMap, allowed_hosts: &[String]) -> Result<(), ApiError> {
     let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or("?"));
     let forbid = |message: String| Err(ApiError::new(hyper::StatusCode::FORBIDDEN, "FORBIDDEN", message));
     let host = text(HOST).unwrap_or_default();
-    if !is_local_host(host) {
+    let name = host_name(host);
+    if !is_local(&name) && !allowed_hosts.iter().any(|allowed| host_name(allowed) == name) {
         return forbid(format!(
-            "host {host:?} is not allowed; use an IP address, localhost or a host name without dots"
+            "host {host:?} is not allowed; use an IP address, localhost or a host name without dots, \
+             or start klamm with --allow-host {name}"
         ));
     }
     match text(ORIGIN) {
@@ -30,14 +32,18 @@ pub(crate) fn check(headers: &HeaderMap) -> Result<(), ApiError> {
     }
 }
 
-/// Returns `true` if the host is an IP address, a `localhost` name or a name without dots. A third
-/// party cannot make such a name resolve to this machine through public DNS.
-fn is_local_host(host: &str) -> bool {
+/// Returns the host of `HOST` or `HOST:PORT`, in lower case and without a trailing dot.
+fn host_name(host: &str) -> String {
     let name = match host.strip_prefix('[') {
         Some(rest) => rest.split(']').next().unwrap_or_default(),
         None => host.rsplit_once(':').map_or(host, |(name, _)| name),
     };
-    let name = name.trim_end_matches('.').to_ascii_lowercase();
+    name.trim_end_matches('.').to_ascii_lowercase()
+}
+
+/// Returns `true` if the host is an IP address, a `localhost` name or a name without dots. A third
+/// party cannot make such a name resolve to this machine through public DNS.
+fn is_local(name: &str) -> bool {
     !name.is_empty()
         && (name.parse::<IpAddr>().is_ok() || !name.contains('.') || name.ends_with(".localhost"))
 }
@@ -54,7 +60,7 @@ mod tests {
         if let Some(origin) = origin {
             headers.insert(ORIGIN, HeaderValue::from_str(origin).unwrap());
         }
-        check(&headers).is_ok()
+        check(&headers, &["Host.Docker.Internal".to_owned()]).is_ok()
     }
 
     #[test]
@@ -68,6 +74,9 @@ mod tests {
         assert!(!allows("evil.example:8080", None));
         assert!(!allows("127.0.0.1.evil.example", None));
         assert!(!allows("", None));
+        assert!(allows("host.docker.internal:8080", Some("http://host.docker.internal:8080")));
+        assert!(!allows("host.docker.internal:8080", Some("http://evil.example")));
+        assert!(!allows("host.docker.internal.evil.example", None));
         assert!(!allows("127.0.0.1:8080", Some("http://evil.example")));
         assert!(!allows("127.0.0.1:8080", Some("http://127.0.0.1:9999")));
         assert!(!allows("127.0.0.1:8080", Some("null")));

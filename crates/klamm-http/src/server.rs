@@ -18,6 +18,29 @@ use crate::dispatch::{Api, handle_request};
 use crate::hosted::{ApiBackend, HostedCluster};
 use crate::routes::{Proxied, routes};
 
+/// The socket of a [`ControlServer`], and the host names under which clients may address it.
+#[derive(Debug)]
+pub struct ControlListener {
+    socket: TcpListener,
+    allowed_hosts: Vec<String>,
+}
+
+impl ControlListener {
+    /// Accepts requests whose `Host` header has one of these names, such as `host.docker.internal`.
+    /// IP addresses, `localhost` and names without dots are always accepted.
+    #[must_use]
+    pub fn allow_hosts(mut self, names: impl IntoIterator<Item = String>) -> Self {
+        self.allowed_hosts.extend(names);
+        self
+    }
+}
+
+impl From<TcpListener> for ControlListener {
+    fn from(socket: TcpListener) -> Self {
+        Self { socket, allowed_hosts: Vec::new() }
+    }
+}
+
 /// The HTTP server for a cluster's control API. Dropping it closes the listener, and the cluster
 /// keeps running.
 pub struct ControlServer {
@@ -34,11 +57,14 @@ impl ControlServer {
     ///
     /// Returns an error if the server's thread or async runtime cannot be created.
     pub fn open(
-        listener: TcpListener,
+        listener: impl Into<ControlListener>,
         server: impl Into<Arc<Server>>,
         settings: ServerSettings,
     ) -> io::Result<Self> {
-        Self::spawn(listener, ApiBackend::Hosted(Box::new(HostedCluster::new(server.into(), settings))))
+        Self::spawn(
+            listener.into(),
+            ApiBackend::Hosted(Box::new(HostedCluster::new(server.into(), settings))),
+        )
     }
 
     /// Serves the API on `listener` for an external cluster behind a proxy.
@@ -46,17 +72,18 @@ impl ControlServer {
     /// # Errors
     ///
     /// See [`ControlServer::open`]. Also returns an error if the cluster does not respond.
-    pub fn open_for_proxy(listener: TcpListener, proxy: Arc<Proxy>) -> io::Result<Self> {
+    pub fn open_for_proxy(listener: impl Into<ControlListener>, proxy: Arc<Proxy>) -> io::Result<Self> {
         let proxied = Proxied::new(proxy).map_err(io::Error::other)?;
-        Self::spawn(listener, ApiBackend::Proxied(Box::new(proxied)))
+        Self::spawn(listener.into(), ApiBackend::Proxied(Box::new(proxied)))
     }
 
-    fn spawn(listener: TcpListener, backend: ApiBackend) -> io::Result<Self> {
+    fn spawn(listener: ControlListener, backend: ApiBackend) -> io::Result<Self> {
+        let ControlListener { socket: listener, allowed_hosts } = listener;
         listener.set_nonblocking(true)?;
         let address = listener.local_addr()?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (stop, mut stopped) = watch::channel(false);
-        let api = Arc::new(Api { backend, routes: routes() });
+        let api = Arc::new(Api { backend, routes: routes(), allowed_hosts });
         let thread_api = api.clone();
         let thread = std::thread::Builder::new().name("klamm http".to_owned()).spawn(move || {
             runtime.block_on(async {

@@ -39,7 +39,7 @@ use warnings::StartupWarnings;
 pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let started = Instant::now();
     klamm_server::raise_file_limit();
-    klamm_server::monitor_memory(arguments.max_memory)
+    klamm_server::monitor_memory(arguments.max_memory, crate::release_free_memory)
         .map_err(|error| UsageError(format!("--max-memory: {error}")))?;
     #[cfg(feature = "http")]
     let allowed_hosts = arguments.allowed_hosts.clone();

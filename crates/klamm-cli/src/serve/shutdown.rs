@@ -20,6 +20,9 @@ impl ShutdownSignal {
     /// Installs the signal handlers. No signal is lost after this call. `parent` is the process to
     /// watch.
     pub(crate) fn install(parent: Option<u32>) -> std::io::Result<Self> {
+        // By default, exceeding the file size limit kills the process without a message. With a
+        // handler, which stays installed, the write fails instead.
+        drop(signal(SignalKind::from_raw(libc::SIGXFSZ))?);
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,
             terminate: signal(SignalKind::terminate())?,

@@ -1,6 +1,7 @@
 //! Integration tests of the `klamm` binary.
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
+mod allowed_hosts;
 mod client_commands;
 mod compatibility;
 mod doctor;
@@ -12,11 +13,15 @@ mod listeners;
 mod process;
 mod proxy;
 mod records;
+mod resource_limits;
 mod sasl;
 mod scenario;
+mod security_settings;
 mod serve;
 mod sim;
 mod tls;
 mod trace;
 mod usage_errors;
+#[path = "../../../klamm-tls/tests/it/version1_ca.rs"]
+mod version1_ca;
 mod view;

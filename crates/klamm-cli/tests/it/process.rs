@@ -50,12 +50,13 @@ impl KlammProcess {
 
     /// Runs a command and waits for its startup line.
     pub(crate) fn run(arguments: &[&str]) -> Self {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_klamm"))
-            .args(arguments)
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()
-            .unwrap();
+        Self::spawn(Command::new(env!("CARGO_BIN_EXE_klamm")), arguments)
+    }
+
+    /// Like [`KlammProcess::run`], for a command that executes `klamm`.
+    pub(crate) fn spawn(mut command: Command, arguments: &[&str]) -> Self {
+        let mut child =
+            command.args(arguments).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let mut stdout = BufReader::new(child.stdout.take().unwrap());
         let mut line = String::new();
         stdout.read_line(&mut line).unwrap();
@@ -70,6 +71,17 @@ impl KlammProcess {
     /// Returns `bootstrap.servers`.
     pub(crate) fn bootstrap(&self) -> &str {
         self.line["bootstrap"].as_str().unwrap()
+    }
+
+    /// Sends a request such as `GET /v1/nodes` to the control API, and returns the whole response.
+    pub(crate) fn http(&self, host: &str, request: &str, body: &str) -> String {
+        let address = self.line["http"].as_str().unwrap().trim_start_matches("http://");
+        let mut stream = std::net::TcpStream::connect(address).unwrap();
+        let headers = format!("Host: {host}\r\nConnection: close\r\nContent-Length: {}", body.len());
+        write!(stream, "{request} HTTP/1.1\r\n{headers}\r\n\r\n{body}").unwrap();
+        let mut response = String::new();
+        stream.read_to_string(&mut response).unwrap();
+        response
     }
 
     /// Sends the named signal and waits for the process to exit. Returns the exit status and the

@@ -1,6 +1,7 @@
 //! Tests of `klamm proxy`, from startup to shutdown.
 
-use std::net::TcpListener;
+use std::io::{ErrorKind, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
 
 use crate::process::{KlammProcess, klamm, klamm_ok};
 
@@ -20,6 +21,21 @@ fn proxy_forwards_requests_until_sigterm() {
     assert_eq!(read, "a book\n");
     assert_eq!(proxy.signal("TERM").0.code(), Some(0));
     klamm_ok(&["topics", "--bootstrap", cluster.bootstrap()], "");
+}
+
+#[test]
+fn reset_reaches_the_client_as_a_tcp_reset() {
+    let cluster = KlammProcess::start(&["--brokers", "1"]);
+    let proxy = KlammProcess::run(&["proxy", "--json", "--http", "0", "--upstream", cluster.bootstrap()]);
+    let mut client = TcpStream::connect(proxy.bootstrap()).unwrap();
+    let api_versions_v0 = [0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 255, 255];
+    client.write_all(&api_versions_v0).unwrap();
+    client.read_exact(&mut [0]).unwrap();
+
+    let response = proxy.http("klamm", "POST /v1/faults", "reset clients 1");
+    assert!(response.starts_with("HTTP/1.1 20"), "{response}");
+    let end = client.read_to_end(&mut Vec::new()).map_err(|error| error.kind());
+    assert_eq!(end, Err(ErrorKind::ConnectionReset));
 }
 
 #[test]

@@ -47,6 +47,21 @@ fn brokers_use_consecutive_ports_and_release_them() {
 }
 
 #[test]
+fn ctrl_c_closes_the_logs_quickly_without_a_working_controller() {
+    for action in ["crash", "pause"] {
+        let dir = tempfile::tempdir().unwrap();
+        let served = KlammProcess::start(&["--http", "0", "--data-dir", dir.path().to_str().unwrap()]);
+        let response = served.http("klamm", &format!("POST /v1/nodes/100/{action}"), "");
+        assert!(response.starts_with("HTTP/1.1 200"), "{response}");
+        let started_at = std::time::Instant::now();
+        assert_eq!(served.signal("INT").0.code(), Some(0));
+        // A broker is killed if it has not stopped after ten seconds.
+        assert!(started_at.elapsed().as_secs() < 10, "{action}");
+        assert!(dir.path().join("node-1/logs/.kafka_cleanshutdown").exists(), "{action}");
+    }
+}
+
+#[test]
 fn controllers_use_the_given_ports() {
     let first = (32_000..34_000_u16)
         .step_by(7)

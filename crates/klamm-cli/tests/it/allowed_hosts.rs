@@ -1,0 +1,21 @@
+//! Tests of `--allow-host`.
+
+use crate::process::{KlammProcess, klamm};
+
+#[test]
+fn control_api_accepts_only_the_allowed_host_names() {
+    let allow = ["--http", "0", "--allow-host", "host.docker.internal"];
+    let served = KlammProcess::start(&[&allow[..], &["--brokers", "1"]].concat());
+    let proxy =
+        KlammProcess::run(&[&["proxy", "--json", "--upstream", served.bootstrap()], &allow[..]].concat());
+    for process in [&served, &proxy] {
+        let response = process.http("host.docker.internal:8080", "GET /v1/nodes", "");
+        assert!(response.starts_with("HTTP/1.1 200"), "{response}");
+        let response = process.http("other.example:8080", "GET /v1/nodes", "");
+        assert!(response.starts_with("HTTP/1.1 403"), "{response}");
+        assert!(response.contains("start klamm with --allow-host other.example"), "{response}");
+    }
+    let output = klamm(&["serve", "--http", "0", "--allow-host", "*.example"]);
+    assert_eq!(output.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("without a scheme, port or wildcard"));
+}

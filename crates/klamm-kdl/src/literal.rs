@@ -16,7 +16,10 @@ pub(crate) fn is_quoted(literal: &str) -> bool {
 
 /// Decodes the literal at `span`.
 pub(crate) fn decode(literal: &str, span: Range<usize>) -> Result<KdlValue, SyntaxError> {
-    // Most literals are plain names, for which `kdl` is slow.
+    // Most literals are plain integers and names, for which `kdl` is slow.
+    if let Ok(integer) = literal.parse::<i64>() {
+        return Ok(KdlValue::Integer(integer.into()));
+    }
     let is_name = literal.starts_with(|c: char| c.is_ascii_alphabetic())
         && literal.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.'));
     if is_name && !RESERVED.contains(&literal) {

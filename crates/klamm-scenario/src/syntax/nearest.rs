@@ -4,12 +4,15 @@ use klamm_common::config::edit_distance;
 
 /// Names longer than this many bytes are not compared, because that takes quadratic time.
 const MAX_NAME_LEN: usize = 250;
+/// Maximum number of known names that are compared.
+const MAX_CANDIDATES: usize = 1_000;
 
 /// Returns the known name with the smallest edit distance, if that distance is small enough.
 pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let max_distance = (name.chars().count() / 3).max(2);
     known
         .into_iter()
+        .take(MAX_CANDIDATES)
         .filter(|known| name.len().max(known.len()) <= MAX_NAME_LEN)
         .map(|known| (edit_distance(name, known), known))
         .min()

@@ -7,9 +7,9 @@
 //! driven against any broker.
 //!
 //! Load clients run one workload for their whole lifetime and keep a report. [`scripted`] clients
-//! run the operations that they are given and record them in a history. Both are built on [`rules`].
-//! This crate does not depend on the broker, controller or log crates, so a client cannot read
-//! their state.
+//! run the operations that they are given and record them in a history. Both are built on
+//! [`rules`]. This crate does not depend on the broker, controller or log crates, so a client
+//! cannot read their state.
 
 mod address;
 mod client;

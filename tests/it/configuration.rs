@@ -138,7 +138,7 @@ fn invalid_configuration_is_reported_in_one_line() {
         format!("klamm: {file}: line 3: unknown config key num.partition; did you mean num.partitions?\n")
     );
     std::fs::write(file, "listeners=SSL://:9093\n").unwrap();
-    let output = rejected(&["--properties", file]);
+    let output = rejected(&["--properties", file, "--port", "0"]);
     let why = "listener SSL uses TLS: ssl.keystore.location: TLS requires a private key and a certificate, \
          but none is configured";
     assert!(output.contains(why), "{output}");

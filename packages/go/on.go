@@ -111,7 +111,7 @@ func (o *On) HoldAnswer() *Fault {
 // Error: respond with this error without processing the request.
 func (o *On) Error(value string) *Fault {
 	o.api.Helper()
-	return o.inject("answer", value)
+	return o.inject("error", value)
 }
 
 // Delay: delay the request by this duration.

@@ -1364,30 +1364,31 @@ func (l *UnregisterStep) Error(value string) *UnregisterStep {
 	return l
 }
 
-// Profile: Applies the block only to runs whose Kafka version matches one of the conditions, such as "3.6", ">=3.7" or "<4.0".
+// ForVersions: Applies the block only to runs whose Kafka version matches one of the conditions, such as "3.6", ">=3.7" or
+// "<4.0".
 //
 //   - release: a Kafka version in quotes, such as "3.6"
-func Profile(release ...string) *ProfileStep {
-	return &ProfileStep{line.New("profile", line.Any(release))}
+func ForVersions(release ...string) *ForVersionsStep {
+	return &ForVersionsStep{line.New("for-versions", line.Any(release))}
 }
 
-// ProfileStep is the line that [Profile] returns.
-type ProfileStep struct {
+// ForVersionsStep is the line that [ForVersions] returns.
+type ForVersionsStep struct {
 	line *line.Line
 }
 
 // Step returns the line in the control API's format.
-func (l *ProfileStep) Step() *line.Line {
+func (l *ForVersionsStep) Step() *line.Line {
 	return l.line
 }
 
 // Block: adds nested lines.
-func (l *ProfileStep) Block(lines ...Step) *ProfileStep {
+func (l *ForVersionsStep) Block(lines ...Step) *ForVersionsStep {
 	l.hold(lines)
 	return l
 }
 
-func (l *ProfileStep) hold(lines []Step) {
+func (l *ForVersionsStep) hold(lines []Step) {
 	for _, inner := range lines {
 		l.line.Block = append(l.line.Block, inner.Step())
 	}
@@ -1767,7 +1768,24 @@ func (l *FetchFromStep) Step() *line.Line {
 	return l.line
 }
 
-// End: Kills a consumer's process, so that it does not leave its group gracefully.
+// KillConsumer: Kills a consumer's process, so that it does not leave its group gracefully.
+//
+//   - consumer: a name
+func KillConsumer(consumer string) *KillConsumerStep {
+	return &KillConsumerStep{line.New("kill-consumer", consumer)}
+}
+
+// KillConsumerStep is the line that [KillConsumer] returns.
+type KillConsumerStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *KillConsumerStep) Step() *line.Line {
+	return l.line
+}
+
+// End: An alias of kill-consumer.
 //
 //   - consumer: a name
 func End(consumer string) *EndStep {
@@ -2023,7 +2041,7 @@ func (l *CrashStep) Step() *line.Line {
 	return l.line
 }
 
-// PowerLoss: Simulates a power failure on nodes. Flushed data survives. Use keeps to choose which unflushed data survives; by
+// PowerLoss: Simulates a power failure on nodes. Flushed data survives. Use survives to choose which unflushed data survives; by
 // default it is a random part, determined by the seed.
 //
 //   - node: a node id
@@ -2041,9 +2059,22 @@ func (l *PowerLossStep) Step() *line.Line {
 	return l.line
 }
 
-// Keeps: the unflushed data that survives in partitions not listed in the block: nothing or everything.
+// Survives: the unflushed data that survives in partitions not listed in the block: nothing or everything.
+func (l *PowerLossStep) Survives(value string) *PowerLossStep {
+	l.line.Props["survives"] = value
+	return l
+}
+
+// Keeps: an alias of survives.
 func (l *PowerLossStep) Keeps(value string) *PowerLossStep {
 	l.line.Props["keeps"] = value
+	return l
+}
+
+// Silent: leave connections open and unresponsive until the node starts, so that clients and other nodes time out (default:
+// false).
+func (l *PowerLossStep) Silent(value bool) *PowerLossStep {
+	l.line.Props["silent"] = value
 	return l
 }
 
@@ -2230,7 +2261,30 @@ func (l *SkewStep) As(value string) *SkewStep {
 	return l
 }
 
-// Jump: Moves a node's monotonic clock forward, as if its machine had been suspended.
+// ClockJump: Moves a node's monotonic clock forward, as if its machine had been suspended.
+//
+//   - node: a node id
+func ClockJump(node int) *ClockJumpStep {
+	return &ClockJumpStep{line.New("clock-jump", node)}
+}
+
+// ClockJumpStep is the line that [ClockJump] returns.
+type ClockJumpStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *ClockJumpStep) Step() *line.Line {
+	return l.line
+}
+
+// By: the size of the jump.
+func (l *ClockJumpStep) By(value time.Duration) *ClockJumpStep {
+	l.line.Props["by"] = line.Time(value)
+	return l
+}
+
+// Jump: An alias of clock-jump.
 //
 //   - node: a node id
 func Jump(node int) *JumpStep {
@@ -2456,7 +2510,31 @@ func (l *DelayLinkStep) MayNotFire(value bool) *DelayLinkStep {
 	return l
 }
 
-// Reset: Resets all connections between two peers once. Both sides see the disconnect.
+// ResetConnections: Resets all connections between two peers once. Both sides see the disconnect.
+//
+//   - from: a node id, Clients or Anyone
+//   - to: a node id, Clients or Anyone
+func ResetConnections(from Peer, to Peer) *ResetConnectionsStep {
+	return &ResetConnectionsStep{line.New("reset-connections", from, to)}
+}
+
+// ResetConnectionsStep is the line that [ResetConnections] returns.
+type ResetConnectionsStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *ResetConnectionsStep) Step() *line.Line {
+	return l.line
+}
+
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
+func (l *ResetConnectionsStep) MayNotFire(value bool) *ResetConnectionsStep {
+	l.line.Props["may-not-fire"] = value
+	return l
+}
+
+// Reset: An alias of reset-connections.
 //
 //   - from: a node id, Clients or Anyone
 //   - to: a node id, Clients or Anyone
@@ -2521,7 +2599,7 @@ func (l *ReleaseFetchesStep) Step() *line.Line {
 	return l.line
 }
 
-// Fault: Injects a fault into the requests that match every given filter. Specify exactly one action: do, answer, delay,
+// Fault: Injects a fault into the requests that match every given filter. Specify exactly one action: do, error, delay,
 // delay-response, truncate-response, corrupt-response or throttle. Name the API as Kafka does, such as Produce, Fetch or
 // AlterPartition, or omit it to match all APIs.
 //
@@ -2600,9 +2678,9 @@ func (l *FaultStep) Do(value string) *FaultStep {
 	return l
 }
 
-// Answer: respond with this error without processing the request: a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
-func (l *FaultStep) Answer(value string) *FaultStep {
-	l.line.Props["answer"] = value
+// Error: respond with this error without processing the request: a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
+func (l *FaultStep) Error(value string) *FaultStep {
+	l.line.Props["error"] = value
 	return l
 }
 
@@ -2765,6 +2843,24 @@ func (l *DiskStep) As(value string) *DiskStep {
 func (l *DiskStep) MayNotFire(value bool) *DiskStep {
 	l.line.Props["may-not-fire"] = value
 	return l
+}
+
+// FailOver: Crashes a partition's leader, makes the controller fence it immediately, and waits until another replica has taken
+// over. Fails without a crash if the partition has no leader or no running replica can take over.
+//
+//   - partition: a partition, such as t-0
+func FailOver(partition string) *FailOverStep {
+	return &FailOverStep{line.New("fail-over", partition)}
+}
+
+// FailOverStep is the line that [FailOver] returns.
+type FailOverStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *FailOverStep) Step() *line.Line {
+	return l.line
 }
 
 // MoveLeader: Makes the controller immediately move a partition's leadership to another in-sync replica.
@@ -3044,7 +3140,36 @@ func (l *HealStep) Step() *line.Line {
 	return l.line
 }
 
-// Keeps: Specifies the records of a partition that survive the power loss: those below an offset.
+// Survives: Specifies the records of a partition that survive the power loss: those below an offset.
+//
+//   - partition: a partition, such as t-0
+func Survives(partition string) *SurvivesKeep {
+	return &SurvivesKeep{line.New("survives", partition)}
+}
+
+// SurvivesKeep is the line that [Survives] returns.
+type SurvivesKeep struct {
+	line *line.Line
+}
+
+// Keep returns the line in the control API's format.
+func (l *SurvivesKeep) Keep() *line.Line {
+	return l.line
+}
+
+// Below: the first offset that is lost.
+func (l *SurvivesKeep) Below(value int) *SurvivesKeep {
+	l.line.Props["below"] = value
+	return l
+}
+
+// TornBytes: also keep this many bytes of the next batch, to simulate a torn write.
+func (l *SurvivesKeep) TornBytes(value int) *SurvivesKeep {
+	l.line.Props["torn-bytes"] = value
+	return l
+}
+
+// Keeps: An alias of survives.
 //
 //   - partition: a partition, such as t-0
 func Keeps(partition string) *KeepsKeep {

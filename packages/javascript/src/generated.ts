@@ -529,7 +529,18 @@ export interface StepsPowerLoss {
    * The unflushed data that survives in partitions not listed in the block: nothing or
    * everything.
    */
+  survives?: string;
+  /**
+   * An alias of `survives`.
+   *
+   * @hidden
+   */
   keeps?: string;
+  /**
+   * Leave connections open and unresponsive until the node starts, so that clients and other
+   * nodes time out (default: false).
+   */
+  silent?: boolean;
 }
 
 /** The options of `fence`. */
@@ -562,6 +573,12 @@ export interface StepsSkew {
   behind?: Time;
   /** A name for the fault, for use with `heal` and `fired`. */
   as?: string;
+}
+
+/** The options of `clock-jump`. */
+export interface StepsClockJump {
+  /** The size of the jump. */
+  by?: Time;
 }
 
 /** The options of `jump`. */
@@ -628,6 +645,12 @@ export interface StepsDelayLink {
   mayNotFire?: boolean;
 }
 
+/** The options of `reset-connections`. */
+export interface StepsResetConnections {
+  /** Do not fail the scenario if the fault never fires (default: false). */
+  mayNotFire?: boolean;
+}
+
 /** The options of `reset`. */
 export interface StepsReset {
   /** Do not fail the scenario if the fault never fires (default: false). */
@@ -663,7 +686,7 @@ export interface StepsFault {
   /** Drop, drop-response, hold, hold-response, close-before or close-after. */
   do?: string;
   /** Respond with this error without processing the request. */
-  answer?: string;
+  error?: string;
   /** Delay the request by this duration. */
   delay?: Time;
   /** Delay the response by this duration. */
@@ -1009,8 +1032,8 @@ export abstract class Steps<T> {
    *
    * @param release a Kafka version in quotes, such as "3.6"
    */
-  profile(release: Many<string>, block?: Many<Line>): T {
-    return this.line("profile", [release, block]);
+  forVersions(release: Many<string>, block?: Many<Line>): T {
+    return this.line("for-versions", [release, block]);
   }
 
   /** Checks that all expectations in the block pass now. */
@@ -1114,6 +1137,15 @@ export abstract class Steps<T> {
   }
 
   /** Kills a consumer's process, so that it does not leave its group gracefully. */
+  killConsumer(consumer: string): T {
+    return this.line("kill-consumer", [consumer]);
+  }
+
+  /**
+   * An alias of `kill-consumer`.
+   *
+   * @hidden
+   */
   end(consumer: string): T {
     return this.line("end", [consumer]);
   }
@@ -1210,7 +1242,7 @@ export abstract class Steps<T> {
   }
 
   /**
-   * Simulates a power failure on nodes. Flushed data survives. Use `keeps` to choose which
+   * Simulates a power failure on nodes. Flushed data survives. Use `survives` to choose which
    * unflushed data survives; by default it is a random part, determined by the seed.
    *
    * @param node a node id
@@ -1292,6 +1324,16 @@ export abstract class Steps<T> {
    *
    * @param node a node id
    */
+  clockJump(node: number, options?: StepsClockJump): T {
+    return this.line("clock-jump", [node, options]);
+  }
+
+  /**
+   * An alias of `clock-jump`.
+   *
+   * @param node a node id
+   * @hidden
+   */
   jump(node: number, options?: StepsJump): T {
     return this.line("jump", [node, options]);
   }
@@ -1352,6 +1394,17 @@ export abstract class Steps<T> {
    * @param from a node id, clients or anyone
    * @param to a node id, clients or anyone
    */
+  resetConnections(from: Peer, to: Peer, options?: StepsResetConnections): T {
+    return this.line("reset-connections", [from, to, options]);
+  }
+
+  /**
+   * An alias of `reset-connections`.
+   *
+   * @param from a node id, clients or anyone
+   * @param to a node id, clients or anyone
+   * @hidden
+   */
   reset(from: Peer, to: Peer, options?: StepsReset): T {
     return this.line("reset", [from, to, options]);
   }
@@ -1378,7 +1431,7 @@ export abstract class Steps<T> {
 
   /**
    * Injects a fault into the requests that match every given filter. Specify exactly one action:
-   * `do`, `answer`, `delay`, `delay-response`, `truncate-response`, `corrupt-response` or
+   * `do`, `error`, `delay`, `delay-response`, `truncate-response`, `corrupt-response` or
    * `throttle`. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or omit it
    * to match all APIs.
    */
@@ -1394,6 +1447,17 @@ export abstract class Steps<T> {
    */
   disk(node: number, options?: StepsDisk): T {
     return this.line("disk", [node, options]);
+  }
+
+  /**
+   * Crashes a partition's leader, makes the controller fence it immediately, and waits until
+   * another replica has taken over. Fails without a crash if the partition has no leader or no
+   * running replica can take over.
+   *
+   * @param partition a partition, such as t-0
+   */
+  failOver(partition: string): T {
+    return this.line("fail-over", [partition]);
   }
 
   /**
@@ -1866,6 +1930,14 @@ export class Expected {
   }
 }
 
+/** The options of `survives`. */
+export interface KeptSurvives {
+  /** The first offset that is lost. */
+  below?: number;
+  /** Also keep this many bytes of the next batch, to simulate a torn write. */
+  tornBytes?: number;
+}
+
 /** The options of `keeps`. */
 export interface KeptKeeps {
   /** The first offset that is lost. */
@@ -1880,6 +1952,16 @@ export class Kept {
    * Specifies the records of a partition that survive the power loss: those below an offset.
    *
    * @param partition a partition, such as t-0
+   */
+  static survives(partition: string, options?: KeptSurvives): Line {
+    return Line.of("survives", [partition, options]);
+  }
+
+  /**
+   * An alias of `survives`.
+   *
+   * @param partition a partition, such as t-0
+   * @hidden
    */
   static keeps(partition: string, options?: KeptKeeps): Line {
     return Line.of("keeps", [partition, options]);
@@ -2004,7 +2086,7 @@ export abstract class RequestWords<Chain, Handle> {
 
   /** Respond with this error without processing the request. */
   error(value: string): Handle {
-    return this.inject("answer", value);
+    return this.inject("error", value);
   }
 
   /** Delay the request by this duration. */

@@ -121,7 +121,7 @@ impl<'a> RequestRule<'a> {
     /// Respond with this error without processing the request.
     #[track_caller]
     pub fn error(self, value: ErrorCode) -> Result<FaultHandle<'a>, Error> {
-        self.inject("answer", value.name())
+        self.inject("error", value.name())
     }
 
     /// Delay the request by this duration.

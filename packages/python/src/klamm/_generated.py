@@ -927,7 +927,7 @@ class Steps(ABC, Generic[T]):
             },
         )
 
-    def profile(
+    def for_versions(
         self,
         *release: str,
         block: Sequence[Line] = (),
@@ -938,7 +938,7 @@ class Steps(ABC, Generic[T]):
         release: a Kafka version in quotes, such as "3.6"
         """
         return self._line(
-            "profile",
+            "for-versions",
             [*release],
             {},
             block,
@@ -1212,11 +1212,22 @@ class Steps(ABC, Generic[T]):
             {},
         )
 
-    def end(
+    def kill_consumer(
         self,
         consumer: str,
     ) -> T:
         """Kills a consumer's process, so that it does not leave its group gracefully."""
+        return self._line(
+            "kill-consumer",
+            [consumer],
+            {},
+        )
+
+    def end(
+        self,
+        consumer: str,
+    ) -> T:
+        """An alias of `kill-consumer`."""
         return self._line(
             "end",
             [consumer],
@@ -1413,20 +1424,26 @@ class Steps(ABC, Generic[T]):
         self,
         *node: int,
         block: Sequence[Line] = (),
+        survives: str | None = None,
         keeps: str | None = None,
+        silent: bool | None = None,
     ) -> T:
-        """Simulates a power failure on nodes. Flushed data survives. Use `keeps` to choose which
-        unflushed data survives; by default it is a random part, determined by the seed.
+        """Simulates a power failure on nodes. Flushed data survives. Use `survives` to choose
+        which unflushed data survives; by default it is a random part, determined by the seed.
 
         node: a node id
-        keeps: the unflushed data that survives in partitions not listed in the block:
+        survives: the unflushed data that survives in partitions not listed in the block:
             nothing or everything
+        silent: leave connections open and unresponsive until the node starts, so that
+            clients and other nodes time out (default: False)
         """
         return self._line(
             "power-loss",
             [*node],
             {
+                "survives": survives,
                 "keeps": keeps,
+                "silent": silent,
             },
             block,
         )
@@ -1568,13 +1585,32 @@ class Steps(ABC, Generic[T]):
             },
         )
 
-    def jump(
+    def clock_jump(
         self,
         node: int,
         *,
         by: Time | None = None,
     ) -> T:
         """Moves a node's monotonic clock forward, as if its machine had been suspended.
+
+        node: a node id
+        by: the size of the jump
+        """
+        return self._line(
+            "clock-jump",
+            [node],
+            {
+                "by": as_time(by),
+            },
+        )
+
+    def jump(
+        self,
+        node: int,
+        *,
+        by: Time | None = None,
+    ) -> T:
+        """An alias of `clock-jump`.
 
         node: a node id
         by: the size of the jump
@@ -1734,7 +1770,7 @@ class Steps(ABC, Generic[T]):
             },
         )
 
-    def reset(
+    def reset_connections(
         self,
         from_: Peer,
         to: Peer,
@@ -1742,6 +1778,27 @@ class Steps(ABC, Generic[T]):
         may_not_fire: bool | None = None,
     ) -> T:
         """Resets all connections between two peers once. Both sides see the disconnect.
+
+        from_: a node id, clients or anyone
+        to: a node id, clients or anyone
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
+        """
+        return self._line(
+            "reset-connections",
+            [from_, to],
+            {
+                "may-not-fire": may_not_fire,
+            },
+        )
+
+    def reset(
+        self,
+        from_: Peer,
+        to: Peer,
+        *,
+        may_not_fire: bool | None = None,
+    ) -> T:
+        """An alias of `reset-connections`.
 
         from_: a node id, clients or anyone
         to: a node id, clients or anyone
@@ -1803,7 +1860,7 @@ class Steps(ABC, Generic[T]):
         first: int | None = None,
         chance: float | None = None,
         do: str | None = None,
-        answer: str | None = None,
+        error: str | None = None,
         delay: Time | None = None,
         delay_response: Time | None = None,
         delay_answer: Time | None = None,
@@ -1816,9 +1873,9 @@ class Steps(ABC, Generic[T]):
         may_not_fire: bool | None = None,
     ) -> T:
         """Injects a fault into the requests that match every given filter. Specify exactly one
-        action: `do`, `answer`, `delay`, `delay-response`, `truncate-response`,
-        `corrupt-response` or `throttle`. Name the API as Kafka does, such as Produce, Fetch or
-        AlterPartition, or omit it to match all APIs.
+        action: `do`, `error`, `delay`, `delay-response`, `truncate-response`, `corrupt-response`
+        or `throttle`. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or
+        omit it to match all APIs.
 
         from_: match requests from `clients`, from `nodes` or from one node id
         to: match requests sent to this node
@@ -1830,7 +1887,7 @@ class Steps(ABC, Generic[T]):
         first: affect only this many matching requests (default: all)
         chance: affect each matching request with this probability
         do: drop, drop-response, hold, hold-response, close-before or close-after
-        answer: respond with this error without processing the request
+        error: respond with this error without processing the request
         delay: delay the request by this duration
         delay_response: delay the response by this duration
         truncate_response: deliver only this many bytes of the response, then close the
@@ -1854,7 +1911,7 @@ class Steps(ABC, Generic[T]):
                 "first": first,
                 "chance": chance,
                 "do": do,
-                "answer": answer,
+                "error": error,
                 "delay": as_time(delay),
                 "delay-response": as_time(delay_response),
                 "delay-answer": as_time(delay_answer),
@@ -1926,6 +1983,22 @@ class Steps(ABC, Generic[T]):
                 "as": as_,
                 "may-not-fire": may_not_fire,
             },
+        )
+
+    def fail_over(
+        self,
+        partition: str,
+    ) -> T:
+        """Crashes a partition's leader, makes the controller fence it immediately, and waits
+        until another replica has taken over. Fails without a crash if the partition has no
+        leader or no running replica can take over.
+
+        partition: a partition, such as t-0
+        """
+        return self._line(
+            "fail-over",
+            [partition],
+            {},
         )
 
     def move_leader(
@@ -2665,7 +2738,7 @@ class Kept:
     """The lines to pass to `power_loss`, which specify the data that survives."""
 
     @staticmethod
-    def keeps(
+    def survives(
         partition: str,
         *,
         below: int | None = None,
@@ -2673,6 +2746,28 @@ class Kept:
     ) -> Line:
         """Specifies the records of a partition that survive the power loss: those below an
         offset.
+
+        partition: a partition, such as t-0
+        below: the first offset that is lost
+        torn_bytes: also keep this many bytes of the next batch, to simulate a torn write
+        """
+        return Line.of(
+            "survives",
+            [partition],
+            {
+                "below": below,
+                "torn-bytes": torn_bytes,
+            },
+        )
+
+    @staticmethod
+    def keeps(
+        partition: str,
+        *,
+        below: int | None = None,
+        torn_bytes: int | None = None,
+    ) -> Line:
+        """An alias of `survives`.
 
         partition: a partition, such as t-0
         below: the first offset that is lost
@@ -2790,7 +2885,7 @@ class RequestWords(ABC, Generic[Chain, Handle]):
 
     def error(self, value: str) -> Handle:
         """Respond with this error without processing the request."""
-        return self._inject("answer", value)
+        return self._inject("error", value)
 
     def delay(self, value: Time) -> Handle:
         """Delay the request by this duration."""

@@ -202,7 +202,7 @@ public final class On extends RequestFault {
    * @return the fault
    */
   public Fault error(String value) {
-    return inject("answer", value);
+    return inject("error", value);
   }
 
   /**

@@ -433,8 +433,8 @@ public final class Steps {
    * @param release a Kafka version in quotes, such as "3.6"
    * @return the line
    */
-  public static Profile profile(String... release) {
-    return new Profile((Object) release);
+  public static ForVersions forVersions(String... release) {
+    return new ForVersions((Object) release);
   }
 
   /**
@@ -619,6 +619,16 @@ public final class Steps {
    * @param consumer a name
    * @return the line
    */
+  public static Step killConsumer(String consumer) {
+    return new Step("kill-consumer", consumer);
+  }
+
+  /**
+   * An alias of {@code kill-consumer}.
+   *
+   * @param consumer a name
+   * @return the line
+   */
   public static Step end(String consumer) {
     return new Step("end", consumer);
   }
@@ -745,7 +755,7 @@ public final class Steps {
   }
 
   /**
-   * Simulates a power failure on nodes. Flushed data survives. Use {@code keeps} to choose which unflushed data
+   * Simulates a power failure on nodes. Flushed data survives. Use {@code survives} to choose which unflushed data
    * survives; by default it is a random part, determined by the seed.
    *
    * @param node a node id
@@ -832,6 +842,16 @@ public final class Steps {
 
   /**
    * Moves a node's monotonic clock forward, as if its machine had been suspended.
+   *
+   * @param node a node id
+   * @return the line
+   */
+  public static ClockJump clockJump(int node) {
+    return new ClockJump(node);
+  }
+
+  /**
+   * An alias of {@code clock-jump}.
    *
    * @param node a node id
    * @return the line
@@ -926,12 +946,34 @@ public final class Steps {
    * @param to a node id, clients or anyone
    * @return the line
    */
+  public static ResetConnections resetConnections(int from, int to) {
+    return new ResetConnections(from, to);
+  }
+
+  /**
+   * Resets all connections between two peers once. Both sides see the disconnect.
+   *
+   * @param from a node id, clients or anyone
+   * @param to a node id, clients or anyone
+   * @return the line
+   */
+  public static ResetConnections resetConnections(String from, String to) {
+    return new ResetConnections(Values.node(from), Values.node(to));
+  }
+
+  /**
+   * An alias of {@code reset-connections}.
+   *
+   * @param from a node id, clients or anyone
+   * @param to a node id, clients or anyone
+   * @return the line
+   */
   public static Reset reset(int from, int to) {
     return new Reset(from, to);
   }
 
   /**
-   * Resets all connections between two peers once. Both sides see the disconnect.
+   * An alias of {@code reset-connections}.
    *
    * @param from a node id, clients or anyone
    * @param to a node id, clients or anyone
@@ -965,7 +1007,7 @@ public final class Steps {
 
   /**
    * Injects a fault into the requests that match every given filter. Specify exactly one action: {@code do}, {@code
-   * answer}, {@code delay}, {@code delay-response}, {@code truncate-response}, {@code corrupt-response} or {@code
+   * error}, {@code delay}, {@code delay-response}, {@code truncate-response}, {@code corrupt-response} or {@code
    * throttle}. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or omit it to match all APIs.
    *
    * @return the line
@@ -976,7 +1018,7 @@ public final class Steps {
 
   /**
    * Injects a fault into the requests that match every given filter. Specify exactly one action: {@code do}, {@code
-   * answer}, {@code delay}, {@code delay-response}, {@code truncate-response}, {@code corrupt-response} or {@code
+   * error}, {@code delay}, {@code delay-response}, {@code truncate-response}, {@code corrupt-response} or {@code
    * throttle}. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or omit it to match all APIs.
    *
    * @param api a string
@@ -995,6 +1037,17 @@ public final class Steps {
    */
   public static Disk disk(int node) {
     return new Disk(node);
+  }
+
+  /**
+   * Crashes a partition's leader, makes the controller fence it immediately, and waits until another replica has
+   * taken over. Fails without a crash if the partition has no leader or no running replica can take over.
+   *
+   * @param partition a partition, such as t-0
+   * @return the line
+   */
+  public static Step failOver(String partition) {
+    return new Step("fail-over", partition);
   }
 
   /**
@@ -3008,10 +3061,10 @@ public final class Steps {
     }
   }
 
-  /** A {@code profile} line, with methods to set its options. */
-  public static final class Profile extends Step {
-    private Profile(Object... args) {
-      super("profile", args);
+  /** A {@code for-versions} line, with methods to set its options. */
+  public static final class ForVersions extends Step {
+    private ForVersions(Object... args) {
+      super("for-versions", args);
     }
 
     /**
@@ -3020,7 +3073,7 @@ public final class Steps {
      * @param lines the lines
      * @return this line
      */
-    public Profile block(Step... lines) {
+    public ForVersions block(Step... lines) {
       hold(lines);
       return this;
     }
@@ -3558,8 +3611,31 @@ public final class Steps {
      * @param value a string
      * @return this line
      */
+    public PowerLoss survives(String value) {
+      put("survives", value);
+      return this;
+    }
+
+    /**
+     * An alias of {@code survives}.
+     *
+     * @param value a string
+     * @return this line
+     */
     public PowerLoss keeps(String value) {
       put("keeps", value);
+      return this;
+    }
+
+    /**
+     * Leave connections open and unresponsive until the node starts, so that clients and other nodes time out
+     * (default: false).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public PowerLoss silent(boolean value) {
+      put("silent", value);
       return this;
     }
 
@@ -3720,6 +3796,35 @@ public final class Steps {
      */
     public Skew as(String value) {
       put("as", value);
+      return this;
+    }
+  }
+
+  /** A {@code clock-jump} line, with methods to set its options. */
+  public static final class ClockJump extends Step {
+    private ClockJump(Object... args) {
+      super("clock-jump", args);
+    }
+
+    /**
+     * The size of the jump.
+     *
+     * @param value a duration, such as 30s or 250ms
+     * @return this line
+     */
+    public ClockJump by(String value) {
+      put("by", value);
+      return this;
+    }
+
+    /**
+     * The size of the jump.
+     *
+     * @param value a duration, such as 30s or 250ms
+     * @return this line
+     */
+    public ClockJump by(Duration value) {
+      put("by", Values.time(value));
       return this;
     }
   }
@@ -4041,6 +4146,24 @@ public final class Steps {
     }
   }
 
+  /** A {@code reset-connections} line, with methods to set its options. */
+  public static final class ResetConnections extends Step {
+    private ResetConnections(Object... args) {
+      super("reset-connections", args);
+    }
+
+    /**
+     * Do not fail the scenario if the fault never fires (default: false).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public ResetConnections mayNotFire(boolean value) {
+      put("may-not-fire", value);
+      return this;
+    }
+  }
+
   /** A {@code reset} line, with methods to set its options. */
   public static final class Reset extends Step {
     private Reset(Object... args) {
@@ -4199,8 +4322,8 @@ public final class Steps {
      * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
      */
-    public Fault answer(String value) {
-      put("answer", value);
+    public Fault error(String value) {
+      put("error", value);
       return this;
     }
 

@@ -6,6 +6,9 @@ use klamm_server::Server;
 
 /// A cluster's clock. It follows real time from startup until it is paused, scaled or advanced.
 ///
+/// The timers of real clients stay in real time, so an advance can expire a healthy consumer's
+/// session. `docs/guides/clock.md` describes the effects.
+///
 /// ```
 /// use std::time::Duration;
 ///

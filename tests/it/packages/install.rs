@@ -4,6 +4,7 @@
 //! The release is built from the binary that the other tests use. Methods that rebuild klamm, such
 //! as `cargo install --git` and the Rust quickstart, are tested by `cargo xtask release --check`.
 
+use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
 use std::sync::OnceLock;
@@ -55,6 +56,9 @@ fn follow(guide: Guide, dist: Option<&Path>) -> Result<()> {
 
 #[test]
 fn command_line_quickstart_runs_as_written() {
+    if !toolchain::in_ci() && TcpListener::bind("127.0.0.1:9092").is_err() {
+        return toolchain::report_skip("the command-line quickstart", "port 9092 is in use");
+    }
     follow(Guide::COMMAND_LINE, None).unwrap();
 }
 

@@ -150,7 +150,8 @@ impl Guide {
     ///
     /// # Errors
     ///
-    /// Fails if the page has a code block that cannot be run, or a command has an unexpected result.
+    /// Fails if the page has a code block that cannot be run, or a command's result is
+    /// unexpected.
     pub fn follow(&self, artifacts: Artifacts<'_>) -> Result<()> {
         self.follow_in(&mut Project::new(self.name, artifacts)?).context(self.page)
     }

@@ -44,7 +44,7 @@ pub(crate) struct Arguments {
     #[arg(long)]
     profile: Option<Profile>,
     /// Inject only these comma-separated fault kinds: crash, power, stop, pause, cut, slow, skew,
-    /// disk, controller, admin, request, breakpoint, coordinator
+    /// disk, controller, admin, request, breakpoint, coordinator, voters
     #[arg(long, value_delimiter = ',')]
     faults: Option<Vec<FaultKind>>,
     /// Duration of fault injection in each run, in simulated minutes [default: 2]

@@ -57,3 +57,8 @@ fn stale_coordinator_may_let_record_join_previous_transaction() {
 fn uncommitted_state_that_coordinator_loaded_may_be_lost() {
     assert_passes(include_str!("plans/loaded-state-is-lost.kdl"));
 }
+
+#[test]
+fn unreplicated_self_removal_from_two_voters_may_deadlock_quorum() {
+    assert_passes(include_str!("plans/leader-removes-itself-from-two-voters.kdl"));
+}

@@ -242,6 +242,13 @@ impl Checker {
                 .all(|found| needs_idle_cluster.contains(&found.invariant.id))
     }
 
+    /// Returns `true` if the metadata quorum can never elect a leader, as in Kafka, because a
+    /// leader's removal of itself did not reach the only other voter. No liveness check applies.
+    pub fn is_quorum_deadlocked(&self, world: &World) -> bool {
+        let voter_sets = world.controllers().map(|(id, controller)| (id, controller.voters()));
+        !has_quorum_leader(world) && l01_liveness::has_unreplicated_self_removal(&voter_sets.collect())
+    }
+
     fn liveness_report(&self, world: &World) -> Report {
         let mut report = Report::default();
         let committed = self.quorum.committed.end();
@@ -256,9 +263,7 @@ impl Checker {
         for spec in world.settings().brokers.iter().filter(|spec| !world.is_up(spec.node)) {
             l01_liveness::down(spec.node, &mut report);
         }
-        let has_leader =
-            world.controllers().any(|(_, controller)| controller.quorum_view().state == "Leader");
-        if !has_leader {
+        if !has_quorum_leader(world) {
             report.violation(l01_liveness::L12, &"the metadata quorum", "it has no leader".to_owned());
         }
         report
@@ -395,4 +400,8 @@ impl Checker {
         }
         self.transactions.check_across_partitions(&self.partitions, &mut self.report);
     }
+}
+
+fn has_quorum_leader(world: &World) -> bool {
+    world.controllers().any(|(_, controller)| controller.quorum_view().state == "Leader")
 }

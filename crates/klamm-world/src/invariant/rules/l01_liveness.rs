@@ -3,6 +3,7 @@
 
 use klamm_common::NodeId;
 use klamm_metadata::NO_LEADER;
+use klamm_sorted::SortedMap;
 
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
@@ -42,6 +43,19 @@ pub(crate) const L12: Invariant = invariant(
     "QuorumLed",
     "the metadata quorum elects a leader while a majority of its voters is connected",
 );
+
+/// Returns `true` if a controller has removed itself from a quorum of two, and the other voter does
+/// not have that record. `voter_sets` has each controller's latest voter set.
+///
+/// The removed controller is an observer and does not start elections
+/// (`KafkaRaftClient.pollUnattached`). The other one needs its vote, but has the shorter log.
+pub(crate) fn has_unreplicated_self_removal(voter_sets: &SortedMap<NodeId, &[NodeId]>) -> bool {
+    voter_sets.iter().any(|(removed, voters)| {
+        let [other] = voters else { return false };
+        let has_both = |old: &&[NodeId]| old.len() == 2 && old.contains(removed) && old.contains(other);
+        other != removed && voter_sets.get(other).is_some_and(has_both)
+    })
+}
 
 /// Checks a partition's liveness. `lost_transactions` is set if an expected loss may have included
 /// the end of one of its transactions.
@@ -207,5 +221,16 @@ mod tests {
         );
         assert_eq!(violations(|report| metadata(LEADER, 4, 5, report)), ["L4"]);
         assert_eq!(violations(|report| down(LEADER, report)), ["L4"]);
+    }
+
+    #[test]
+    fn only_unreplicated_self_removal_from_two_voters_excuses_quorum() {
+        let [a, b, c] = [100, 101, 102].map(NodeId);
+        let excused =
+            |of_a: &[NodeId], of_b: &[NodeId]| has_unreplicated_self_removal(&[(a, of_a), (b, of_b)].into());
+        assert!(excused(&[b], &[a, b]));
+        assert!(!excused(&[b], &[b]), "the other voter has the record");
+        assert!(!excused(&[a], &[a, b]), "the leader removed the other voter");
+        assert!(!excused(&[b, c], &[a, b, c]), "the other two voters are a majority");
     }
 }

@@ -3,5 +3,5 @@
 import { render } from "preact";
 import { App } from "./view/app";
 
-const place = document.getElementById("studio");
-if (place) render(<App />, place);
+const container = document.getElementById("studio");
+if (container) render(<App />, container);

@@ -3,17 +3,17 @@
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { Engine } from "./engine/engine";
 import { RejectedError } from "./engine/error";
-import { given } from "./engine/files";
-import { over } from "./engine/finished_run";
-import { followed, LiveCluster } from "./engine/live_cluster";
-import { type Explanation, type Moment, type Question, UNKNOWN } from "./engine/moment";
+import { readOpenedFile } from "./engine/files";
+import { openFinishedRuns } from "./engine/finished_run";
+import { applyUpdate, LiveCluster } from "./engine/live_cluster";
 import { Recorded } from "./engine/recorded";
 import { ScenarioSource } from "./engine/scenario_source";
 import { start } from "./engine/start";
-import { type Branch, begin, clampSelection, type Studio } from "./model/branches";
+import { type ExplainQuery, type Explanation, NO_DETAILS, type StepDetails } from "./engine/step_details";
+import { type Branch, clampSelection, createStudio, type Studio } from "./model/branches";
 import { type Lesson, lessons } from "./model/lessons";
-import { hash, type Place, read, write } from "./model/link";
-import type { Diagnostic, Row, Run } from "./model/report";
+import { hash, type LinkState, read, write } from "./model/link";
+import type { Diagnostic, Run, TimelineEntry } from "./model/report";
 
 const FIRST = "scenarios/acks/ACK-02-acks-1-lost-on-failover.kdl";
 const END = Number.MAX_SAFE_INTEGER;
@@ -21,7 +21,7 @@ const END = Number.MAX_SAFE_INTEGER;
 /** An error to display. */
 export interface DisplayError {
   message: string;
-  mistakes: Diagnostic[];
+  diagnostics: Diagnostic[];
 }
 
 export interface Store {
@@ -41,9 +41,9 @@ export interface Store {
   /** Runs a line of the scenario language at the selected step. */
   act: (line: string) => Promise<boolean>;
   /** Returns the messages, metrics and groups of a step in the current branch. */
-  moment: (at: number) => Promise<Moment>;
-  /** Explains the state at the selected step, with one explanation per question. */
-  why: (questions: Question[]) => Promise<Explanation[]>;
+  stepDetails: (at: number) => Promise<StepDetails>;
+  /** Explains the state at the selected step, with one explanation per query. */
+  why: (queries: ExplainQuery[]) => Promise<Explanation[]>;
   /** The name of the initial content and a function to return to it. Null while it is shown. */
   home: { name: string; open: () => void } | null;
 }
@@ -61,12 +61,15 @@ export function useStore(): Store {
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<DisplayError | null>(null);
   /** The cache of step details. */
-  const moments = useMemo(() => new WeakMap<Row, Promise<Moment>>(), []);
+  const detailsCache = useMemo(() => new WeakMap<TimelineEntry, Promise<StepDetails>>(), []);
   /** The last state of the initial content. */
   const home = useRef<Studio | null>(null);
 
   const fail = useCallback((error: unknown) => {
-    setError({ message: (error as Error).message, mistakes: error instanceof RejectedError ? error.mistakes : [] });
+    setError({
+      message: (error as Error).message,
+      diagnostics: error instanceof RejectedError ? error.diagnostics : [],
+    });
   }, []);
 
   const change = useCallback((to: (studio: Studio | null) => Studio | null) => {
@@ -98,10 +101,10 @@ export function useStore(): Store {
   );
 
   const open = useCallback(
-    (text: string, file: string | null, place: Partial<Place> = {}) =>
+    (text: string, file: string | null, linkState: Partial<LinkState> = {}) =>
       work(async () => {
-        const { others = [], branch = 0, run = 0, at = 0 } = place;
-        const first = begin({ source: texts, file }, { text, reports: await texts.run(text) }, run, at);
+        const { others = [], branch = 0, run = 0, at = 0 } = linkState;
+        const first = createStudio({ source: texts, file }, { text, reports: await texts.run(text) }, run, at);
         const branches = [...first.branches];
         for (const other of others) branches.push({ ...other, reports: await texts.run(other.text) });
         return others.length
@@ -112,9 +115,9 @@ export function useStore(): Store {
   );
 
   const openLesson = useCallback(
-    async (file: string, place?: Partial<Place>) => {
+    async (file: string, linkState?: Partial<LinkState>) => {
       const lesson = all.find((lesson) => lesson.file === file);
-      if (lesson) return open(lesson.text, file, place);
+      if (lesson) return open(lesson.text, file, linkState);
       fail(new Error(`Lesson ${file} not found.`));
       return false;
     },
@@ -124,13 +127,13 @@ export function useStore(): Store {
   const openStart = useCallback(async () => {
     if (first?.engine === "text") await open(first.text, null, { at: END });
     if (first?.engine === "reports") {
-      home.current = over(first.reports);
+      home.current = openFinishedRuns(first.reports);
       change(() => home.current);
     }
     if (first?.engine === "recorded") {
       await work(async () => {
-        const { name, recording, said } = first;
-        home.current = await Recorded.open(engine, { name, recording }, said);
+        const { name, recording } = first;
+        home.current = await Recorded.open(engine, { name, recording }, first.said);
         return home.current;
       });
     }
@@ -140,15 +143,15 @@ export function useStore(): Store {
     async (change?: HashChangeEvent) => {
       const link = hash(change);
       try {
-        const place = await read(link);
-        if (place?.text) await open(place.text, null, place);
-        else if (place?.file) {
-          const isOpen = await openLesson(place.file, place);
+        const linkState = await read(link);
+        if (linkState?.text) await open(linkState.text, null, linkState);
+        else if (linkState?.file) {
+          const isOpen = await openLesson(linkState.file, linkState);
           // Browsers fire no event for a link to the current URL. Appending `&` keeps the meaning
           // and makes the link clickable again.
           if (!isOpen && location.hash === link) history.replaceState(null, "", `${link}&`);
         } else if (first) await openStart();
-        else openLesson(FIRST, place ?? {});
+        else openLesson(FIRST, linkState ?? {});
       } catch (error) {
         fail(new Error(`Invalid link. ${(error as Error).message}`));
         openLesson(FIRST);
@@ -168,9 +171,9 @@ export function useStore(): Store {
     if (first?.engine !== "served") return;
     const [source, end] = [new LiveCluster(), new AbortController()];
     source.follow((update) => {
-      if (!home.current) setError(update.error ? { message: update.error, mistakes: [] } : null);
-      home.current = followed(home.current, source, update);
-      change((shown) => (shown && shown.source !== source ? shown : followed(shown, source, update)));
+      if (!home.current) setError(update.error ? { message: update.error, diagnostics: [] } : null);
+      home.current = applyUpdate(home.current, source, update);
+      change((shown) => (shown && shown.source !== source ? shown : applyUpdate(shown, source, update)));
     }, end.signal);
     return () => end.abort();
   }, [first, change]);
@@ -197,9 +200,9 @@ export function useStore(): Store {
 
   const openFile = (file: File): Promise<boolean> =>
     work(async () => {
-      const found = await given(file);
+      const found = await readOpenedFile(file);
       if ("recording" in found) return Recorded.open(engine, found);
-      return begin({ source: texts }, { text: found.text, reports: await texts.run(found.text) }, 0, END);
+      return createStudio({ source: texts }, { text: found.text, reports: await texts.run(found.text) }, 0, END);
     });
 
   const act = (line: string): Promise<boolean> =>
@@ -208,16 +211,16 @@ export function useStore(): Store {
       return studio.source.act(studio, line);
     });
 
-  const moment = useCallback(
+  const stepDetails = useCallback(
     (at: number) => {
-      const row = shown?.steps[at];
-      if (!studio || !row) return Promise.resolve(UNKNOWN);
-      const found = moments.get(row) ?? studio.source.moment(studio, at);
-      moments.set(row, found);
-      found.catch(() => moments.delete(row));
+      const entry = shown?.steps[at];
+      if (!studio || !entry) return Promise.resolve(NO_DETAILS);
+      const found = detailsCache.get(entry) ?? studio.source.stepDetails(studio, at);
+      detailsCache.set(entry, found);
+      found.catch(() => detailsCache.delete(entry));
       return found;
     },
-    [studio, shown, moments],
+    [studio, shown, detailsCache],
   );
 
   const before = home.current;
@@ -235,8 +238,8 @@ export function useStore(): Store {
     openFile,
     show: (to) => change((studio) => studio && clampSelection({ ...studio, ...to })),
     act,
-    moment,
-    why: async (questions) => studio?.source.why(studio, questions) ?? [],
+    stepDetails,
+    why: async (queries) => studio?.source.why(studio, queries) ?? [],
     home:
       studio && before && before.source !== studio.source
         ? { name: before.name ?? "", open: () => change(() => home.current) }

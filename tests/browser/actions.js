@@ -47,11 +47,11 @@ export async function failure(page) {
   const rows = page.locator(".steps li");
   await rows.filter({ hasText: "Test failed: " }).waitFor();
   assert.equal(await step(page), await rows.count());
-  const said = page.locator(".said");
-  assert.equal(`${await page.locator(".steps h2").innerText()}:`, await said.locator("b").innerText());
-  const first = said.locator("> pre");
+  const banner = page.locator(".failure-message");
+  assert.equal(`${await page.locator(".steps h2").innerText()}:`, await banner.locator("b").innerText());
+  const first = banner.locator("> pre");
   assert.ok(await first.evaluate(text => text.scrollHeight <= text.clientHeight), "the failure message must be visible without scrolling");
-  return `${await said.locator("b").innerText()} ${await first.innerText()}`;
+  return `${await banner.locator("b").innerText()} ${await first.innerText()}`;
 }
 
 // Plays a step's messages at phone, laptop and projector widths. Checks that no label overlaps a
@@ -80,12 +80,12 @@ export async function labels_do_not_overlap(page) {
 // Runs in the browser. Returns the number of labels, and those that are obscured.
 function inspect_labels() {
   const boxes = selector => [...document.querySelectorAll(selector)].map(one => ({ name: one.textContent, box: one.getBoundingClientRect() }));
-  const meet = (one, other) =>
+  const overlap = (one, other) =>
     one.left < other.right - 1 && other.left < one.right - 1 && one.top < other.bottom - 1 && other.top < one.bottom - 1;
   const all = boxes(".wires text");
-  const places = boxes(".places li, .film > *");
+  const places = boxes(".topology li, .playback > *");
   const covered = all.flatMap(({ name, box }, at) => {
-    const over = [...places, ...all.slice(at + 1)].filter(other => meet(box, other.box)).map(other => `${name} over ${other.name}`);
+    const over = [...places, ...all.slice(at + 1)].filter(other => overlap(box, other.box)).map(other => `${name} over ${other.name}`);
     return box.left < 0 || box.right > innerWidth ? [...over, `${name} outside`] : over;
   });
   return { count: all.length, covered };
@@ -96,5 +96,5 @@ function inspect_labels() {
 export async function replica(page, broker) {
   const row = page.locator(".partition tbody tr").nth(broker - 1);
   const [end, high_watermark] = await row.locator(".number").allInnerTexts();
-  return { who: (await row.locator("th").innerText()).trim(), log: await row.locator(".lane .unseen").innerText(), end, high_watermark };
+  return { who: (await row.locator("th").innerText()).trim(), log: await row.locator(".lane .visually-hidden").innerText(), end, high_watermark };
 }

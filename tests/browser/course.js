@@ -208,7 +208,7 @@ async function finds_other_lessons(page) {
   await course(page).getByLabel("Search").fill("compaction tombstone");
   const link = course(page).getByRole("link", { name: /tombstone/i }).first();
   // A link that failed to open can be clicked again.
-  await page.locator("#stage[aria-busy=false]").waitFor();
+  await page.locator("#cluster-view[aria-busy=false]").waitFor();
   await page.evaluate(() => {
     const post = Worker.prototype.postMessage;
     Worker.prototype.postMessage = function (message) {

@@ -19,7 +19,7 @@ const expected = readFileSync(json_file, "utf8").trimEnd();
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
 try {
   const page = await browser.newPage();
-  await page.evaluate(begin, module.toString("base64"));
+  await page.evaluate(load_engine, module.toString("base64"));
 
   const files = [...new Set(JSON.parse(expected).runs.map(run => run.file))];
   const responses = [];
@@ -51,7 +51,7 @@ try {
 }
 
 // Runs in the browser. Instantiates the engine and defines a function that sends it JSON requests.
-async function begin(base64) {
+async function load_engine(base64) {
   const bytes = Uint8Array.from(atob(base64), letter => letter.charCodeAt(0));
   const { instance } = await WebAssembly.instantiate(bytes);
   const { memory, klamm_allocate, klamm_ask, klamm_answer, klamm_answer_len, klamm_free } = instance.exports;

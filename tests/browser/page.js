@@ -22,17 +22,17 @@ try {
   page.on("request", request => request.url().startsWith("file:") || errors.push(`unexpected request to ${request.url()}`));
   await page.goto(pathToFileURL(page_file).href);
 
-  const opened = Math.max(0, report.runs.findIndex(run => !run.held));
-  assert.equal(await shown_step(page), first_to_see(report.runs[opened]) + 1, "the report opens at the failed step");
+  const opened = Math.max(0, report.runs.findIndex(run => !run.passed));
+  assert.equal(await shown_step(page), initial_step(report.runs[opened]) + 1, "the report opens at the failed step");
   let steps = 0;
   for (const [index, run] of report.runs.entries()) {
     if (report.runs.length > 1) await page.selectOption("#run", String(index));
-    assert.match(await page.innerText("#title"), new RegExp(`^${run.id}: .* ${run.held ? "PASSED" : "FAILED"}$`, "s"));
+    assert.match(await page.innerText("#title"), new RegExp(`^${run.id}: .* ${run.passed ? "PASSED" : "FAILED"}$`, "s"));
     assert.equal(await page.locator("#steps > li").count(), run.steps.length, "one row per step");
     await page.keyboard.press("Home");
     for (const [at, step] of run.steps.entries()) {
       if (at) await page.keyboard.press("ArrowRight");
-      await sees(page, run, at, step);
+      await assert_step_shown(page, run, at, step);
       steps += 1;
     }
     await page.keyboard.press("ArrowRight");
@@ -52,8 +52,8 @@ try {
   await browser.close();
 }
 
-function first_to_see(run) {
-  return Math.max(0, run.steps.findIndex(step => !step.held));
+function initial_step(run) {
+  return Math.max(0, run.steps.findIndex(step => !step.passed));
 }
 
 // Returns the displayed step number, and checks that the same step is selected in the list.
@@ -65,7 +65,7 @@ async function shown_step(page) {
   return step;
 }
 
-async function sees(page, run, at, step) {
+async function assert_step_shown(page, run, at, step) {
   const where = `${run.id} step ${at + 1} (${step.text})`;
   assert.equal(await shown_step(page), at + 1, where);
   // Read everything in one round trip per step.
@@ -81,7 +81,7 @@ async function sees(page, run, at, step) {
           numbers: [...row.cells].slice(3).map(text),
         })),
       })),
-      told: [...document.querySelectorAll("#now .told > li")].map(text),
+      client_results: [...document.querySelectorAll("#now .told > li")].map(text),
       failures: [...document.querySelectorAll("#now > table")].map(table => [...table.querySelectorAll("pre")].map(text)),
       brokers: text([...document.querySelectorAll("#now section")].at(-1).querySelector("p")),
     };
@@ -99,7 +99,7 @@ async function sees(page, run, at, step) {
       assert.deepEqual(row.values, replica.log.records.map(record => String(record.value)).slice(-200), where);
     }
   }
-  assert.deepEqual(seen.told, step.client_results.map(line => line.trim()), where);
+  assert.deepEqual(seen.client_results, step.client_results.map(line => line.trim()), where);
   assert.deepEqual(seen.failures, step.failures.map(failure => [failure.expected.trim(), failure.actual.trim()]), where);
   for (const broker of step.state.brokers) {
     assert.ok(seen.brokers.includes(`${broker.id} ${broker.up ? "up" : "down"}`), `${where}: ${seen.brokers}`);

@@ -18,11 +18,11 @@ const SLOT = '<script type="application/json" id="start">null</script>';
 const said = `expected: <[${"tea, ".repeat(99)}]> but was: <[<b>tea</b>]>\n${"more\n".repeat(50)}the last line`;
 const name = "tests/test_shop.py::test_orders_survive_the_loss_of_a_leader";
 const start = { engine: "recorded", name, said, recording: gzipSync(readFileSync(recording)).toString("base64") };
-const made = `${recording}.html`;
-writeFileSync(made, readFileSync(page_file, "utf8").replace(SLOT, SLOT.replace("null", () => JSON.stringify(start).replaceAll("<", "\\u003c"))));
+const html_file = `${recording}.html`;
+writeFileSync(html_file, readFileSync(page_file, "utf8").replace(SLOT, SLOT.replace("null", () => JSON.stringify(start).replaceAll("<", "\\u003c"))));
 
 await browse(chromium, /^(file|blob):/, async open => {
-  const page = await open(pathToFileURL(made).href);
+  const page = await open(pathToFileURL(html_file).href);
   const rows = page.locator(".steps li");
 
   // The report opens at the last step and shows the failure message.
@@ -31,11 +31,11 @@ await browse(chromium, /^(file|blob):/, async open => {
   await page.setViewportSize({ width: 390, height });
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "the report must fit a phone's width");
   await page.setViewportSize({ width, height });
-  const last = page.locator(".said", { hasText: "the last line" }).locator("details pre");
+  const last = page.locator(".failure-message", { hasText: "the last line" }).locator("details pre");
   assert.equal(await last.isVisible(), false, "the full message starts collapsed");
-  await page.locator(".said summary").press("Enter");
+  await page.locator(".failure-message summary").press("Enter");
   await last.waitFor();
-  await page.locator(".said summary").press("Enter");
+  await page.locator(".failure-message summary").press("Enter");
   assert.equal((await replica(page, 2)).who, "2 leader");
   assert.equal((await replica(page, 2)).log, "epoch 0: a, b");
 
@@ -53,7 +53,7 @@ await browse(chromium, /^(file|blob):/, async open => {
   assert.equal(await step(page), left + 3);
   assert.equal((await replica(page, 1)).who, "1 leader");
   assert.equal((await replica(page, 3)).who, "3 not in sync, down");
-  assert.equal(await page.locator(".way").count(), 2, "the recorded branch is kept");
+  assert.equal(await page.locator(".branch").count(), 2, "the recorded branch is kept");
   await page.getByRole("button", { name: "Explain orders-0" }).click();
   await page.locator(".why section", { hasText: "ISR" }).getByText(/ago, broker 3 crashed/).waitFor();
 
@@ -72,4 +72,4 @@ await browse(chromium, /^(file|blob):/, async open => {
   await other.getByLabel("Recording or scenario file").setInputFiles({ name: "x.png", mimeType: "image/png", buffer: Buffer.from([137, 80, 78, 71, 255]) });
   await other.getByRole("alert").getByText("x.png is neither a recording nor a scenario.").waitFor();
 });
-rmSync(made);
+rmSync(html_file);

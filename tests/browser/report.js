@@ -32,16 +32,16 @@ await browse(chromium, /^(file|blob):/, async open => {
   assert.equal(await step(page), 1);
   assert.equal(await page.locator(".partition", { hasText: "tea" }).count(), 0);
   // The client has a box from the start, so the layout does not shift when it sends.
-  await page.locator(".film summary").press("Enter");
+  await page.locator(".playback summary").press("Enter");
   const brokers = page.getByRole("list", { name: "Brokers" });
   const top = await brokers.evaluate(list => list.offsetTop);
   let sent = 0;
   for (let at = 1; at < last; at += 1) {
     await page.locator(".steps [aria-current]").press("ArrowRight");
     assert.equal(await step(page), at + 1);
-    await page.locator(".talks li").or(page.getByText("No messages.")).first().waitFor();
+    await page.locator(".message-list li").or(page.getByText("No messages.")).first().waitFor();
     assert.equal(await brokers.evaluate(list => list.offsetTop), top);
-    const produce = page.locator(".talks li", { hasText: /→ broker \d: Produce request/ });
+    const produce = page.locator(".message-list li", { hasText: /→ broker \d: Produce request/ });
     if (await produce.count()) {
       await starts_at_its_client(page, await produce.innerText());
       await labels_do_not_overlap(page);

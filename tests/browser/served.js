@@ -42,8 +42,8 @@ await browse(chromium, /^(http:\/\/127\.0\.0\.1:|blob:)/, async (open, errors) =
 
   // Messages between clients and brokers are shown, and an external client has its own box.
   await page.getByRole("list", { name: "Clients" }).getByText("client p", { exact: true }).waitFor();
-  await page.locator(".film summary").press("Enter");
-  await page.locator(".talks li", { hasText: "client p → broker 1: Produce" }).first().waitFor();
+  await page.locator(".playback summary").press("Enter");
+  await page.locator(".message-list li", { hasText: "client p → broker 1: Produce" }).first().waitFor();
   // klamm's internal client, which created the topic, is not listed.
   assert.equal(await page.getByRole("list", { name: "Clients" }).getByText("klamm").count(), 0);
 

@@ -79,11 +79,11 @@ async function messages_travel(page) {
 
   // The leader's fetch responses are shown as held, in both the diagram and the list.
   await page.locator(".wires .held", { hasText: "Fetch" }).first().waitFor();
-  await page.locator(".film summary").press("Enter");
-  const list = page.locator(".talks li");
+  await page.locator(".playback summary").press("Enter");
+  const list = page.locator(".message-list li");
   await list.filter({ hasText: /broker 1 → broker [23]: Fetch response.*, held/ }).first().waitFor();
 
-  await page.locator(".film summary").press("Enter");
+  await page.locator(".playback summary").press("Enter");
   await labels_do_not_overlap(page);
 
   // The slider shows cluster time.
@@ -123,7 +123,7 @@ async function metrics_move(page) {
 }
 
 async function branches_are_compared(page) {
-  assert.equal(await page.locator(".beside").count(), 0);
+  assert.equal(await page.locator(".comparison").count(), 0);
   await page.keyboard.press("Escape");
   await page.locator(".steps [aria-current]").focus();
   await page.keyboard.press("ArrowLeft");
@@ -136,7 +136,7 @@ async function branches_are_compared(page) {
   await expect_count(comparison.locator(".partition"), 1);
 
   // The other branch is reachable by keyboard.
-  await page.locator(".way button.same").press("Enter");
+  await page.locator(".branch button.same").press("Enter");
   await page.getByRole("region", { name: /^Branch 2 at the same time/ }).waitFor();
 }
 
@@ -233,6 +233,6 @@ async function respects_reduced_motion(page) {
   await page.reload();
   await play(page, CUT);
   await act(page, "send p c");
-  await page.locator(".talks li", { hasText: "client p → broker 1: Produce request" }).waitFor();
+  await page.locator(".message-list li", { hasText: "client p → broker 1: Produce request" }).waitFor();
   assert.equal(await page.getByRole("button", { name: "Replay" }).count(), 1);
 }

@@ -14,14 +14,14 @@ const [chromium, page_file, mine] = process.argv.slice(2);
 
 await browse(chromium, /^(file|blob):/, async open => {
   const page = await open(pathToFileURL(page_file).href);
-  await learns(page);
-  await plays(page);
+  await follows_a_lesson(page);
+  await runs_actions(page);
   const text = await page.getByRole("textbox", { name: "Scenario", exact: true }).inputValue();
   writeFileSync(mine, text);
   await has_a_link(page, open);
 });
 
-async function learns(page) {
+async function follows_a_lesson(page) {
   await page.getByLabel("Lesson").selectOption({ label: "ACK-02: acks=1: an acknowledged record is lost on failover" });
   await page.getByRole("heading", { name: "acks=1: an acknowledged record is lost on failover" }).waitFor();
   await page.getByRole("button", { name: "Predict" }).click();
@@ -33,7 +33,7 @@ async function learns(page) {
   assert.equal(await notes.filter({ hasText: "truncates its log" }).count(), 0);
 
   // Ten records were sent. One guess is correct and one is not.
-  const asked = await step(page);
+  const question_step = await step(page);
   const questions = form.getByRole("spinbutton");
   assert.ok((await form.innerText()).includes("produce p count=10"), "the upcoming steps are listed");
   assert.equal(await questions.count(), 2);
@@ -41,14 +41,14 @@ async function learns(page) {
   await questions.nth(1).fill("9");
   await page.keyboard.press("Enter");
   // Every step before the result is shown.
-  assert.equal(await step(page), asked + 1);
+  assert.equal(await step(page), question_step + 1);
   await page.getByText("Your prediction is checked in 2 steps.").waitFor();
   await page.keyboard.press("ArrowRight");
   await page.keyboard.press("ArrowRight");
   const verdict = page.locator(".verdict");
   assert.match(await verdict.innerText(), /1 of 2 correct/);
   assert.match(await verdict.innerText(), /10, not 9/);
-  assert.equal(await step(page), asked + 3, "the result is shown at the expectation");
+  assert.equal(await step(page), question_step + 3, "the result is shown at the expectation");
   assert.deepEqual(await replica(page, 1), {
     who: "1 leader",
     log: `epoch 0: ${Array.from({ length: 10 }, (_, n) => `r${n}`).join(", ")}`,
@@ -57,7 +57,7 @@ async function learns(page) {
   });
 
   await page.keyboard.press("ArrowLeft");
-  assert.equal(await step(page), asked + 2);
+  assert.equal(await step(page), question_step + 2);
   await page.keyboard.press("Home");
   assert.equal(await step(page), 1);
   await page.getByRole("button", { name: "Predict" }).click();
@@ -66,7 +66,7 @@ async function learns(page) {
   assert.equal((await replica(page, 2)).who, "2 leader");
 }
 
-async function plays(page) {
+async function runs_actions(page) {
   // Each click adds a step.
   const click = async (name, line) => {
     await page.getByRole("button", { name, exact: true }).click();
@@ -74,7 +74,7 @@ async function plays(page) {
   };
   await page.getByRole("button", { name: "New cluster" }).click();
   await page.getByRole("heading", { name: "my own cluster" }).waitFor();
-  const began = await step(page);
+  const first_step = await step(page);
 
   // With the followers cut off, the leader's log grows but the high watermark does not.
   await click("Cut link", "cut 1 2");
@@ -101,18 +101,18 @@ async function plays(page) {
 
   // Go back and start a second branch. The first is kept.
   const last = await step(page);
-  for (let at = last; at > began; at -= 1) await page.keyboard.press("ArrowLeft");
-  assert.equal(await step(page), began);
+  for (let at = last; at > first_step; at -= 1) await page.keyboard.press("ArrowLeft");
+  assert.equal(await step(page), first_step);
   await page.keyboard.press("n");
-  assert.equal(await step(page), began + 1, "the link is cut");
+  assert.equal(await step(page), first_step + 1, "the link is cut");
   await page.keyboard.press("ArrowLeft");
   await click("Pause broker 3", "pause 3");
   await click("Crash broker 1", "crash 1");
   await page.getByLabel("Scenario step").fill('produce p "<i>late</i>"');
   await click("Run", "late");
-  assert.equal(await page.locator(".way").count(), 2);
+  assert.equal(await page.locator(".branch").count(), 2);
   const steps = await page.locator(".steps code").allInnerTexts();
-  assert.deepEqual(steps.slice(began), ["pause 3", "crash 1", 'produce p "<i>late</i>" error=DISCONNECTED']);
+  assert.deepEqual(steps.slice(first_step), ["pause 3", "crash 1", 'produce p "<i>late</i>" error=DISCONNECTED']);
   assert.equal(await page.locator("i", { hasText: "late" }).count(), 0, "record values must be escaped");
   await page.getByRole("button", { name: "Export", exact: true }).click();
 }
@@ -123,5 +123,5 @@ async function has_a_link(page, open) {
   await other.locator(".clock").waitFor();
   assert.equal(await step(other), await step(page));
   assert.deepEqual(await other.locator(".steps code").allInnerTexts(), await page.locator(".steps code").allInnerTexts());
-  assert.equal(await other.locator(".way").count(), 2, "both branches are restored");
+  assert.equal(await other.locator(".branch").count(), 2, "both branches are restored");
 }

@@ -24,7 +24,7 @@ export function ChapterText({ course, chapter, number }: Props) {
         // Trusted HTML, generated from the repository's Markdown at build time.
         return <div key={name} dangerouslySetInnerHTML={{ __html: part.html }} />;
       })}
-      <nav class="turn" aria-label="Chapters">
+      <nav class="pager" aria-label="Chapters">
         {before && <a href={before.href}>← {before.title}</a>}
         {after && (
           <a href={after.href} class={isDone ? "main" : ""}>
@@ -38,16 +38,16 @@ export function ChapterText({ course, chapter, number }: Props) {
 
 function SceneLink({ course, name, scene }: { course: Course; name: string; scene: Scene }) {
   const isDone = course.done.has(name);
-  const plays = course.activity === name;
+  const isPlaying = course.activity === name;
   return (
-    <p class={`deed ${plays ? "doing-it" : ""}`}>
+    <p class={`activity ${isPlaying ? "active" : ""}`}>
       <a href={scene.href} class="main">
         {isDone ? "✓ Play again" : "Play"}
       </a>{" "}
-      {plays &&
+      {isPlaying &&
         !isDone &&
         `Continue with ▶ below or the → key.${scene.asks ? " You will be asked to predict the outcome." : ""}`}
-      {plays && isDone && "Scene complete. Use ◀ or the ← key to review the steps."}
+      {isPlaying && isDone && "Scene complete. Use ◀ or the ← key to review the steps."}
     </p>
   );
 }
@@ -56,9 +56,9 @@ function TaskStatus({ course, name, task }: { course: Course; name: string; task
   const isDone = course.done.has(name);
   const [missing] = course.missing;
   return (
-    <div class={`deed ${course.activity === name ? "doing-it" : ""}`}>
+    <div class={`activity ${course.activity === name ? "active" : ""}`}>
       <p>
-        <button type="button" class="main" onClick={() => course.begin(name, task)}>
+        <button type="button" class="main" onClick={() => course.startTask(name, task)}>
           {isDone ? "✓ Restart task" : "Start task"}
         </button>{" "}
         {isDone && "Task complete."}

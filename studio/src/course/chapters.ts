@@ -1,6 +1,6 @@
 /** The course chapters, embedded in the HTML file. */
 
-import type { Row, Run } from "../model/report";
+import type { Run, TimelineEntry } from "../model/report";
 
 /** A range of steps in a lesson. `from` and `to` are substrings of the steps at its boundaries. */
 export interface Scene {
@@ -49,19 +49,21 @@ export function runName({ version, variant }: Run): string {
 }
 
 /** Locates a scene in its lesson: the run, and the first and last step. */
-export function place(scene: Scene, runs: Run[]): { run: number; first: number; last: number } {
+export function locateScene(scene: Scene, runs: Run[]): { run: number; first: number; last: number } {
   const run = Math.max(
     0,
     runs.findIndex((one) => runName(one) === scene.run),
   );
   const steps = runs[run]?.steps ?? [];
-  const find = (words: string | undefined, after: number) =>
-    words === undefined ? -1 : steps.findIndex((row, index) => index >= after && says(row, words));
+  const find = (substring: string | undefined, after: number) =>
+    substring === undefined ? -1 : steps.findIndex((entry, index) => index >= after && containsText(entry, substring));
   const first = Math.max(0, find(scene.from, 0));
   const end = find(scene.to, first + 1);
   return { run, first, last: (end < 0 ? steps.length : end) - 1 };
 }
 
-function says(row: Row, words: string): boolean {
-  return [row.text, ...row.block, ...row.client_results].some((text) => text.replace(/\s+/g, " ").includes(words));
+function containsText(entry: TimelineEntry, substring: string): boolean {
+  return [entry.text, ...entry.block, ...entry.client_results].some((text) =>
+    text.replace(/\s+/g, " ").includes(substring),
+  );
 }

@@ -5,7 +5,7 @@ import type { Branch } from "../model/branches";
 import { hash } from "../model/link";
 import type { Failure } from "../model/report";
 import type { Store } from "../studio";
-import { type Chapter, chapters, place, type Scene, type Task } from "./chapters";
+import { type Chapter, chapters, locateScene, type Scene, type Task } from "./chapters";
 import { done, open, saveDone, saveOpen } from "./storage";
 
 /** The active scene or task, and the branch that was shown before it. */
@@ -14,7 +14,7 @@ interface Activity {
   what: Scene | Task;
   before: Branch | undefined;
   /** The lesson that has already been moved to the scene's first step. */
-  begun: Branch | null;
+  started: Branch | null;
 }
 
 export interface Course {
@@ -28,7 +28,7 @@ export interface Course {
   /** The task's expectations that still fail. */
   missing: Failure[];
   show: (name: string | null) => void;
-  begin: (name: string, task: Task) => void;
+  startTask: (name: string, task: Task) => void;
 }
 
 /** Returns the chapter and scene in the URL fragment. */
@@ -38,7 +38,7 @@ function linkTarget(change?: HashChangeEvent): { chapter: string; scene: number 
   return chapter === null ? null : { chapter, scene: Number(parts.get("scene") ?? Number.NaN) };
 }
 
-export function useCourse(store: Store, onPredict: (predicts: boolean) => void): Course {
+export function useCourse(store: Store, onPredict: (isPredicting: boolean) => void): Course {
   const { studio, engine, run, branch } = store;
   const all = useMemo(chapters, []);
   const [name, setName] = useState(() => linkTarget()?.chapter ?? open());
@@ -72,7 +72,7 @@ export function useCourse(store: Store, onPredict: (predicts: boolean) => void):
       show(to.chapter);
       const what = all.find(({ name }) => name === to.chapter)?.parts[to.scene];
       if (what?.kind !== "scene") return setActivity(null);
-      setActivity({ name: `${to.chapter}/${to.scene}`, what, before: shown.current, begun: null });
+      setActivity({ name: `${to.chapter}/${to.scene}`, what, before: shown.current, started: null });
       onPredict(what.asks);
     };
     follow();
@@ -82,11 +82,11 @@ export function useCourse(store: Store, onPredict: (predicts: boolean) => void):
 
   useEffect(() => {
     if (activity?.what.kind !== "scene" || !studio || !lesson || studio.file !== activity.what.file) return;
-    const { run, first, last } = place(activity.what, lesson.reports.runs);
-    if (activity.begun !== lesson) {
+    const { run, first, last } = locateScene(activity.what, lesson.reports.runs);
+    if (activity.started !== lesson) {
       if (lesson === activity.before) return;
       // The user may have switched to something else since this render.
-      setActivity((now) => (now === activity ? { ...activity, begun: lesson } : now));
+      setActivity((now) => (now === activity ? { ...activity, started: lesson } : now));
       store.show({ branch: 0, run, at: first });
       // On a small screen, the steps and the cluster view are below the text.
       if (matchMedia("(max-width: 60rem)").matches) document.querySelector(".steps")?.scrollIntoView();
@@ -103,7 +103,7 @@ export function useCourse(store: Store, onPredict: (predicts: boolean) => void):
         if (isStale) return;
         const failures = runs[0]?.steps.at(-1)?.failures ?? [];
         setMissing(failures);
-        if (runs[0]?.held) finish(activity.name);
+        if (runs[0]?.passed) finish(activity.name);
       },
       // The cluster view already reports the error.
       () => {},
@@ -113,10 +113,10 @@ export function useCourse(store: Store, onPredict: (predicts: boolean) => void):
     };
   }, [activity, branch, engine, finish]);
 
-  const begin = (name: string, task: Task) => {
+  const startTask = (name: string, task: Task) => {
     setMissing([]);
     onPredict(false);
-    setActivity({ name, what: task, before: branch ?? undefined, begun: null });
+    setActivity({ name, what: task, before: branch ?? undefined, started: null });
     store.openText(task.text);
   };
 
@@ -128,6 +128,6 @@ export function useCourse(store: Store, onPredict: (predicts: boolean) => void):
     activity: run ? (activity?.name ?? null) : null,
     missing,
     show,
-    begin,
+    startTask,
   };
 }

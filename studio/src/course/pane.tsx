@@ -16,7 +16,7 @@ export function Pane({ course, lessons }: { course: Course; lessons: Lesson[] })
   }, [name]);
   return (
     <aside class="course" aria-label="Course" ref={pane}>
-      <p class="turn">
+      <p class="pager">
         {chapter && (
           <button type="button" onClick={() => show("")}>
             All chapters

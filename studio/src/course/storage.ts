@@ -3,12 +3,12 @@
 const DONE = "klamm.course.done";
 const OPEN = "klamm.course.open";
 
-/** Returns `otherwise` if `task` throws. The course must work when the browser blocks storage. */
-function tryOr<T>(task: () => T, otherwise: T): T {
+/** Returns `fallback` if `task` throws. The course must work when the browser blocks storage. */
+function tryOr<T>(task: () => T, fallback: T): T {
   try {
     return task();
   } catch {
-    return otherwise;
+    return fallback;
   }
 }
 

@@ -1,8 +1,8 @@
 /** The client for the WebAssembly engine that runs klamm's brokers in the browser. */
 
-import type { Diagnostic, Reports, Row } from "../model/report";
+import type { Diagnostic, Reports, TimelineEntry } from "../model/report";
 import { RejectedError } from "./error";
-import type { Explanation, Group, Message, Metric, Moment, Question } from "./moment";
+import type { ExplainQuery, Explanation, Group, Message, Metric, StepDetails } from "./step_details";
 
 /** A keyword of the scenario language. */
 export interface Keyword {
@@ -20,7 +20,12 @@ const TIMEOUT_MS = 20_000;
 /** The timeout for requests that replay a recording. */
 const REPLAY_TIMEOUT_MS = 120_000;
 
-type Waiting = { done: (response: unknown) => void; fail: (error: Error) => void; timeoutMs: number; timer?: number };
+type PendingRequest = {
+  done: (response: unknown) => void;
+  fail: (error: Error) => void;
+  timeoutMs: number;
+  timer?: number;
+};
 
 /** A named recording in base64, optionally gzipped. */
 export interface Recording {
@@ -41,14 +46,14 @@ export interface Replayed extends Reports {
 export interface Fork {
   /** The messages since the previous timeline entry, if requested. */
   messages: Message[];
-  play(text: string): Promise<{ rows: Row[]; messages: Message[] }>;
-  look(): Promise<{ metrics: Metric[]; groups: Group[] }>;
-  why(questions: Question[]): Promise<Explanation[]>;
+  play(text: string): Promise<{ rows: TimelineEntry[]; messages: Message[] }>;
+  inspect(): Promise<{ metrics: Metric[]; groups: Group[] }>;
+  why(queries: ExplainQuery[]): Promise<Explanation[]>;
 }
 
 export class Engine {
   #worker: Worker | undefined;
-  #waiting = new Map<number, Waiting>();
+  #pending = new Map<number, PendingRequest>();
   #last = 0;
   /** The recording that is loaded in the engine. */
   #recording: Recording | undefined;
@@ -60,16 +65,16 @@ export class Engine {
   /**
    * Returns the messages, metrics and groups of a scenario step. `run` and `step` are zero-based.
    */
-  moment(text: string, run: number, step: number): Promise<Moment> {
-    return this.#request<Moment>({ op: "moment", text, run, step });
+  stepDetails(text: string, run: number, step: number): Promise<StepDetails> {
+    return this.#request<StepDetails>({ op: "moment", text, run, step });
   }
 
   /** Replays a recording. */
   async replay(recording: Recording): Promise<Replayed> {
     const request = { op: "replay", ...recording };
-    const played = await this.#request<Replayed>(request, REPLAY_TIMEOUT_MS);
+    const replayed = await this.#request<Replayed>(request, REPLAY_TIMEOUT_MS);
     this.#recording = recording;
-    return played;
+    return replayed;
   }
 
   /** Forks the recorded cluster at a timeline entry. The fork is closed when `use` finishes. */
@@ -91,23 +96,23 @@ export class Engine {
       request,
       timeoutMs,
     );
-    const why = async (question: Question): Promise<Explanation> => {
-      const { sentences } = await this.#request<{ sentences: { text: string }[] }>({ op: "why", session, ...question });
+    const why = async (query: ExplainQuery): Promise<Explanation> => {
+      const { sentences } = await this.#request<{ sentences: { text: string }[] }>({ op: "why", session, ...query });
       return sentences.map(({ text }) => text);
     };
     try {
       return await use({
         messages,
         play: (text) => this.#request({ op: "play", session, text, messages: true }),
-        look: () => this.#request({ op: "look", session }),
-        why: (questions) => Promise.all(questions.map(why)),
+        inspect: () => this.#request({ op: "look", session }),
+        why: (queries) => Promise.all(queries.map(why)),
       });
     } finally {
       await this.#request({ op: "close", session });
     }
   }
 
-  async words(): Promise<Keyword[]> {
+  async keywords(): Promise<Keyword[]> {
     return (await this.#request<{ words: Keyword[] }>({ op: "words" })).words;
   }
 
@@ -115,12 +120,12 @@ export class Engine {
     this.#worker ??= this.#start();
     const id = ++this.#last;
     const response = await new Promise<unknown>((done, fail) => {
-      this.#waiting.set(id, { done, fail, timeoutMs });
+      this.#pending.set(id, { done, fail, timeoutMs });
       this.#worker?.postMessage({ id, request });
     });
-    const { error, mistakes, panicked } = response as { error?: string; mistakes?: Diagnostic[]; panicked?: boolean };
+    const { error, errors, panicked } = response as { error?: string; errors?: Diagnostic[]; panicked?: boolean };
     if (panicked) this.#recording = undefined;
-    if (error && mistakes) throw new RejectedError("Invalid input:", mistakes);
+    if (error && errors) throw new RejectedError("Invalid input:", errors);
     if (error) throw new Error(error);
     return response as T;
   }
@@ -131,17 +136,17 @@ export class Engine {
     const worker = new Worker(url);
     worker.postMessage({ module: document.getElementById("engine")?.textContent });
     worker.addEventListener("message", ({ data }: MessageEvent<{ id: number; response?: unknown }>) => {
-      const waiting = this.#waiting.get(data.id);
-      if (!waiting) return;
+      const pending = this.#pending.get(data.id);
+      if (!pending) return;
       if (!("response" in data)) {
         // The engine has just started this request. Startup and queueing do not count toward the
         // timeout.
-        waiting.timer = window.setTimeout(() => this.#abort(waiting.timeoutMs), waiting.timeoutMs);
+        pending.timer = window.setTimeout(() => this.#abort(pending.timeoutMs), pending.timeoutMs);
         return;
       }
-      this.#waiting.delete(data.id);
-      window.clearTimeout(waiting.timer);
-      waiting.done(data.response);
+      this.#pending.delete(data.id);
+      window.clearTimeout(pending.timer);
+      pending.done(data.response);
     });
     return worker;
   }
@@ -151,10 +156,10 @@ export class Engine {
     this.#worker?.terminate();
     this.#worker = undefined;
     this.#recording = undefined;
-    for (const { fail, timer } of this.#waiting.values()) {
+    for (const { fail, timer } of this.#pending.values()) {
       window.clearTimeout(timer);
       fail(new Error(`Timed out after ${timeoutMs / 1000} seconds. Simulate less time or run fewer steps.`));
     }
-    this.#waiting.clear();
+    this.#pending.clear();
   }
 }

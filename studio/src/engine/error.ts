@@ -4,7 +4,7 @@ import type { Diagnostic } from "../model/report";
 export class RejectedError extends Error {
   constructor(
     message: string,
-    readonly mistakes: Diagnostic[] = [],
+    readonly diagnostics: Diagnostic[] = [],
   ) {
     super(message);
   }

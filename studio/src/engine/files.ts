@@ -7,7 +7,7 @@ const [MAX_TEXT, MAX_RECORDING] = [1 << 20, 256 << 20];
 
 export type OpenedFile = { name: string; text: string } | { name: string; recording: string };
 
-export async function given(file: File): Promise<OpenedFile> {
+export async function readOpenedFile(file: File): Promise<OpenedFile> {
   const { name, size } = file;
   const head = new Uint8Array(await file.slice(0, 8).arrayBuffer());
   if (MAGIC_BYTES.some((magic) => magic.every((byte, at) => head[at] === byte))) {

@@ -1,9 +1,9 @@
 /** Finished runs that were produced elsewhere and cannot be continued. */
 
-import { begin, type Studio } from "../model/branches";
+import { createStudio, type Studio } from "../model/branches";
 import type { Reports } from "../model/report";
-import { type Explanation, type Moment, UNKNOWN } from "./moment";
 import type { Source } from "./source";
+import { type Explanation, NO_DETAILS, type StepDetails } from "./step_details";
 
 class FinishedRun implements Source {
   readonly isText = false;
@@ -12,8 +12,8 @@ class FinishedRun implements Source {
     throw new Error("This run has finished and is read-only. Open its scenario to add steps.");
   }
 
-  async moment(): Promise<Moment> {
-    return UNKNOWN;
+  async stepDetails(): Promise<StepDetails> {
+    return NO_DETAILS;
   }
 
   async why(): Promise<Explanation[]> {
@@ -22,10 +22,10 @@ class FinishedRun implements Source {
 }
 
 /** Opens the runs at the end of the first failed run, or of the first run if all passed. */
-export function over(reports: Reports): Studio {
-  const failed = reports.runs.findIndex(({ held }) => !held);
+export function openFinishedRuns(reports: Reports): Studio {
+  const failed = reports.runs.findIndex(({ passed }) => !passed);
   const name = reports.runs.length === 1 ? reports.runs[0]?.id : "scenario runs";
-  return begin(
+  return createStudio(
     { source: new FinishedRun(), name },
     { text: "", reports },
     Math.max(0, failed),

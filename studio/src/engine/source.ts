@@ -4,7 +4,7 @@
  */
 
 import type { Studio } from "../model/branches";
-import type { Explanation, Moment, Question } from "./moment";
+import type { ExplainQuery, Explanation, StepDetails } from "./step_details";
 
 export interface Source {
   /** Whether a branch's text is a scenario that can be copied, linked to and run elsewhere. */
@@ -12,7 +12,7 @@ export interface Source {
   /** Runs a line at the selected step and returns the new state. Throws if the line is rejected. */
   act(studio: Studio, line: string): Promise<Studio>;
   /** Returns the details of a step in the current branch. */
-  moment(studio: Studio, at: number): Promise<Moment>;
-  /** Explains the state at the selected step, with one explanation per question. */
-  why(studio: Studio, questions: Question[]): Promise<Explanation[]>;
+  stepDetails(studio: Studio, at: number): Promise<StepDetails>;
+  /** Explains the state at the selected step, with one explanation per query. */
+  why(studio: Studio, queries: ExplainQuery[]): Promise<Explanation[]>;
 }

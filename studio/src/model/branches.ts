@@ -10,7 +10,7 @@ export interface Branch {
   /** The parent branch and the last common step. */
   from: { branch: number; at: number } | null;
   /** The last step in common with the recording. */
-  left?: number;
+  branchPoint?: number;
 }
 
 /** The lesson, recording or cluster that is open. Actions do not change it. */
@@ -23,7 +23,7 @@ export interface Subject {
   /** Warnings to display. */
   notes?: string[];
   /** The test's failure message. */
-  said?: string;
+  failureMessage?: string;
 }
 
 export interface Studio extends Subject {
@@ -34,9 +34,9 @@ export interface Studio extends Subject {
   at: number;
 }
 
-type Played = Omit<Branch, "from">;
+type BranchRun = Omit<Branch, "from">;
 
-export function begin(subject: Subject, branch: Played, run = 0, at = 0): Studio {
+export function createStudio(subject: Subject, branch: BranchRun, run = 0, at = 0): Studio {
   const shown = Math.min(run, branch.reports.runs.length - 1);
   return clampSelection({ ...subject, branches: [{ ...branch, from: null }], branch: 0, run: shown, at });
 }
@@ -52,19 +52,19 @@ export function shown({ branches, branch, run }: Studio): { branch: Branch; run:
  * Returns the state after an action at the selected step, extending the branch or starting a new
  * one.
  */
-export function applyAction(studio: Studio, played: Played): Studio {
+export function applyAction(studio: Studio, result: BranchRun): Studio {
   const { branches, branch, at } = studio;
-  const steps = (played.reports.runs[studio.run] ?? played.reports.runs[0])?.steps.length ?? 1;
+  const steps = (result.reports.runs[studio.run] ?? result.reports.runs[0])?.steps.length ?? 1;
   const next = { ...studio, at: steps - 1 };
   // Lessons and recordings are never modified.
-  const isKept = branch === 0 && (Boolean(studio.file) || !studio.source.isText);
-  if (at === steps - 2 && isEnd(studio) && !isKept) {
+  const isReadOnly = branch === 0 && (Boolean(studio.file) || !studio.source.isText);
+  if (at === steps - 2 && isEnd(studio) && !isReadOnly) {
     const from = branches[branch]?.from ?? null;
-    return clampSelection({ ...next, branches: branches.with(branch, { ...played, from }) });
+    return clampSelection({ ...next, branches: branches.with(branch, { ...result, from }) });
   }
   return clampSelection({
     ...next,
-    branches: [...branches, { ...played, from: { branch, at } }],
+    branches: [...branches, { ...result, from: { branch, at } }],
     branch: branches.length,
   });
 }

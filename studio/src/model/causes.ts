@@ -10,7 +10,7 @@ export interface Causes {
 }
 
 export function causes(run: Run, event: TraceEvent): Causes {
-  const all = new Map(run.steps.flatMap((row) => row.trace.map((other) => [other.id, other])));
+  const all = new Map(run.steps.flatMap((entry) => entry.trace.map((other) => [other.id, other])));
   const chain = [event];
   let next = event.cause;
   while (next !== null) {

@@ -11,8 +11,8 @@ export function changes(before: State | undefined, now: State): string[] {
   }
   for (const controller of now.controllers) {
     const old = before.controllers.find(({ id }) => id === controller.id);
-    const words = controllerStatus(controller);
-    if (!old || controllerStatus(old) !== words) lines.push(`Controller ${controller.id}: ${words}.`);
+    const status = controllerStatus(controller);
+    if (!old || controllerStatus(old) !== status) lines.push(`Controller ${controller.id}: ${status}.`);
   }
   for (const partition of now.partitions) {
     const old = before.partitions.find(({ name }) => name === partition.name);
@@ -43,7 +43,7 @@ export function changesOf(old: Partition, now: Partition): string[] {
 
 function changesOfLog(was: Log, now: Log): string[] {
   const lines: string[] = [];
-  const lost = gone(was, now).length;
+  const lost = truncatedRecords(was, now).length;
   if (lost) lines.push(`${lost === 1 ? "1 record" : `${lost} records`} truncated`);
   if (now.end > was.end)
     lines.push(`${now.end - was.end === 1 ? "1 record" : `${now.end - was.end} records`} appended`);
@@ -54,7 +54,7 @@ function changesOfLog(was: Log, now: Log): string[] {
 }
 
 /** Returns the records that were truncated from a log, whose offsets may be reused. */
-export function gone(was: Log, now: Log): Log["records"] {
+export function truncatedRecords(was: Log, now: Log): Log["records"] {
   const kept = new Set(now.records.map(({ offset, epoch }) => `${offset}@${epoch}`));
   return was.records.filter(({ offset, epoch }) => {
     // Records removed by compaction or retention are below the log end offset and are not replaced.

@@ -10,30 +10,30 @@ export interface Client {
   /** The properties after the name, such as `acks=1`. */
   settings: string;
   /** The client's results in the selected step. */
-  told: string[];
+  results: string[];
 }
 
 export function clients(run: Run, at: number): Client[] {
   const found: Client[] = [];
-  for (const row of run.steps.slice(0, at + 1)) {
-    if (row.kind !== "step") continue;
-    const { word, args } = line(row.text);
+  for (const entry of run.steps.slice(0, at + 1)) {
+    if (entry.kind !== "step") continue;
+    const { keyword, args } = line(entry.text);
     const [name] = args;
-    if (name && ["producer", "consumer", "share-consumer"].includes(word)) {
-      const settings = row.text.split(/\s+/).slice(2).join(" ");
-      found.push({ name, role: word, settings, told: [] });
+    if (name && ["producer", "consumer", "share-consumer"].includes(keyword)) {
+      const settings = entry.text.split(/\s+/).slice(2).join(" ");
+      found.push({ name, role: keyword, settings, results: [] });
     }
   }
-  const row = run.steps[at];
-  for (const [index, result] of row?.client_results.entries() ?? []) {
-    const client = found.find(({ name }) => row?.told[index]?.startsWith(`${name} `));
-    client?.told.push(result);
+  const entry = run.steps[at];
+  for (const [index, result] of entry?.client_results.entries() ?? []) {
+    const client = found.find(({ name }) => entry?.told[index]?.startsWith(`${name} `));
+    client?.results.push(result);
   }
   return found;
 }
 
 /** The maximum number of external clients with their own box, and of ids listed in a shared box. */
-const [PLACES, NAMED] = [5, 50];
+const [MAX_BOXES, MAX_LISTED_IDS] = [5, 50];
 
 /** The key of the box that external clients share. */
 export const SHARED_BOX = "clients";
@@ -47,11 +47,11 @@ export const INTERNAL_CLIENT = "klamm";
  * Returns the boxes for clients that no step declared. They appear in every step to keep the layout
  * stable.
  */
-export function externalClients(run: Run, made: Client[]): { place: string; name: string; ids: string }[] {
-  const ids = (run.clients ?? []).filter((id) => id !== INTERNAL_CLIENT && !made.some(({ name }) => name === id));
-  if (ids.length > PLACES) {
-    const named = ids.slice(0, NAMED).map((id) => id || "(no client id)");
-    if (ids.length > NAMED) named.push("…");
+export function externalClients(run: Run, declared: Client[]): { place: string; name: string; ids: string }[] {
+  const ids = (run.clients ?? []).filter((id) => id !== INTERNAL_CLIENT && !declared.some(({ name }) => name === id));
+  if (ids.length > MAX_BOXES) {
+    const named = ids.slice(0, MAX_LISTED_IDS).map((id) => id || "(no client id)");
+    if (ids.length > MAX_LISTED_IDS) named.push("…");
     return [{ place: SHARED_BOX, name: `${ids.length} clients`, ids: named.join(", ") }];
   }
   return ids.map((id) => ({ place: `client ${id}`, name: clientName(id), ids: "" }));
@@ -65,9 +65,9 @@ export const clientName = (id: string): string =>
  * only once.
  */
 export function freshRecord(text: string): string {
-  const words = new Set(text.match(/[\w-]+/g));
+  const tokens = new Set(text.match(/[\w-]+/g));
   for (let n = 0; ; n += 1) {
     const name = String.fromCharCode(97 + (n % 26)) + (n < 26 ? "" : Math.floor(n / 26));
-    if (!words.has(name)) return name;
+    if (!tokens.has(name)) return name;
   }
 }

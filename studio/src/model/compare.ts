@@ -11,18 +11,18 @@ export interface Comparison {
 }
 
 /** Returns the branch to compare with the current one, or null if they have not diverged yet. */
-export function beside(studio: Studio, chosen: number | null): Comparison | null {
+export function compareBranches(studio: Studio, chosen: number | null): Comparison | null {
   const { branches, branch, run: index, at } = studio;
   const others = branches.map((_, other) => other).filter((other) => other !== branch);
-  const left = branches[branch]?.from?.branch ?? branches.findLastIndex(({ from }) => from?.branch === branch);
-  const other = [chosen, left, others.at(-1)].find((one) => one != null && others.includes(one));
+  const related = branches[branch]?.from?.branch ?? branches.findLastIndex(({ from }) => from?.branch === branch);
+  const other = [chosen, related, others.at(-1)].find((one) => one != null && others.includes(one));
   const [here, there] = [branches[branch]?.reports.runs[index], branches[other ?? -1]?.reports.runs[index]];
   if (other == null || !here || !there) return null;
-  const parts = here.steps.findIndex(({ text }, step) => text !== there.steps[step]?.text);
+  const divergesAt = here.steps.findIndex(({ text }, step) => text !== there.steps[step]?.text);
   const now = here.steps[at]?.at_ms ?? 0;
-  if (parts < 0 || at < parts) return null;
+  if (divergesAt < 0 || at < divergesAt) return null;
   const reached = there.steps.findLastIndex(({ at_ms }) => at_ms <= now);
-  return { branch: other, run: there, at: Math.max(reached, parts - 1, 0) };
+  return { branch: other, run: there, at: Math.max(reached, divergesAt - 1, 0) };
 }
 
 export interface Difference {
@@ -62,7 +62,7 @@ function ofPartition({ name, leader, leader_epoch, isr, elr, replicas }: Partiti
 }
 
 /** The maximum number of records listed. */
-const NAMED = 8;
+const MAX_LISTED = 8;
 
 /** Returns the records that only one branch's leader has. */
 function records(partition: Partition, there: State): Difference[] {
@@ -72,8 +72,8 @@ function records(partition: Partition, there: State): Difference[] {
   const only = (log: Log, lacks: Log) => {
     const known = new Set(lacks.records.map(({ value }) => value));
     const found = log.records.map(({ value }) => value).filter((value) => !known.has(value));
-    const more = found.length - NAMED;
-    return [...found.slice(0, NAMED), ...(more > 0 ? [`${more} more`] : [])].join(", ") || "none";
+    const more = found.length - MAX_LISTED;
+    return [...found.slice(0, MAX_LISTED), ...(more > 0 ? [`${more} more`] : [])].join(", ") || "none";
   };
   return [
     { what: `${partition.name}: records only in this branch`, here: only(ours, theirs), there: only(theirs, ours) },

@@ -9,7 +9,7 @@ import type { Failure, Reports, Run } from "./report";
 const ERROR = /^(?:error )?([A-Z]+(?:_[A-Z]+)*)$/;
 
 /** Runs a scenario and annotates it with the observed errors. Throws on any other failure. */
-export async function played(
+export async function runWithExpectedErrors(
   text: string,
   index: number,
   play: (text: string) => Promise<Reports>,
@@ -29,7 +29,7 @@ export async function played(
 /** Returns the annotated scenario, or null if the run passed or failed for another reason. */
 export function withExpectedErrors(text: string, run: Run | undefined): string | null {
   const last = run?.steps.at(-1);
-  if (!last || last.held) return null;
+  if (!last || last.passed) return null;
   const lines = text.trimEnd().split("\n");
   const annotate = (line: number, what: string, instead: RegExp) => {
     const old = lines[line - 1];
@@ -38,8 +38,8 @@ export function withExpectedErrors(text: string, run: Run | undefined): string |
     return true;
   };
   const isAnnotated = last.failures.every((failure) => {
-    const inert = failure.what.match(/^fault .* of line (\d+)$/s)?.[1];
-    if (inert) return annotate(Number(inert), "may-not-fire=#true", / may-not-fire=\S+/);
+    const unfired = failure.what.match(/^fault .* of line (\d+)$/s)?.[1];
+    if (unfired) return annotate(Number(unfired), "may-not-fire=#true", / may-not-fire=\S+/);
     const error = errorOf(failure);
     return error !== undefined && last.line === lines.length && annotate(last.line, `error=${error}`, / error=\S+/);
   });

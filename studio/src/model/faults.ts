@@ -8,7 +8,7 @@ const OTHERS =
 
 export function faults(run: Run, at: number): string[] {
   const armed = new Map<string, string>();
-  for (const event of run.steps.slice(0, at + 1).flatMap((row) => row.trace)) {
+  for (const event of run.steps.slice(0, at + 1).flatMap((entry) => entry.trace)) {
     const [, fault, text] = event.text.match(/^fault #(\d+) (?:armed: (.*))?/s) ?? [];
     if (!fault) continue;
     if (event.kind === "FaultArmed" && text && !OTHERS.test(text)) armed.set(fault, text);
@@ -26,8 +26,8 @@ export interface Cut {
 }
 
 /** Returns the node-to-node links that the faults cut. */
-export function cuts(broken: string[]): Cut[] {
-  return broken.flatMap((text) => {
+export function cuts(activeFaults: string[]): Cut[] {
+  return activeFaults.flatMap((text) => {
     const [, from, arrow, to] = text.match(/^cut (\d+) (<->|->) (\d+)/) ?? [];
     if (from && to) return [{ from: `node ${from}`, to: `node ${to}`, one_way: arrow === "->" }];
     const groups =

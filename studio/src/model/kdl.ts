@@ -1,7 +1,7 @@
 /** Minimal parsing of the scenario language: the tokens of a line, and block nesting. */
 
 export interface Line {
-  word: string;
+  keyword: string;
   args: string[];
   props: Map<string, string>;
 }
@@ -10,7 +10,7 @@ const TOKEN = /(?:([\w.-]+)=)?("(?:[^"\\]|\\.)*"|[^\s"{};]+)/g;
 
 export function line(text: string): Line {
   const [first, ...rest] = text.matchAll(TOKEN);
-  const read: Line = { word: plain(first?.[2]), args: [], props: new Map() };
+  const read: Line = { keyword: plain(first?.[2]), args: [], props: new Map() };
   for (const [, name, value] of rest) {
     if (name) read.props.set(name, plain(value));
     else read.args.push(plain(value));

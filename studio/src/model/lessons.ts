@@ -51,8 +51,8 @@ export function grouped(lessons: Lesson[]): { about: string; lessons: Lesson[] }
 
 /** Returns the lessons that contain every word of `text`, title matches first. */
 export function search(lessons: Lesson[], text: string): Lesson[] {
-  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  const has = (where: string) => words.every((word) => where.toLowerCase().includes(word));
+  const terms = text.toLowerCase().split(/\s+/).filter(Boolean);
+  const has = (where: string) => terms.every((term) => where.toLowerCase().includes(term));
   const titled = lessons.filter(({ id, title }) => has(`${id} ${title}`));
   return [...titled, ...lessons.filter((lesson) => !titled.includes(lesson) && has(lesson.text))];
 }

@@ -15,7 +15,7 @@ interface StoredBranch {
   from: { way: number; at: number };
 }
 
-export interface Place {
+export interface LinkState {
   /** The first branch: either a lesson's file or a custom scenario. */
   file?: string;
   text?: string;
@@ -32,34 +32,34 @@ export interface Place {
  */
 export const hash = (change?: HashChangeEvent): string => (change ? new URL(change.newURL) : location).hash;
 
-export async function write(place: Place): Promise<string> {
+export async function write(linkState: LinkState): Promise<string> {
   const parts = new URLSearchParams();
-  if (place.file) parts.set("lesson", place.file);
-  else if (place.text) parts.set("text", await packed(place.text));
-  const stored = place.others.map(
+  if (linkState.file) parts.set("lesson", linkState.file);
+  else if (linkState.text) parts.set("text", await packed(linkState.text));
+  const stored = linkState.others.map(
     ({ text, from }): StoredBranch => ({ text, from: { way: from.branch, at: from.at } }),
   );
   const others = JSON.stringify(stored);
-  if (place.others.length && others.length <= MAX_LENGTH) {
+  if (linkState.others.length && others.length <= MAX_LENGTH) {
     parts.set("others", await packed(others));
-    if (place.branch) parts.set("way", String(place.branch + 1));
+    if (linkState.branch) parts.set("way", String(linkState.branch + 1));
   }
-  if (place.run) parts.set("run", String(place.run));
-  parts.set("step", String(place.at + 1));
+  if (linkState.run) parts.set("run", String(linkState.run));
+  parts.set("step", String(linkState.at + 1));
   return `#${parts}`;
 }
 
-export async function read(fragment: string): Promise<Place | null> {
+export async function read(fragment: string): Promise<LinkState | null> {
   const parts = new URLSearchParams(fragment.replace(/^#/, ""));
   const [file, text] = [parts.get("lesson"), parts.get("text")];
-  const place = {
+  const linkState = {
     others: parseBranches(JSON.parse(await unpacked(parts.get("others") ?? EMPTY))),
     branch: count(parts.get("way"), 1) - 1,
     run: count(parts.get("run"), 0),
     at: count(parts.get("step"), 1) - 1,
   };
-  if (file) return { ...place, file };
-  return text ? { ...place, text: await unpacked(text) } : null;
+  if (file) return { ...linkState, file };
+  return text ? { ...linkState, text: await unpacked(text) } : null;
 }
 
 /** An empty list, compressed. */
@@ -74,9 +74,9 @@ function parseBranches(others: StoredBranch[]): LinkedBranch[] {
   return others.map(({ text, from }) => ({ text, from: { branch: from.way, at: from.at } }));
 }
 
-function count(text: string | null, otherwise: number): number {
-  const number = Number(text ?? otherwise);
-  return Number.isSafeInteger(number) && number >= otherwise ? number : otherwise;
+function count(text: string | null, fallback: number): number {
+  const number = Number(text ?? fallback);
+  return Number.isSafeInteger(number) && number >= fallback ? number : fallback;
 }
 
 /** The maximum scenario length that the engine accepts. */

@@ -1,17 +1,17 @@
 /** Timeline markers for the notable events in a step. */
 
-import { isInternal, type Row, type Run } from "./report";
+import { isInternal, type Run, type TimelineEntry } from "./report";
 
 export type Mark = "failure" | "election" | "truncation" | "isr" | "error" | "fault";
 
 /** The markers in priority order. The timeline shows the first that applies. */
-export const MARKS: Record<Mark, { sign: string; words: string }> = {
-  failure: { sign: "✗", words: "an expectation failed" },
-  election: { sign: "★", words: "a leader was elected" },
-  truncation: { sign: "✂", words: "a log was truncated" },
-  isr: { sign: "◆", words: "an ISR changed" },
-  error: { sign: "!", words: "a client got an error" },
-  fault: { sign: "▼", words: "a fault or node failure occurred" },
+export const MARKS: Record<Mark, { sign: string; description: string }> = {
+  failure: { sign: "✗", description: "an expectation failed" },
+  election: { sign: "★", description: "a leader was elected" },
+  truncation: { sign: "✂", description: "a log was truncated" },
+  isr: { sign: "◆", description: "an ISR changed" },
+  error: { sign: "!", description: "a client got an error" },
+  fault: { sign: "▼", description: "a fault or node failure occurred" },
 };
 
 const KINDS: Record<string, Mark> = {
@@ -30,17 +30,17 @@ const ERROR = /: (?!NONE\b)[A-Z]+(?:_[A-Z]+)*\b/;
 
 /** Returns the next entry that has a marker, or null if there is none. */
 export function nextMarked(run: Run, at: number): number | null {
-  const next = run.steps.findIndex((row, index) => index > at && marks(row).length > 0);
+  const next = run.steps.findIndex((entry, index) => index > at && marks(entry).length > 0);
   return next < 0 ? null : next;
 }
 
-export function marks(row: Row): Mark[] {
+export function marks(entry: TimelineEntry): Mark[] {
   const found = new Set<Mark>();
-  if (!row.held) found.add("failure");
-  for (const event of row.trace) {
+  if (!entry.passed) found.add("failure");
+  for (const event of entry.trace) {
     const mark = KINDS[event.kind];
     if (mark && !isInternal(event)) found.add(mark);
   }
-  if (row.told.some((line) => ERROR.test(line))) found.add("error");
+  if (entry.told.some((line) => ERROR.test(line))) found.add("error");
   return (Object.keys(MARKS) as Mark[]).filter((mark) => found.has(mark));
 }

@@ -3,10 +3,10 @@
  * time, because a message takes milliseconds and a step may take minutes.
  */
 
-import type { Message } from "../engine/moment";
+import type { Message } from "../engine/step_details";
 
 export interface MessageAnimation {
-  flights: Flight[];
+  transits: Transit[];
   /** The duration in animation milliseconds. */
   length: number;
   /** Keyframes that map animation time to cluster time. */
@@ -14,7 +14,7 @@ export interface MessageAnimation {
 }
 
 /** Identical messages that travel together. */
-export interface Flight {
+export interface Transit {
   from: string;
   to: string;
   api: string;
@@ -31,7 +31,7 @@ const TARGET_MS = 5000;
 const MAX_MS = 8000;
 
 /** The minimum flight time of a message, and the pause shown for 9 ms of cluster time. */
-const [FLIGHT_MS, PAUSE] = [450, 60];
+const [TRANSIT_MS, PAUSE] = [450, 60];
 
 /** The maximum number of messages of each kind that are shown. */
 const REPEATS = 6;
@@ -42,12 +42,13 @@ export const endpointKey = (node: number | null, client: string | null): string 
 
 export function animation(messages: Message[]): MessageAnimation {
   for (let repeats = REPEATS; ; repeats -= 1) {
-    const made = schedule(limitRepeats(messages, repeats));
-    if (made.length <= TARGET_MS || repeats === 1) return shortened(made);
+    const scheduled = schedule(limitRepeats(messages, repeats));
+    if (scheduled.length <= TARGET_MS || repeats === 1) return shortened(scheduled);
   }
 }
 
-const groupKey = ({ from, to, client, api, kind, delivery }: Message) => [from, to, client, api, kind, delivery].join("\n");
+const groupKey = ({ from, to, client, api, kind, delivery }: Message) =>
+  [from, to, client, api, kind, delivery].join("\n");
 
 /**
  * Keeps the first few messages of each kind, because heartbeats and empty fetches repeat
@@ -87,9 +88,9 @@ function schedule(messages: Message[]): MessageAnimation {
     }
     if (leaves) {
       time.leaves = Math.max(earlier, received.get(endpointKey(from, client)) ?? 0);
-      time.arrives = time.leaves + FLIGHT_MS;
+      time.arrives = time.leaves + TRANSIT_MS;
     } else {
-      time.arrives = Math.max(earlier, time.leaves + FLIGHT_MS);
+      time.arrives = Math.max(earlier, time.leaves + TRANSIT_MS);
       received.set(endpointKey(to, client), time.arrives);
     }
     const animation = leaves ? time.leaves : time.arrives;
@@ -98,7 +99,7 @@ function schedule(messages: Message[]): MessageAnimation {
     if (delivery !== "arrives") latest = Math.max(latest, time.arrives);
   }
   clock.sort((one, other) => one.animation - other.animation || one.cluster - other.cluster);
-  return { flights: mergeFlights(messages, times), length: latest, clock };
+  return { transits: mergeTransits(messages, times), length: latest, clock };
 }
 
 /** Sorts the events. Messages sent at an earlier instant arrive before new ones leave. */
@@ -114,18 +115,18 @@ function inOrder(messages: Message[]): Event[] {
   );
 }
 
-function mergeFlights(messages: Message[], times: { leaves: number; arrives: number }[]): Flight[] {
-  const flights = new Map<string, Flight>();
+function mergeTransits(messages: Message[], times: { leaves: number; arrives: number }[]): Transit[] {
+  const transits = new Map<string, Transit>();
   for (const [index, message] of messages.entries()) {
     const { leaves, arrives } = times[index] ?? { leaves: 0, arrives: 0 };
     const key = `${groupKey(message)}\n${leaves}`;
-    const same = flights.get(key);
+    const same = transits.get(key);
     if (same) {
       same.count += 1;
       continue;
     }
     const { from, to, client, api, kind, delivery } = message;
-    flights.set(key, {
+    transits.set(key, {
       from: endpointKey(from, client),
       to: endpointKey(to, client),
       api,
@@ -136,15 +137,19 @@ function mergeFlights(messages: Message[], times: { leaves: number; arrives: num
       arrives,
     });
   }
-  return [...flights.values()];
+  return [...transits.values()];
 }
 
-function shortened(made: MessageAnimation): MessageAnimation {
-  const by = Math.min(1, MAX_MS / (made.length || 1));
+function shortened(scheduled: MessageAnimation): MessageAnimation {
+  const by = Math.min(1, MAX_MS / (scheduled.length || 1));
   return {
-    flights: made.flights.map((flight) => ({ ...flight, leaves: flight.leaves * by, arrives: flight.arrives * by })),
-    length: made.length * by,
-    clock: made.clock.map(({ animation, cluster }) => ({ animation: animation * by, cluster })),
+    transits: scheduled.transits.map((transit) => ({
+      ...transit,
+      leaves: transit.leaves * by,
+      arrives: transit.arrives * by,
+    })),
+    length: scheduled.length * by,
+    clock: scheduled.clock.map(({ animation, cluster }) => ({ animation: animation * by, cluster })),
   };
 }
 

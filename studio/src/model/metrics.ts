@@ -3,7 +3,7 @@
  * step.
  */
 
-import type { Metric } from "../engine/moment";
+import type { Metric } from "../engine/step_details";
 
 interface Watched {
   name: string;

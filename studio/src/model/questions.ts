@@ -1,7 +1,7 @@
 /** Prediction questions about the next steps. The answers are the scenario's expectations. */
 
 import { line } from "./kdl";
-import { type Partition, type Row, type Run, type State, time } from "./report";
+import { type Partition, type Run, type State, type TimelineEntry, time } from "./report";
 
 export interface Question {
   text: string;
@@ -16,7 +16,7 @@ export interface Quiz {
   steps: string[];
   questions: Question[];
   /** The entry of the expectation that has the answers. */
-  row: number;
+  entry: number;
 }
 
 /** The maximum number of questions in a quiz. */
@@ -36,18 +36,18 @@ export function quiz(run: Run, at: number): Quiz | null {
   // Expectations at the same instant describe the same state.
   for (const [index, step] of run.steps.slice(first).entries()) {
     if (step.kind === "step" || step.at_ms !== then) return null;
-    const questions = ask(step, here.state, run.steps.slice(0, at + 1));
-    if (questions.length) return { steps, questions, row: first + index };
+    const questions = questionsFor(step, here.state, run.steps.slice(0, at + 1));
+    if (questions.length) return { steps, questions, entry: first + index };
   }
   return null;
 }
 
-type Weighed = Question & { weight: number };
+type WeightedQuestion = Question & { weight: number };
 
-function ask(expectation: Row, before: State, past: Row[]): Question[] {
-  const asked = expectation.block.flatMap((text) => questionsOf(text, before, expectation.state, past));
+function questionsFor(expectation: TimelineEntry, before: State, past: TimelineEntry[]): Question[] {
+  const questions = expectation.block.flatMap((text) => questionsOf(text, before, expectation.state, past));
   const known = new Set<string>();
-  return asked
+  return questions
     .filter(({ text }) => !known.has(text) && known.add(text))
     .filter(({ weight }) => weight > 0)
     .sort((one, other) => other.weight - one.weight)
@@ -55,33 +55,38 @@ function ask(expectation: Row, before: State, past: Row[]): Question[] {
     .map(({ weight: _, ...question }) => question);
 }
 
-function questionsOf(text: string, before: State, after: State, past: Row[]): Weighed[] {
-  const { word, args, props } = line(text);
-  if (word === "result") return isResultShown(args, past) ? [] : ofResult(args, props);
-  const ofClient = ofClients(word, args, props, past);
+function questionsOf(text: string, before: State, after: State, past: TimelineEntry[]): WeightedQuestion[] {
+  const { keyword, args, props } = line(text);
+  if (keyword === "result") return isResultShown(args, past) ? [] : ofResult(args, props);
+  const ofClient = ofClients(keyword, args, props, past);
   if (ofClient) return [ofClient];
-  const named = word === "partition" ? args[0] : props.get("of");
+  const named = keyword === "partition" ? args[0] : props.get("of");
   const now = named ? after.partitions.find(({ name }) => name === named) : after.partitions[0];
   const was = before.partitions.find(({ name }) => name === now?.name);
   if (!now || !was) return [];
-  if (word === "partition") return ofPartition(was, props);
-  if (word === "replica") return ofReplicas(was, args, props);
+  if (keyword === "partition") return ofPartition(was, props);
+  if (keyword === "replica") return ofReplicas(was, args, props);
   return [];
 }
 
 /**
  * Builds a question about a client. The answer is a number, so the user need not know the notation.
  */
-function ofClients(word: string, [client, ...rest]: string[], props: Map<string, string>, past: Row[]): Weighed | null {
+function ofClients(
+  keyword: string,
+  [client, ...rest]: string[],
+  props: Map<string, string>,
+  past: TimelineEntry[],
+): WeightedQuestion | null {
   const assigned = props.get("assigned");
-  if (word === "consumed") {
+  if (keyword === "consumed") {
     const more = Number(count(rest)) - read(client ?? "", past);
     return more < 0 ? null : number(`How many records does consumer ${client} read in these steps?`, String(more), 3);
   }
-  if (word === "acquired") return number(`How many records has consumer ${client} acquired?`, count(rest), 3);
-  if (word === "committed" && rest[1])
+  if (keyword === "acquired") return number(`How many records has consumer ${client} acquired?`, count(rest), 3);
+  if (keyword === "committed" && rest[1])
     return number(`What is the committed offset of group ${client} for ${rest[0]}?`, rest[1], 2);
-  if (word !== "member" || !assigned) return null;
+  if (keyword !== "member" || !assigned) return null;
   return number(
     `How many partitions are assigned to consumer ${client}?`,
     count(assigned === "none" ? [] : assigned.split(" ")),
@@ -90,9 +95,9 @@ function ofClients(word: string, [client, ...rest]: string[], props: Map<string,
 }
 
 /** Returns the number of records that a consumer has already read. */
-function read(client: string, past: Row[]): number {
-  const told = past.flatMap((row) => row.told).filter((text) => text.startsWith(`${client} reads `));
-  return told.reduce((sum, text) => sum + Number(text.match(/ (\d+) records?\b/)?.[1] ?? 0), 0);
+function read(client: string, past: TimelineEntry[]): number {
+  const results = past.flatMap((entry) => entry.told).filter((text) => text.startsWith(`${client} reads `));
+  return results.reduce((sum, text) => sum + Number(text.match(/ (\d+) records?\b/)?.[1] ?? 0), 0);
 }
 
 /** Counts records. A range such as `r0..r9` counts as ten. */
@@ -104,13 +109,13 @@ function count(records: string[]): string {
   return String(sizes.reduce((sum, size) => sum + size, 0));
 }
 
-function ofPartition(was: Partition, props: Map<string, string>): Weighed[] {
+function ofPartition(was: Partition, props: Map<string, string>): WeightedQuestion[] {
   const replicas = was.replicas.map(({ broker }) => String(broker));
-  const asked: Weighed[] = [];
+  const questions: WeightedQuestion[] = [];
   const [leader, isr, mark] = [props.get("leader"), props.get("isr"), props.get("high-watermark")];
   if (leader) {
     const weight = leader === String(was.leader ?? "none") ? 0 : 5;
-    asked.push({
+    questions.push({
       text: `Which broker is the leader of ${was.name}?`,
       kind: "one",
       choices: [...replicas, "none"],
@@ -121,7 +126,7 @@ function ofPartition(was: Partition, props: Map<string, string>): Weighed[] {
   if (isr) {
     const answer = sorted(isr === "none" ? [] : isr.split(","));
     const weight = answer === sorted(was.isr.map(String)) ? 0 : 4;
-    asked.push({
+    questions.push({
       text: `Which replicas are in the ISR of ${was.name}?`,
       kind: "some",
       choices: replicas,
@@ -129,29 +134,29 @@ function ofPartition(was: Partition, props: Map<string, string>): Weighed[] {
       weight,
     });
   }
-  if (mark) asked.push(number(`What is the high watermark of ${was.name}?`, mark, 3));
-  return asked;
+  if (mark) questions.push(number(`What is the high watermark of ${was.name}?`, mark, 3));
+  return questions;
 }
 
-function ofReplicas(was: Partition, brokers: string[], props: Map<string, string>): Weighed[] {
+function ofReplicas(was: Partition, brokers: string[], props: Map<string, string>): WeightedQuestion[] {
   const log = was.replicas.find(({ broker }) => String(broker) === brokers[0])?.log;
   const client = brokers.length > 1 ? `replicas ${brokers.join(", ")}` : `replica ${brokers[0]}`;
   const [start, end, mark] = [props.get("log-start"), props.get("log-end"), props.get("high-watermark")];
-  const asked: Weighed[] = [];
+  const questions: WeightedQuestion[] = [];
   // Also ask when the high watermark stays the same while the log grows.
   const moves = (value: string, before?: number) => value !== String(before);
   if (mark && (moves(mark, log?.high_watermark) || (end && moves(end, log?.end)))) {
-    asked.push(number(`What is the high watermark of ${client}?`, mark, 3));
+    questions.push(number(`What is the high watermark of ${client}?`, mark, 3));
   }
-  if (start && moves(start, log?.start)) asked.push(number(`What is the log start offset of ${client}?`, start, 4));
-  if (end && moves(end, log?.end)) asked.push(number(`What is the log end offset of ${client}?`, end, 2));
-  return asked;
+  if (start && moves(start, log?.start)) questions.push(number(`What is the log start offset of ${client}?`, start, 4));
+  if (end && moves(end, log?.end)) questions.push(number(`What is the log end offset of ${client}?`, end, 2));
+  return questions;
 }
 
 /** Returns whether an earlier step already showed a record's result. */
-function isResultShown([producer, record]: string[], past: Row[]): boolean {
-  const told = past.flatMap((row) => row.told).filter((text) => text.startsWith(`${producer} `));
-  return told.some((text) =>
+function isResultShown([producer, record]: string[], past: TimelineEntry[]): boolean {
+  const results = past.flatMap((entry) => entry.told).filter((text) => text.startsWith(`${producer} `));
+  return results.some((text) =>
     text
       .split(":")[0]
       ?.split(" ")
@@ -161,7 +166,7 @@ function isResultShown([producer, record]: string[], past: Row[]): boolean {
 
 const ERRORS = ["NONE", "PENDING", "NOT_ENOUGH_REPLICAS", "NOT_LEADER_OR_FOLLOWER", "REQUEST_TIMED_OUT"];
 
-function ofResult([producer, ...records]: string[], props: Map<string, string>): Weighed[] {
+function ofResult([producer, ...records]: string[], props: Map<string, string>): WeightedQuestion[] {
   const answer = props.get("error");
   if (!answer) return [];
   const choices = ERRORS.includes(answer) ? ERRORS : [...ERRORS, answer];
@@ -169,7 +174,7 @@ function ofResult([producer, ...records]: string[], props: Map<string, string>):
   return [{ text, kind: "one", choices, answer, weight: 1 }];
 }
 
-function number(text: string, answer: string, weight: number): Weighed {
+function number(text: string, answer: string, weight: number): WeightedQuestion {
   return { text, kind: "number", choices: [], answer, weight };
 }
 

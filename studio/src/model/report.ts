@@ -1,9 +1,9 @@
 /** The engine's run report, which is the JSON of `klamm scenario run --json`. */
 
 export interface Reports {
-  held: boolean;
+  passed: boolean;
   runs: Run[];
-  mistakes?: Diagnostic[];
+  errors?: Diagnostic[];
 }
 
 export interface Diagnostic {
@@ -19,13 +19,13 @@ export interface Run {
   title: string;
   version: string | null;
   variant: string | null;
-  held: boolean;
-  steps: Row[];
+  passed: boolean;
+  steps: TimelineEntry[];
   /** The ids of clients that no step declared. A client without an id has an empty string. */
   clients?: string[];
 }
 
-export interface Row {
+export interface TimelineEntry {
   /** An event is not a scenario step: it reports something that happened, whatever the cause. */
   kind: "note" | "step" | "expectation" | "event";
   at_ms: number;
@@ -33,7 +33,7 @@ export interface Row {
   line: number;
   text: string;
   block: string[];
-  held: boolean;
+  passed: boolean;
   /** The lines of `client_results` in the format for parsing, such as `p a: NONE at offset 0`. */
   told: string[];
   /** The results that clients received, in the format for display. */
@@ -75,6 +75,7 @@ export interface Broker {
   fenced: boolean | null;
   paused: boolean;
   waiting: boolean;
+  /** The broker's status, for display. */
   words: string;
 }
 

@@ -19,7 +19,7 @@ settle
 /** Returns the scenario up to the end of the given step. */
 export function upTo(text: string, run: Run, at: number): string {
   const here = run.steps[at]?.line ?? 0;
-  const next = run.steps.slice(at + 1).find((row) => row.line > here);
+  const next = run.steps.slice(at + 1).find((entry) => entry.line > here);
   if (!next) return text.trimEnd();
   const kept = text
     .split("\n")

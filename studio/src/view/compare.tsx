@@ -18,15 +18,15 @@ const [MAX_PARTITIONS, SLOTS] = [3, 12];
 
 export function Comparison({ studio, state, other, onChoose }: Props) {
   const there = withLastKnownLogs(other.run, other.at);
-  const row = other.run.steps[other.at];
-  if (!there || !row) return null;
+  const entry = other.run.steps[other.at];
+  if (!there || !entry) return null;
   const found = differences(state, there);
   const others = there.partitions.filter(({ name }) => found.some(({ what }) => what.startsWith(`${name}: `)));
   const branch = `Branch ${other.branch + 1}`;
   return (
-    <section class="beside" aria-labelledby="beside-title">
-      <h3 id="beside-title">
-        {branch} at the same time <small>{time(row.at_ms)}, after</small> <code>{row.text}</code>
+    <section class="comparison" aria-labelledby="comparison-title">
+      <h3 id="comparison-title">
+        {branch} at the same time <small>{time(entry.at_ms)}, after</small> <code>{entry.text}</code>
       </h3>
       {studio.branches.length > 2 && (
         <label>

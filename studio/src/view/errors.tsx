@@ -6,13 +6,13 @@ import { InlineCode } from "./inline_code";
 export function ErrorBanner({ error, onDismiss }: { error: DisplayError | null; onDismiss: () => void }) {
   if (!error) return null;
   return (
-    <div class="trouble" role="alert">
+    <div class="error-banner" role="alert">
       <div>
         <p>
           <InlineCode text={error.message} />
         </p>
         <ul>
-          {error.mistakes.map((diagnostic, index) => (
+          {error.diagnostics.map((diagnostic, index) => (
             <li key={index}>
               {diagnostic.line !== null && <>Line {diagnostic.line}: </>}
               <InlineCode text={diagnostic.message} />

@@ -2,15 +2,15 @@
 
 import { useState } from "preact/hooks";
 import { causes } from "../model/causes";
-import { isInternal, type Row, type Run, type TraceEvent, time } from "../model/report";
+import { isInternal, type Run, type TimelineEntry, type TraceEvent, time } from "../model/report";
 
 /** The number of events shown initially. */
 const MAX_EVENTS = 12;
 
-export function Events({ run, row, changed }: { run: Run; row: Row; changed: string[] }) {
+export function Events({ run, entry, changed }: { run: Run; entry: TimelineEntry; changed: string[] }) {
   return (
     <section class="events">
-      {row.failures.map((failure) => (
+      {entry.failures.map((failure) => (
         <div key={failure.what} class="failure">
           <b>{failure.what}</b>
           <pre>expected {failure.expected}</pre>
@@ -21,11 +21,11 @@ export function Events({ run, row, changed }: { run: Run; row: Row; changed: str
         </div>
       ))}
       {/* A step's results are shown in the client's box instead. */}
-      {row.kind === "event" && row.client_results.length > 0 && (
+      {entry.kind === "event" && entry.client_results.length > 0 && (
         <>
           <h3>Client activity</h3>
           <ul class="changes">
-            {row.client_results.map((text) => (
+            {entry.client_results.map((text) => (
               <li key={text}>{text}</li>
             ))}
           </ul>
@@ -41,7 +41,7 @@ export function Events({ run, row, changed }: { run: Run; row: Row; changed: str
           </ul>
         </>
       )}
-      {row.trace.length > 0 && <Trace key={row.trace[0]?.id} run={run} events={row.trace} />}
+      {entry.trace.length > 0 && <Trace key={entry.trace[0]?.id} run={run} events={entry.trace} />}
     </section>
   );
 }

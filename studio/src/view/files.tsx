@@ -5,7 +5,7 @@ import type { Store } from "../studio";
 
 export function Files({ openFile }: Pick<Store, "openFile">) {
   const input = useRef<HTMLInputElement>(null);
-  const [drops, setDrops] = useState(false);
+  const [isDragging, setDragging] = useState(false);
   // Register the listeners once, and call the latest callback through a ref.
   const open = useRef(openFile);
   open.current = openFile;
@@ -15,13 +15,13 @@ export function Files({ openFile }: Pick<Store, "openFile">) {
     const over = (event: DragEvent) => {
       if (!hasFile(event)) return;
       event.preventDefault();
-      setDrops(true);
+      setDragging(true);
     };
-    const leave = (event: DragEvent) => event.relatedTarget === null && setDrops(false);
+    const leave = (event: DragEvent) => event.relatedTarget === null && setDragging(false);
     const drop = (event: DragEvent) => {
       if (!hasFile(event)) return;
       event.preventDefault();
-      setDrops(false);
+      setDragging(false);
       const file = event.dataTransfer?.files[0];
       if (file) open.current(file);
     };
@@ -51,7 +51,7 @@ export function Files({ openFile }: Pick<Store, "openFile">) {
           if (file) openFile(file);
         }}
       />
-      {drops && <p class="drops">Drop a recording or a scenario</p>}
+      {isDragging && <p class="drop-overlay">Drop a recording or a scenario</p>}
     </>
   );
 }

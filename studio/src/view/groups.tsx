@@ -1,19 +1,19 @@
 /** The consumer groups, with their assignments, committed offsets and lag. */
 
-import type { Group, Metric, Moment } from "../engine/moment";
+import type { Group, Metric, StepDetails } from "../engine/step_details";
 import type { Store } from "../studio";
 import { Why } from "./why";
 
-interface Place {
+interface TopicPartition {
   topic: string;
   partition: number;
 }
 
-const nameOf = ({ topic, partition }: Place) => `${topic}-${partition}`;
+const nameOf = ({ topic, partition }: TopicPartition) => `${topic}-${partition}`;
 
 interface Props {
-  now: Moment;
-  before: Moment;
+  now: StepDetails;
+  before: StepDetails;
   why: Store["why"];
 }
 
@@ -24,7 +24,7 @@ export function Groups({ now, before, why }: Props) {
       {now.groups.map((group) => (
         <div key={group.id}>
           <Table group={group} old={before.groups.find(({ id }) => id === group.id)} metrics={now.metrics} />
-          <Why name={`group ${group.id}`} questions={{ [group.state]: { group: group.id } }} state={now} ask={why} />
+          <Why name={`group ${group.id}`} queries={{ [group.state]: { group: group.id } }} state={now} explain={why} />
         </div>
       ))}
     </section>
@@ -33,8 +33,8 @@ export function Groups({ now, before, why }: Props) {
 
 function Table({ group, old, metrics }: { group: Group; old: Group | undefined; metrics: Metric[] }) {
   const { id, kind, state, generation, coordinator, members, offsets } = group;
-  const places = [...offsets, ...members.flatMap(({ assigned }) => assigned)];
-  const names = [...new Set(places.map(nameOf))].sort(new Intl.Collator("en", { numeric: true }).compare);
+  const partitions = [...offsets, ...members.flatMap(({ assigned }) => assigned)];
+  const names = [...new Set(partitions.map(nameOf))].sort(new Intl.Collator("en", { numeric: true }).compare);
   const changed = (is: boolean) => (old && is ? "changed" : "");
   const lags = new Map(names.map((name) => [name, lag(metrics, id, name)]));
   const most = Math.max(1, ...[...lags.values()].map((value) => value ?? 0));
@@ -61,7 +61,7 @@ function Table({ group, old, metrics }: { group: Group; old: Group | undefined; 
           <tbody>
             {names.map((name) => {
               const [committed, was] = [committedOf(group, name), old && committedOf(old, name)];
-              const behind = lags.get(name);
+              const currentLag = lags.get(name);
               return (
                 <tr key={name}>
                   <th scope="row">{name}</th>
@@ -70,8 +70,8 @@ function Table({ group, old, metrics }: { group: Group; old: Group | undefined; 
                   </td>
                   <td class={`number ${changed(was !== committed)}`}>{committed ?? "none"}</td>
                   <td class="number">
-                    {behind === undefined ? "" : behind}
-                    <i class="lag" aria-hidden="true" style={{ width: `${(4 * (behind ?? 0)) / most}rem` }} />
+                    {currentLag === undefined ? "" : currentLag}
+                    <i class="lag" aria-hidden="true" style={{ width: `${(4 * (currentLag ?? 0)) / most}rem` }} />
                   </td>
                 </tr>
               );
@@ -84,12 +84,12 @@ function Table({ group, old, metrics }: { group: Group; old: Group | undefined; 
 }
 
 function ownersOf({ members }: Group, name: string): string {
-  const owners = members.filter(({ assigned }) => assigned.some((place) => nameOf(place) === name));
+  const owners = members.filter(({ assigned }) => assigned.some((topicPartition) => nameOf(topicPartition) === name));
   return owners.map(({ client_id }) => client_id).join(", ");
 }
 
 function committedOf({ offsets }: Group, name: string): number | undefined {
-  return offsets.find((place) => nameOf(place) === name)?.offset;
+  return offsets.find((topicPartition) => nameOf(topicPartition) === name)?.offset;
 }
 
 function lag(metrics: Metric[], group: string, name: string): number | undefined {

@@ -11,12 +11,12 @@ import { Files } from "./files";
 
 interface Props {
   store: Store;
-  predicts: boolean;
-  onPredict: (predicts: boolean) => void;
+  isPredicting: boolean;
+  onPredict: (isPredicting: boolean) => void;
   onText: () => void;
 }
 
-export function Header({ store, predicts, onPredict, onText }: Props) {
+export function Header({ store, isPredicting, onPredict, onText }: Props) {
   const { studio, run, branch, lessons } = store;
   const course = useCourse(store, onPredict);
   const runs = branch?.reports.runs ?? [];
@@ -30,7 +30,7 @@ export function Header({ store, predicts, onPredict, onText }: Props) {
           Course
         </button>
         <label class="lesson">
-          <span class="unseen">Lesson</span>
+          <span class="visually-hidden">Lesson</span>
           <select value={studio?.file ?? ""} onChange={(event) => store.openLesson(event.currentTarget.value)}>
             {!studio?.file && <option value="">{run ? runTitle(run) : "Choose a lesson"}</option>}
             {grouped(lessons).map(({ about, lessons }) => (
@@ -46,7 +46,7 @@ export function Header({ store, predicts, onPredict, onText }: Props) {
         </label>
         {runs.length > 1 && (
           <label>
-            <span class="unseen">Run</span>
+            <span class="visually-hidden">Run</span>
             <select value={studio?.run} onChange={(event) => store.show({ run: Number(event.currentTarget.value) })}>
               {runs.map((one, index) => (
                 <option key={index} value={index}>
@@ -59,7 +59,7 @@ export function Header({ store, predicts, onPredict, onText }: Props) {
         <button type="button" onClick={() => store.openText(NEW_CLUSTER)}>
           New cluster
         </button>
-        <button type="button" aria-pressed={predicts} onClick={() => onPredict(!predicts)}>
+        <button type="button" aria-pressed={isPredicting} onClick={() => onPredict(!isPredicting)}>
           Predict
         </button>
         <button type="button" onClick={onText} disabled={!studio?.source.isText}>

@@ -6,17 +6,17 @@ import { useEffect, useRef } from "preact/hooks";
 const FIELDS = "input, select, textarea";
 
 /** Handles key presses, except in form fields and in elements that match `others`. */
-export function useKeys(moves: Record<string, () => void>, others = FIELDS): void {
+export function useKeys(handlers: Record<string, () => void>, others = FIELDS): void {
   // Register the listener once, and call the latest handlers through a ref.
-  const now = useRef(moves);
-  now.current = moves;
+  const now = useRef(handlers);
+  now.current = handlers;
   useEffect(() => {
     const listen = (event: KeyboardEvent) => {
-      const move = now.current[event.key];
-      const place = event.target as HTMLElement;
-      if (!move || event.altKey || event.ctrlKey || event.metaKey || place.closest(`${FIELDS}, ${others}`)) return;
+      const handler = now.current[event.key];
+      const target = event.target as HTMLElement;
+      if (!handler || event.altKey || event.ctrlKey || event.metaKey || target.closest(`${FIELDS}, ${others}`)) return;
       event.preventDefault();
-      move();
+      handler();
     };
     document.addEventListener("keydown", listen);
     return () => document.removeEventListener("keydown", listen);

@@ -3,7 +3,7 @@
  * stable offset.
  */
 
-import { gone } from "../model/changes";
+import { truncatedRecords } from "../model/changes";
 import type { Log, LogRecord } from "../model/report";
 
 /** The width of a record in pixels. Must match the style sheet. */
@@ -28,7 +28,7 @@ export function Lane({ log, was, scale }: { log: Log; was: Log | undefined; scal
   const first = was?.records[0]?.offset ?? was?.end ?? 0;
   const records = log.records.filter(isShown);
   const taken = new Set(records.map(({ offset }) => offset));
-  const cut = was ? gone(was, log).filter((record) => isShown(record) && !taken.has(record.offset)) : [];
+  const cut = was ? truncatedRecords(was, log).filter((record) => isShown(record) && !taken.has(record.offset)) : [];
   const box = (record: LogRecord, more: string) => (
     <span
       key={record.offset}
@@ -57,7 +57,7 @@ export function Lane({ log, was, scale }: { log: Log; was: Log | undefined; scal
         {line("leo", log.end)}
         {line("hw", log.high_watermark)}
       </div>
-      <span class="unseen">{describe(log)}</span>
+      <span class="visually-hidden">{describe(log)}</span>
     </>
   );
 }
@@ -69,10 +69,10 @@ function describe({ records, high_watermark, last_stable_offset }: Log): string 
   if (!records.length) return "no records";
   const shown = records.slice(-LAST);
   const earlier = records.length - shown.length;
-  const words = shown.map(({ value, offset, epoch }, index) => {
+  const descriptions = shown.map(({ value, offset, epoch }, index) => {
     const isNext = shown[index - 1]?.epoch !== epoch;
     return `${isNext ? `epoch ${epoch}: ` : ""}${value}${offset >= high_watermark ? " (above the high watermark)" : ""}`;
   });
   const stable = last_stable_offset === high_watermark ? "" : `; last stable offset ${last_stable_offset}`;
-  return `${earlier ? `${earlier} earlier records, then ` : ""}${words.join(", ")}${stable}`;
+  return `${earlier ? `${earlier} earlier records, then ` : ""}${descriptions.join(", ")}${stable}`;
 }

@@ -4,7 +4,7 @@ import type { RefObject } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 
 /** The position of a box: its horizontal center, top and bottom, in pixels. */
-interface Spot {
+interface Box {
   x: number;
   top: number;
   bottom: number;
@@ -14,7 +14,7 @@ interface Spot {
 type Lane = [number, number];
 
 export interface Layout {
-  spots: Map<string, Spot>;
+  boxes: Map<string, Box>;
   lanes: Lane[];
   width: number;
   /** The line height in pixels. */
@@ -28,20 +28,20 @@ export interface Point {
 
 /** Measures the elements that have a `data-place` attribute, and the gaps between them. */
 export function useLayout(place: RefObject<HTMLElement | null>, shown: unknown): Layout {
-  const [layout, setLayout] = useState<Layout>({ spots: new Map(), lanes: [], width: 0, line: 0 });
+  const [layout, setLayout] = useState<Layout>({ boxes: new Map(), lanes: [], width: 0, line: 0 });
   useLayoutEffect(() => {
     const all = place.current;
     if (!all) return;
     const measure = () => {
       const origin = all.getBoundingClientRect();
-      const found = [...all.querySelectorAll<HTMLElement>("[data-place], .film")].map((element): [string, Spot] => {
+      const found = [...all.querySelectorAll<HTMLElement>("[data-place], .playback")].map((element): [string, Box] => {
         const { left, width, top, bottom } = element.getBoundingClientRect();
-        const spot = { x: left + width / 2 - origin.left, top: top - origin.top, bottom: bottom - origin.top };
-        return [element.dataset.place ?? "", spot];
+        const box = { x: left + width / 2 - origin.left, top: top - origin.top, bottom: bottom - origin.top };
+        return [element.dataset.place ?? "", box];
       });
       const line = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
-      const spots = new Map(found);
-      setLayout({ spots, lanes: lanes([...spots.values()], line), width: origin.width, line });
+      const boxes = new Map(found);
+      setLayout({ boxes, lanes: lanes([...boxes.values()], line), width: origin.width, line });
     };
     measure();
     const observer = new ResizeObserver(measure);
@@ -52,10 +52,10 @@ export function useLayout(place: RefObject<HTMLElement | null>, shown: unknown):
 }
 
 /** Returns the gaps between rows of boxes that fit a line of text. */
-function lanes(spots: Spot[], line: number): Lane[] {
+function lanes(boxes: Box[], line: number): Lane[] {
   const found: Lane[] = [];
   let end = 0;
-  for (const { top, bottom } of spots.toSorted((one, other) => one.top - other.top)) {
+  for (const { top, bottom } of boxes.toSorted((one, other) => one.top - other.top)) {
     if (top - end >= line) found.push([end, top]);
     end = Math.max(end, bottom);
   }
@@ -75,7 +75,7 @@ const GAP = 10;
  * Returns each label's offset from its symbol: on the side with more space, and never over a box.
  * Identical labels that would overlap are drawn once.
  */
-export function placed<M extends Mark>({ lanes, width, line }: Layout, marks: M[]): Map<M, Point> {
+export function placeLabels<M extends Mark>({ lanes, width, line }: Layout, marks: M[]): Map<M, Point> {
   const found = new Map<M, Point>();
   const taken: { from: number; to: number; y: number; text: string }[] = [];
   const inner = ({ at }: M) => Math.abs(at.x - width / 2);
@@ -85,14 +85,16 @@ export function placed<M extends Mark>({ lanes, width, line }: Layout, marks: M[
     const [lane] = lanes.toSorted((one, other) => far(one) - far(other));
     if (!text || !lane) continue;
     const [highest, lowest] = [lane[0] + 0.8 * line, lane[1] - 0.25 * line];
-    const beside = Math.max(highest, Math.min(lowest, at.y + 0.3 * line));
+    const preferredY = Math.max(highest, Math.min(lowest, at.y + 0.3 * line));
     const long = text.length * 0.47 * line;
     const from = at.x > width / 2 ? at.x - GAP - long : at.x + GAP;
-    const over = (y: number) =>
+    const overlapping = (y: number) =>
       taken.filter((other) => Math.abs(other.y - y) < 0.9 * line && from < other.to && other.from < from + long);
-    if (over(beside).some((other) => other.text === text)) continue;
-    const lines = [beside, beside - 0.9 * line, beside + 0.9 * line].filter((y) => y >= highest && y <= lowest);
-    const y = lines.find((y) => !over(y).length);
+    if (overlapping(preferredY).some((other) => other.text === text)) continue;
+    const lines = [preferredY, preferredY - 0.9 * line, preferredY + 0.9 * line].filter(
+      (y) => y >= highest && y <= lowest,
+    );
+    const y = lines.find((y) => !overlapping(y).length);
     if (y === undefined) continue;
     taken.push({ from, to: from + long, y, text });
     found.set(mark, { x: at.x > width / 2 ? -GAP : GAP, y: y - at.y });

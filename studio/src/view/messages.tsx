@@ -2,7 +2,7 @@
 
 import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
-import type { Message } from "../engine/moment";
+import type { Message } from "../engine/step_details";
 import type { Cut } from "../model/faults";
 import { clusterTime, type MessageAnimation, type MessageSummary, summarize } from "../model/messages";
 import { time } from "../model/report";
@@ -22,20 +22,20 @@ interface Props {
   cuts: Cut[];
   speed: number;
   /** Whether to autoplay. */
-  begins: boolean;
+  autoplay: boolean;
 }
 
-export function Messages({ place, animation, messages, names, cuts, speed, begins }: Props) {
+export function Messages({ place, animation, messages, names, cuts, speed, autoplay }: Props) {
   const [at, setAt] = useState(animation.length);
-  const [plays, setPlays] = useState(false);
+  const [isPlaying, setPlaying] = useState(false);
   const layout = useLayout(place, animation);
   useLayoutEffect(() => {
-    const moves = begins && !reducedMotion.matches;
-    setAt(moves ? 0 : animation.length);
-    setPlays(moves);
-  }, [animation, begins]);
+    const shouldPlay = autoplay && !reducedMotion.matches;
+    setAt(shouldPlay ? 0 : animation.length);
+    setPlaying(shouldPlay);
+  }, [animation, autoplay]);
   useEffect(() => {
-    if (!plays) return;
+    if (!isPlaying) return;
     let before = performance.now();
     let frame = requestAnimationFrame(function show(now) {
       const passed = (now - before) * speed;
@@ -44,24 +44,24 @@ export function Messages({ place, animation, messages, names, cuts, speed, begin
       frame = requestAnimationFrame(show);
     });
     return () => cancelAnimationFrame(frame);
-  }, [plays, animation, speed]);
+  }, [isPlaying, animation, speed]);
   useEffect(() => {
-    if (at >= animation.length) setPlays(false);
+    if (at >= animation.length) setPlaying(false);
   }, [at, animation]);
   return (
     <>
       <Wires layout={layout} animation={animation} at={at} cuts={cuts} />
-      <div class="film">
+      <div class="playback">
         {animation.length > 0 && (
           <>
             <button
               type="button"
               onClick={() => {
                 if (at >= animation.length) setAt(0);
-                setPlays(!plays);
+                setPlaying(!isPlaying);
               }}
             >
-              {plays ? "Pause" : "Replay"}
+              {isPlaying ? "Pause" : "Replay"}
             </button>
             <input
               type="range"
@@ -72,7 +72,7 @@ export function Messages({ place, animation, messages, names, cuts, speed, begin
               step={animation.length / 100}
               value={at}
               onInput={(event) => {
-                setPlays(false);
+                setPlaying(false);
                 setAt(Number(event.currentTarget.value));
               }}
             />
@@ -93,10 +93,13 @@ function List({ messages, names }: Pick<Props, "messages" | "names">) {
   return (
     <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>{messages.length === 1 ? "1 message" : `${messages.length} messages`}</summary>
-      <ol class="talks">
-        {all.map((talk) => (
-          <li key={`${talk.from} ${talk.to} ${talk.api} ${talk.kind} ${talk.delivery}`} class={talk.delivery}>
-            <small>{time(talk.first_ms)}</small> {describe(talk, names)}
+      <ol class="message-list">
+        {all.map((summary) => (
+          <li
+            key={`${summary.from} ${summary.to} ${summary.api} ${summary.kind} ${summary.delivery}`}
+            class={summary.delivery}
+          >
+            <small>{time(summary.first_ms)}</small> {describe(summary, names)}
           </li>
         ))}
       </ol>

@@ -1,7 +1,7 @@
 /** The metrics panel. */
 
 import { useState } from "preact/hooks";
-import type { Metric } from "../engine/moment";
+import type { Metric } from "../engine/step_details";
 import { readings } from "../model/metrics";
 import { InlineCode } from "./inline_code";
 
@@ -10,13 +10,13 @@ const isWide = matchMedia("(min-width: 95rem)");
 
 export function Metrics({ now, before }: { now: Metric[]; before: Metric[] }) {
   const all = readings(now, before);
-  const [explains, setExplains] = useState(isWide.matches);
+  const [showsDescriptions, setShowsDescriptions] = useState(isWide.matches);
   if (!all.length) return null;
   return (
     <section class="metrics" aria-labelledby="metrics-title">
       <h3>
         <span id="metrics-title">Metrics</span>
-        <button type="button" aria-pressed={explains} onClick={() => setExplains(!explains)}>
+        <button type="button" aria-pressed={showsDescriptions} onClick={() => setShowsDescriptions(!showsDescriptions)}>
           Descriptions
         </button>
       </h3>
@@ -28,7 +28,7 @@ export function Metrics({ now, before }: { now: Metric[]; before: Metric[] }) {
               <b class={was === null ? "" : "changed"}>{value}</b>
               {was !== null && <small> was {was}</small>}
               {alarms && <span class="alarms"> ⚠ should be 0</span>}
-              {explains && (
+              {showsDescriptions && (
                 <p>
                   <InlineCode text={doc} />
                 </p>

@@ -1,7 +1,7 @@
 /** The node diagram: clients, brokers and controllers, with their status and actions. */
 
 import { useMemo, useRef } from "preact/hooks";
-import type { Message } from "../engine/moment";
+import type { Message } from "../engine/step_details";
 import { clientName, clients, externalClients, INTERNAL_CLIENT } from "../model/clients";
 import { cuts, faults } from "../model/faults";
 import type { MessageAnimation } from "../model/messages";
@@ -31,31 +31,31 @@ interface Props {
   messages: Message[] | null;
   speed: number;
   /** Whether to autoplay the messages. */
-  moves: boolean;
+  autoplay: boolean;
 }
 
-export function Nodes({ store, run, at, animation, messages, speed, moves }: Props) {
+export function Nodes({ store, run, at, animation, messages, speed, autoplay }: Props) {
   const place = useRef<HTMLElement>(null);
   const state = run.steps[at]?.state;
   const before = run.steps[at - 1]?.state;
-  const broken = useMemo(() => faults(run, at), [run, at]);
+  const activeFaults = useMemo(() => faults(run, at), [run, at]);
   if (!state) return null;
-  const made = clients(run, at);
-  const others = externalClients(run, made);
+  const declared = clients(run, at);
+  const others = externalClients(run, declared);
   const names = new Map([
     ...["", INTERNAL_CLIENT].map((id): [string, string] => [`client ${id}`, clientName(id)]),
     ...state.brokers.map(({ id }): [string, string] => [`node ${id}`, `broker ${id}`]),
     ...state.controllers.map(({ id }): [string, string] => [`node ${id}`, `controller ${id}`]),
   ]);
   const buttons = (name: string, node: Node) => (
-    <span class="doings">
-      {nodeActions(node).map(([word, label], index) => (
+    <span class="node-actions">
+      {nodeActions(node).map(([keyword, label], index) => (
         <button
           // Keyed by index, so that a button keeps the focus when its action changes.
           key={index}
           type="button"
           aria-label={`${label} ${name} ${node.id}`}
-          onClick={() => store.act(`${word} ${node.id}`)}
+          onClick={() => store.act(`${keyword} ${node.id}`)}
         >
           {label}
         </button>
@@ -63,16 +63,16 @@ export function Nodes({ store, run, at, animation, messages, speed, moves }: Pro
     </span>
   );
   return (
-    <section class="places" aria-label="Nodes and clients" ref={place}>
+    <section class="topology" aria-label="Nodes and clients" ref={place}>
       <ul class="clients" aria-label="Clients">
-        {made.map(({ name, role, settings, told }) => (
+        {declared.map(({ name, role, settings, results }) => (
           <li key={name} data-place={`client ${name}`}>
             <b>
               {role} {name}
             </b>{" "}
             <small>{settings}</small>
-            {told.map((line) => (
-              <span key={line} class="told">
+            {results.map((line) => (
+              <span key={line} class="client-result">
                 {line}
               </span>
             ))}
@@ -91,7 +91,7 @@ export function Nodes({ store, run, at, animation, messages, speed, moves }: Pro
           return (
             <li
               key={broker.id}
-              class={`node ${sign(broker, broker.fenced || broker.waiting)}`}
+              class={`node ${statusClass(broker, broker.fenced || broker.waiting)}`}
               data-place={`node ${broker.id}`}
             >
               <b>Broker {broker.id}</b>
@@ -107,13 +107,17 @@ export function Nodes({ store, run, at, animation, messages, speed, moves }: Pro
       <ul class="controllers" aria-label="Controllers">
         {state.controllers.map((controller) => {
           const old = before?.controllers.find(({ id }) => id === controller.id);
-          const words = controllerStatus(controller);
+          const status = controllerStatus(controller);
           return (
-            <li key={controller.id} class={`node ${sign(controller, false)}`} data-place={`node ${controller.id}`}>
+            <li
+              key={controller.id}
+              class={`node ${statusClass(controller, false)}`}
+              data-place={`node ${controller.id}`}
+            >
               <details>
                 <summary>
                   <b>Controller {controller.id}</b>{" "}
-                  <span class={old && controllerStatus(old) !== words ? "changed" : ""}>{words}</span>
+                  <span class={old && controllerStatus(old) !== status ? "changed" : ""}>{status}</span>
                 </summary>
                 {buttons("controller", controller)}
               </details>
@@ -126,15 +130,15 @@ export function Nodes({ store, run, at, animation, messages, speed, moves }: Pro
         animation={animation}
         messages={messages}
         names={names}
-        cuts={cuts(broken)}
+        cuts={cuts(activeFaults)}
         speed={speed}
-        begins={moves}
+        autoplay={autoplay}
       />
-      {broken.length > 0 && (
-        <div class="broken">
+      {activeFaults.length > 0 && (
+        <div class="active-faults">
           <b>Active faults:</b>{" "}
           <ul>
-            {broken.map((text) => (
+            {activeFaults.map((text) => (
               <li key={text}>{text}</li>
             ))}
           </ul>
@@ -147,7 +151,7 @@ export function Nodes({ store, run, at, animation, messages, speed, moves }: Pro
   );
 }
 
-function sign({ up, paused }: Node, isOut: boolean): string {
+function statusClass({ up, paused }: Node, isOut: boolean): string {
   if (!up) return "down";
   if (paused) return "paused";
   return isOut ? "fenced" : "up";

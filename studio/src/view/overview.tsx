@@ -37,7 +37,9 @@ export function Overview({ partitions, old, shown, onChoose }: Props) {
                   {log && <Strip log={log} start={start} end={end} />}
                 </span>
               ))}
-              <span class="unseen">log end offsets {replicas.map(({ log }) => log?.end ?? "unknown").join(", ")}</span>
+              <span class="visually-hidden">
+                log end offsets {replicas.map(({ log }) => log?.end ?? "unknown").join(", ")}
+              </span>
             </button>
           </li>
         );
@@ -53,7 +55,7 @@ function Strip({ log, start, end }: { log: Log; start: number; end: number }) {
   return (
     <>
       {first > log.start && (
-        <i class="untold" style={{ left: place(log.start), right: `calc(100% - ${place(first)})` }} />
+        <i class="omitted" style={{ left: place(log.start), right: `calc(100% - ${place(first)})` }} />
       )}
       {pieces.map(({ offset, epoch }, index) => {
         const next = pieces[index + 1]?.offset ?? log.end;

@@ -55,7 +55,7 @@ export function PartitionView({ partition, before, state, slots, why }: Props) {
           <tr>
             <th scope="col">Replica</th>
             <th scope="col" class="lane">
-              <span class="unseen">Log</span>
+              <span class="visually-hidden">Log</span>
               <span class="offsets" aria-hidden="true">
                 {Array.from({ length: slots }, (_, slot) => (
                   <i key={slot}>{scale.from + slot}</i>
@@ -72,7 +72,7 @@ export function PartitionView({ partition, before, state, slots, why }: Props) {
         </thead>
         <tbody>
           {partition.replicas.map((replica) => (
-            <Row
+            <ReplicaRow
               key={replica.broker}
               replica={replica}
               was={before?.replicas.find(({ broker }) => broker === replica.broker)}
@@ -84,7 +84,7 @@ export function PartitionView({ partition, before, state, slots, why }: Props) {
         </tbody>
       </table>
       <div class="more">
-        {why && <Why name={partition.name} questions={about(partition.name)} state={state} ask={why} />}
+        {why && <Why name={partition.name} queries={about(partition.name)} state={state} explain={why} />}
         <Records partition={partition} scale={scale} />
       </div>
     </section>
@@ -99,7 +99,7 @@ export function role({ leader, isr, elr }: Partition, broker: number): Role {
   return elr.includes(broker) ? "eligible" : "not in sync";
 }
 
-interface RowProps {
+interface ReplicaRowProps {
   replica: Replica;
   was: Replica | undefined;
   role: Role;
@@ -107,7 +107,7 @@ interface RowProps {
   scale: Scale;
 }
 
-function Row({ replica, was, role, isUp, scale }: RowProps) {
+function ReplicaRow({ replica, was, role, isUp, scale }: ReplicaRowProps) {
   const { log } = replica;
   const old = was?.log ?? undefined;
   const isNew = (is: boolean) => (old && is ? "changed" : "");

@@ -20,8 +20,8 @@ const MAX_DETAILED = 3;
 function slotCount(width: number): number {
   const size = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
   // On a narrow screen, a replica's name is above its log.
-  const beside = matchMedia("(max-width: 40rem)").matches ? 0 : LABEL_WIDTH * size;
-  return Math.max(MIN_SLOTS, Math.min(MAX_SLOTS, Math.floor((width - beside) / SLOT)));
+  const labelWidth = matchMedia("(max-width: 40rem)").matches ? 0 : LABEL_WIDTH * size;
+  return Math.max(MIN_SLOTS, Math.min(MAX_SLOTS, Math.floor((width - labelWidth) / SLOT)));
 }
 
 interface Props {
@@ -31,21 +31,23 @@ interface Props {
 }
 
 export function Partitions({ state, before, why }: Props) {
-  const place = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const [slots, setSlots] = useState(12);
   const [chosen, setChosen] = useState<string | null>(null);
   useLayoutEffect(() => {
-    if (!place.current) return;
+    if (!container.current) return;
     const observer = new ResizeObserver(([entry]) => setSlots(slotCount(entry?.contentRect.width ?? 0)));
-    observer.observe(place.current);
+    observer.observe(container.current);
     return () => observer.disconnect();
   }, []);
   const { partitions } = state;
   const old = (partition: Partition) => before?.partitions.find(({ name }) => name === partition.name);
   const isMany = partitions.length > MAX_DETAILED;
-  const shown = isMany ? partitions.filter((partition) => partition === inFull(partitions, chosen, old)) : partitions;
+  const shown = isMany
+    ? partitions.filter((partition) => partition === detailedPartition(partitions, chosen, old))
+    : partitions;
   return (
-    <div class="partitions" ref={place}>
+    <div class="partitions" ref={container}>
       {isMany && <Overview partitions={partitions} old={old} shown={shown[0]?.name} onChoose={setChosen} />}
       {shown.map((partition) => (
         <PartitionView
@@ -63,7 +65,7 @@ export function Partitions({ state, before, why }: Props) {
 }
 
 /** Returns the selected partition, or else the first with any activity. */
-function inFull(
+function detailedPartition(
   partitions: Partition[],
   chosen: string | null,
   old: (partition: Partition) => Partition | undefined,
@@ -81,7 +83,7 @@ function inFull(
 }
 
 /** The legend entries: CSS class, sample letter and description. */
-const SIGNS = [
+const LEGEND = [
   ["mark hw", "", "high watermark"],
   ["mark leo", "", "log end offset"],
   ["mark lso", "", "last stable offset (if it differs from the high watermark)"],
@@ -94,9 +96,9 @@ const SIGNS = [
 function Legend() {
   return (
     <p class="legend">
-      {SIGNS.map(([look, letter, words]) => (
-        <span key={look}>
-          <span class={look}>{letter}</span> {words}{" "}
+      {LEGEND.map(([className, letter, description]) => (
+        <span key={className}>
+          <span class={className}>{letter}</span> {description}{" "}
         </span>
       ))}
     </p>

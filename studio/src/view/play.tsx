@@ -25,20 +25,20 @@ export function Play({ store, run, at, text }: Props) {
   const only = partitions.length === 1;
   const send = () => {
     const producer = producers[0]?.name ?? "sender";
-    const made = producers.length ? "" : "producer sender\n";
-    return store.act(`${made}send ${producer} ${freshRecord(text)}${only ? "" : ` to=${partition}`}`);
+    const declaration = producers.length ? "" : "producer sender\n";
+    return store.act(`${declaration}send ${producer} ${freshRecord(text)}${only ? "" : ` to=${partition}`}`);
   };
   const read = () => {
     const consumer = consumers[0]?.name ?? "reader";
-    const made = consumers.length ? "" : "consumer reader\n";
-    return store.act(`${made}consume ${consumer}${only ? "" : ` ${partition}`}`);
+    const declaration = consumers.length ? "" : "consumer reader\n";
+    return store.act(`${declaration}consume ${consumer}${only ? "" : ` ${partition}`}`);
   };
   return (
-    <section class="doing" aria-label="Actions">
+    <section class="actions" aria-label="Actions">
       <div class="quick">
         {partitions.length > 1 && (
           <label>
-            <span class="unseen">Partition</span>
+            <span class="visually-hidden">Partition</span>
             <select value={partition} onChange={(event) => setChosen(event.currentTarget.value)}>
               {partitions.map((name) => (
                 <option key={name}>{name}</option>
@@ -52,7 +52,7 @@ export function Play({ store, run, at, text }: Props) {
         <button type="button" disabled={!partition} onClick={read}>
           Read
         </button>
-        <span class="together">
+        <span class="button-group">
           {["1s", "10s", "30s"].map((span) => (
             <button key={span} type="button" onClick={() => store.act(`advance ${span}`)}>
               +{span.replace("s", " s")}
@@ -62,7 +62,7 @@ export function Play({ store, run, at, text }: Props) {
         <Cut store={store} nodes={[...(state?.brokers ?? []), ...(state?.controllers ?? [])]} text={text} />
         <Topic store={store} partitions={partitions} brokers={state?.brokers.filter(({ up }) => up).length ?? 0} />
       </div>
-      <Write store={store} />
+      <StepInput store={store} />
     </section>
   );
 }
@@ -83,7 +83,7 @@ function Cut({ store, nodes, text }: { store: Store; nodes: { id: number }[]; te
     return store.act(`cut ${from} ${to} as=cut${count + 1} may-not-fire=#true`);
   };
   return (
-    <span class="together">
+    <span class="button-group">
       <button type="button" disabled={from === to} onClick={cut}>
         Cut link
       </button>
@@ -105,7 +105,7 @@ function Topic({ store, partitions, brokers }: { store: Store; partitions: strin
     return store.act(`create-topic topic${number} partitions=${size} replication-factor=${Math.min(3, brokers)}`);
   };
   return (
-    <span class="together">
+    <span class="button-group">
       <button type="button" disabled={!brokers} onClick={create}>
         New topic
       </button>
@@ -124,18 +124,18 @@ function Topic({ store, partitions, brokers }: { store: Store; partitions: strin
 }
 
 /** The step input, with completion and help from the scenario grammar. */
-function Write({ store }: { store: Store }) {
+function StepInput({ store }: { store: Store }) {
   const [line, setLine] = useState("");
-  const [words, setWords] = useState<Keyword[]>([]);
+  const [keywords, setKeywords] = useState<Keyword[]>([]);
   useEffect(() => {
-    store.engine.words().then(
-      (all) => setWords(all.filter(({ live, place }) => live && ["step", "head"].includes(place))),
+    store.engine.keywords().then(
+      (all) => setKeywords(all.filter(({ live, place }) => live && ["step", "head"].includes(place))),
       // The input also works without the grammar.
       () => {},
     );
   }, [store.engine]);
   const first = line.trimStart().split(/\s/)[0];
-  const word = words.find(({ name }) => name === first);
+  const keyword = keywords.find(({ name }) => name === first);
   return (
     <form
       onSubmit={async (event) => {
@@ -144,9 +144,9 @@ function Write({ store }: { store: Store }) {
       }}
     >
       <label>
-        <span class="unseen">Scenario step</span>
+        <span class="visually-hidden">Scenario step</span>
         <input
-          list="words"
+          list="keywords"
           placeholder="or enter a step, such as hold-fetches 3"
           autocomplete="off"
           autocapitalize="none"
@@ -155,8 +155,8 @@ function Write({ store }: { store: Store }) {
           onInput={(event) => setLine(event.currentTarget.value)}
         />
       </label>
-      <datalist id="words">
-        {words.map(({ name, place, doc }) => (
+      <datalist id="keywords">
+        {keywords.map(({ name, place, doc }) => (
           <option key={`${place} ${name}`} value={name}>
             {doc.split(". ")[0]}
           </option>
@@ -165,27 +165,27 @@ function Write({ store }: { store: Store }) {
       <button type="submit" disabled={!line.trim()}>
         Run
       </button>
-      {word && <Help word={word} />}
+      {keyword && <Help keyword={keyword} />}
     </form>
   );
 }
 
-function Help({ word }: { word: Keyword }) {
+function Help({ keyword }: { keyword: Keyword }) {
   return (
     <div class="help" aria-live="polite">
       <p>
-        <InlineCode text={word.doc} />
+        <InlineCode text={keyword.doc} />
       </p>
-      <pre>{word.example}</pre>
-      {word.args.length + word.props.length > 0 && (
+      <pre>{keyword.example}</pre>
+      {keyword.args.length + keyword.props.length > 0 && (
         <dl>
-          {word.args.map(({ name, is }) => (
+          {keyword.args.map(({ name, is }) => (
             <div key={name}>
               <dt>{name}</dt>
               <dd>{is}</dd>
             </div>
           ))}
-          {word.props.map(({ name, doc }) => (
+          {keyword.props.map(({ name, doc }) => (
             <div key={name}>
               <dt>{name}=</dt>
               <dd>

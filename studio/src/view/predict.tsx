@@ -88,7 +88,7 @@ function Field({ question, name, guess, onGuess }: FieldProps) {
 /** A placeholder that is shown until the result is known. */
 export function PendingVerdict({ steps }: { steps: number }) {
   return (
-    <p class="awaited" role="status">
+    <p class="pending-verdict" role="status">
       Your prediction is checked {steps === 1 ? "in the next step" : `in ${steps} steps`}.
     </p>
   );

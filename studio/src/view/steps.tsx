@@ -2,8 +2,8 @@
 
 import { useEffect, useRef } from "preact/hooks";
 import { MARKS, marks } from "../model/marks";
-import { beginning } from "../model/prose";
-import { type Row, type Run, time } from "../model/report";
+import { visibleText } from "../model/prose";
+import { type Run, type TimelineEntry, time } from "../model/report";
 import { InlineCode } from "./inline_code";
 
 interface Props {
@@ -28,8 +28,8 @@ export function Steps({ run, at, hidden, onGo }: Props) {
     <nav class="steps" aria-label="Steps">
       <h2>{run.title}</h2>
       <ol>
-        {run.steps.map((row, index) => (
-          <li key={index} class={row.kind}>
+        {run.steps.map((entry, index) => (
+          <li key={index} class={entry.kind}>
             <button
               type="button"
               ref={index === at ? current : undefined}
@@ -38,10 +38,10 @@ export function Steps({ run, at, hidden, onGo }: Props) {
               class={index > at ? "later" : ""}
               onClick={() => onGo(index)}
             >
-              {row.kind === "note" ? (
-                <Prose text={hidden ? beginning(run, index, at) : row.text} />
+              {entry.kind === "note" ? (
+                <Prose text={hidden ? visibleText(run, index, at) : entry.text} />
               ) : (
-                <Line row={row} kept={hidden && index > at} />
+                <Line entry={entry} isHidden={hidden && index > at} />
               )}
             </button>
           </li>
@@ -64,18 +64,24 @@ function Prose({ text }: { text: string }) {
   );
 }
 
-function Line({ row, kept }: { row: Row; kept: boolean }) {
-  const found = kept ? [] : marks(row);
+function Line({ entry, isHidden }: { entry: TimelineEntry; isHidden: boolean }) {
+  const found = isHidden ? [] : marks(entry);
   return (
     <>
-      {row.kind === "event" ? row.text : <code>{row.text}</code>}
+      {entry.kind === "event" ? entry.text : <code>{entry.text}</code>}
       {found.map((mark) => (
-        <span key={mark} class={`sign ${mark}`} title={MARKS[mark].words} role="img" aria-label={MARKS[mark].words}>
+        <span
+          key={mark}
+          class={`sign ${mark}`}
+          title={MARKS[mark].description}
+          role="img"
+          aria-label={MARKS[mark].description}
+        >
           {MARKS[mark].sign}
         </span>
       ))}
-      {!kept && <small>{time(row.at_ms)}</small>}
-      {row.block.length > 0 && <pre>{kept ? "?" : row.block.join("\n")}</pre>}
+      {!isHidden && <small>{time(entry.at_ms)}</small>}
+      {entry.block.length > 0 && <pre>{isHidden ? "?" : entry.block.join("\n")}</pre>}
     </>
   );
 }

@@ -6,27 +6,27 @@
 import type { Store } from "../studio";
 
 /** The number of lines, and of characters per line, in the preview of a failure message. */
-const [LINES, LETTERS] = [6, 200];
+const [LINES, MAX_LINE_LENGTH] = [6, 200];
 
 /**
  * Returns the start of a failure message, where most frameworks put the expected and actual values.
  */
-function beginning(said: string): string {
-  const lines = said.trimEnd().split("\n");
-  const isLong = (line: string) => line.length > LETTERS;
-  if (lines.length <= LINES + 3 && !lines.some(isLong)) return said;
+function preview(failureMessage: string): string {
+  const lines = failureMessage.trimEnd().split("\n");
+  const isLong = (line: string) => line.length > MAX_LINE_LENGTH;
+  if (lines.length <= LINES + 3 && !lines.some(isLong)) return failureMessage;
   return lines
     .filter((line) => line.trim())
     .flatMap((line) => (isLong(line) ? line.split(/ (?=but (?:was|found)\b)/) : line))
     .slice(0, LINES)
-    .map((line) => (isLong(line) ? `${line.slice(0, LETTERS)}…` : line))
+    .map((line) => (isLong(line) ? `${line.slice(0, MAX_LINE_LENGTH)}…` : line))
     .join("\n");
 }
 
 export function Subject({ studio, home }: Pick<Store, "studio" | "home">) {
-  const { said, notes = [] } = studio ?? {};
-  if (!home && !said && !notes.length) return null;
-  const first = beginning(said ?? "");
+  const { failureMessage, notes = [] } = studio ?? {};
+  if (!home && !failureMessage && !notes.length) return null;
+  const first = preview(failureMessage ?? "");
   return (
     <section class="subject" aria-label="Run status">
       {home && (
@@ -34,14 +34,14 @@ export function Subject({ studio, home }: Pick<Store, "studio" | "home">) {
           Back to {home.name}
         </button>
       )}
-      {said && (
-        <div class="said">
+      {failureMessage && (
+        <div class="failure-message">
           <b>{studio?.name} failed:</b>
           <pre>{first}</pre>
-          {first !== said && (
+          {first !== failureMessage && (
             <details>
               <summary>Full message</summary>
-              <pre>{said}</pre>
+              <pre>{failureMessage}</pre>
             </details>
           )}
         </div>

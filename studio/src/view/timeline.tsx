@@ -4,12 +4,12 @@ import { useEffect } from "preact/hooks";
 import type { Studio } from "../model/branches";
 import type { Comparison } from "../model/compare";
 import { MARKS, marks } from "../model/marks";
-import { beginning } from "../model/prose";
+import { visibleText } from "../model/prose";
 import { time } from "../model/report";
 
 interface Props {
   studio: Studio;
-  plays: boolean;
+  isPlaying: boolean;
   /** The step's display time in milliseconds, or null while unknown. */
   pace: number | null;
   speed: number;
@@ -17,18 +17,18 @@ interface Props {
   other: Comparison | null;
   /** Whether future steps are hidden. */
   hidden: boolean;
-  onPlay: (plays: boolean) => void;
+  onPlay: (isPlaying: boolean) => void;
   onSpeed: (speed: number) => void;
   onGo: (to: number) => void;
   onNext: () => void;
   /** Jumps to the next step with a marker. Null if there is none. */
-  onDecision: (() => void) | null;
+  onNextMarker: (() => void) | null;
   onShow: (to: Partial<Pick<Studio, "branch" | "at">>) => void;
 }
 
 export function Timeline({
   studio,
-  plays,
+  isPlaying,
   pace,
   speed,
   other,
@@ -37,23 +37,23 @@ export function Timeline({
   onSpeed,
   onGo,
   onNext,
-  onDecision,
+  onNextMarker,
   onShow,
 }: Props) {
   const { branches, branch, run, at } = studio;
   const steps = branches[branch]?.reports.runs[run]?.steps ?? [];
   const isLast = at >= steps.length - 1;
   useEffect(() => {
-    if (!plays) return;
+    if (!isPlaying) return;
     if (isLast) return onPlay(false);
     if (pace === null) return;
     const timer = window.setTimeout(onNext, pace / speed);
     return () => window.clearTimeout(timer);
-  }, [plays, isLast, pace, speed, onPlay, onNext]);
+  }, [isPlaying, isLast, pace, speed, onPlay, onNext]);
   const longest = Math.max(...branches.map(({ reports }) => reports.runs[run]?.steps.length ?? 0));
   return (
     <section class="time" aria-label="Timeline">
-      <div class="moves">
+      <div class="controls">
         <button type="button" aria-label="First step" title="First step (Home)" onClick={() => onGo(0)} disabled={!at}>
           |◀
         </button>
@@ -64,10 +64,10 @@ export function Timeline({
           type="button"
           class="play"
           title="Play or pause (space)"
-          onClick={() => onPlay(!plays)}
+          onClick={() => onPlay(!isPlaying)}
           disabled={isLast}
         >
-          {plays ? "Pause" : "Play"}
+          {isPlaying ? "Pause" : "Play"}
         </button>
         <button type="button" aria-label="Next step" title="Next step (→)" onClick={onNext} disabled={isLast}>
           ▶
@@ -76,8 +76,8 @@ export function Timeline({
           type="button"
           aria-label="Next marker"
           title="Next election, ISR change, truncation, fault or error (n)"
-          onClick={() => onDecision?.()}
-          disabled={!onDecision}
+          onClick={() => onNextMarker?.()}
+          disabled={!onNextMarker}
         >
           ▶★
         </button>
@@ -91,7 +91,7 @@ export function Timeline({
           ▶|
         </button>
         <label>
-          <span class="unseen">Speed</span>
+          <span class="visually-hidden">Speed</span>
           <select value={speed} onChange={(event) => onSpeed(Number(event.currentTarget.value))}>
             {[0.5, 1, 2, 4].map((times) => (
               <option key={times} value={times}>
@@ -104,21 +104,21 @@ export function Timeline({
           {time(steps[at]?.at_ms ?? 0)} <small>step {`${at + 1} of ${steps.length}`}</small>
         </span>
       </div>
-      <div class="ways" style={{ "--steps": longest }}>
+      <div class="branches" style={{ "--steps": longest }}>
         {branches.map(({ reports, from }, index) => (
-          <section key={index} class="way" aria-label={`Branch ${index + 1}`}>
+          <section key={index} class="branch" aria-label={`Branch ${index + 1}`}>
             {from && (
-              <span class="leaves" aria-hidden="true" style={{ gridColumn: from.at + 1 }}>
+              <span class="branch-point" aria-hidden="true" style={{ gridColumn: from.at + 1 }}>
                 └
               </span>
             )}
-            {(reports.runs[run]?.steps ?? []).map((row, step) => {
+            {(reports.runs[run]?.steps ?? []).map((entry, step) => {
               // Steps shared with the parent branch are drawn in the parent's row.
               if (from && step <= from.at) return null;
-              const found = hidden && step > at ? [] : marks(row);
+              const found = hidden && step > at ? [] : marks(entry);
               const all = reports.runs[run];
-              const text = hidden && all && row.kind === "note" ? beginning(all, step, at) : row.text;
-              const words = [text, ...found.map((mark) => MARKS[mark].words)].join("; ");
+              const text = hidden && all && entry.kind === "note" ? visibleText(all, step, at) : entry.text;
+              const label = [text, ...found.map((mark) => MARKS[mark].description)].join("; ");
               const isShown = index === branch && step === at;
               const past = index === branch && step < at ? "past" : "";
               const isCompared = index === other?.branch && step === other.at;
@@ -129,11 +129,11 @@ export function Timeline({
                 <button
                   key={step}
                   type="button"
-                  class={`${row.kind} ${found[0] ?? ""} ${past} ${isCompared ? "same" : ""}`}
+                  class={`${entry.kind} ${found[0] ?? ""} ${past} ${isCompared ? "same" : ""}`}
                   style={{ gridColumn: step + 1 }}
                   tabIndex={isStop ? 0 : -1}
-                  title={`${time(row.at_ms)} ${words}`}
-                  aria-label={`Step ${step + 1}: ${words}${isCompared ? "; at the selected time" : ""}`}
+                  title={`${time(entry.at_ms)} ${label}`}
+                  aria-label={`Step ${step + 1}: ${label}${isCompared ? "; at the selected time" : ""}`}
                   aria-current={isShown ? "step" : undefined}
                   onClick={() => onShow({ branch: index, at: step })}
                 >

@@ -1,7 +1,7 @@
 /** The Explain button of a partition or group, and the resulting explanation. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Explanation, Question } from "../engine/moment";
+import type { ExplainQuery, Explanation } from "../engine/step_details";
 import type { Store } from "../studio";
 
 /** The debounce delay in milliseconds, so that steps the user skips through are not explained. */
@@ -10,34 +10,34 @@ const DEBOUNCE_MS = 150;
 interface Props {
   /** The name of the partition or group. */
   name: string;
-  /** The questions, keyed by heading. */
-  questions: Record<string, Question>;
+  /** The queries, keyed by heading. */
+  queries: Record<string, ExplainQuery>;
   /** The state to explain. The explanation is reloaded when it changes. */
   state: object;
-  ask: Store["why"];
+  explain: Store["why"];
 }
 
-export function Why({ name, questions, state, ask }: Props) {
+export function Why({ name, queries, state, explain }: Props) {
   const [isOpen, setOpen] = useState(false);
-  const [answer, setAnswer] = useState<{ reasons: Explanation[]; error?: string } | null>(null);
+  const [result, setResult] = useState<{ reasons: Explanation[]; error?: string } | null>(null);
   const panel = useRef<HTMLDivElement>(null);
-  const now = useRef({ ask, questions });
-  now.current = { ask, questions };
+  const now = useRef({ explain, queries });
+  now.current = { explain, queries };
   useEffect(() => {
-    if (!isOpen) return setAnswer(null);
+    if (!isOpen) return setResult(null);
     let isStale = false;
     const timer = window.setTimeout(async () => {
-      const { ask, questions } = now.current;
-      const asked = ask(Object.values(questions)).then((reasons) => ({ reasons }));
-      const found = await asked.catch((error: Error) => ({ reasons: [], error: error.message }));
-      if (!isStale) setAnswer(found);
+      const { explain, queries } = now.current;
+      const pending = explain(Object.values(queries)).then((reasons) => ({ reasons }));
+      const found = await pending.catch((error: Error) => ({ reasons: [], error: error.message }));
+      if (!isStale) setResult(found);
     }, DEBOUNCE_MS);
     return () => {
       isStale = true;
       window.clearTimeout(timer);
     };
   }, [isOpen, state]);
-  const isLoaded = answer !== null;
+  const isLoaded = result !== null;
   useEffect(() => {
     if (isLoaded) panel.current?.scrollIntoView({ block: "nearest" });
   }, [isLoaded]);
@@ -46,12 +46,12 @@ export function Why({ name, questions, state, ask }: Props) {
       <button type="button" aria-expanded={isOpen} aria-label={`Explain ${name}`} onClick={() => setOpen(!isOpen)}>
         Explain
       </button>
-      {answer && (
+      {result && (
         <div ref={panel}>
-          {answer.error && <p>{answer.error}</p>}
-          {answer.reasons.map((sentences, index) => (
-            <section key={Object.keys(questions)[index]}>
-              <h4>{Object.keys(questions)[index]}</h4>
+          {result.error && <p>{result.error}</p>}
+          {result.reasons.map((sentences, index) => (
+            <section key={Object.keys(queries)[index]}>
+              <h4>{Object.keys(queries)[index]}</h4>
               {sentences.map((sentence) => (
                 <p key={sentence}>{sentence}</p>
               ))}
@@ -63,8 +63,8 @@ export function Why({ name, questions, state, ask }: Props) {
   );
 }
 
-/** Returns the questions for a partition. */
-export function about(partition: string): Record<string, Question> {
+/** Returns the queries for a partition. */
+export function about(partition: string): Record<string, ExplainQuery> {
   return {
     Leader: { partition, about: "leader" },
     ISR: { partition, about: "isr" },

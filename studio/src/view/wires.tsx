@@ -2,8 +2,8 @@
 
 import { INTERNAL_CLIENT, SHARED_BOX } from "../model/clients";
 import type { Cut } from "../model/faults";
-import { endpointKey, type Flight, type MessageAnimation } from "../model/messages";
-import { type Layout, type Mark, type Point, placed } from "./layout";
+import { endpointKey, type MessageAnimation, type Transit } from "../model/messages";
+import { type Layout, type Mark, type Point, placeLabels } from "./layout";
 
 /** The key of klamm's internal client. */
 const INTERNAL_KEY = endpointKey(null, INTERNAL_CLIENT);
@@ -11,12 +11,12 @@ const INTERNAL_KEY = endpointKey(null, INTERNAL_CLIENT);
 /** A quadratic curve: start, control point and end. */
 type Wire = [Point, Point, Point];
 
-function wire({ spots, lanes, width }: Layout, from: string, to: string): Wire | null {
+function wire({ boxes, lanes, width }: Layout, from: string, to: string): Wire | null {
   // A client without a box is klamm's internal client, which is drawn at the end of the client row.
   const aside = { x: width - 12, top: 0, bottom: lanes[0]?.[0] ?? 0 };
-  const others = from === INTERNAL_KEY || to === INTERNAL_KEY ? aside : (spots.get(SHARED_BOX) ?? aside);
-  const spot = (name: string) => spots.get(name) ?? (name.startsWith("client") ? others : undefined);
-  const [one, other] = [spot(from), spot(to)];
+  const others = from === INTERNAL_KEY || to === INTERNAL_KEY ? aside : (boxes.get(SHARED_BOX) ?? aside);
+  const box = (name: string) => boxes.get(name) ?? (name.startsWith("client") ? others : undefined);
+  const [one, other] = [box(from), box(to)];
   if (!one || !other) return null;
   if (Math.abs(one.bottom - other.bottom) < 8 || Math.abs(one.top - other.top) < 8) {
     const y = Math.max(one.bottom, other.bottom);
@@ -64,25 +64,25 @@ interface Sign extends Mark {
 
 export function Wires({ layout, animation, at, cuts }: Props) {
   // Held and lost messages stay where they stopped.
-  const seen = animation.flights.filter(
+  const seen = animation.transits.filter(
     ({ leaves, arrives, delivery }) => leaves <= at && (at < arrives || delivery !== "arrives"),
   );
   const signs = [
     ...cuts.flatMap((cut) => cutSign(layout, cut)),
-    ...stacked(seen).flatMap((flight) => message(layout, flight, at)),
+    ...stacked(seen).flatMap((transit) => message(layout, transit, at)),
   ];
-  const words = placed(layout, signs);
+  const labelOffsets = placeLabels(layout, signs);
   return (
     <svg class="wires" aria-hidden="true">
       {signs.map((sign) => {
-        const beside = words.get(sign);
+        const offset = labelOffsets.get(sign);
         return (
           <g key={sign.key} class={sign.kind}>
             <path d={path(sign.curve)} />
             <g transform={`translate(${sign.at.x} ${sign.at.y})`}>
               <path class="sign" d={SIGNS[sign.shape]} />
-              {beside && (
-                <text class={beside.x < 0 ? "left" : ""} x={beside.x} y={beside.y}>
+              {offset && (
+                <text class={offset.x < 0 ? "left" : ""} x={offset.x} y={offset.y}>
                   {sign.text}
                 </text>
               )}
@@ -102,8 +102,8 @@ function cutSign(layout: Layout, { from, to, one_way }: Cut): Sign[] {
   return [{ key: `${from} ${to}`, kind: "cut-link", curve, at, shape: "cut", text }];
 }
 
-function message(layout: Layout, flight: Flight, now: number): Sign[] {
-  const { from, to, api, kind, delivery, count, leaves, arrives } = flight;
+function message(layout: Layout, transit: Transit, now: number): Sign[] {
+  const { from, to, api, kind, delivery, count, leaves, arrives } = transit;
   const curve = wire(layout, from, to);
   if (!curve) return [];
   const part = Math.min(1, (now - leaves) / (arrives - leaves || 1));
@@ -115,17 +115,17 @@ function message(layout: Layout, flight: Flight, now: number): Sign[] {
 }
 
 /** Merges held or lost messages that stopped at the same position. */
-function stacked(flights: Flight[]): Flight[] {
-  const found = new Map<string, Flight>();
-  const flying = flights.filter(({ delivery }) => delivery === "arrives");
-  for (const flight of flights) {
-    if (flight.delivery === "arrives") continue;
-    const key = `${flight.from} ${flight.to} ${flight.delivery}`;
+function stacked(transits: Transit[]): Transit[] {
+  const found = new Map<string, Transit>();
+  const inTransit = transits.filter(({ delivery }) => delivery === "arrives");
+  for (const transit of transits) {
+    if (transit.delivery === "arrives") continue;
+    const key = `${transit.from} ${transit.to} ${transit.delivery}`;
     const other = found.get(key);
-    const api = other && !other.api.split(", ").includes(flight.api) ? `${other.api}, ${flight.api}` : flight.api;
-    found.set(key, other ? { ...other, api, count: other.count + flight.count } : flight);
+    const api = other && !other.api.split(", ").includes(transit.api) ? `${other.api}, ${transit.api}` : transit.api;
+    found.set(key, other ? { ...other, api, count: other.count + transit.count } : transit);
   }
-  return [...flying, ...found.values()];
+  return [...inTransit, ...found.values()];
 }
 
 /** The symbol shapes, centered on the origin. No symbol is distinguished by color alone. */

@@ -39,7 +39,7 @@ export interface Group {
   offsets: { topic: string; partition: number; offset: number }[];
 }
 
-export interface Moment {
+export interface StepDetails {
   /** The messages sent during the step. */
   messages: Message[];
   /** The values after the step. */
@@ -48,10 +48,10 @@ export interface Moment {
 }
 
 /** A request to explain the state of a partition or group, in the control API's format. */
-export type Question = { partition: string; about: "leader" | "isr" | "high-watermark" } | { group: string };
+export type ExplainQuery = { partition: string; about: "leader" | "isr" | "high-watermark" } | { group: string };
 
 /** The sentences of an explanation, conclusion first. */
 export type Explanation = string[];
 
 /** The placeholder for a step without details. */
-export const UNKNOWN: Moment = { messages: [], metrics: [], groups: [] };
+export const NO_DETAILS: StepDetails = { messages: [], metrics: [], groups: [] };

@@ -63,7 +63,7 @@ public final class JavaClient {
             String group = topic + "-" + assignor.getSimpleName();
             groups.add(group);
             Records.Checker checker = records.new Checker(0, records.total);
-            dance(group, assignor, checker);
+            scaleGroup(group, assignor, checker);
             ends = Map.copyOf(checker.next);
             check(committed(group).equals(ends), "committed %s, not %s", committed(group), ends);
             first = checker;
@@ -142,7 +142,7 @@ public final class JavaClient {
      * Grows the group from three members to four, then shrinks it to two, while records are
      * consumed.
      */
-    private void dance(String group, Class<?> assignor, Records.Checker checker) throws Exception {
+    private void scaleGroup(String group, Class<?> assignor, Records.Checker checker) throws Exception {
         Map<String, Object> more = Map.of("partition.assignment.strategy", assignor.getName());
         IntFunction<Member> make = i -> new Member("m" + i, checker, bootstrap, topic, group, more);
         List<Member> members = new ArrayList<>(List.of(make.apply(0), make.apply(1), make.apply(2)));

@@ -46,7 +46,7 @@ public final class JavaConsumerProtocol {
     private String run() throws Exception {
         get(admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) 3))).all());
         produce();
-        for (String assignor : List.of("uniform", "range")) dance(assignor);
+        for (String assignor : List.of("uniform", "range")) scaleGroup(assignor);
         expression();
         staticMembers();
         migration();
@@ -67,7 +67,7 @@ public final class JavaConsumerProtocol {
      * Grows the group from three members to four, then shrinks it to two. Each record must arrive
      * once.
      */
-    private void dance(String assignor) throws Exception {
+    private void scaleGroup(String assignor) throws Exception {
         String group = topic + "-" + assignor;
         Records.Checker checker = records.new Checker(0, records.total);
         Map<String, Object> more = new HashMap<>(NEW);

@@ -39,7 +39,7 @@ public final class JavaFailover {
         int n = 0;
         try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(config)) {
             partitions = producer.partitionsFor(topic).size();
-            long told = 0;
+            long lastReport = 0;
             while (!Files.exists(stop)) {
                 for (int i = 0; i < 20; i++) {
                     int number = n++;
@@ -53,8 +53,8 @@ public final class JavaFailover {
                 while (n - acked.size() > 2000 && failed.get() == null) Thread.sleep(5);
                 Thread.sleep(5);
                 if (failed.get() != null) throw failed.get();
-                if (System.nanoTime() - told > 50_000_000) {
-                    told = System.nanoTime();
+                if (System.nanoTime() - lastReport > 50_000_000) {
+                    lastReport = System.nanoTime();
                     System.out.println("ACKED " + acked.size());
                 }
             }

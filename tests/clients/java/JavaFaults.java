@@ -42,7 +42,7 @@ public final class JavaFaults {
         if (group) config.put("group.id", GROUP);
         List<String> lines = new ArrayList<>();
         int commits = 0;
-        long told = 0;
+        long lastReport = 0;
         try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(config)) {
             List<TopicPartition> partitions = new ArrayList<>();
             consumer.partitionsFor(topic).forEach(info -> partitions.add(new TopicPartition(topic, info.partition())));
@@ -69,8 +69,8 @@ public final class JavaFaults {
                     lines.add(record.partition() + " " + record.offset() + " " + new String(record.value(), StandardCharsets.US_ASCII));
                 }
                 if (group && !records.isEmpty()) commits += commit(consumer);
-                if (System.nanoTime() - told > 50_000_000) {
-                    told = System.nanoTime();
+                if (System.nanoTime() - lastReport > 50_000_000) {
+                    lastReport = System.nanoTime();
                     System.out.println("READ " + lines.size());
                     if (group) System.out.println("COMMITTED " + commits);
                 }

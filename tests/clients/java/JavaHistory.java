@@ -44,7 +44,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * up to those offsets, and a final consumer reads everything from the beginning.
  */
 public final class JavaHistory {
-    private static final long PATIENCE_MS = 150_000;
+    private static final long TIMEOUT_MS = 150_000;
     private static final Map<String, Map<String, Object>> GROUPS = Map.of(
             "classic", Map.of("group.id", "classic", "heartbeat.interval.ms", 300, "session.timeout.ms", 10_000,
                     "partition.assignment.strategy", "org.apache.kafka.clients.consumer.CooperativeStickyAssignor"),
@@ -53,7 +53,7 @@ public final class JavaHistory {
     private final String bootstrap;
     private final String topic;
     private final Path stop;
-    private final Book book;
+    private final History history;
     private final long seed;
     private final AtomicInteger acked = new AtomicInteger();
     private final AtomicInteger committed = new AtomicInteger();
@@ -65,7 +65,7 @@ public final class JavaHistory {
         bootstrap = arguments[0];
         topic = arguments[1];
         stop = Path.of(arguments[2]);
-        book = new Book(Path.of(arguments[4]));
+        history = new History(Path.of(arguments[4]));
         seed = Long.parseLong(arguments[6]);
     }
 
@@ -75,60 +75,60 @@ public final class JavaHistory {
     }
 
     private String run(Path endsFile, int transactional) throws Exception {
-        try (KafkaConsumer<byte[], byte[]> asking = new KafkaConsumer<>(Member.config(bootstrap))) {
-            partitions = asking.partitionsFor(topic, Duration.ofSeconds(30)).size();
+        try (KafkaConsumer<byte[], byte[]> metadataConsumer = new KafkaConsumer<>(Member.config(bootstrap))) {
+            partitions = metadataConsumer.partitionsFor(topic, Duration.ofSeconds(30)).size();
         }
         List<Producer> producers = new ArrayList<>();
         for (int i = 0; i < 2 + transactional; i++) producers.add(new Producer(i, i >= 2));
-        Consumer loose = new Consumer("uncommitted", "read_uncommitted", null);
-        Consumer strict = new Consumer("committed", "read_committed", null);
+        Consumer readUncommitted = new Consumer("uncommitted", "read_uncommitted", null);
+        Consumer readCommitted = new Consumer("committed", "read_committed", null);
         List<Consumer> classic = List.of(new Consumer("classic0", "read_committed", "classic"), new Consumer("classic1", "read_committed", "classic"));
         List<Consumer> modern = List.of(new Consumer("consumer0", "read_committed", "consumer"), new Consumer("consumer1", "read_committed", "consumer"));
-        List<Worker> everyone = new ArrayList<>(producers);
-        everyone.addAll(List.of(loose, strict));
-        everyone.addAll(classic);
-        everyone.addAll(modern);
-        everyone.forEach(Thread::start);
+        List<Worker> allWorkers = new ArrayList<>(producers);
+        allWorkers.addAll(List.of(readUncommitted, readCommitted));
+        allWorkers.addAll(classic);
+        allWorkers.addAll(modern);
+        allWorkers.forEach(Thread::start);
         while (!Files.exists(stop)) {
-            everyone.forEach(Worker::rethrow);
+            allWorkers.forEach(Worker::rethrow);
             System.out.println("ACKED " + acked);
             System.out.println("COMMITTED " + committed);
-            System.out.printf("POLLED %d %d %d %d%n", loose.count, strict.count, classic.get(0).count + classic.get(1).count,
+            System.out.printf("POLLED %d %d %d %d%n", readUncommitted.count, readCommitted.count, classic.get(0).count + classic.get(1).count,
                     modern.get(0).count + modern.get(1).count);
             Thread.sleep(100);
         }
         for (Producer producer : producers) {
-            producer.join(PATIENCE_MS);
+            producer.join(TIMEOUT_MS);
             Records.check(!producer.isAlive(), "%s does not end", producer.getName());
         }
-        everyone.forEach(Worker::rethrow);
+        allWorkers.forEach(Worker::rethrow);
         System.out.println("QUIET");
         await("the ends", () -> Files.exists(endsFile));
         ends = Files.readAllLines(endsFile).stream().mapToLong(Long::parseLong).toArray();
         Consumer last = new Consumer("last", "read_committed", null);
         last.last = true;
-        everyone.add(last);
+        allWorkers.add(last);
         last.start();
-        for (List<Consumer> readers : List.of(List.of(loose), List.of(strict), classic, modern, List.of(last))) {
+        for (List<Consumer> readers : List.of(List.of(readUncommitted), List.of(readCommitted), classic, modern, List.of(last))) {
             await("the end, by " + readers.get(0).getName(), () -> {
-                everyone.forEach(Worker::rethrow);
+                allWorkers.forEach(Worker::rethrow);
                 Set<Integer> reached = new HashSet<>();
                 readers.forEach(reader -> reached.addAll(reader.reached));
                 return reached.size() == partitions;
             });
         }
         done = true;
-        for (Worker worker : everyone) {
+        for (Worker worker : allWorkers) {
             worker.join(Program.WAIT_MS);
             Records.check(!worker.isAlive(), "%s does not end", worker.getName());
             worker.rethrow();
         }
-        book.close();
+        history.close();
         return "acked=" + acked + " committed=" + committed;
     }
 
     private static void await(String what, java.util.function.BooleanSupplier condition) throws InterruptedException {
-        long end = System.currentTimeMillis() + PATIENCE_MS;
+        long end = System.currentTimeMillis() + TIMEOUT_MS;
         while (!condition.getAsBoolean()) {
             Records.check(System.currentTimeMillis() < end, "waited in vain for %s", what);
             Thread.sleep(20);
@@ -140,17 +140,17 @@ public final class JavaHistory {
     }
 
     /** The history file: one line per event, in the order this program observed them. */
-    private static final class Book {
+    private static final class History {
         private final BufferedWriter out;
 
-        Book(Path path) throws Exception {
+        History(Path path) throws Exception {
             out = Files.newBufferedWriter(path, StandardCharsets.US_ASCII);
         }
 
         /** Writes an event. `more` holds additional fields as raw JSON. */
-        synchronized void write(String who, String did, String more) {
+        synchronized void write(String clientId, String action, String more) {
             try {
-                out.write("{\"who\":\"" + who + "\",\"did\":\"" + did + "\"" + (more.isEmpty() ? "" : ",") + more + "}\n");
+                out.write("{\"who\":\"" + clientId + "\",\"did\":\"" + action + "\"" + (more.isEmpty() ? "" : ",") + more + "}\n");
             } catch (java.io.IOException failure) {
                 throw new IllegalStateException(failure);
             }
@@ -191,11 +191,11 @@ public final class JavaHistory {
     /** A producer worker, which replaces its client after a fatal error. */
     private final class Producer extends Worker {
         private final boolean transactional;
-        private final AtomicInteger underWay = new AtomicInteger();
+        private final AtomicInteger inFlight = new AtomicInteger();
         private long nextValue;
-        private int life;
+        private int incarnation;
         private int transactions;
-        private String who;
+        private String clientId;
         private KafkaProducer<byte[], byte[]> producer;
 
         Producer(int index, boolean transactional) {
@@ -209,11 +209,11 @@ public final class JavaHistory {
             while (!Files.exists(stop)) {
                 open();
                 try {
-                    if (transactional) liveInTransactions();
-                    else live();
+                    if (transactional) runTransactions();
+                    else runIdempotent();
                     producer.close(Duration.ofSeconds(90));
                 } catch (KafkaException failure) {
-                    System.err.println(who + " ends: " + failure);
+                    System.err.println(clientId + " ends: " + failure);
                     producer.close(Duration.ZERO);
                     Thread.sleep(100);
                 }
@@ -222,27 +222,27 @@ public final class JavaHistory {
 
         /** Starts a new incarnation of the producer. */
         private void open() {
-            who = getName() + "." + ++life;
-            Map<String, Object> config = new HashMap<>(Map.of("bootstrap.servers", bootstrap, "client.id", who, "acks", "all",
+            clientId = getName() + "." + ++incarnation;
+            Map<String, Object> config = new HashMap<>(Map.of("bootstrap.servers", bootstrap, "client.id", clientId, "acks", "all",
                     "enable.idempotence", true, "linger.ms", 2, "delivery.timeout.ms", transactional ? 14_000 : 60_000,
                     "request.timeout.ms", 3_000, "retry.backoff.ms", 50, "retry.backoff.max.ms", 300));
             config.putAll(Map.of("reconnect.backoff.ms", 20, "reconnect.backoff.max.ms", 300, "metadata.max.age.ms", 5_000,
                     "max.block.ms", 60_000));
             if (transactional) config.putAll(Map.of("transactional.id", getName(), "transaction.timeout.ms", 15_000));
             producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
-            book.write(who, "produce", "\"acks\":\"all\",\"idempotent\":true");
+            history.write(clientId, "produce", "\"acks\":\"all\",\"idempotent\":true");
         }
 
         private void send(String transaction) {
             long value = nextValue++;
             int partition = random.nextInt(partitions);
-            String me = who;
-            book.write(me, "send", "\"value\":" + value + ",\"to\":\"" + name(partition) + "\""
+            String sender = clientId;
+            history.write(sender, "send", "\"value\":" + value + ",\"to\":\"" + name(partition) + "\""
                     + (transaction == null ? "" : ",\"transaction\":\"" + transaction + "\""));
-            underWay.incrementAndGet();
+            inFlight.incrementAndGet();
             byte[] bytes = Long.toString(value).getBytes(StandardCharsets.US_ASCII);
             producer.send(new ProducerRecord<>(topic, partition, null, bytes), (metadata, error) -> {
-                underWay.decrementAndGet();
+                inFlight.decrementAndGet();
                 String outcome;
                 if (error == null) {
                     acked.incrementAndGet();
@@ -250,24 +250,24 @@ public final class JavaHistory {
                 } else {
                     // A record that was never sent, because its transaction had already failed, is
                     // definitely not in the log.
-                    boolean certain = error instanceof RecordTooLargeException || error instanceof TransactionAbortedException;
-                    outcome = (certain ? "\"failed\"" : "\"unknown\"") + ",\"why\":\"" + error.getClass().getSimpleName() + "\"";
+                    boolean isDefiniteFailure = error instanceof RecordTooLargeException || error instanceof TransactionAbortedException;
+                    outcome = (isDefiniteFailure ? "\"failed\"" : "\"unknown\"") + ",\"why\":\"" + error.getClass().getSimpleName() + "\"";
                 }
-                book.write(me, "sent", "\"value\":" + value + ",\"outcome\":" + outcome);
+                history.write(sender, "sent", "\"value\":" + value + ",\"outcome\":" + outcome);
             });
         }
 
-        private void live() throws Exception {
+        private void runIdempotent() throws Exception {
             while (!Files.exists(stop)) {
                 for (int i = 1 + random.nextInt(3); i > 0; i--) send(null);
                 Thread.sleep(30);
-                while (underWay.get() > 300) Thread.sleep(5);
+                while (inFlight.get() > 300) Thread.sleep(5);
             }
             producer.flush();
         }
 
-        private void liveInTransactions() throws Exception {
-            insist(producer::initTransactions);
+        private void runTransactions() throws Exception {
+            retry(producer::initTransactions);
             while (!Files.exists(stop)) {
                 String transaction = getName() + "/" + ++transactions;
                 boolean commit = random.nextInt(4) > 0;
@@ -281,7 +281,7 @@ public final class JavaHistory {
                 } catch (KafkaException failure) {
                     // If the abort succeeds, the transaction was not committed. Otherwise the abort
                     // throws again.
-                    System.err.println(who + " aborts: " + failure);
+                    System.err.println(clientId + " aborts: " + failure);
                     end(transaction, false);
                 }
                 Thread.sleep(20);
@@ -290,15 +290,15 @@ public final class JavaHistory {
 
         private void end(String transaction, boolean commit) throws Exception {
             String name = "\"transaction\":\"" + transaction + "\"";
-            book.write(who, commit ? "commit" : "abort", name);
-            insist(commit ? producer::commitTransaction : producer::abortTransaction);
-            book.write(who, "ended", name + ",\"outcome\":\"" + (commit ? "committed" : "aborted") + "\"");
+            history.write(clientId, commit ? "commit" : "abort", name);
+            retry(commit ? producer::commitTransaction : producer::abortTransaction);
+            history.write(clientId, "ended", name + ",\"outcome\":\"" + (commit ? "committed" : "aborted") + "\"");
             if (commit) committed.incrementAndGet();
         }
 
         /** Retries a retriable call until it has a definite result. */
-        private void insist(Runnable call) {
-            long end = System.currentTimeMillis() + PATIENCE_MS;
+        private void retry(Runnable call) {
+            long end = System.currentTimeMillis() + TIMEOUT_MS;
             while (true) {
                 try {
                     call.run();
@@ -343,10 +343,10 @@ public final class JavaHistory {
             if (member) config.putAll(GROUPS.get(group));
             try (KafkaConsumer<byte[], byte[]> opened = new KafkaConsumer<>(config)) {
                 consumer = opened;
-                book.write(getName(), "consume", "\"isolation\":\"" + isolation + "\"");
+                history.write(getName(), "consume", "\"isolation\":\"" + isolation + "\"");
                 begin();
-                long wandered = System.nanoTime();
-                long committed = wandered;
+                long lastSeek = System.nanoTime();
+                long committed = lastSeek;
                 while (!(last ? reached.size() == partitions : done)) {
                     poll();
                     look();
@@ -355,9 +355,9 @@ public final class JavaHistory {
                         committed = System.nanoTime();
                         consumer.commitAsync();
                     }
-                    if (!member && !last && System.nanoTime() - wandered > 4_000_000_000L) {
-                        wandered = System.nanoTime();
-                        wander();
+                    if (!member && !last && System.nanoTime() - lastSeek > 4_000_000_000L) {
+                        lastSeek = System.nanoTime();
+                        seekRandomly();
                     }
                 }
                 if (last) readAll();
@@ -385,7 +385,7 @@ public final class JavaHistory {
                 lists.computeIfAbsent(name(record.partition()), name -> new StringJoiner(",", "\"" + name + "\":[", "]"))
                         .add("[" + record.offset() + "," + value + "]");
             }
-            book.write(getName(), "poll", "\"records\":{" + String.join(",", lists.values().stream().map(Object::toString).toList()) + "}");
+            history.write(getName(), "poll", "\"records\":{" + String.join(",", lists.values().stream().map(Object::toString).toList()) + "}");
             count += records.count();
         }
 
@@ -403,7 +403,7 @@ public final class JavaHistory {
             }
         }
 
-        private void wander() {
+        private void seekRandomly() {
             List<TopicPartition> assigned = new ArrayList<>(consumer.assignment());
             TopicPartition partition = assigned.get(random.nextInt(assigned.size()));
             long position = consumer.position(partition, Duration.ofSeconds(60));
@@ -414,14 +414,14 @@ public final class JavaHistory {
         private void readAll() {
             StringJoiner all = new StringJoiner(",", "\"ends\":{", "}");
             for (int p = 0; p < partitions; p++) all.add("\"" + name(p) + "\":" + ends[p]);
-            book.write(getName(), "read-all", all.toString());
+            history.write(getName(), "read-all", all.toString());
         }
 
         /** Records that the positions in these partitions were reset. */
         private void moved(Collection<TopicPartition> moved) {
             if (moved.isEmpty()) return;
             String[] names = moved.stream().map(partition -> "\"" + name(partition.partition()) + "\"").toArray(String[]::new);
-            book.write(getName(), "move", "\"to\":[" + String.join(",", Arrays.asList(names)) + "]");
+            history.write(getName(), "move", "\"to\":[" + String.join(",", Arrays.asList(names)) + "]");
         }
 
         @Override

@@ -110,12 +110,12 @@ public final class JavaShare {
         Map<Long, Integer> accepted = new ConcurrentHashMap<>();
         Set<Long> rejected = ConcurrentHashMap.newKeySet();
         KafkaShareConsumer<String, String> leaver = consumer(group, "explicit");
-        List<Long> held = new ArrayList<>();
+        List<Long> acquired = new ArrayList<>();
         long end = System.currentTimeMillis() + Program.WAIT_MS;
-        while (held.isEmpty() && System.currentTimeMillis() < end) {
-            leaver.poll(Duration.ofMillis(200)).forEach(record -> held.add(record.offset()));
+        while (acquired.isEmpty() && System.currentTimeMillis() < end) {
+            leaver.poll(Duration.ofMillis(200)).forEach(record -> acquired.add(record.offset()));
         }
-        check(!held.isEmpty(), "the member that leaves got nothing");
+        check(!acquired.isEmpty(), "the member that leaves got nothing");
         List<Thread> members = new ArrayList<>();
         List<Throwable> failed = new ArrayList<>();
         CountDownLatch all = new CountDownLatch(3);
@@ -172,26 +172,26 @@ public final class JavaShare {
     private void expired() throws Exception {
         String group = group("expired");
         set(group, "share.record.lock.duration.ms", "1000");
-        List<ConsumerRecord<String, String>> held = new ArrayList<>();
-        try (KafkaShareConsumer<String, String> holder = consumer(group, "explicit");
+        List<ConsumerRecord<String, String>> acquired = new ArrayList<>();
+        try (KafkaShareConsumer<String, String> owner = consumer(group, "explicit");
                 KafkaShareConsumer<String, String> other = consumer(group, "explicit")) {
             Program.await("records", () -> {
-                holder.poll(Duration.ofMillis(200)).forEach(held::add);
-                return !held.isEmpty();
+                owner.poll(Duration.ofMillis(200)).forEach(acquired::add);
+                return !acquired.isEmpty();
             });
-            long first = held.get(0).offset();
+            long first = acquired.get(0).offset();
             Program.await("a record that another member held", () -> {
-                boolean came = false;
+                boolean redelivered = false;
                 for (ConsumerRecord<String, String> record : other.poll(Duration.ofMillis(200))) {
-                    came |= record.offset() == first && record.deliveryCount().orElse((short) 0) > 1;
+                    redelivered |= record.offset() == first && record.deliveryCount().orElse((short) 0) > 1;
                     other.acknowledge(record, AcknowledgeType.ACCEPT);
                 }
-                return came;
+                return redelivered;
             });
             // Nothing is committed yet, because late acknowledgements of completed records are
             // silently ignored.
-            for (ConsumerRecord<String, String> record : held) holder.acknowledge(record, AcknowledgeType.ACCEPT);
-            var errors = holder.commitSync().values();
+            for (ConsumerRecord<String, String> record : acquired) owner.acknowledge(record, AcknowledgeType.ACCEPT);
+            var errors = owner.commitSync().values();
             check(errors.stream().anyMatch(error -> error.orElse(null) instanceof InvalidRecordStateException), "late acknowledgements: %s", errors);
         }
     }
@@ -201,29 +201,29 @@ public final class JavaShare {
         int lock = 3_000;
         String group = group("renewed");
         set(group, "share.record.lock.duration.ms", "" + lock);
-        Map<Long, ConsumerRecord<String, String>> held = new HashMap<>();
-        try (KafkaShareConsumer<String, String> holder = consumer(group, "explicit");
+        Map<Long, ConsumerRecord<String, String>> acquired = new HashMap<>();
+        try (KafkaShareConsumer<String, String> owner = consumer(group, "explicit");
                 KafkaShareConsumer<String, String> other = consumer(group, "explicit")) {
             Program.await("records", () -> {
-                holder.poll(Duration.ofMillis(200)).forEach(record -> held.put(record.offset(), record));
-                return !held.isEmpty();
+                owner.poll(Duration.ofMillis(200)).forEach(record -> acquired.put(record.offset(), record));
+                return !acquired.isEmpty();
             });
-            check(holder.acquisitionLockTimeoutMs().orElse(0) == lock, "a lock of %s", holder.acquisitionLockTimeoutMs());
-            Map<Long, ConsumerRecord<String, String>> now = new HashMap<>(held);
+            check(owner.acquisitionLockTimeoutMs().orElse(0) == lock, "a lock of %s", owner.acquisitionLockTimeoutMs());
+            Map<Long, ConsumerRecord<String, String>> now = new HashMap<>(acquired);
             int others = 0;
             long end = System.currentTimeMillis() + 3 * lock;
             while (System.currentTimeMillis() < end) {
-                now.values().forEach(record -> holder.acknowledge(record, AcknowledgeType.RENEW));
+                now.values().forEach(record -> owner.acknowledge(record, AcknowledgeType.RENEW));
                 now.clear();
                 // Renewed records are returned again before any others. Renewals wait for the
                 // in-flight fetch.
                 Program.await("what was renewed", () -> {
-                    holder.poll(Duration.ofMillis(100)).forEach(record -> now.put(record.offset(), record));
+                    owner.poll(Duration.ofMillis(100)).forEach(record -> now.put(record.offset(), record));
                     return !now.isEmpty();
                 });
-                check(now.keySet().equals(held.keySet()), "%s instead of %s", now.keySet(), held.keySet());
+                check(now.keySet().equals(acquired.keySet()), "%s instead of %s", now.keySet(), acquired.keySet());
                 for (ConsumerRecord<String, String> record : other.poll(Duration.ofMillis(100))) {
-                    check(!held.containsKey(record.offset()), "%s was given to another member", record.offset());
+                    check(!acquired.containsKey(record.offset()), "%s was given to another member", record.offset());
                     other.acknowledge(record, AcknowledgeType.ACCEPT);
                     others++;
                 }
@@ -231,9 +231,9 @@ public final class JavaShare {
             check(others > 0, "the other member got nothing");
             for (ConsumerRecord<String, String> record : now.values()) {
                 check(record.deliveryCount().orElse((short) 0) == 1, "%s was delivered %s times", record.offset(), record.deliveryCount());
-                holder.acknowledge(record, AcknowledgeType.ACCEPT);
+                owner.acknowledge(record, AcknowledgeType.ACCEPT);
             }
-            var errors = holder.commitSync().values();
+            var errors = owner.commitSync().values();
             check(!errors.isEmpty() && errors.stream().allMatch(java.util.Optional::isEmpty), "acknowledgements: %s", errors);
         }
     }
@@ -335,9 +335,9 @@ public final class JavaShare {
             consumer.seekToBeginning(List.of(partition));
             Program.await("a letter for each record that was given up", () -> {
                 for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(200))) {
-                    Map<String, String> told = new TreeMap<>();
-                    record.headers().forEach(header -> told.put(header.key(), new String(header.value(), StandardCharsets.UTF_8)));
-                    String before = letters.put(told.get("__dlq.errors.offset"), told + " " + record.value());
+                    Map<String, String> headers = new TreeMap<>();
+                    record.headers().forEach(header -> headers.put(header.key(), new String(header.value(), StandardCharsets.UTF_8)));
+                    String before = letters.put(headers.get("__dlq.errors.offset"), headers + " " + record.value());
                     check(before == null, "the queue was told twice: %s", before);
                 }
                 return letters.size() >= expected.size();
@@ -454,8 +454,8 @@ public final class JavaShare {
         return get(admin.describeShareGroups(List.of(group)).all()).get(group);
     }
 
-    private static void check(boolean holds, String message, Object... arguments) {
-        Records.check(holds, message, arguments);
+    private static void check(boolean condition, String message, Object... arguments) {
+        Records.check(condition, message, arguments);
     }
 
     private static <T> T get(KafkaFuture<T> future) {

@@ -36,13 +36,13 @@ import org.apache.kafka.common.serialization.StringSerializer;
  */
 public final class JavaShareFailover {
     /** The maximum number of outstanding records. */
-    private static final int AHEAD = 500;
+    private static final int MAX_UNCONSUMED = 500;
 
     private final String bootstrap;
     private final String topic;
     private final String group;
     private final Set<String> produced = ConcurrentHashMap.newKeySet();
-    private final Set<String> came = ConcurrentHashMap.newKeySet();
+    private final Set<String> received = ConcurrentHashMap.newKeySet();
     private final Set<String> accepted = ConcurrentHashMap.newKeySet();
     /**
      * For each released record that has not been redelivered, whether the release was confirmed.
@@ -76,9 +76,9 @@ public final class JavaShareFailover {
                 "key.serializer", StringSerializer.class, "value.serializer", StringSerializer.class);
         try (KafkaProducer<String, String> producer = new KafkaProducer<>(config)) {
             int partitions = producer.partitionsFor(topic).size();
-            long told = 0;
+            long lastReport = 0;
             while (!Files.exists(stop)) {
-                for (int i = 0; i < 20 && sent - came.size() < AHEAD; i++) {
+                for (int i = 0; i < 20 && sent - received.size() < MAX_UNCONSUMED; i++) {
                     producer.send(new ProducerRecord<>(topic, sent % partitions, null, "" + sent), (metadata, error) -> {
                         if (error != null) failed.compareAndSet(null, error);
                         else produced.add(metadata.partition() + "-" + metadata.offset());
@@ -87,8 +87,8 @@ public final class JavaShareFailover {
                 }
                 Thread.sleep(5);
                 if (failed.get() != null) throw new IllegalStateException(failed.get());
-                if (System.nanoTime() - told > 50_000_000) {
-                    told = System.nanoTime();
+                if (System.nanoTime() - lastReport > 50_000_000) {
+                    lastReport = System.nanoTime();
                     System.out.println("ACKED " + accepted.size());
                 }
             }
@@ -97,7 +97,7 @@ public final class JavaShareFailover {
         Records.check(produced.size() == sent, "%d of %d produced", produced.size(), sent);
         Program.await("every record, and what was released once more", () -> {
             if (failed.get() != null) throw new IllegalStateException(failed.get());
-            return came.containsAll(produced) && released.isEmpty();
+            return received.containsAll(produced) && released.isEmpty();
         });
         done = true;
         for (Thread member : members) member.join(Program.WAIT_MS);
@@ -128,10 +128,10 @@ public final class JavaShareFailover {
         List<ConsumerRecord<String, String>> release = new ArrayList<>();
         for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(200))) {
             int deliveries = record.deliveryCount().orElseThrow();
-            Boolean answered = released.remove(name(record));
-            Records.check(answered == null || !answered || deliveries > 1, "%s was released, and came at delivery %s", name(record), deliveries);
+            Boolean confirmed = released.remove(name(record));
+            Records.check(confirmed == null || !confirmed || deliveries > 1, "%s was released, and came at delivery %s", name(record), deliveries);
             Records.check(!accepted.contains(name(record)), "%s came again after it was accepted", name(record));
-            came.add(name(record));
+            received.add(name(record));
             boolean again = deliveries == 1 && record.offset() % 10 == 0;
             consumer.acknowledge(record, again ? AcknowledgeType.RELEASE : AcknowledgeType.ACCEPT);
             (again ? release : accept).add(record);
@@ -139,17 +139,17 @@ public final class JavaShareFailover {
             // is confirmed.
             if (again) released.put(name(record), false);
         }
-        Map<TopicIdPartition, Optional<KafkaException>> answers = consumer.commitSync();
+        Map<TopicIdPartition, Optional<KafkaException>> results = consumer.commitSync();
         for (ConsumerRecord<String, String> record : accept) {
-            if (holds(answers, record)) Records.check(accepted.add(name(record)), "%s was accepted twice", name(record));
+            if (isAcknowledged(results, record)) Records.check(accepted.add(name(record)), "%s was accepted twice", name(record));
         }
         for (ConsumerRecord<String, String> record : release) {
-            released.computeIfPresent(name(record), (name, before) -> holds(answers, record) ? true : null);
+            released.computeIfPresent(name(record), (name, before) -> isAcknowledged(results, record) ? true : null);
         }
     }
 
-    private static boolean holds(Map<TopicIdPartition, Optional<KafkaException>> answers, ConsumerRecord<String, String> record) {
-        return answers.entrySet().stream().anyMatch(answer -> answer.getKey().partition() == record.partition() && answer.getValue().isEmpty());
+    private static boolean isAcknowledged(Map<TopicIdPartition, Optional<KafkaException>> results, ConsumerRecord<String, String> record) {
+        return results.entrySet().stream().anyMatch(result -> result.getKey().partition() == record.partition() && result.getValue().isEmpty());
     }
 
     private static String name(ConsumerRecord<String, String> record) {

@@ -58,7 +58,7 @@ public final class JavaTransactions {
                 workers.add(start(name, () -> work(bootstrap, topic, copy, name)));
             }
             start("reader", () -> read(bootstrap, copy, partitions));
-            long told = 0;
+            long lastReport = 0;
             while (!Files.exists(stop)) {
                 if (n - SEEN.get() < 3000) {
                     for (int i = 0; i < 30; i++) {
@@ -70,8 +70,8 @@ public final class JavaTransactions {
                 }
                 Thread.sleep(10);
                 healthy();
-                if (System.nanoTime() - told > 50_000_000) {
-                    told = System.nanoTime();
+                if (System.nanoTime() - lastReport > 50_000_000) {
+                    lastReport = System.nanoTime();
                     System.out.println("ACKED " + SEEN.get());
                 }
             }
@@ -101,12 +101,12 @@ public final class JavaTransactions {
     private static KafkaProducer<byte[], byte[]> transactional(String bootstrap, String id) {
         KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(producer(bootstrap,
                 Map.of("transactional.id", id, "transaction.timeout.ms", 30_000, "delivery.timeout.ms", 20_000, "max.block.ms", 20_000)));
-        insist(producer::initTransactions);
+        retry(producer::initTransactions);
         return producer;
     }
 
     /** Retries a step for as long as its error is retriable. */
-    private static void insist(Runnable step) {
+    private static void retry(Runnable step) {
         long end = System.currentTimeMillis() + 60_000;
         while (true) {
             try {
@@ -139,17 +139,17 @@ public final class JavaTransactions {
                         producer.flush();
                         // Alternate between aborting with and without offsets in the transaction.
                         if (DELIBERATELY.getAndIncrement() % 2 == 0) sendOffsets(consumer, producer, batch);
-                        insist(producer::abortTransaction);
+                        retry(producer::abortTransaction);
                     } else {
                         sendOffsets(consumer, producer, batch);
-                        insist(producer::commitTransaction);
+                        retry(producer::commitTransaction);
                         committed = true;
                     }
                 } catch (KafkaException error) {
                     System.err.println(name + ": " + error);
                     ABORTED.incrementAndGet();
                     try {
-                        insist(producer::abortTransaction);
+                        retry(producer::abortTransaction);
                     } catch (KafkaException fatal) {
                         System.err.println(name + ": " + fatal);
                         producer.close(Duration.ZERO);
@@ -176,7 +176,7 @@ public final class JavaTransactions {
             List<ConsumerRecord<byte[], byte[]>> records = batch.records(partition);
             offsets.put(partition, new OffsetAndMetadata(records.get(records.size() - 1).offset() + 1));
         }
-        insist(() -> producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata()));
+        retry(() -> producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata()));
     }
 
     /** Seeks back to the committed offsets, so that uncommitted records are read again. */

@@ -214,7 +214,7 @@ public final class KafkaTools {
             produce(CODECS.get(c), c * PER_CODEC, (c + 1) * PER_CODEC);
         }
         Checker checker = new Checker();
-        dance(checker);
+        scaleGroup(checker);
         String described = groups("--describe", "--group", group);
         checker.next.forEach((p, end) -> check(described.lines().anyMatch(line ->
                 line.matches(group + "\\s+" + topic + "\\s+" + p + "\\s+" + end + "\\s+" + end + "\\s+0\\s.*")), "lag: %s", described));
@@ -237,7 +237,7 @@ public final class KafkaTools {
         return "records=" + (TOTAL + 500) + " codecs=" + CODECS.size();
     }
 
-    private void dance(Checker checker) throws Exception {
+    private void scaleGroup(Checker checker) throws Exception {
         List<Member> members = new ArrayList<>();
         for (int i = 0; i < 3; i++) members.add(new Member("m" + i, checker));
         Program.await("2+2+2 partitions", () -> sizes(members).equals("[2, 2, 2]"));

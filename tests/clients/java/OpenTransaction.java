@@ -69,9 +69,9 @@ public final class OpenTransaction {
             out.write(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
             out.flush();
             DataInputStream in = new DataInputStream(socket.getInputStream());
-            ByteBuffer answer = ByteBuffer.wrap(in.readNBytes(in.readInt()));
-            ResponseHeader.parse(answer, ApiKeys.PRODUCE.responseHeaderVersion(BEFORE_TOPIC_IDS));
-            ProduceResponse response = new ProduceResponse(new ProduceResponseData(new ByteBufferAccessor(answer), BEFORE_TOPIC_IDS));
+            ByteBuffer responseBytes = ByteBuffer.wrap(in.readNBytes(in.readInt()));
+            ResponseHeader.parse(responseBytes, ApiKeys.PRODUCE.responseHeaderVersion(BEFORE_TOPIC_IDS));
+            ProduceResponse response = new ProduceResponse(new ProduceResponseData(new ByteBufferAccessor(responseBytes), BEFORE_TOPIC_IDS));
             Map<Errors, Integer> counts = response.errorCounts();
             Records.check(counts.equals(Map.of(Errors.NONE, 1)), "the late batch: %s", counts);
         }

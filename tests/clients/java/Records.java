@@ -76,7 +76,7 @@ final class Records {
         final Map<Integer, Long> next = new HashMap<>();
         private final Set<Integer> seen = new HashSet<>();
         private final Map<String, Integer> lastOfKey = new HashMap<>();
-        private final Map<String, Integer> homeOfKey = new HashMap<>();
+        private final Map<String, Integer> partitionOfKey = new HashMap<>();
         private final Map<Integer, Map<Long, Integer>> where = new HashMap<>();
 
         Checker(int first, int last) {
@@ -98,8 +98,8 @@ final class Records {
             String key = new String(record.key(), StandardCharsets.UTF_8);
             Integer before = lastOfKey.put(key, n);
             check(before == null || before < n, "key %s: %d after %d", key, n, before);
-            Integer home = homeOfKey.putIfAbsent(key, record.partition());
-            check(home == null || home == record.partition(), "key %s in two partitions", key);
+            Integer keyPartition = partitionOfKey.putIfAbsent(key, record.partition());
+            check(keyPartition == null || keyPartition == record.partition(), "key %s in two partitions", key);
             where.computeIfAbsent(record.partition(), p -> new HashMap<>()).put(record.offset(), n);
         }
 

@@ -84,13 +84,13 @@ public final class StreamsWordCount {
             reader.partitionsFor(counts).forEach(info -> all.add(new TopicPartition(counts, info.partition())));
             reader.assign(all);
             reader.seekToBeginning(all);
-            long told = 0;
+            long lastReport = 0;
             for (int n = 0; !Files.exists(stop); n++) {
                 send(producer, lines, n);
                 read(reader);
-                if (System.nanoTime() - told > 50_000_000) {
-                    told = System.nanoTime();
-                    tell();
+                if (System.nanoTime() - lastReport > 50_000_000) {
+                    lastReport = System.nanoTime();
+                    reportProgress();
                 }
             }
             producer.flush();
@@ -102,7 +102,7 @@ public final class StreamsWordCount {
             long quiet = System.nanoTime() + 500_000_000;
             while (System.nanoTime() < quiet) read(reader);
         }
-        tell();
+        reportProgress();
         Records.check(!exactlyOnce || counted.equals(sent), "counted %s, sent %s", counted, sent);
         Records.check(replaced.get() > 0, "no thread failed");
         checkInternalTopics();
@@ -176,7 +176,7 @@ public final class StreamsWordCount {
         return counted.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    private void tell() {
+    private void reportProgress() {
         System.out.println("COUNTED " + sum());
     }
 

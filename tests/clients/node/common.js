@@ -76,7 +76,7 @@ export class Checker {
     this.seen = new Set()
     this.next = new Map()
     this.lastOfKey = new Map()
-    this.homeOfKey = new Map()
+    this.partitionOfKey = new Map()
     this.where = new Map()
   }
 
@@ -99,8 +99,8 @@ export class Checker {
     const name = key.toString()
     check((this.lastOfKey.get(name) ?? -1) < n, () => `key ${name}: ${n} after ${this.lastOfKey.get(name)}`)
     this.lastOfKey.set(name, n)
-    check((this.homeOfKey.get(name) ?? partition) === partition, () => `key ${name} in two partitions`)
-    this.homeOfKey.set(name, partition)
+    check((this.partitionOfKey.get(name) ?? partition) === partition, () => `key ${name} in two partitions`)
+    this.partitionOfKey.set(name, partition)
     if (!this.where.has(partition)) this.where.set(partition, new Map())
     this.where.get(partition).set(offset, n)
   }
@@ -126,7 +126,7 @@ export function number (headers) {
 }
 
 /** Grows a group from three members to four, then shrinks it to two, while records are consumed. */
-export async function dance (start, checker, stable) {
+export async function scaleGroup (start, checker, stable) {
   const members = []
   const settled = sizes => () => {
     for (const member of members) if (member.error) throw member.error

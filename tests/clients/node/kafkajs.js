@@ -4,7 +4,7 @@ import zlib from 'node:zlib'
 import { lz4Compress, lz4Decompress } from '@platformatic/wasm-utils'
 import kafkajs from 'kafkajs'
 import snappy from 'kafkajs-snappy'
-import { CODECS, PARTITIONS, PER_CODEC, REPLICAS, RESUMED, Checker, Records, check, dance, main, number, settings, waitFor } from './common.js'
+import { CODECS, PARTITIONS, PER_CODEC, REPLICAS, RESUMED, Checker, Records, check, scaleGroup, main, number, settings, waitFor } from './common.js'
 
 const { Kafka, CompressionTypes, CompressionCodecs, ConfigResourceTypes, logLevel } = kafkajs
 // KafkaJS includes only gzip. The other codecs are plugins.
@@ -92,13 +92,13 @@ main('kafkajs', async (bootstrap, topic) => {
   for (const [c, codec] of CODECS.entries()) await produce(kafka, topic, records, codec, c * PER_CODEC, (c + 1) * PER_CODEC)
 
   const checker = new Checker(records)
-  await dance(() => startMember(kafka, topic, groupId, checker), checker, () => waitFor('a stable group of four', async () => {
+  await scaleGroup(() => startMember(kafka, topic, groupId, checker), checker, () => waitFor('a stable group of four', async () => {
     const { groups: [group] } = await admin.describeGroups([groupId])
     return group.state === 'Stable' && group.members.length === 4 && group.protocol === 'RoundRobinAssigner'
   }))
   const committed = async ends => {
-    const [answer] = await admin.fetchOffsets({ groupId, topics: [topic] })
-    for (const { partition, offset } of answer.partitions) check(Number(offset) === ends.get(partition), () => `committed ${offset} of ${partition}`)
+    const [response] = await admin.fetchOffsets({ groupId, topics: [topic] })
+    for (const { partition, offset } of response.partitions) check(Number(offset) === ends.get(partition), () => `committed ${offset} of ${partition}`)
   }
   await committed(checker.next)
 
@@ -162,8 +162,8 @@ async function seekAndLookUp (kafka, admin, topic, records, checker, ends) {
 async function describe (admin, topic, groupId) {
   check((await admin.listTopics()).includes(topic), 'topic not listed')
   const config = async name => {
-    const answer = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name: topic }], includeSynonyms: false })
-    return answer.resources[0].configEntries.find(entry => entry.configName === name).configValue
+    const response = await admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name: topic }], includeSynonyms: false })
+    return response.resources[0].configEntries.find(entry => entry.configName === name).configValue
   }
   check(await config('retention.ms') === '86400000', 'retention.ms')
   await admin.alterConfigs({ validateOnly: false, resources: [{ type: ConfigResourceTypes.TOPIC, name: topic, configEntries: [{ name: 'max.message.bytes', value: '2000000' }] }] })

@@ -156,8 +156,8 @@ main('platformatic', async (bootstrap, topic) => {
 
 async function offsetsAt (admin, topic, timestamp) {
   const partitions = Array.from({ length: PARTITIONS }, (_, partitionIndex) => ({ partitionIndex, timestamp: BigInt(timestamp) }))
-  const [answer] = await admin.listOffsets({ topics: [{ name: topic, partitions }] })
-  return new Map(answer.partitions.map(p => [p.partitionIndex, Number(p.offset)]))
+  const [response] = await admin.listOffsets({ topics: [{ name: topic, partitions }] })
+  return new Map(response.partitions.map(p => [p.partitionIndex, Number(p.offset)]))
 }
 
 async function seekAndLookUp (base, admin, topic, records, checker, ends) {

@@ -22,8 +22,8 @@ from common import (
     Member,
     Records,
     check,
-    dance,
     main,
+    scale_group,
     settings,
     wait_for,
 )
@@ -45,8 +45,8 @@ async def produce(bootstrap, topic, records, numbers, codec):
                             timestamp_ms=records.timestamp(n))
         for n in numbers
     ]
-    for answer in await asyncio.wait_for(asyncio.gather(*futures), 60):
-        check(answer.offset >= 0, "{}", answer)
+    for result in await asyncio.wait_for(asyncio.gather(*futures), 60):
+        check(result.offset >= 0, "{}", result)
     await producer.stop()
 
 
@@ -143,7 +143,7 @@ async def steps(bootstrap, unique, topic, group):
     checker = Checker(records)
 
     def group_of_threads():
-        for member in dance(lambda i: Consumer(f"m{i}", checker, bootstrap, topic, group), checker, stable):
+        for member in scale_group(lambda i: Consumer(f"m{i}", checker, bootstrap, topic, group), checker, stable):
             member.leave()
 
     await asyncio.to_thread(group_of_threads)
@@ -188,9 +188,9 @@ async def seek_and_look_up(bootstrap, topic, records, checker, ends):
     consumer.assign(partitions)
     middle = records.total // 2
     found = await consumer.offsets_for_times({tp: records.timestamp(middle) for tp in partitions})
-    for tp, answer in found.items():
+    for tp, result in found.items():
         wanted = checker.offset_at(tp.partition, middle)
-        check(answer.offset == wanted, "timestamp: {} is {}, not {}", tp, answer, wanted)
+        check(result.offset == wanted, "timestamp: {} is {}, not {}", tp, result, wanted)
     late = await consumer.offsets_for_times({partitions[0]: records.timestamp(10**7)})
     check(late[partitions[0]] is None, "a timestamp past the end: {}", late)
     check(set((await consumer.beginning_offsets(partitions)).values()) == {0}, "beginnings")
@@ -212,8 +212,8 @@ async def describe(admin, topic, group):
     resource = ConfigResource(ConfigResourceType.TOPIC, topic)
 
     async def config(name):
-        answers = await admin.describe_configs([resource])
-        entries = [r for a in answers for r in a.to_object()["resources"]]
+        results = await admin.describe_configs([resource])
+        entries = [r for a in results for r in a.to_object()["resources"]]
         return next(c["config_value"] for r in entries for c in r["config_entries"] if c["config_names"] == name)
 
     check(await config("retention.ms") == "86400000", "retention.ms")

@@ -106,7 +106,7 @@ class Checker:
         self.where = {}
         self.uncommitted = {}
 
-    def comes_again(self, ends):
+    def allow_redelivery(self, ends):
         """Allows one redelivery of the records before `ends`, because their commit failed."""
         with self.lock:
             self.uncommitted.update(ends)
@@ -135,8 +135,8 @@ class Checker:
         self.next_offset[partition] = offset + 1
         check(self.last_of_key.get(key, -1) < n, "key {!r}: {} after {}", key, n, self.last_of_key.get(key))
         self.last_of_key[key] = n
-        home = self.partition_of_key.setdefault(key, partition)
-        check(home == partition, "key {!r} in partitions {} and {}", key, home, partition)
+        key_partition = self.partition_of_key.setdefault(key, partition)
+        check(key_partition == partition, "key {!r} in partitions {} and {}", key, key_partition, partition)
 
     def finish(self):
         self.next_offset = {}
@@ -183,7 +183,7 @@ class Member(threading.Thread):
             raise self.error
 
 
-def dance(new_member, checker, all_stable=lambda members: None, shrunk=lambda: None):
+def scale_group(new_member, checker, all_stable=lambda members: None, shrunk=lambda: None):
     """Grows a group from three members to four, then shrinks it to two, while records are consumed.
 
     Returns the remaining two. `all_stable` is called with the four, and `shrunk` after two have

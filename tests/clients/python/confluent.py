@@ -13,8 +13,8 @@ from common import (
     Member,
     Records,
     check,
-    dance,
     main,
+    scale_group,
     settings,
     wait_for,
 )
@@ -70,7 +70,7 @@ class Consumer(Member):
         if offsets and not self.is_committed(offsets):
             # librdkafka has already joined the next generation, in which another member owns these
             # partitions.
-            self.checker.comes_again({p.partition: p.offset for p in offsets})
+            self.checker.allow_redelivery({p.partition: p.offset for p in offsets})
         self.mine -= {p.partition for p in partitions}
 
     def on_lost(self, _consumer, partitions):
@@ -135,16 +135,16 @@ def program(bootstrap, unique):
 
     def stable(_members):
         def four():
-            answer = one(admin.describe_consumer_groups([group], request_timeout=WAIT_S))
-            return answer if answer.state == ck.ConsumerGroupState.STABLE and len(answer.members) == 4 else None
+            result = one(admin.describe_consumer_groups([group], request_timeout=WAIT_S))
+            return result if result.state == ck.ConsumerGroupState.STABLE and len(result.members) == 4 else None
 
-        answer = wait_for("a stable group of four", four)
-        check(answer.partition_assignor == "cooperative-sticky", "{}", answer.partition_assignor)
-        owned = sorted(tp.partition for member in answer.members for tp in member.assignment.topic_partitions)
+        result = wait_for("a stable group of four", four)
+        check(result.partition_assignor == "cooperative-sticky", "{}", result.partition_assignor)
+        owned = sorted(tp.partition for member in result.members for tp in member.assignment.topic_partitions)
         check(owned == list(range(PARTITIONS)), "assignment: {}", owned)
 
     checker = Checker(records)
-    for member in dance(lambda i: Consumer(f"m{i}", checker, bootstrap, topic, group), checker, stable):
+    for member in scale_group(lambda i: Consumer(f"m{i}", checker, bootstrap, topic, group), checker, stable):
         member.leave()
     ends = dict(checker.next_offset)
 

@@ -25,12 +25,12 @@ def program(_bootstrap, _unique):
         check(producer.flush(30) == 0, "nothing is written: {}", errors)
         return {"errors": len(errors)}
 
-    def is_told():
+    def find_error():
         producer.poll(0.1)
         return next((error for error in errors if reason in error), None)
 
-    told = wait_for(f"{reason!r} among {errors}", is_told, 30)
-    print(told)
+    reported = wait_for(f"{reason!r} among {errors}", find_error, 30)
+    print(reported)
     return {"errors": len(errors)}
 
 

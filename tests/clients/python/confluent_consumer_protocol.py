@@ -3,7 +3,17 @@
 import confluent_kafka as ck
 from confluent_kafka import admin as adm
 
-from common import PARTITIONS, REPLICAS, WAIT_S, Checker, Records, check, dance, main, wait_for
+from common import (
+    PARTITIONS,
+    REPLICAS,
+    WAIT_S,
+    Checker,
+    Records,
+    check,
+    main,
+    scale_group,
+    wait_for,
+)
 from confluent import Consumer, one, produce
 
 
@@ -26,16 +36,16 @@ def program(bootstrap, unique):
 
     def stable(_members):
         def four():
-            answer = one(admin.describe_consumer_groups([group], request_timeout=WAIT_S))
-            return answer if answer.state == ck.ConsumerGroupState.STABLE and len(answer.members) == 4 else None
+            result = one(admin.describe_consumer_groups([group], request_timeout=WAIT_S))
+            return result if result.state == ck.ConsumerGroupState.STABLE and len(result.members) == 4 else None
 
-        answer = wait_for("a stable group of four", four)
-        check(answer.type == ck.ConsumerGroupType.CONSUMER, "{}", answer.type)
-        owned = sorted(tp.partition for member in answer.members for tp in member.assignment.topic_partitions)
+        result = wait_for("a stable group of four", four)
+        check(result.type == ck.ConsumerGroupType.CONSUMER, "{}", result.type)
+        owned = sorted(tp.partition for member in result.members for tp in member.assignment.topic_partitions)
         check(owned == list(range(PARTITIONS)), "assignment: {}", owned)
 
     checker = Checker(records)
-    for member in dance(lambda i: NewConsumer(f"m{i}", checker, bootstrap, topic, group), checker, stable):
+    for member in scale_group(lambda i: NewConsumer(f"m{i}", checker, bootstrap, topic, group), checker, stable):
         member.leave()
     committed = one(admin.list_consumer_group_offsets([ck.ConsumerGroupTopicPartitions(group)]))
     check({p.partition: p.offset for p in committed.topic_partitions} == checker.next_offset, "committed {}", committed)

@@ -33,7 +33,7 @@ def program(bootstrap, _unique):
             check((message.partition(), message.offset()) not in acked, "offset {} was acknowledged twice", message.offset())
             acked[(message.partition(), message.offset())] = n
 
-    n, told = 0, 0.0
+    n, last_report = 0, 0.0
     while not os.path.exists(stop):
         for _ in range(20):
             producer.produce(topic, value=b"%d" % n, partition=n % partitions, on_delivery=delivered)
@@ -42,8 +42,8 @@ def program(bootstrap, _unique):
             producer.poll(0.1)
         producer.poll(0.005)
         check(not fatal and not errors, "{}", (fatal + errors)[:1])
-        if time.monotonic() - told > 0.05:
-            told = time.monotonic()
+        if time.monotonic() - last_report > 0.05:
+            last_report = time.monotonic()
             print(f"ACKED {len(acked)}", flush=True)
     check(producer.flush(90) == 0, "records are still queued")
     check(not fatal and not errors and len(acked) == n, "{}: {} of {} acknowledged", (fatal + errors)[:1], len(acked), n)

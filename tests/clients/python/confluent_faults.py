@@ -39,7 +39,7 @@ def program(bootstrap, _unique):
         counts[message.partition()] += 1
         waited = max(waited, message.latency())
 
-    n, told = 0, 0.0
+    n, last_report = 0, 0.0
     while not os.path.exists(stop):
         for _ in range(10):
             key = n % 10
@@ -49,8 +49,8 @@ def program(bootstrap, _unique):
             producer.poll(0.05)
         producer.poll(0.01)
         check(acks != "all" or (not fatal and not errors), "{}", (fatal + errors)[:1])
-        if time.monotonic() - told > 0.05:
-            told = time.monotonic()
+        if time.monotonic() - last_report > 0.05:
+            last_report = time.monotonic()
             print("ACKED", *counts, flush=True)
             print(f"WAITED {waited:.3f}", flush=True)
             waited = 0.0

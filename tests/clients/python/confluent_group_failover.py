@@ -29,9 +29,9 @@ class Member(threading.Thread):
             "partition.assignment.strategy": "cooperative-sticky",
         })
         self.topic = topic
-        self.consumer.subscribe([topic], on_revoke=self.given_up, on_lost=self.given_up)
+        self.consumer.subscribe([topic], on_revoke=self.release, on_lost=self.release)
 
-    def given_up(self, _consumer, partitions):
+    def release(self, _consumer, partitions):
         self.commit()
         for partition in partitions:
             self.at.pop(partition.partition, None)
@@ -86,7 +86,7 @@ def program(bootstrap, _unique):
         else:
             acked[(message.partition(), message.offset())] = message.value()
 
-    n, told = 0, 0.0
+    n, last_report = 0, 0.0
     while not os.path.exists(stop):
         for _ in range(20):
             producer.produce(topic, value=b"%d" % n, partition=n % partitions, on_delivery=delivered)
@@ -98,8 +98,8 @@ def program(bootstrap, _unique):
             if member.error:
                 raise member.error
         check(not errors, "{}", errors[:1])
-        if time.monotonic() - told > 0.05:
-            told = time.monotonic()
+        if time.monotonic() - last_report > 0.05:
+            last_report = time.monotonic()
             print(f"ACKED {len(seen)}", flush=True)
     check(producer.flush(90) == 0 and not errors and len(acked) == n, "{}: {} of {}", errors[:1], len(acked), n)
     wait_for("every record", lambda: any(m.error for m in members) or len(seen) == n)

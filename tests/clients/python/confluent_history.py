@@ -25,7 +25,7 @@ import confluent_kafka as ck
 
 from common import WAIT_S, check, main, wait_for
 
-PATIENCE = 150.0
+TIMEOUT_S = 150.0
 STALL_S = 30
 DEBUG = os.environ.get("KLAMM_CLIENT_DEBUG")  # what librdkafka tells of itself: eos,protocol
 # These errors mean that the record is definitely not in the log. Any other error is indeterminate,
@@ -33,7 +33,7 @@ DEBUG = os.environ.get("KLAMM_CLIENT_DEBUG")  # what librdkafka tells of itself:
 NEVER_SENT = (ck.KafkaError.MSG_SIZE_TOO_LARGE,)
 
 
-class Book:
+class History:
     """The history file: one line per event, in the order this program observed them."""
 
     def __init__(self, path):
@@ -41,8 +41,8 @@ class Book:
         self.file = open(path, "w", encoding="ascii")  # noqa: SIM115
         self.lock = threading.Lock()
 
-    def write(self, who, did, **more):
-        line = json.dumps({"who": who, "did": did, **more}, separators=(",", ":"))
+    def write(self, client_id, action, **more):
+        line = json.dumps({"who": client_id, "did": action, **more}, separators=(",", ":"))
         with self.lock:
             self.file.write(line + "\n")
 
@@ -51,13 +51,13 @@ class Book:
             self.file.close()
 
 
-class Stage:
+class Context:
     """State shared by all threads."""
 
     def __init__(self):
         self.bootstrap, self.topic, self.stop, self.ends_file, history = sys.argv[1:6]
         self.transactional, self.seed = int(sys.argv[6]), int(sys.argv[7])
-        self.book = Book(history)
+        self.history = History(history)
         self.acked = self.committed = 0
         self.partitions = 0
         self.done = threading.Event()
@@ -87,10 +87,10 @@ def is_fatal(error):
 
 
 class Worker(threading.Thread):
-    def __init__(self, stage, name):
+    def __init__(self, context, name):
         super().__init__(name=name, daemon=True)
-        self.stage, self.error = stage, None
-        self.random = random.Random(f"{stage.seed} {name}")
+        self.context, self.error = context, None
+        self.random = random.Random(f"{context.seed} {name}")
 
     def run(self):
         try:
@@ -107,13 +107,13 @@ class Log(logging.Handler):
     partitions and resends pending retries as new records, which may already be in the log.
     """
 
-    def __init__(self, book, who):
+    def __init__(self, history, client_id):
         super().__init__()
-        self.book, self.who = book, who
+        self.history, self.client_id = history, client_id
 
     def emit(self, record):
         if "bumped epoch" in record.getMessage():
-            self.book.write(self.who, "bump")
+            self.history.write(self.client_id, "bump")
         if DEBUG:
             print(record.getMessage(), file=sys.stderr, flush=True)
 
@@ -123,56 +123,56 @@ class Producer(Worker):
     million.
     """
 
-    def __init__(self, stage, index, transactional):
-        super().__init__(stage, f"{'t' if transactional else 'p'}{index}")
+    def __init__(self, context, index, transactional):
+        super().__init__(context, f"{'t' if transactional else 'p'}{index}")
         self.transactional = transactional
-        self.next_value, self.life, self.transactions = (index + 1) * 1_000_000, 0, 0
+        self.next_value, self.incarnation, self.transactions = (index + 1) * 1_000_000, 0, 0
 
     def open(self):
         """Starts a new incarnation of the producer."""
-        self.life += 1
-        self.who = f"{self.name}.{self.life}"
-        config = self.stage.config(client_id=self.who, acks="all", enable_idempotence=True, linger_ms=2,
+        self.incarnation += 1
+        self.client_id = f"{self.name}.{self.incarnation}"
+        config = self.context.config(client_id=self.client_id, acks="all", enable_idempotence=True, linger_ms=2,
                                    message_timeout_ms=60_000, request_timeout_ms=3_000)
         if self.transactional:
             config |= {"transactional.id": self.name, "transaction.timeout.ms": 15_000, "message.timeout.ms": 14_000}
-        log = logging.Logger(self.who)
-        log.addHandler(Log(self.stage.book, self.who))
+        log = logging.Logger(self.client_id)
+        log.addHandler(Log(self.context.history, self.client_id))
         self.producer = ck.Producer(config | {"debug": f"eos,{DEBUG}" if DEBUG else "eos"}, logger=log)
-        self.stage.book.write(self.who, "produce", acks="all", idempotent=True)
+        self.context.history.write(self.client_id, "produce", acks="all", idempotent=True)
 
     def send(self, transaction=None):
-        value, partition = self.next_value, self.random.randrange(self.stage.partitions)
+        value, partition = self.next_value, self.random.randrange(self.context.partitions)
         self.next_value += 1
         more = {"transaction": transaction} if transaction else {}
-        self.stage.book.write(self.who, "send", value=value, to=self.stage.name(partition), **more)
-        who = self.who
+        self.context.history.write(self.client_id, "send", value=value, to=self.context.name(partition), **more)
+        client_id = self.client_id
 
         def delivered(error, message):
             if error:
                 outcome = {"outcome": "failed" if error.code() in NEVER_SENT else "unknown", "why": error.str()}
             else:
                 outcome = {"outcome": "ok", "offset": message.offset()}
-                self.stage.acked += 1
-            self.stage.book.write(who, "sent", value=value, **outcome)
+                self.context.acked += 1
+            self.context.history.write(client_id, "sent", value=value, **outcome)
 
-        self.producer.produce(self.stage.topic, value=b"%d" % value, partition=partition, on_delivery=delivered)
+        self.producer.produce(self.context.topic, value=b"%d" % value, partition=partition, on_delivery=delivered)
 
     def work(self):
-        while not self.stage.stopped():
+        while not self.context.stopped():
             self.open()
             try:
                 if self.transactional:
-                    self.live_in_transactions()
+                    self.run_transactions()
                 else:
-                    self.live()
+                    self.run_idempotent()
             except (ck.KafkaException, SystemError) as error:
                 if not is_fatal(error):
                     raise
                 # Kafka itself causes a fatal error if an abort follows a commit whose markers are
                 # not yet written, before the new transaction has a partition. It returns
                 # INVALID_TXN_STATE, from which librdkafka does not recover.
-                print(f"{self.who} ends: {error}", file=sys.stderr, flush=True)
+                print(f"{self.client_id} ends: {error}", file=sys.stderr, flush=True)
                 time.sleep(0.1)
             self.settle()
             self.producer = None
@@ -180,31 +180,31 @@ class Producer(Worker):
     def settle(self):
         """Records the results of in-flight sends before the next incarnation starts."""
         self.producer.purge()
-        end = time.monotonic() + PATIENCE
+        end = time.monotonic() + TIMEOUT_S
         while len(self.producer) > 0:
-            check(time.monotonic() < end, "{}: no reports of {} records", self.who, len(self.producer))
+            check(time.monotonic() < end, "{}: no reports of {} records", self.client_id, len(self.producer))
             try:
                 self.producer.poll(0.05)
             except (ck.KafkaException, SystemError) as error:
                 if not is_fatal(error):
                     raise
                 # The fatal error is raised again.
-                print(f"{self.who}: {error}", file=sys.stderr, flush=True)
+                print(f"{self.client_id}: {error}", file=sys.stderr, flush=True)
 
-    def live(self):
+    def run_idempotent(self):
         # Any call raises a pending fatal error.
-        while not self.stage.stopped():
+        while not self.context.stopped():
             for _ in range(self.random.randrange(1, 4)):
                 self.send()
             self.producer.poll(0)
             time.sleep(0.02)
             while len(self.producer) > 300:
                 self.producer.poll(0.1)
-        check(self.producer.flush(70) == 0, "{}: records are still queued", self.who)
+        check(self.producer.flush(70) == 0, "{}: records are still queued", self.client_id)
 
-    def live_in_transactions(self):
-        insist(lambda: self.producer.init_transactions(30))
-        while not self.stage.stopped():
+    def run_transactions(self):
+        retry(lambda: self.producer.init_transactions(30))
+        while not self.context.stopped():
             self.transactions += 1
             transaction, commit = f"{self.name}/{self.transactions}", self.random.random() < 0.75
             self.producer.begin_transaction()
@@ -216,7 +216,7 @@ class Producer(Worker):
             except ck.KafkaException as error:
                 if not error.args[0].txn_requires_abort():
                     raise
-                print(f"{self.who} aborts: {error}", file=sys.stderr, flush=True)
+                print(f"{self.client_id} aborts: {error}", file=sys.stderr, flush=True)
                 self.end(transaction, False, failed=True)
                 # The abort purged pending retries, and librdkafka reuses their sequence numbers, so
                 # the broker would treat the next record as a duplicate. A new incarnation gets a
@@ -225,25 +225,25 @@ class Producer(Worker):
             self.producer.poll(0.02)
 
     def end(self, transaction, commit, failed=False):
-        book = self.stage.book
+        history = self.context.history
         if not failed:
             # Flush before an abort too, so that it does not purge sent records that await a retry.
             self.producer.flush(30)
-        book.write(self.who, "commit" if commit else "abort", transaction=transaction)
+        history.write(self.client_id, "commit" if commit else "abort", transaction=transaction)
         try:
-            insist(self.producer.commit_transaction if commit else self.producer.abort_transaction)
+            retry(self.producer.commit_transaction if commit else self.producer.abort_transaction)
         except ck.KafkaException as error:
             # If the producer can still abort, the transaction was not committed.
             if not error.args[0].txn_requires_abort():
-                book.write(self.who, "ended", transaction=transaction, outcome="unknown")
+                history.write(self.client_id, "ended", transaction=transaction, outcome="unknown")
             raise
-        book.write(self.who, "ended", transaction=transaction, outcome="committed" if commit else "aborted")
-        self.stage.committed += commit
+        history.write(self.client_id, "ended", transaction=transaction, outcome="committed" if commit else "aborted")
+        self.context.committed += commit
 
 
-def insist(call):
+def retry(call):
     """Retries a retriable call until it has a definite result."""
-    end = time.monotonic() + PATIENCE
+    end = time.monotonic() + TIMEOUT_S
     while True:
         try:
             return call()
@@ -262,24 +262,24 @@ GROUPS = {
 class Consumer(Worker):
     """A consumer. If `group` is None, it assigns itself all partitions and occasionally seeks back."""
 
-    def __init__(self, stage, name, isolation, group=None, wanders=False):
-        super().__init__(stage, name)
-        self.group, self.wanders, self.count = group, wanders, 0
-        self.isolation, self.buffer, self.at, self.came_to = isolation, {}, {}, {}
+    def __init__(self, context, name, isolation, group=None, seeks=False):
+        super().__init__(context, name)
+        self.group, self.seeks, self.count = group, seeks, 0
+        self.isolation, self.buffer, self.at, self.reached_offsets = isolation, {}, {}, {}
 
     def work(self):
         more = GROUPS[self.group] if self.group else {"group.id": self.name}
-        self.consumer = ck.Consumer(self.stage.config(
+        self.consumer = ck.Consumer(self.context.config(
             client_id=self.name, isolation_level=self.isolation, enable_partition_eof=True, auto_offset_reset="earliest",
             enable_auto_commit=False, fetch_wait_max_ms=100) | more)
-        self.stage.book.write(self.name, "consume", isolation=self.isolation)
+        self.context.history.write(self.name, "consume", isolation=self.isolation)
         if self.group:
-            self.consumer.subscribe([self.stage.topic], on_assign=self.moved, on_revoke=self.moved, on_lost=self.moved)
+            self.consumer.subscribe([self.context.topic], on_assign=self.moved, on_revoke=self.moved, on_lost=self.moved)
         else:
-            everything = [ck.TopicPartition(self.stage.topic, p, 0) for p in range(self.stage.partitions)]
+            everything = [ck.TopicPartition(self.context.topic, p, 0) for p in range(self.context.partitions)]
             self.moved(None, everything)
             self.consumer.assign(everything)
-        wandered = committed = time.monotonic()
+        last_seek = committed = time.monotonic()
         while not self.finished():
             for _ in range(200):
                 if not self.poll(0.05 if not self.buffer else 0):
@@ -288,9 +288,9 @@ class Consumer(Worker):
             if self.group and self.at and time.monotonic() - committed > 0.1:
                 committed = time.monotonic()
                 self.commit()
-            if self.wanders and self.at and time.monotonic() - wandered > 4:
-                wandered = time.monotonic()
-                self.wander()
+            if self.seeks and self.at and time.monotonic() - last_seek > 4:
+                last_seek = time.monotonic()
+                self.seek_randomly()
         self.consumer.close()
 
     def poll(self, timeout):
@@ -299,19 +299,19 @@ class Consumer(Worker):
             return False
         if message.error():
             if message.error().code() == ck.KafkaError._PARTITION_EOF:
-                self.came_to[message.partition()] = message.offset()
+                self.reached_offsets[message.partition()] = message.offset()
             else:
                 check(message.error().retriable() or message.error().code() < 0, "{}: {}", self.name, message.error())
             return False
         partition, offset = message.partition(), message.offset()
-        self.buffer.setdefault(self.stage.name(partition), []).append([offset, int(message.value())])
+        self.buffer.setdefault(self.context.name(partition), []).append([offset, int(message.value())])
         self.at[partition] = offset + 1
         self.count += 1
         return True
 
     def flush(self):
         if self.buffer:
-            self.stage.book.write(self.name, "poll", records=self.buffer)
+            self.context.history.write(self.name, "poll", records=self.buffer)
             self.buffer = {}
 
     def moved(self, _consumer, partitions):
@@ -319,12 +319,12 @@ class Consumer(Worker):
         self.flush()
         for partition in partitions:
             self.at.pop(partition.partition, None)
-            self.came_to.pop(partition.partition, None)
-        self.stage.book.write(self.name, "move", to=[self.stage.name(p.partition) for p in partitions])
+            self.reached_offsets.pop(partition.partition, None)
+        self.context.history.write(self.name, "move", to=[self.context.name(p.partition) for p in partitions])
 
-    def wander(self):
+    def seek_randomly(self):
         partition = self.random.choice(sorted(self.at))
-        to = ck.TopicPartition(self.stage.topic, partition, max(0, self.at[partition] - self.random.randrange(1, 200)))
+        to = ck.TopicPartition(self.context.topic, partition, max(0, self.at[partition] - self.random.randrange(1, 200)))
         self.moved(None, [to])
         try:
             self.consumer.seek(to)
@@ -333,7 +333,7 @@ class Consumer(Worker):
             print(f"{self.name}: seek: {error}", file=sys.stderr, flush=True)
 
     def commit(self):
-        offsets = [ck.TopicPartition(self.stage.topic, p, offset) for p, offset in self.at.items()]
+        offsets = [ck.TopicPartition(self.context.topic, p, offset) for p, offset in self.at.items()]
         try:
             self.consumer.commit(offsets=offsets, asynchronous=True)
         except ck.KafkaException as error:
@@ -341,77 +341,77 @@ class Consumer(Worker):
             print(f"{self.name}: commit: {error}", file=sys.stderr, flush=True)
 
     def finished(self):
-        return self.stage.done.is_set()
+        return self.context.done.is_set()
 
     def reached(self):
         """Returns the partitions whose end offset this consumer has reached."""
-        ends = self.stage.ends
-        return {p for p, offset in list(self.came_to.items()) if ends is not None and offset >= ends[p]}
+        ends = self.context.ends
+        return {p for p, offset in list(self.reached_offsets.items()) if ends is not None and offset >= ends[p]}
 
 
 class Last(Consumer):
     """Reads everything again, from the beginning to the end offsets."""
 
     def finished(self):
-        if self.reached() != set(range(self.stage.partitions)):
+        if self.reached() != set(range(self.context.partitions)):
             return False
         self.flush()
-        ends = {self.stage.name(p): end for p, end in enumerate(self.stage.ends)}
-        self.stage.book.write(self.name, "read-all", ends=ends)
+        ends = {self.context.name(p): end for p, end in enumerate(self.context.ends)}
+        self.context.history.write(self.name, "read-all", ends=ends)
         return True
 
 
 def program(_bootstrap, _unique):
-    stage = Stage()
-    asking = ck.Producer(stage.config())
-    stage.partitions = len(asking.list_topics(stage.topic, 30).topics[stage.topic].partitions)
-    producers = [Producer(stage, i, False) for i in range(2)]
-    producers += [Producer(stage, 2 + i, True) for i in range(stage.transactional)]
-    loose = Consumer(stage, "uncommitted", "read_uncommitted", wanders=True)
-    strict = Consumer(stage, "committed", "read_committed", wanders=True)
-    groups = [[Consumer(stage, f"{group}{i}", "read_committed", group) for i in range(2)] for group in GROUPS]
-    everyone = [*producers, loose, strict, *(member for group in groups for member in group)]
-    for worker in everyone:
+    context = Context()
+    metadata_client = ck.Producer(context.config())
+    context.partitions = len(metadata_client.list_topics(context.topic, 30).topics[context.topic].partitions)
+    producers = [Producer(context, i, False) for i in range(2)]
+    producers += [Producer(context, 2 + i, True) for i in range(context.transactional)]
+    read_uncommitted = Consumer(context, "uncommitted", "read_uncommitted", seeks=True)
+    read_committed = Consumer(context, "committed", "read_committed", seeks=True)
+    groups = [[Consumer(context, f"{group}{i}", "read_committed", group) for i in range(2)] for group in GROUPS]
+    all_workers = [*producers, read_uncommitted, read_committed, *(member for group in groups for member in group)]
+    for worker in all_workers:
         worker.start()
 
     def alive():
-        for worker in everyone:
+        for worker in all_workers:
             if worker.error:
                 raise worker.error
 
     polled, since = (0, 0), time.monotonic()
-    while not stage.stopped():
+    while not context.stopped():
         alive()
-        if loose.count > polled[0] and strict.count > polled[1]:
-            polled, since = (loose.count, strict.count), time.monotonic()
+        if read_uncommitted.count > polled[0] and read_committed.count > polled[1]:
+            polled, since = (read_uncommitted.count, read_committed.count), time.monotonic()
         if time.monotonic() - since > STALL_S:
             # A thread is stalled, so dump the stack traces.
             faulthandler.dump_traceback()
             since = time.monotonic()
-        print("ACKED", stage.acked, flush=True)
-        print("COMMITTED", stage.committed, flush=True)
-        print("POLLED", loose.count, strict.count, *(sum(member.count for member in group) for group in groups), flush=True)
+        print("ACKED", context.acked, flush=True)
+        print("COMMITTED", context.committed, flush=True)
+        print("POLLED", read_uncommitted.count, read_committed.count, *(sum(member.count for member in group) for group in groups), flush=True)
         time.sleep(0.1)
-    wait_for("the producers' end", lambda: alive() or not any(p.is_alive() for p in producers), PATIENCE)
+    wait_for("the producers' end", lambda: alive() or not any(p.is_alive() for p in producers), TIMEOUT_S)
     alive()
     print("QUIET", flush=True)
-    wait_for("the ends", lambda: os.path.exists(stage.ends_file), PATIENCE)
-    with open(stage.ends_file, encoding="ascii") as file:
-        stage.ends = [int(line) for line in file]
-    last = Last(stage, "last", "read_committed")
-    everyone.append(last)
+    wait_for("the ends", lambda: os.path.exists(context.ends_file), TIMEOUT_S)
+    with open(context.ends_file, encoding="ascii") as file:
+        context.ends = [int(line) for line in file]
+    last = Last(context, "last", "read_committed")
+    all_workers.append(last)
     last.start()
-    whole = set(range(stage.partitions))
-    for readers in [[loose], [strict], *groups]:
-        wait_for(f"every end, by {readers[0].name}", lambda r=readers: alive() or set().union(*(x.reached() for x in r)) == whole, PATIENCE)
-    wait_for("the last reader", lambda: alive() or not last.is_alive(), PATIENCE)
-    stage.done.set()
-    for worker in everyone:
+    whole = set(range(context.partitions))
+    for readers in [[read_uncommitted], [read_committed], *groups]:
+        wait_for(f"every end, by {readers[0].name}", lambda r=readers: alive() or set().union(*(x.reached() for x in r)) == whole, TIMEOUT_S)
+    wait_for("the last reader", lambda: alive() or not last.is_alive(), TIMEOUT_S)
+    context.done.set()
+    for worker in all_workers:
         worker.join(WAIT_S)
         check(not worker.is_alive(), "{} does not end", worker.name)
     alive()
-    stage.book.close()
-    return {"acked": stage.acked, "committed": stage.committed}
+    context.history.close()
+    return {"acked": context.acked, "committed": context.committed}
 
 
 main("confluent-history", program)

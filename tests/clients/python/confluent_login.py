@@ -23,12 +23,12 @@ def program(bootstrap, _unique):
 
 def librdkafka(bootstrap, mechanism, user, password):
     errors = []
-    login = {"bootstrap.servers": bootstrap, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": mechanism,
+    sasl_config = {"bootstrap.servers": bootstrap, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": mechanism,
              "sasl.username": user, "sasl.password": password, "error_cb": errors.append}
-    producer = ck.Producer(login)
+    producer = ck.Producer(sasl_config)
     producer.produce("t", value=mechanism.encode())
     check(producer.flush(30) == 0, "nothing is written with {}: {}", mechanism, errors)
-    consumer = ck.Consumer({**login, "group.id": mechanism, "auto.offset.reset": "earliest"})
+    consumer = ck.Consumer({**sasl_config, "group.id": mechanism, "auto.offset.reset": "earliest"})
     consumer.subscribe(["t"])
     values = []
 
@@ -42,17 +42,17 @@ def librdkafka(bootstrap, mechanism, user, password):
     consumer.close()
 
     errors.clear()
-    wrong = ck.Producer({**login, "sasl.password": "wrong"})
+    rejected = ck.Producer({**sasl_config, "sasl.password": "wrong"})
     deadline = time.monotonic() + 30
     while not any(error.code() == ck.KafkaError._AUTHENTICATION for error in errors):
         check(time.monotonic() < deadline, "a wrong password is not refused with {}: {}", mechanism, errors)
-        wrong.poll(0.1)
+        rejected.poll(0.1)
 
 
 def kafka_python(bootstrap, mechanism, user, password):
-    login = {"bootstrap_servers": bootstrap, "security_protocol": "SASL_PLAINTEXT", "sasl_mechanism": mechanism,
+    sasl_config = {"bootstrap_servers": bootstrap, "security_protocol": "SASL_PLAINTEXT", "sasl_mechanism": mechanism,
              "sasl_plain_username": user, "sasl_plain_password": password}
-    producer = kafka.KafkaProducer(**login)
+    producer = kafka.KafkaProducer(**sasl_config)
     producer.send("t", b"from kafka-python").get(30)
     producer.close()
 

@@ -27,24 +27,24 @@ def unsecured(subject):
 
 def program(bootstrap, _unique):
     given = sys.argv[2:]
-    login = {"bootstrap.servers": bootstrap, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER"}
+    sasl_config = {"bootstrap.servers": bootstrap, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER"}
     if given:
         own = {"oauth_cb": lambda _config: (given[0], time.time() + 3600)}
-        wrong = {"oauth_cb": lambda _config: (given[0][:-8] + "AAAAAAAA", time.time() + 3600)}
+        invalid_config = {"oauth_cb": lambda _config: (given[0][:-8] + "AAAAAAAA", time.time() + 3600)}
     else:
         own = {"enable.sasl.oauthbearer.unsecure.jwt": True, "sasl.oauthbearer.config": "principal=alice"}
-        wrong = {"oauth_cb": lambda _config: (unsecured(""), time.time() + 3600)}
+        invalid_config = {"oauth_cb": lambda _config: (unsecured(""), time.time() + 3600)}
     errors = []
-    producer = ck.Producer({**login, **own, "error_cb": errors.append})
+    producer = ck.Producer({**sasl_config, **own, "error_cb": errors.append})
     producer.produce("t", value=b"from librdkafka")
     check(producer.flush(30) == 0, "nothing is written: {}", errors)
 
     errors.clear()
-    refused = ck.Producer({**login, **wrong, "error_cb": errors.append})
+    rejected = ck.Producer({**sasl_config, **invalid_config, "error_cb": errors.append})
     deadline = time.monotonic() + 30
     while not any(error.code() == ck.KafkaError._AUTHENTICATION for error in errors):
         check(time.monotonic() < deadline, "a wrong token is not refused: {}", errors)
-        refused.poll(0.1)
+        rejected.poll(0.1)
 
     class Provider(AbstractTokenProvider):
         def token(self):

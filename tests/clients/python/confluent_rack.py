@@ -16,14 +16,14 @@ from common import check, main, wait_for
 
 def program(bootstrap, _unique):
     topic, stop = sys.argv[2], sys.argv[3]
-    patient = {"bootstrap.servers": bootstrap, "reconnect.backoff.max.ms": 200, "socket.timeout.ms": 5000,
+    failover_config = {"bootstrap.servers": bootstrap, "reconnect.backoff.max.ms": 200, "socket.timeout.ms": 5000,
                "topic.metadata.refresh.fast.interval.ms": 50}
     errors = []
-    producer = ck.Producer({**patient, "enable.idempotence": True, "linger.ms": 2})
+    producer = ck.Producer({**failover_config, "enable.idempotence": True, "linger.ms": 2})
     rack = {"client.rack": sys.argv[4]} if len(sys.argv) > 4 else {}
-    consumer = ck.Consumer({**patient, **rack, "group.id": "racks", "enable.auto.commit": False, "fetch.wait.max.ms": 50})
+    consumer = ck.Consumer({**failover_config, **rack, "group.id": "racks", "enable.auto.commit": False, "fetch.wait.max.ms": 50})
     consumer.assign([ck.TopicPartition(topic, 0, ck.OFFSET_BEGINNING)])
-    read, told = 0, 0.0
+    read, last_report = 0, 0.0
 
     def more():
         nonlocal read
@@ -44,8 +44,8 @@ def program(bootstrap, _unique):
         producer.poll(0)
         check(not errors, "{}", errors[:1])
         more()
-        if time.monotonic() - told > 0.05:
-            told = time.monotonic()
+        if time.monotonic() - last_report > 0.05:
+            last_report = time.monotonic()
             print(f"READ {read}", flush=True)
     check(producer.flush(90) == 0 and not errors, "the producer does not end: {}", errors[:1])
     wait_for("every record", lambda: more() == n)

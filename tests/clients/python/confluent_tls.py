@@ -14,15 +14,15 @@ from common import check, main, wait_for
 
 
 def program(bootstrap, _unique):
-    authority, certificate, key = sys.argv[2:]
+    ca_file, certificate, key = sys.argv[2:]
     errors = []
-    nobody = {"bootstrap.servers": bootstrap, "security.protocol": "SSL", "ssl.ca.location": authority,
+    anonymous = {"bootstrap.servers": bootstrap, "security.protocol": "SSL", "ssl.ca.location": ca_file,
               "error_cb": errors.append}
-    tls = {**nobody, "ssl.certificate.location": certificate, "ssl.key.location": key}
+    tls = {**anonymous, "ssl.certificate.location": certificate, "ssl.key.location": key}
     producer = ck.Producer(tls)
     producer.produce("t", value=b"from librdkafka")
     check(producer.flush(30) == 0, "nothing is written: {}", errors)
-    other = kafka.KafkaProducer(bootstrap_servers=bootstrap, security_protocol="SSL", ssl_cafile=authority,
+    other = kafka.KafkaProducer(bootstrap_servers=bootstrap, security_protocol="SSL", ssl_cafile=ca_file,
                                 ssl_certfile=certificate, ssl_keyfile=key)
     other.send("t", b"from kafka-python").get(30)
     other.close()
@@ -41,11 +41,11 @@ def program(bootstrap, _unique):
     consumer.close()
 
     errors.clear()
-    refused = ck.Producer(nobody)
+    rejected = ck.Producer(anonymous)
     deadline = time.monotonic() + 30
     while not errors:
         check(time.monotonic() < deadline, "nobody is refused without a certificate")
-        refused.poll(0.1)
+        rejected.poll(0.1)
     return {"records": len(values)}
 
 

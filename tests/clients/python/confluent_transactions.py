@@ -16,17 +16,17 @@ from common import WAIT_S, check, main
 from transactions import GROUP, Copier, Helper, Order, copy_exactly_once, within
 
 STUCK_S = 15
-PATIENT = {"reconnect.backoff.max.ms": 500, "socket.timeout.ms": 5000}
+FAILOVER_CONFIG = {"reconnect.backoff.max.ms": 500, "socket.timeout.ms": 5000}
 
 
 def transactional(bootstrap, transactional_id):
     producer = ck.Producer({"bootstrap.servers": bootstrap, "transactional.id": transactional_id, "linger.ms": 5,
-                            "transaction.timeout.ms": 30_000, "retry.backoff.ms": 50, **PATIENT})
-    insist(lambda: producer.init_transactions(30))
+                            "transaction.timeout.ms": 30_000, "retry.backoff.ms": 50, **FAILOVER_CONFIG})
+    retry(lambda: producer.init_transactions(30))
     return producer
 
 
-def insist(step):
+def retry(step):
     """Retries `step` for as long as librdkafka reports a retriable error."""
     end = time.monotonic() + WAIT_S
     while True:
@@ -44,7 +44,7 @@ class Worker(Copier):
         self.consumer = ck.Consumer({
             "bootstrap.servers": bootstrap, "group.id": GROUP, "auto.offset.reset": "earliest", "client.id": self.name,
             "enable.auto.commit": False, "heartbeat.interval.ms": 300, "session.timeout.ms": 10_000,
-            "isolation.level": "read_committed", "fetch.wait.max.ms": 100, **PATIENT,
+            "isolation.level": "read_committed", "fetch.wait.max.ms": 100, **FAILOVER_CONFIG,
         })
 
     def work(self):
@@ -61,7 +61,7 @@ class Worker(Copier):
                 producer = self.recovered(producer, failure)
                 committed = False
             except concurrent.futures.TimeoutError:
-                self.tell("its offsets are sent for ever")
+                self.log_error("its offsets are sent for ever")
                 self.aborted += 1
                 producer = self.replacement()
                 committed = False
@@ -83,24 +83,24 @@ class Worker(Copier):
         if deliberate != "before":
             offsets = [ck.TopicPartition(self.topic, p, offset) for p, offset in positions.items()]
             group = self.consumer.consumer_group_metadata()
-            within(STUCK_S, lambda: insist(lambda: producer.send_offsets_to_transaction(offsets, group, 30)))
+            within(STUCK_S, lambda: retry(lambda: producer.send_offsets_to_transaction(offsets, group, 30)))
         if deliberate:
-            insist(lambda: producer.abort_transaction(30))
+            retry(lambda: producer.abort_transaction(30))
             return False
-        insist(lambda: producer.commit_transaction(30))
+        retry(lambda: producer.commit_transaction(30))
         return True
 
     def recovered(self, producer, failure):
         """Aborts the failed transaction and returns the producer, or a new one after a fatal error,
         which the abort may raise.
         """
-        self.tell(failure.args[0])
+        self.log_error(failure.args[0])
         if not failure.args[0].fatal():
             try:
-                insist(lambda: producer.abort_transaction(30))
+                retry(lambda: producer.abort_transaction(30))
                 return producer
             except ck.KafkaException as error:
-                self.tell(f"abort: {error.args[0]}")
+                self.log_error(f"abort: {error.args[0]}")
                 if not error.args[0].fatal():
                     raise
         return self.replacement()
@@ -118,7 +118,7 @@ class Worker(Copier):
                 self.consumer.seek(ck.TopicPartition(found.topic, found.partition, offset))
             except ck.KafkaException as error:
                 # The partition was revoked in the meantime.
-                self.tell(f"seek: {error}")
+                self.log_error(f"seek: {error}")
 
     def committed(self, partitions):
         """Returns the committed offsets. Retries until a coordinator is available, as librdkafka
@@ -131,7 +131,7 @@ class Worker(Copier):
             except ck.KafkaException as failure:
                 if time.monotonic() > end:
                     raise
-                self.tell(failure.args[0])
+                self.log_error(failure.args[0])
                 time.sleep(0.05)
 
 
@@ -140,7 +140,7 @@ class Reader(Helper):
         super().__init__("reader")
         self.order = order
         self.consumer = ck.Consumer({"bootstrap.servers": bootstrap, "group.id": "reader", "isolation.level": "read_committed",
-                                     "enable.auto.commit": False, "fetch.wait.max.ms": 100, **PATIENT})
+                                     "enable.auto.commit": False, "fetch.wait.max.ms": 100, **FAILOVER_CONFIG})
         self.consumer.assign([ck.TopicPartition(copy, p, ck.OFFSET_BEGINNING) for p in range(order.partitions)])
 
     def work(self):
@@ -167,7 +167,7 @@ def zombie(bootstrap, copy):
     else:
         check(False, "the zombie's transaction was committed")
     new.begin_transaction()
-    insist(lambda: new.commit_transaction(30))
+    retry(lambda: new.commit_transaction(30))
 
 
 def program(bootstrap, _unique):
@@ -175,7 +175,7 @@ def program(bootstrap, _unique):
     copy = f"{topic}-copy"
     errors = []
     feeder = ck.Producer({"bootstrap.servers": bootstrap, "acks": "all", "enable.idempotence": True, "linger.ms": 5,
-                          "message.timeout.ms": 90_000, "retry.backoff.ms": 50, **PATIENT})
+                          "message.timeout.ms": 90_000, "retry.backoff.ms": 50, **FAILOVER_CONFIG})
     partitions = len(feeder.list_topics(topic, 30).topics[topic].partitions)
 
     def feed(numbers):

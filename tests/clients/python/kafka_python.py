@@ -15,8 +15,8 @@ from common import (
     Member,
     Records,
     check,
-    dance,
     main,
+    scale_group,
     settings,
     wait_for,
 )
@@ -35,8 +35,8 @@ def produce(bootstrap, topic, records, numbers, codec):
     ]
     producer.flush(WAIT_S)
     for n, future in zip(numbers, futures, strict=True):
-        answer = future.get(WAIT_S)
-        check(answer.offset >= 0, "record {}: {}", n, answer)
+        result = future.get(WAIT_S)
+        check(result.offset >= 0, "record {}: {}", n, result)
     producer.close()
 
 
@@ -109,14 +109,14 @@ def program(bootstrap, unique):
 
     def stable(_members):
         def four():
-            answer = admin.describe_groups([group])[group]
-            return answer if answer["group_state"] == "Stable" and len(answer["members"]) == 4 else None
+            result = admin.describe_groups([group])[group]
+            return result if result["group_state"] == "Stable" and len(result["members"]) == 4 else None
 
-        answer = wait_for("a stable group of four", four)
-        check(answer["protocol_data"] == "range", "{}", answer)
+        result = wait_for("a stable group of four", four)
+        check(result["protocol_data"] == "range", "{}", result)
 
     checker = Checker(records)
-    for member in dance(lambda i: Consumer(f"m{i}", checker, bootstrap, topic, group), checker, stable):
+    for member in scale_group(lambda i: Consumer(f"m{i}", checker, bootstrap, topic, group), checker, stable):
         member.leave()
     ends = dict(checker.next_offset)
 
@@ -180,8 +180,8 @@ def describe(admin, topic, group, ends):
     check(topic in admin.list_topics(), "topic not listed")
 
     def config(name):
-        answer = admin.describe_configs([ConfigResource("TOPIC", topic)], config_filter="all")
-        return answer["topic"][topic][name]["value"]
+        result = admin.describe_configs([ConfigResource("TOPIC", topic)], config_filter="all")
+        return result["topic"][topic][name]["value"]
 
     check(config("retention.ms") == "86400000", "{}", config("retention.ms"))
     admin.alter_configs([ConfigResource("TOPIC", topic, {"max.message.bytes": "2000000"})])

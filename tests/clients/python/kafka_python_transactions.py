@@ -23,7 +23,7 @@ from common import WAIT_S, check, main, wait_for
 from transactions import GROUP, Copier, Helper, Order, copy_exactly_once, within
 
 STEP_S = 8
-PATIENT = {"reconnect_backoff_max_ms": 500, "request_timeout_ms": 5000, "metrics_enabled": False}
+FAILOVER_CONFIG = {"reconnect_backoff_max_ms": 500, "request_timeout_ms": 5000, "metrics_enabled": False}
 
 
 def step(body):
@@ -42,7 +42,7 @@ def transactional(bootstrap, transactional_id):
     while True:
         producer = KafkaProducer(bootstrap_servers=bootstrap, transactional_id=transactional_id, linger_ms=5, acks="all",
                                  transaction_timeout_ms=30_000, retry_backoff_ms=50, delivery_timeout_ms=20_000,
-                                 max_block_ms=STEP_S * 1000, client_id=transactional_id, **PATIENT)
+                                 max_block_ms=STEP_S * 1000, client_id=transactional_id, **FAILOVER_CONFIG)
         try:
             producer.init_transactions()
             return producer
@@ -68,7 +68,7 @@ class Worker(Copier):
         self.consumer = KafkaConsumer(
             bootstrap_servers=self.bootstrap, group_id=GROUP, auto_offset_reset="earliest", client_id=self.name,
             enable_auto_commit=False, heartbeat_interval_ms=300, session_timeout_ms=10_000, max_poll_records=100,
-            isolation_level="read_committed", fetch_max_wait_ms=100, **PATIENT)
+            isolation_level="read_committed", fetch_max_wait_ms=100, **FAILOVER_CONFIG)
         self.consumer.subscribe([self.topic])
         # A leader that gets its topic's metadata late must rejoin, which 3.0.12 may lose (see
         # kafka_python.py).
@@ -82,7 +82,7 @@ class Worker(Copier):
             try:
                 committed = self.copy_batch(producer, batch)
             except KafkaError as error:
-                self.tell(f"{error!r}")
+                self.log_error(f"{error!r}")
                 self.aborted += 1
                 self.replaced += 1
                 discard(producer)
@@ -137,7 +137,7 @@ class Reader(Helper):
 
     def work(self):
         consumer = KafkaConsumer(bootstrap_servers=self.bootstrap, isolation_level="read_committed", enable_auto_commit=False,
-                                 auto_offset_reset="earliest", fetch_max_wait_ms=100, client_id=self.name, **PATIENT)
+                                 auto_offset_reset="earliest", fetch_max_wait_ms=100, client_id=self.name, **FAILOVER_CONFIG)
         consumer.assign([TopicPartition(self.copy, p) for p in range(self.order.partitions)])
         while not self.leaving.is_set():
             for tp, messages in consumer.poll(timeout_ms=100).items():
@@ -167,7 +167,7 @@ def program(bootstrap, _unique):
     topic = sys.argv[2]
     copy = f"{topic}-copy"
     feeder = KafkaProducer(bootstrap_servers=bootstrap, acks="all", enable_idempotence=True, linger_ms=5, retry_backoff_ms=50,
-                           delivery_timeout_ms=90_000, max_block_ms=60_000, **PATIENT)
+                           delivery_timeout_ms=90_000, max_block_ms=60_000, **FAILOVER_CONFIG)
     partitions = len(feeder.partitions_for(topic))
     errors = []
 

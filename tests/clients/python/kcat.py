@@ -22,8 +22,8 @@ from common import (
     Member,
     Records,
     check,
-    dance,
     main,
+    scale_group,
     settings,
     wait_for,
 )
@@ -139,7 +139,7 @@ def program(bootstrap, unique):
     half = records.total // 2
     produce_between(0, half)
     checker = Checker(records, in_order=False)
-    members = dance(lambda i: Consumer(f"m{i}", checker, times, bootstrap, topic, group), checker,
+    members = scale_group(lambda i: Consumer(f"m{i}", checker, times, bootstrap, topic, group), checker,
                     shrunk=lambda: produce_between(half, records.total))
     for member in members:
         member.leave()

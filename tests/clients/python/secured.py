@@ -33,13 +33,13 @@ def program(_bootstrap, _unique):
     consumer.subscribe(["t"])
     read = []
 
-    def is_all_there():
+    def has_all_records():
         message = consumer.poll(0.1)
         if message is not None and not message.error():
             read.append(message.value())
         return read == values
 
-    wait_for("the records", is_all_there)
+    wait_for("the records", has_all_records)
     consumer.close()
     return {"records": len(read)}
 

@@ -69,7 +69,7 @@ class Copier(Helper):
         self.deliberately += 1
         return "after" if self.deliberately % 2 else "before"
 
-    def tell(self, what):
+    def log_error(self, what):
         print(f"{self.name}: {what}", file=sys.stderr)
 
 
@@ -101,15 +101,15 @@ def copy_exactly_once(feed, end, workers, reader, order, zombie):
                 raise thread.error
         return True
 
-    n, told, stop = 0, 0.0, sys.argv[3]
+    n, last_report, stop = 0, 0.0, sys.argv[3]
     while not os.path.exists(stop):
         if n - order.count < 3000:
             feed(range(n, n + 30))
             n += 30
         time.sleep(0.01)
         healthy()
-        if time.monotonic() - told > 0.05:
-            told = time.monotonic()
+        if time.monotonic() - last_report > 0.05:
+            last_report = time.monotonic()
             print(f"ACKED {order.count}", flush=True)
     end()
     wait_for("every copy", lambda: healthy() and order.count == n)

@@ -92,21 +92,21 @@ func Number(record Record) int {
 
 // Checker checks that every record arrives exactly once, byte for byte, in key order and without offset gaps.
 type Checker struct {
-	records   *Records
-	First     int
-	Expected  int
-	mutex     sync.Mutex
-	seen      map[int]bool
-	Next      map[int32]int64
-	lastOfKey map[string]int
-	homeOfKey map[string]int32
-	where     map[int32]map[int64]int
+	records        *Records
+	First          int
+	Expected       int
+	mutex          sync.Mutex
+	seen           map[int]bool
+	Next           map[int32]int64
+	lastOfKey      map[string]int
+	partitionOfKey map[string]int32
+	where          map[int32]map[int64]int
 }
 
 func (r *Records) NewChecker(first, last int) *Checker {
 	return &Checker{
 		records: r, First: first, Expected: last - first, seen: map[int]bool{}, Next: map[int32]int64{},
-		lastOfKey: map[string]int{}, homeOfKey: map[string]int32{}, where: map[int32]map[int64]int{},
+		lastOfKey: map[string]int{}, partitionOfKey: map[string]int32{}, where: map[int32]map[int64]int{},
 	}
 }
 
@@ -133,9 +133,9 @@ func (c *Checker) Accept(record Record) {
 	key := string(record.Key)
 	if last, known := c.lastOfKey[key]; known {
 		Check(last < n, "key %s: %d after %d", key, n, last)
-		Check(c.homeOfKey[key] == record.Partition, "key %s in two partitions", key)
+		Check(c.partitionOfKey[key] == record.Partition, "key %s in two partitions", key)
 	}
-	c.lastOfKey[key], c.homeOfKey[key] = n, record.Partition
+	c.lastOfKey[key], c.partitionOfKey[key] = n, record.Partition
 	if c.where[record.Partition] == nil {
 		c.where[record.Partition] = map[int64]int{}
 	}
@@ -169,8 +169,8 @@ type Member interface {
 	Leave()
 }
 
-// Dance grows a group from three members to four, then shrinks it to two, while records are consumed.
-func Dance(start func(i int) Member, checker *Checker, stable func()) {
+// ScaleGroup grows a group from three members to four, then shrinks it to two, while records are consumed.
+func ScaleGroup(start func(i int) Member, checker *Checker, stable func()) {
 	members := []Member{start(0), start(1), start(2)}
 	settled := func(sizes ...int) func() bool {
 		return func() bool {

@@ -20,11 +20,11 @@ func run(bootstrap, _ string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), 60*time.Second)
 	defer cancel()
 	for _, mechanism := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} {
-		login := token.AsSha256Mechanism()
+		saslMechanism := token.AsSha256Mechanism()
 		if mechanism == "SCRAM-SHA-512" {
-			login = token.AsSha512Mechanism()
+			saslMechanism = token.AsSha512Mechanism()
 		}
-		client, err := kgo.NewClient(kgo.SeedBrokers(Seeds(bootstrap)...), kgo.SASL(login), kgo.ConsumeTopics("t"))
+		client, err := kgo.NewClient(kgo.SeedBrokers(Seeds(bootstrap)...), kgo.SASL(saslMechanism), kgo.ConsumeTopics("t"))
 		Must(err, "client")
 		Must(client.ProduceSync(ctx, &kgo.Record{Topic: "t", Value: []byte(mechanism)}).FirstErr(), mechanism)
 		for found := false; !found; {

@@ -66,7 +66,7 @@ func run(bootstrap, _ string) string {
 	go read(bootstrap, copies, partitions)
 
 	n := 0
-	for told := time.Now(); ; time.Sleep(10 * time.Millisecond) {
+	for lastReport := time.Now(); ; time.Sleep(10 * time.Millisecond) {
 		if _, err := os.Stat(stop); err == nil {
 			break
 		}
@@ -77,8 +77,8 @@ func run(bootstrap, _ string) string {
 				n++
 			}
 		}
-		if time.Since(told) > 50*time.Millisecond {
-			told = time.Now()
+		if time.Since(lastReport) > 50*time.Millisecond {
+			lastReport = time.Now()
 			fmt.Printf("ACKED %d\n", seen.Load())
 		}
 	}

@@ -33,12 +33,12 @@ func limit() context.Context {
 }
 
 func newClient(options ...kgo.Opt) *kgo.Client {
-	login := ReadLogin()
-	if login.User != "" {
-		options = append(options, kgo.SASL(scram.Auth{User: login.User, Pass: login.Password}.AsSha512Mechanism()))
+	security := ReadSecurityConfig()
+	if security.User != "" {
+		options = append(options, kgo.SASL(scram.Auth{User: security.User, Pass: security.Password}.AsSha512Mechanism()))
 	}
-	if login.TLS != nil {
-		options = append(options, kgo.DialTLSConfig(login.TLS))
+	if security.TLS != nil {
+		options = append(options, kgo.DialTLSConfig(security.TLS))
 	}
 	client, err := kgo.NewClient(options...)
 	Must(err, "client")
@@ -161,7 +161,7 @@ func run(bootstrap, topic string) string {
 	}
 
 	checker := records.NewChecker(0, records.Total)
-	Dance(func(i int) Member { return start(i, bootstrap, topic, group, checker) }, checker, func() {
+	ScaleGroup(func(i int) Member { return start(i, bootstrap, topic, group, checker) }, checker, func() {
 		Await("a stable group of four", func() bool {
 			described, err := admin.DescribeGroups(limit(), group)
 			Must(err, "describe group")
@@ -194,9 +194,9 @@ func create(admin *kadm.Client, topic string) {
 	Check(len(metadata.Brokers) == 3 && metadata.Cluster != "", "cluster: %v", metadata)
 	retention := "86400000"
 	config := map[string]*string{"retention.ms": &retention}
-	made, err := admin.CreateTopic(limit(), Partitions, Replicas, config, topic)
+	created, err := admin.CreateTopic(limit(), Partitions, Replicas, config, topic)
 	Must(err, "create topic")
-	Check(made.NumPartitions == Partitions && made.ReplicationFactor == Replicas, "created %+v", made)
+	Check(created.NumPartitions == Partitions && created.ReplicationFactor == Replicas, "created %+v", created)
 	_, err = admin.CreateTopic(limit(), 1, 1, nil, topic)
 	Check(errors.Is(err, kerr.TopicAlreadyExists), "created twice: %v", err)
 	Await("in-sync replicas", func() bool {

@@ -34,15 +34,15 @@ func config() *sarama.Config {
 	config.Version = sarama.V4_3_0_0
 	config.ClientID = "sarama"
 	config.Metadata.Retry.Backoff = 50 * time.Millisecond
-	login := ReadLogin()
-	if login.User != "" {
+	security := ReadSecurityConfig()
+	if security.User != "" {
 		config.Net.SASL.Enable = true
 		config.Net.SASL.Mechanism = sarama.SASLTypeSCRAMSHA512
 		config.Net.SASL.SCRAMClientGeneratorFunc = newConversation
-		config.Net.SASL.User, config.Net.SASL.Password = login.User, login.Password
+		config.Net.SASL.User, config.Net.SASL.Password = security.User, security.Password
 	}
-	if login.TLS != nil {
-		config.Net.TLS.Enable, config.Net.TLS.Config = true, login.TLS
+	if security.TLS != nil {
+		config.Net.TLS.Enable, config.Net.TLS.Config = true, security.TLS
 	}
 	return config
 }
@@ -172,7 +172,7 @@ func run(bootstrap, topic string) string {
 	}
 
 	checker := records.NewChecker(0, records.Total)
-	Dance(func(i int) Member { return start(i, bootstrap, topic, group, checker) }, checker, func() {
+	ScaleGroup(func(i int) Member { return start(i, bootstrap, topic, group, checker) }, checker, func() {
 		Await("a stable group of four", func() bool {
 			described, err := admin.DescribeConsumerGroups([]string{group})
 			Must(err, "describe group")
@@ -220,11 +220,11 @@ func create(admin sarama.ClusterAdmin, topic string) {
 }
 
 func committed(admin sarama.ClusterAdmin, group, topic string, ends map[int32]int64) {
-	answer, err := admin.ListConsumerGroupOffsets(group, nil)
+	response, err := admin.ListConsumerGroupOffsets(group, nil)
 	Must(err, "list group offsets")
-	Check(len(answer.Blocks[topic]) == len(ends), "committed %v", answer.Blocks)
+	Check(len(response.Blocks[topic]) == len(ends), "committed %v", response.Blocks)
 	for p, end := range ends {
-		Check(answer.Blocks[topic][p].Offset == end, "committed %d of partition %d, not %d", answer.Blocks[topic][p].Offset, p, end)
+		Check(response.Blocks[topic][p].Offset == end, "committed %d of partition %d, not %d", response.Blocks[topic][p].Offset, p, end)
 	}
 }
 
@@ -294,9 +294,9 @@ func describe(admin sarama.ClusterAdmin, topic, group string) {
 	Must(err, "log dirs")
 	Check(len(dirs) == 3, "log dirs: %v", dirs)
 	Must(admin.DeleteConsumerGroupOffset(group, topic, 1), "delete group offset")
-	answer, err := admin.ListConsumerGroupOffsets(group, map[string][]int32{topic: {1}})
+	response, err := admin.ListConsumerGroupOffsets(group, map[string][]int32{topic: {1}})
 	Must(err, "list group offsets")
-	Check(answer.Blocks[topic][1].Offset == -1, "the deleted offset: %d", answer.Blocks[topic][1].Offset)
+	Check(response.Blocks[topic][1].Offset == -1, "the deleted offset: %d", response.Blocks[topic][1].Offset)
 	Must(admin.DeleteRecords(topic, map[int32]int64{1: 100}), "delete records")
 	Must(admin.CreatePartitions(topic, Partitions+1, nil, false), "create partitions")
 	Await("a seventh partition", func() bool {

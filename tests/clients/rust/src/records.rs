@@ -120,10 +120,10 @@ impl Checker {
         let next = *self.next.get(&partition).unwrap_or(&offset);
         check!(offset == next, "partition {partition}: offset {offset}, not {next}");
         self.next.insert(partition, offset + 1);
-        if let Some((before, home)) = self.last_of_key.insert(key, (n, partition)) {
+        if let Some((before, key_partition)) = self.last_of_key.insert(key, (n, partition)) {
             check!(
-                before < n && home == partition,
-                "record {n} in {partition} after {before} in {home}, of one key"
+                before < n && key_partition == partition,
+                "record {n} in {partition} after {before} in {key_partition}, of one key"
             );
         }
         self.place.insert((partition, offset), n);

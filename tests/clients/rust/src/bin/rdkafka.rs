@@ -183,7 +183,7 @@ fn watch(members: &mut Vec<Member>) -> Outcome {
 }
 
 /// Grows the group from three members to four, then shrinks it to two, while records are consumed.
-fn dance(group: &Group) -> Outcome {
+fn scale_group(group: &Group) -> Outcome {
     let mut members = vec![group.start("m0")?, group.start("m1")?, group.start("m2")?];
     let expected = group.checker.lock().unwrap().expected;
     let settled = |members: &mut Vec<Member>, sizes: &[usize]| -> Outcome {
@@ -240,7 +240,7 @@ fn run(bootstrap: &str, unique: &str) -> Outcome<String> {
         records: Arc::new(Records { codecs: records.codecs.clone(), ..records }),
         checker,
     };
-    dance(&group)?;
+    scale_group(&group)?;
     let ends = group.checker.lock().unwrap().next.clone();
     committed(&group, &ends)?;
 

@@ -21,7 +21,7 @@ const PASSWORD: &str = "7wq0Zr3xLk9uVb5n";
 /// The separator between the client's two SASL messages.
 const NEXT: u8 = 0xff;
 /// The number of authentication attempts after which the cluster is recreated.
-const LOGINS: u64 = 100_000;
+const MAX_ATTEMPTS: u64 = 100_000;
 
 /// A cluster with SASL credentials for the user alice.
 struct Fixture {
@@ -50,7 +50,7 @@ impl Fixture {
         for node in [NodeId(WorldSettings::FIRST_CONTROLLER), BROKER] {
             fixture.input(Input::Command(Command::Start(node)));
         }
-        fixture.pass(|world| world.is_ready());
+        fixture.advance_until(|world| world.is_ready());
         let alice = ScramCredentialUpsertion::default()
             .with_name("alice".into())
             .with_mechanism(1)
@@ -59,13 +59,13 @@ impl Fixture {
             .with_salted_password(PASSWORD.as_bytes().to_vec().into());
         let request = AlterUserScramCredentialsRequest::default().with_upsertions(vec![alice]);
         let connection = fixture.connect(None);
-        fixture.ask(
+        fixture.send(
             connection,
             ApiKey::AlterUserScramCredentials,
             0,
             Request::AlterUserScramCredentials(request),
         );
-        fixture.pass(|world| world.is_user_known("alice"));
+        fixture.advance_until(|world| world.is_user_known("alice"));
         fixture.input(Input::Disconnect { connection });
         fixture
     }
@@ -77,8 +77,8 @@ impl Fixture {
     }
 
     /// Advances time until the condition is true.
-    fn pass(&mut self, is_so: impl Fn(&World) -> bool) {
-        while !is_so(&self.world) {
+    fn advance_until(&mut self, condition: impl Fn(&World) -> bool) {
+        while !condition(&self.world) {
             self.now = self.world.next_deadline().expect("a timer is pending");
             self.input(Input::Tick);
         }
@@ -91,7 +91,7 @@ impl Fixture {
         connection
     }
 
-    fn ask(
+    fn send(
         &mut self,
         connection: ConnectionId,
         api_key: ApiKey,
@@ -110,15 +110,15 @@ impl Fixture {
     }
 
     /// Sends a SASL token. Returns the broker's challenge, or `None` on an error.
-    fn say(&mut self, connection: ConnectionId, token: &[u8]) -> Option<Vec<u8>> {
+    fn authenticate(&mut self, connection: ConnectionId, token: &[u8]) -> Option<Vec<u8>> {
         let request = SaslAuthenticateRequest::default().with_auth_bytes(token.to_vec().into());
-        let out = self.ask(connection, ApiKey::SaslAuthenticate, 2, Request::SaslAuthenticate(request));
-        let Some(Output::Response { response: Response::Other(answer), .. }) = out.first() else {
+        let out = self.send(connection, ApiKey::SaslAuthenticate, 2, Request::SaslAuthenticate(request));
+        let Some(Output::Response { response: Response::Other(response), .. }) = out.first() else {
             return None;
         };
-        match &**answer {
-            ResponseKind::SaslAuthenticate(answer) if answer.error_code == 0 => {
-                Some(answer.auth_bytes.to_vec())
+        match &**response {
+            ResponseKind::SaslAuthenticate(response) if response.error_code == 0 => {
+                Some(response.auth_bytes.to_vec())
             }
             _ => None,
         }
@@ -138,24 +138,24 @@ fuzz_target!(|data: &[u8]| {
     }
     let Some((first, token)) = data.split_first() else { return };
     FIXTURE.with_borrow_mut(|fixture| {
-        if fixture.connections > LOGINS {
+        if fixture.connections > MAX_ATTEMPTS {
             *fixture = Fixture::new();
         }
         let connection = fixture.connect(Some("DOOR".into()));
         let mechanism = if first % 2 == 0 { "PLAIN" } else { "SCRAM-SHA-256" };
         let request = SaslHandshakeRequest::default().with_mechanism(mechanism.into());
-        fixture.ask(connection, ApiKey::SaslHandshake, 1, Request::SaslHandshake(request));
+        fixture.send(connection, ApiKey::SaslHandshake, 1, Request::SaslHandshake(request));
         let mut messages = token.splitn(2, |byte| *byte == NEXT);
-        let challenge = fixture.say(connection, messages.next().unwrap_or_default());
+        let challenge = fixture.authenticate(connection, messages.next().unwrap_or_default());
         if let (Some(challenge), Some(last)) = (challenge, messages.next()) {
             // An unauthenticated client knows only the nonce.
             let nonce = challenge.split(|byte| *byte == b',').next().unwrap_or_default();
-            fixture.say(connection, &[b"c=biws,", nonce, last].concat());
+            fixture.authenticate(connection, &[b"c=biws,", nonce, last].concat());
         }
         // There is no other connection.
         let is_open = fixture.world.connections() > 0;
-        let is_in = is_open && fixture.world.login_stage(connection) == SaslState::Over;
-        assert!(!is_in, "authenticated without the password");
+        let is_authenticated = is_open && fixture.world.login_stage(connection) == SaslState::Over;
+        assert!(!is_authenticated, "authenticated without the password");
         fixture.input(Input::Disconnect { connection });
     });
 });

@@ -19,42 +19,42 @@ const fn known(suite: &'static str, label: &'static str, reason: &'static str) -
 
 const NO_SIZE: &str = "a log directory in memory has no size";
 
-const NO_GROUP: &str = "a commit of which nothing is accepted leaves no group behind; in Kafka it does";
+const NO_GROUP: &str = "a fully rejected commit creates no group; in Kafka it does";
 
-const NAMED_TWICE: &str = "a group that is named twice is answered once";
+const NAMED_TWICE: &str = "a group that is requested twice is returned once";
 
-const NEGATIVE_SIZE: &str = "klamm takes a negative size for none; in Kafka an exception escapes";
+const NEGATIVE_SIZE: &str = "klamm treats a negative size as 0; Kafka throws an exception";
 
-const NO_SHARD: &str = "no part of Kafka's cache holds such a session id, and an exception escapes";
+const NO_SHARD: &str = "no shard of Kafka's cache covers this session id, so it throws an exception";
 
-const REGEX: &str = "what is wrong with a regular expression is told in the words of another library";
+const REGEX: &str = "the error message comes from a different regular expression library";
 
 /// All known differences. An entry that no longer differs fails the comparison, which keeps the
 /// list current.
 pub const KNOWN: &[KnownDifference] = &[
     known("cluster", "the log directory's partitions", NO_SIZE),
-    known("cluster", "partitions of no topic", NO_SIZE),
+    known("cluster", "partitions of an unknown topic", NO_SIZE),
     known("cluster", "no partitions", NO_SIZE),
     known("cluster", "every partition", NO_SIZE),
     known(
         "metadata",
         "partitions: an invalid name",
-        "klamm says what is wrong; in Kafka an exception escapes",
+        "klamm returns a specific error; Kafka throws an exception",
     ),
     known("configs", "broker loggers", "klamm's brokers have no loggers of their own"),
     known(
         "configs",
         "validate: an unknown operation",
-        "klamm says what is wrong; in Kafka an exception escapes",
+        "klamm returns a specific error; Kafka throws an exception",
     ),
     known(
         "configs",
-        "validate brokers: a key of one broker only, everywhere",
-        "listeners follow from the cluster's shape and cannot be set",
+        "validate brokers: a per-broker key, cluster-wide",
+        "listeners are derived from the cluster's topology and cannot be set",
     ),
-    known("produce", "no records (null)", "Kafka never answers"),
-    known("consumer_groups", "enter: a regular expression that is none", REGEX),
-    known("consumer_groups", "beat: a regular expression that is none", REGEX),
+    known("produce", "no records (null)", "Kafka never responds"),
+    known("consumer_groups", "join: an invalid regular expression", REGEX),
+    known("consumer_groups", "heartbeat: an invalid regular expression", REGEX),
     known("consumer_groups", "described twice", NAMED_TWICE),
     known("share_groups", "described twice", NAMED_TWICE),
     known("share_records", "fetch: a negative number of bytes", NEGATIVE_SIZE),
@@ -63,13 +63,13 @@ pub const KNOWN: &[KnownDifference] = &[
     known("extremes", "fetch: epoch 1 of session -2147483648", NO_SHARD),
     known("extremes", "fetch: epoch 2147483647 of session 2147483647", NO_SHARD),
     known("transaction_offsets", "commit: an unknown member", NO_GROUP),
-    known("transaction_offsets", "commit: an instance id that is unknown", NO_GROUP),
+    known("transaction_offsets", "commit: an unknown instance id", NO_GROUP),
     known("transaction_offsets", "commit: a generation without a member", NO_GROUP),
     known("offsets", "fetch: several groups", NAMED_TWICE),
     known(
         "streams_groups",
         "described with a member",
-        "Kafka tells how many partitions an internal topic has only after the group's next change",
+        "Kafka reports an internal topic's partition count only after the group's next change",
     ),
 ];
 

@@ -42,9 +42,12 @@ fn acl(pattern: i8, name: &str) -> AclCreation {
 fn create(s: &mut Session) -> anyhow::Result<()> {
     let create = |acls: Vec<AclCreation>| CreateAclsRequest::default().with_creations(acls);
     let one = || acl(LITERAL, "acls-one");
-    s.all("create none", |_| create(vec![]))?;
-    s.all("create one, again and twice", |_| create(vec![one(), one()]))?;
-    s.newest("create what means others", create(vec![acl(PREFIXED, "acls-"), acl(LITERAL, "*")]))?;
+    s.all("create an empty list", |_| create(vec![]))?;
+    s.all("create duplicates", |_| create(vec![one(), one()]))?;
+    s.newest(
+        "create prefixed and wildcard patterns",
+        create(vec![acl(PREFIXED, "acls-"), acl(LITERAL, "*")]),
+    )?;
     let invalid = vec![
         one().with_resource_name(text("")),
         one().with_resource_type(CLUSTER),
@@ -58,12 +61,12 @@ fn create(s: &mut Session) -> anyhow::Result<()> {
         one().with_host(text("10.0.0.0/8")),
         one().with_host(text("no address")).with_resource_name(text("acls-host")),
     ];
-    s.all("create what is wrong", |_| create(invalid.clone()))?;
-    s.newest("create for any type of resource", create(vec![one(), one().with_resource_type(ANY)]))?;
-    s.newest("create for any pattern", create(vec![one().with_resource_pattern_type(ANY)]))?;
-    s.newest("create for what a name matches", create(vec![one().with_resource_pattern_type(MATCH)]))?;
-    s.newest("create for any operation", create(vec![one().with_operation(ANY)]))?;
-    s.newest("create any permission", create(vec![one().with_permission_type(ANY)]))?;
+    s.all("create invalid ACLs", |_| create(invalid.clone()))?;
+    s.newest("create with resource type ANY", create(vec![one(), one().with_resource_type(ANY)]))?;
+    s.newest("create with pattern type ANY", create(vec![one().with_resource_pattern_type(ANY)]))?;
+    s.newest("create with pattern type MATCH", create(vec![one().with_resource_pattern_type(MATCH)]))?;
+    s.newest("create with operation ANY", create(vec![one().with_operation(ANY)]))?;
+    s.newest("create with permission type ANY", create(vec![one().with_permission_type(ANY)]))?;
     s.newest("create an unknown operation", create(vec![one().with_operation(0)]))?;
     Ok(())
 }
@@ -87,15 +90,18 @@ fn describe(s: &mut Session) -> anyhow::Result<()> {
                 .sort_by_key(|resource| (resource.pattern_type, resource.resource_name.clone()));
         })
     };
-    record("describe those of topics", named(ANY, None))?;
-    record("describe those of a name", named(ANY, Some("acls-one")))?;
-    record("describe those that a name matches", named(MATCH, Some("acls-one")))?;
-    record("describe the patterns that begin names", named(PREFIXED, None))?;
-    record("describe those of a literal name", named(LITERAL, Some("acls-")))?;
-    record("describe nobody's", named(ANY, None).with_principal_filter(Some(text("User:v"))))?;
-    record("describe those of a host", named(ANY, None).with_host_filter(Some(text("no address"))))?;
-    record("describe those of an operation", named(ANY, None).with_operation(4))?;
-    record("describe those of no type of resource", named(ANY, None).with_resource_type_filter(77))?;
+    record("describe by resource type TOPIC", named(ANY, None))?;
+    record("describe by resource name", named(ANY, Some("acls-one")))?;
+    record("describe with pattern type MATCH", named(MATCH, Some("acls-one")))?;
+    record("describe with pattern type PREFIXED", named(PREFIXED, None))?;
+    record("describe with pattern type LITERAL", named(LITERAL, Some("acls-")))?;
+    record(
+        "describe by a principal without ACLs",
+        named(ANY, None).with_principal_filter(Some(text("User:v"))),
+    )?;
+    record("describe by host", named(ANY, None).with_host_filter(Some(text("no address"))))?;
+    record("describe by operation", named(ANY, None).with_operation(4))?;
+    record("describe by an invalid resource type", named(ANY, None).with_resource_type_filter(77))?;
     s.all("describe one", |_| named(LITERAL, Some("acls-one")))?;
     Ok(())
 }
@@ -112,17 +118,17 @@ fn delete(s: &mut Session) -> anyhow::Result<()> {
             .with_permission_type(ANY)
     };
     let delete = |filters: Vec<DeleteAclsFilter>| DeleteAclsRequest::default().with_filters(filters);
-    s.all("delete by none", |_| delete(vec![]))?;
-    s.all("delete what is not there", |_| delete(vec![named(ANY, "acls-two")]))?;
-    s.all("delete by what is no filter", |_| {
+    s.all("delete with no filters", |_| delete(vec![]))?;
+    s.all("delete a nonexistent ACL", |_| delete(vec![named(ANY, "acls-two")]))?;
+    s.all("delete with an invalid filter", |_| {
         let unknown = named(ANY, "acls-one").with_operation(77);
         delete(vec![named(77, "acls-one"), unknown, named(ANY, "acls-one").with_resource_type_filter(77)])
     })?;
     s.newest("delete by an unknown operation", delete(vec![named(ANY, "acls-one").with_operation(0)]))?;
     s.newest("delete one twice", delete(vec![named(LITERAL, "acls-one"), named(ANY, "acls-one")]))?;
-    s.newest("delete what begins a name", delete(vec![named(PREFIXED, "acls-")]))?;
+    s.newest("delete a prefixed ACL", delete(vec![named(PREFIXED, "acls-")]))?;
     s.newest(
-        "delete what is gone",
+        "delete an already deleted ACL",
         delete(vec![named(MATCH, "acls-two").with_host_filter(Some(text("h")))]),
     )?;
     Ok(())

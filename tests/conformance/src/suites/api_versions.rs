@@ -26,7 +26,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         response.supported_features.clear();
         response.finalized_features.clear();
         response.finalized_features_epoch = 0;
-        s.note(&format!("what klamm serves, v{version}"), &response);
+        s.note(&format!("the APIs that klamm supports, v{version}"), &response);
     }
     for (name, version) in [("", "1"), ("a", ""), ("-a", "1"), ("a", "1-"), ("a b", "1"), ("a.b-c", "1.0-x")]
     {
@@ -46,7 +46,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.raw("an unknown request", 999, 0, 1, &[])?;
     s.raw("a negative version", 3, -1, 1, &[])?;
     s.raw("Produce 2", 0, 2, 1, &[0, 1, 0, 0, 0, 9, 0, 0, 0, 0])?;
-    s.raw("a body that is cut off", 3, 9, 2, &[])?;
+    s.raw("a truncated body", 3, 9, 2, &[])?;
     s.raw("a string longer than the body", 3, 1, 1, &[0, 0, 0, 1, 0, 9, b'a'])?;
     s.raw("a null topic name", 3, 1, 1, &[0, 0, 0, 1, 0xff, 0xff])?;
     Ok(())

@@ -64,10 +64,10 @@ fn no_subscriptions(s: &mut Session) -> anyhow::Result<()> {
         response.subscription_id = 0
     })?;
     s.at("no subscription", 0, get(100))?;
-    s.at("no subscription: asked again at once", 0, get(100))?;
+    s.at("no subscription: requested again immediately", 0, get(100))?;
     s.at("a reserved id", 0, get(1))?;
     let push = prepare_push(s, 101)?;
-    s.at("push: nothing that anybody asked for", 0, push)?;
+    s.at("push: unrequested metrics", 0, push)?;
     Ok(())
 }
 
@@ -77,7 +77,7 @@ fn configured(s: &mut Session) -> anyhow::Result<()> {
         ("an unknown key", &[(SET, "interval", Some("1000"))]),
         ("an unknown key deleted", &[(DELETE, "interval", None)]),
         ("no value", &[(SET, "metrics", None)]),
-        ("an interval that is no number", &[(SET, "interval.ms", Some("soon"))]),
+        ("a non-numeric interval", &[(SET, "interval.ms", Some("soon"))]),
         ("an empty interval", &[(SET, "interval.ms", Some(""))]),
         ("an interval that is too short", &[(SET, "interval.ms", Some("99"))]),
         ("the shortest interval", &[(SET, "interval.ms", Some("100"))]),
@@ -88,21 +88,21 @@ fn configured(s: &mut Session) -> anyhow::Result<()> {
         ("metrics without a name", &[(SET, "metrics", Some("a,,b"))]),
         ("metrics with spaces", &[(SET, "metrics", Some(" a , b "))]),
         ("append", &[(APPEND, "metrics", Some("a"))]),
-        ("match nobody", &[(SET, "match", Some(""))]),
+        ("match an empty string", &[(SET, "match", Some(""))]),
         ("match without a pattern", &[(SET, "match", Some("client_id"))]),
         ("match an empty pattern", &[(SET, "match", Some("client_id="))]),
-        ("match nothing", &[(SET, "match", Some("="))]),
+        ("match an empty name and pattern", &[(SET, "match", Some("="))]),
         ("match without a name", &[(SET, "match", Some("=a"))]),
-        ("match two signs", &[(SET, "match", Some("client_id=a=b"))]),
-        ("match two signs at the end", &[(SET, "match", Some("client_id=a=="))]),
-        ("match two signs between", &[(SET, "match", Some("client_id==a"))]),
+        ("match two equals signs", &[(SET, "match", Some("client_id=a=b"))]),
+        ("match two equals signs at the end", &[(SET, "match", Some("client_id=a=="))]),
+        ("match two equals signs in the middle", &[(SET, "match", Some("client_id==a"))]),
         ("match an unknown name", &[(SET, "match", Some("color=red"))]),
-        ("match a name in capitals", &[(SET, "match", Some("CLIENT_ID=a"))]),
+        ("match an uppercase name", &[(SET, "match", Some("CLIENT_ID=a"))]),
         ("match with spaces", &[(SET, "match", Some(" client_id = a , client_software_name = b "))]),
-        ("match what is no pattern", &[(SET, "match", Some("client_id=("))]),
+        ("match an invalid pattern", &[(SET, "match", Some("client_id=("))]),
         ("match a name twice", &[(SET, "match", Some("client_id=a,client_id=b"))]),
         ("match a pair twice", &[(SET, "match", Some("client_id=a,client_id=a"))]),
-        ("two mistakes", &[(SET, "interval.ms", Some("1")), (SET, "match", Some("a"))]),
+        ("two errors", &[(SET, "interval.ms", Some("1")), (SET, "match", Some("a"))]),
     ];
     for (label, changes) in cases {
         let request = change(CLIENT_METRICS, "metrics-none", changes).with_validate_only(true);
@@ -110,7 +110,9 @@ fn configured(s: &mut Session) -> anyhow::Result<()> {
     }
     s.newest("set: without a name", change(CLIENT_METRICS, "", &[ALL]).with_validate_only(true))?;
     s.all("described: without a name", |_| of(CLIENT_METRICS, "", None))?;
-    s.all("described: nobody's", |_| of(CLIENT_METRICS, "metrics-none", None).with_include_synonyms(true))?;
+    s.all("described: an unknown subscription", |_| {
+        of(CLIENT_METRICS, "metrics-none", None).with_include_synonyms(true)
+    })?;
     let set = [(SET, "metrics", Some("b, a")), (SET, "match", Some("client_id=nobody"))];
     s.newest("set", change(CLIENT_METRICS, "metrics-set", &set))?;
     wait_for_subscription(s, "metrics-set", true)?;
@@ -150,9 +152,9 @@ fn matched(s: &mut Session) -> anyhow::Result<()> {
         .with_client_software_name(text("klamm-conformance"))
         .with_client_software_version(text("1.2.3"));
     s.call_unrecorded(3, &named)?;
-    matches(s, 230, "a client that said its name", "client_software_name=klamm-.*")?;
-    matches(s, 231, "a client that said its version", "client_software_version=1\\.2\\..*")?;
-    matches(s, 232, "a client that said another version", "client_software_version=1\\.3\\..*")
+    matches(s, 230, "a client that sent its software name", "client_software_name=klamm-.*")?;
+    matches(s, 231, "a client that sent its software version", "client_software_version=1\\.2\\..*")?;
+    matches(s, 232, "a client that sent another software version", "client_software_version=1\\.3\\..*")
 }
 
 /// Records whether a new client matches `pattern`.
@@ -173,8 +175,8 @@ fn several(s: &mut Session) -> anyhow::Result<()> {
     subscribe(s, "metrics-b", &[(SET, "metrics", Some("b.,c."))])?;
     s.call_redacted("two subscriptions", 0, &get(300), sorted)?;
     subscribe(s, "metrics-c", &[ALL, HOUR])?;
-    s.call_redacted("a third one that asks for all", 0, &get(300), sorted)?;
-    s.call_redacted("asked again at once", 0, &get(300), sorted)?;
+    s.call_redacted("a third subscription, to all metrics", 0, &get(300), sorted)?;
+    s.call_redacted("requested again immediately", 0, &get(300), sorted)?;
     for name in ["metrics-a", "metrics-b", "metrics-c"] {
         unsubscribe(s, name)?;
     }
@@ -190,32 +192,32 @@ fn pushed(s: &mut Session) -> anyhow::Result<()> {
         s.at(&format!("push: the id {id}"), 0, push)?;
     }
     let push = PushTelemetryRequest::default().with_client_instance_id(Uuid::from_u128(400));
-    s.at("push: without having asked", 0, push)?;
+    s.at("push: before getting the subscription", 0, push)?;
 
     let push = prepare_push(s, 401)?;
     s.at("push", 0, push.clone())?;
     s.at("push: too early", 0, push.clone())?;
-    s.at("push: ask too early", 0, get(401))?;
-    s.at("push: the last one may be early", 0, push.clone().with_terminating(true))?;
-    s.at("push: after the last one", 0, push.clone())?;
-    s.at("push: after the last one, again", 0, push.clone())?;
-    s.at("push: a last one again", 0, push.clone().with_terminating(true))?;
-    s.at("push: two last ones", 0, push.with_terminating(true))?;
+    s.at("push: get the subscription too early", 0, get(401))?;
+    s.at("push: a terminating push may be early", 0, push.clone().with_terminating(true))?;
+    s.at("push: after a terminating push", 0, push.clone())?;
+    s.at("push: after a terminating push, again", 0, push.clone())?;
+    s.at("push: another terminating push", 0, push.clone().with_terminating(true))?;
+    s.at("push: two terminating pushes", 0, push.with_terminating(true))?;
 
     let push = prepare_push(s, 402)?;
     let id = push.subscription_id;
-    s.at("push: a wrong subscription", 0, push.with_subscription_id(id ^ 1))?;
-    s.at("push: ask after a wrong subscription", 0, get(402))?;
+    s.at("push: an unknown subscription id", 0, push.with_subscription_id(id ^ 1))?;
+    s.at("push: get the subscription after an unknown subscription id", 0, get(402))?;
     for (id, codec) in (410..).zip([1, 2, 3, 4, 5, -1, i8::MAX, i8::MIN]) {
         let push = prepare_push(s, id)?.with_compression_type(codec);
         s.at(&format!("push: compression {codec}"), 0, push)?;
-        s.at(&format!("push: ask after compression {codec}"), 0, get(id))?;
+        s.at(&format!("push: get the subscription after compression {codec}"), 0, get(id))?;
     }
     let push = prepare_push(s, 403)?.with_metrics(vec![0; (1 << 20) + 1].into());
-    s.at("push: a byte too much", 0, push)?;
-    s.at("push: ask after a byte too much", 0, get(403))?;
+    s.at("push: one byte too large", 0, push)?;
+    s.at("push: get the subscription after an oversized push", 0, get(403))?;
     let push = prepare_push(s, 404)?.with_metrics(vec![0; (1 << 20) + 1].into()).with_compression_type(9);
-    s.at("push: two mistakes", 0, push.with_subscription_id(7))?;
+    s.at("push: two errors", 0, push.with_subscription_id(7))?;
     unsubscribe(s, "metrics-push")
 }
 
@@ -226,7 +228,7 @@ fn deleted(s: &mut Session) -> anyhow::Result<()> {
     s.at("deleted: push before", 0, push.clone())?;
     unsubscribe(s, "metrics-end")?;
     s.at("deleted: push", 0, push)?;
-    s.at("deleted: ask", 0, get(500))?;
-    s.at("deleted: ask again at once", 0, get(500))?;
+    s.at("deleted: get the subscription", 0, get(500))?;
+    s.at("deleted: get the subscription again immediately", 0, get(500))?;
     Ok(())
 }

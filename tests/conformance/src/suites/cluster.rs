@@ -27,7 +27,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.all("the log directory's partitions", |_| {
         DescribeLogDirsRequest::default().with_topics(Some(vec![requested("cluster-a", &[0, 1, 2, 9])]))
     })?;
-    s.all("partitions of no topic", |_| {
+    s.all("partitions of an unknown topic", |_| {
         DescribeLogDirsRequest::default().with_topics(Some(vec![requested("cluster-none", &[0])]))
     })?;
     s.all("no partitions", |_| DescribeLogDirsRequest::default().with_topics(Some(vec![])))?;

@@ -22,10 +22,10 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         ("brokers", &[BROKER][..]),
         ("broker loggers", &[BROKER_LOGGER]),
         ("brokers, twice", &[BROKER, BROKER]),
-        ("kind 0", &[0]),
-        ("kind 1", &[1]),
-        ("kind -1", &[-1]),
-        ("a known kind and an unknown one", &[BROKER, 64]),
+        ("resource type 0", &[0]),
+        ("resource type 1", &[1]),
+        ("resource type -1", &[-1]),
+        ("a known and an unknown resource type", &[BROKER, 64]),
     ] {
         s.at(label, 1, list(kinds))?;
     }

@@ -70,12 +70,12 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         ("a resource type of 1", 1, "x"),
         ("a resource type of 99", 99, "x"),
         ("another broker", BROKER, "2"),
-        ("a broker that is not there", BROKER, "9"),
+        ("a broker that does not exist", BROKER, "9"),
         ("a broker called x", BROKER, "x"),
     ] {
         s.at(label, 4, of(kind, name, None))?;
     }
-    s.at("brokers of the whole cluster", 4, of(BROKER, "", None).with_include_synonyms(true))?;
+    s.at("the cluster-wide broker defaults", 4, of(BROKER, "", None).with_include_synonyms(true))?;
     // klamm supports a subset of Kafka's configs. Those in the subset must be described
     // identically.
     for (label, synonyms) in [("a broker's keys", false), ("a broker's keys, with synonyms", true)] {
@@ -131,28 +131,31 @@ fn topics(s: &mut Session) -> anyhow::Result<()> {
     let cases: &[(&str, &[Change<'_>])] = &[
         ("set", &[(SET, "retention.ms", Some("2000"))]),
         ("set null", &[(SET, "retention.ms", None)]),
-        ("set what is no number", &[(SET, "retention.ms", Some("x"))]),
-        ("set what is too small", &[(SET, "retention.ms", Some("-2"))]),
+        ("set a non-numeric value", &[(SET, "retention.ms", Some("x"))]),
+        ("set a value below the minimum", &[(SET, "retention.ms", Some("-2"))]),
         ("set an unknown key", &[(SET, "no.such.key", Some("1"))]),
         ("set an empty key", &[(SET, "", Some("1"))]),
         ("delete", &[(DELETE, "retention.ms", None)]),
         ("delete with a value", &[(DELETE, "retention.ms", Some("1"))]),
-        ("delete what is not set", &[(DELETE, "segment.ms", None)]),
+        ("delete a key that is not set", &[(DELETE, "segment.ms", None)]),
         ("delete an unknown key", &[(DELETE, "no.such.key", None)]),
         ("append", &[(APPEND, "cleanup.policy", Some("delete"))]),
-        ("append what is there", &[(APPEND, "cleanup.policy", Some("compact"))]),
-        ("append what is not valid", &[(APPEND, "cleanup.policy", Some("sweep"))]),
+        ("append an existing element", &[(APPEND, "cleanup.policy", Some("compact"))]),
+        ("append an invalid element", &[(APPEND, "cleanup.policy", Some("sweep"))]),
         ("append null", &[(APPEND, "cleanup.policy", None)]),
-        ("append to what is no list", &[(APPEND, "retention.ms", Some("1"))]),
+        ("append to a key that is not a list", &[(APPEND, "retention.ms", Some("1"))]),
         ("append to an unknown key", &[(APPEND, "no.such.key", Some("1"))]),
         ("subtract", &[(SUBTRACT, "cleanup.policy", Some("compact"))]),
-        ("subtract what is not there", &[(SUBTRACT, "cleanup.policy", Some("delete"))]),
-        ("subtract from what is no list", &[(SUBTRACT, "retention.ms", Some("1"))]),
+        ("subtract a missing element", &[(SUBTRACT, "cleanup.policy", Some("delete"))]),
+        ("subtract from a key that is not a list", &[(SUBTRACT, "retention.ms", Some("1"))]),
         ("an unknown operation", &[(9, "retention.ms", Some("1"))]),
         ("a key twice", &[(SET, "retention.ms", Some("1")), (SET, "retention.ms", Some("2"))]),
         ("a key set and deleted", &[(SET, "retention.ms", Some("1")), (DELETE, "retention.ms", None)]),
         ("nothing", &[]),
-        ("two of which one is wrong", &[(SET, "retention.ms", Some("1")), (SET, "segment.ms", Some("x"))]),
+        (
+            "one valid and one invalid key",
+            &[(SET, "retention.ms", Some("1")), (SET, "segment.ms", Some("x"))],
+        ),
         ("min.insync.replicas 0", &[(SET, "min.insync.replicas", Some("0"))]),
         ("min.insync.replicas 9", &[(SET, "min.insync.replicas", Some("9"))]),
     ];
@@ -185,7 +188,7 @@ fn topics(s: &mut Session) -> anyhow::Result<()> {
         )?;
     }
     s.newest(
-        "set in earnest",
+        "apply a set",
         change(
             TOPIC,
             "configs-a",
@@ -198,20 +201,26 @@ fn topics(s: &mut Session) -> anyhow::Result<()> {
     )?;
     record_topic_configs(
         s,
-        "what was set",
+        "described after the set",
         "configs-a",
         &["segment.ms", "retention.ms", "cleanup.policy"],
         "7000",
     )?;
     s.newest(
-        "subtract in earnest",
+        "apply a subtract",
         change(
             TOPIC,
             "configs-a",
             &[(SUBTRACT, "cleanup.policy", Some("compact,delete")), (SET, "segment.ms", Some("8000"))],
         ),
     )?;
-    record_topic_configs(s, "what is left", "configs-a", &["segment.ms", "cleanup.policy"], "8000")
+    record_topic_configs(
+        s,
+        "described after the subtract",
+        "configs-a",
+        &["segment.ms", "cleanup.policy"],
+        "8000",
+    )
 }
 
 /// Waits until `segment.ms` equals `until`, then records the given configs.
@@ -238,13 +247,13 @@ fn brokers(s: &mut Session) -> anyhow::Result<()> {
     let cases: &[(&str, &str, &[Change<'_>])] = &[
         ("one broker", "1", &[(SET, "log.retention.ms", Some("100000"))]),
         ("every broker", "", &[(SET, "log.retention.ms", Some("100000"))]),
-        ("no number", "", &[(SET, "log.retention.ms", Some("x"))]),
+        ("a non-numeric value", "", &[(SET, "log.retention.ms", Some("x"))]),
         ("too small", "1", &[(SET, "min.insync.replicas", Some("0"))]),
-        ("a key of one broker only, everywhere", "", &[(SET, "listeners", Some("PLAINTEXT://:1"))]),
-        ("a key that is read at start", "1", &[(SET, "broker.session.timeout.ms", Some("1000"))]),
-        ("a key that is read at start, everywhere", "", &[(SET, "auto.create.topics.enable", Some("false"))]),
+        ("a per-broker key, cluster-wide", "", &[(SET, "listeners", Some("PLAINTEXT://:1"))]),
+        ("a read-only key", "1", &[(SET, "broker.session.timeout.ms", Some("1000"))]),
+        ("a read-only key, cluster-wide", "", &[(SET, "auto.create.topics.enable", Some("false"))]),
         ("an unknown key", "1", &[(SET, "no.such.key", Some("1"))]),
-        ("a broker that is not there", "9", &[(SET, "log.retention.ms", Some("1"))]),
+        ("a broker that does not exist", "9", &[(SET, "log.retention.ms", Some("1"))]),
         ("a broker called x", "x", &[(SET, "log.retention.ms", Some("1"))]),
         ("delete", "1", &[(DELETE, "log.retention.ms", None)]),
     ];
@@ -257,18 +266,18 @@ fn brokers(s: &mut Session) -> anyhow::Result<()> {
     }
     let key = "log.index.interval.bytes";
     for (label, name, value) in [("every broker", "", Some("5000")), ("one broker", "1", Some("6000"))] {
-        s.newest(&format!("set in earnest: {label}"), change(BROKER, name, &[(SET, key, value)]))?;
-        record_broker_config(s, &format!("told: {label}"), key, value)?;
+        s.newest(&format!("apply a set: {label}"), change(BROKER, name, &[(SET, key, value)]))?;
+        record_broker_config(s, &format!("described: {label}"), key, value)?;
     }
-    s.newest("what every broker has now", of(BROKER, "", None).with_include_synonyms(true))?;
+    s.newest("the resulting cluster-wide configs", of(BROKER, "", None).with_include_synonyms(true))?;
     s.newest(
-        "what a topic has now",
+        "the resulting topic configs",
         of(TOPIC, "configs-a", Some(&["index.interval.bytes"])).with_include_synonyms(true),
     )?;
     s.newest("deleted from one broker", change(BROKER, "1", &[(DELETE, key, None)]))?;
-    record_broker_config(s, "told: every broker again", key, Some("5000"))?;
+    record_broker_config(s, "described: every broker again", key, Some("5000"))?;
     s.newest("deleted from every broker", change(BROKER, "", &[(DELETE, key, None)]))?;
-    record_broker_config(s, "told: the default", key, Some("4096"))
+    record_broker_config(s, "described: the default", key, Some("4096"))
 }
 
 /// A subset of Kafka's group configs.
@@ -287,23 +296,27 @@ const GROUP_KEYS: &[&str] = &[
 
 fn groups(s: &mut Session) -> anyhow::Result<()> {
     let described = || of(GROUP, "configs-g", Some(GROUP_KEYS)).with_include_synonyms(true);
-    s.all("a group of which nothing is set", |_| of(GROUP, "configs-g", Some(GROUP_KEYS)))?;
-    s.newest("a group of which nothing is set, with synonyms", described())?;
+    s.all("a group without overrides", |_| of(GROUP, "configs-g", Some(GROUP_KEYS)))?;
+    s.newest("a group without overrides, with synonyms", described())?;
     s.newest("a group without a name", of(GROUP, "", None))?;
     let cases: &[(&str, &str, &[Change<'_>])] = &[
         ("set", "configs-g", &[(SET, "share.isolation.level", Some("read_committed"))]),
         ("no name", "", &[(SET, "share.isolation.level", Some("read_committed"))]),
-        ("a value that is none", "configs-g", &[(SET, "share.isolation.level", Some("committed"))]),
-        ("no number", "configs-g", &[(SET, "share.session.timeout.ms", Some("x"))]),
+        ("an invalid value", "configs-g", &[(SET, "share.isolation.level", Some("committed"))]),
+        ("a non-numeric value", "configs-g", &[(SET, "share.session.timeout.ms", Some("x"))]),
         ("too small", "configs-g", &[(SET, "consumer.heartbeat.interval.ms", Some("0"))]),
-        ("less than brokers allow", "configs-g", &[(SET, "share.record.lock.duration.ms", Some("14999"))]),
-        ("more than brokers allow", "configs-g", &[(SET, "consumer.session.timeout.ms", Some("60001"))]),
-        ("an age", "configs-g", &[(SET, "share.auto.offset.reset", Some("by_duration:PT1H"))]),
-        ("an age that is none", "configs-g", &[(SET, "share.auto.offset.reset", Some("by_duration:1h"))]),
+        ("below the broker's minimum", "configs-g", &[(SET, "share.record.lock.duration.ms", Some("14999"))]),
+        ("above the broker's maximum", "configs-g", &[(SET, "consumer.session.timeout.ms", Some("60001"))]),
+        ("a by_duration reset", "configs-g", &[(SET, "share.auto.offset.reset", Some("by_duration:PT1H"))]),
+        (
+            "an invalid by_duration reset",
+            "configs-g",
+            &[(SET, "share.auto.offset.reset", Some("by_duration:1h"))],
+        ),
         ("an unknown key", "configs-g", &[(SET, "no.such.key", Some("1"))]),
         ("null", "configs-g", &[(SET, "share.isolation.level", None)]),
-        ("append to what is no list", "configs-g", &[(APPEND, "share.isolation.level", Some("x"))]),
-        ("delete what is not set", "configs-g", &[(DELETE, "share.isolation.level", None)]),
+        ("append to a key that is not a list", "configs-g", &[(APPEND, "share.isolation.level", Some("x"))]),
+        ("delete a key that is not set", "configs-g", &[(DELETE, "share.isolation.level", None)]),
     ];
     for (label, name, changes) in cases {
         s.at(&format!("validate groups: {label}"), 1, change(GROUP, name, changes).with_validate_only(true))?;
@@ -311,13 +324,13 @@ fn groups(s: &mut Session) -> anyhow::Result<()> {
     let key = "share.isolation.level";
     for (label, change_to) in [("set", (SET, key, Some("read_committed"))), ("deleted", (DELETE, key, None))]
     {
-        s.newest(&format!("in earnest: a group's key {label}"), change(GROUP, "configs-g", &[change_to]))?;
+        s.newest(&format!("applied: a group's key {label}"), change(GROUP, "configs-g", &[change_to]))?;
         let until = change_to.2.unwrap_or("read_uncommitted");
         klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
             let response = s.call_unrecorded(4, &of(GROUP, "configs-g", Some(&[key]))).ok()?;
             (response.results.first()?.configs.first()?.value.as_deref() == Some(until)).then_some(())
         });
-        s.newest(&format!("told: a group's key {label}"), described())?;
+        s.newest(&format!("described: a group's key {label}"), described())?;
     }
     Ok(())
 }
@@ -348,7 +361,7 @@ fn legacy(s: &mut Session) -> anyhow::Result<()> {
         ("one key", "configs-a", &[("retention.ms", Some("3000"))]),
         ("nothing", "configs-a", &[]),
         ("null", "configs-a", &[("retention.ms", None)]),
-        ("no number", "configs-a", &[("retention.ms", Some("x"))]),
+        ("a non-numeric value", "configs-a", &[("retention.ms", Some("x"))]),
         ("an unknown key", "configs-a", &[("no.such.key", Some("x"))]),
         ("a key twice", "configs-a", &[("retention.ms", Some("1")), ("retention.ms", Some("2"))]),
         ("an unknown topic", "configs-none", &[("retention.ms", Some("1"))]),
@@ -357,12 +370,12 @@ fn legacy(s: &mut Session) -> anyhow::Result<()> {
         s.all(&format!("AlterConfigs: {label}"), |_| of(name, configs))?;
     }
     s.newest(
-        "AlterConfigs: in earnest",
+        "AlterConfigs: applied",
         of("configs-a", &[("segment.ms", Some("9000"))]).with_validate_only(false),
     )?;
     record_topic_configs(
         s,
-        "all that AlterConfigs left",
+        "described after AlterConfigs",
         "configs-a",
         &["segment.ms", "retention.ms", "cleanup.policy"],
         "9000",

@@ -69,11 +69,11 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.use_coordinator(NAME)?;
     described(s, "described before")?;
     invalid_joins(s, id)?;
-    described(s, "described after refusals")?;
+    described(s, "described after errors")?;
     unusual_joins(s)?;
-    s.at("enter", 1, join_request(NAME, "m-1"))?;
+    s.at("join", 1, join_request(NAME, "m-1"))?;
     described(s, "described with a member")?;
-    s.all("described with what may be done", |_| {
+    s.all("described with authorized operations", |_| {
         ConsumerGroupDescribeRequest::default()
             .with_group_ids(vec![group(NAME), group("modern-none")])
             .with_include_authorized_operations(true)
@@ -82,11 +82,11 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         ConsumerGroupDescribeRequest::default().with_group_ids(vec![group(NAME), group(NAME)])
     })?;
     members(s, id)?;
-    described(s, "described after more refusals")?;
+    described(s, "described after more errors")?;
     offsets(s)?;
     s.all("a classic member joins", |v| join(v, NAME, ""))?;
     s.use_coordinator(NAME)?.use_other_broker();
-    s.all("elsewhere: enter", |_| join_request(NAME, "m-2"))?;
+    s.all("not the coordinator: join", |_| join_request(NAME, "m-2"))?;
     s.use_coordinator(NAME)?;
     s.at("leave", 1, heartbeat_request(NAME, "m-1", -1))?;
     s.at("leave again", 1, heartbeat_request(NAME, "m-1", -1))?;
@@ -97,22 +97,22 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
 fn invalid_joins(s: &mut Session, id: Uuid) -> anyhow::Result<()> {
     let join_request = || join_request(NAME, "m-1");
     s.use_coordinator("")?;
-    s.all("enter: an empty group id", |_| self::join_request("", "m-1"))?;
+    s.all("join: an empty group id", |_| self::join_request("", "m-1"))?;
     s.use_coordinator(NAME)?;
-    s.each("enter: an empty member id", [1], |_| self::join_request(NAME, ""))?;
-    s.all("enter: no rebalance timeout", |_| join_request().with_rebalance_timeout_ms(-1))?;
-    s.all("enter: no subscription", |_| join_request().with_subscribed_topic_names(None))?;
-    s.all("enter: no partitions", |_| join_request().with_topic_partitions(None))?;
-    s.all("enter: partitions already", |_| join_request().with_topic_partitions(owning(id, &[0])))?;
-    s.all("enter: an empty instance id", |_| join_request().with_instance_id(Some(text(""))))?;
-    s.all("enter: an empty rack", |_| join_request().with_rack_id(Some(text(""))))?;
-    s.all("enter: an empty assignor", |_| join_request().with_server_assignor(Some(text(""))))?;
-    s.all("enter: an unknown assignor", |_| join_request().with_server_assignor(Some(text("nobody"))))?;
-    s.each("enter: a regular expression that is none", [1], |_| {
+    s.each("join: an empty member id", [1], |_| self::join_request(NAME, ""))?;
+    s.all("join: no rebalance timeout", |_| join_request().with_rebalance_timeout_ms(-1))?;
+    s.all("join: no subscription", |_| join_request().with_subscribed_topic_names(None))?;
+    s.all("join: no partitions", |_| join_request().with_topic_partitions(None))?;
+    s.all("join: with owned partitions", |_| join_request().with_topic_partitions(owning(id, &[0])))?;
+    s.all("join: an empty instance id", |_| join_request().with_instance_id(Some(text(""))))?;
+    s.all("join: an empty rack", |_| join_request().with_rack_id(Some(text(""))))?;
+    s.all("join: an empty assignor", |_| join_request().with_server_assignor(Some(text(""))))?;
+    s.all("join: an unknown assignor", |_| join_request().with_server_assignor(Some(text("nobody"))))?;
+    s.each("join: an invalid regular expression", [1], |_| {
         join_request().with_subscribed_topic_regex(Some(text("(")))
     })?;
     for epoch in [1, i32::MAX, -1, -2, -3, i32::MIN] {
-        s.all(&format!("epoch {epoch} of a group that is not there"), |_| {
+        s.all(&format!("epoch {epoch} of a group that does not exist"), |_| {
             heartbeat_request(NAME, "m-1", epoch)
         })?;
     }
@@ -124,7 +124,7 @@ fn unusual_joins(s: &mut Session) -> anyhow::Result<()> {
     for timeout in [0, -5, i32::MIN] {
         let name = format!("modern{timeout}");
         s.use_coordinator(&name)?;
-        s.at(&format!("enter: a rebalance timeout of {timeout}"), 1, {
+        s.at(&format!("join: a rebalance timeout of {timeout}"), 1, {
             join_request(&name, "m-1").with_rebalance_timeout_ms(timeout)
         })?;
     }
@@ -135,32 +135,32 @@ fn unusual_joins(s: &mut Session) -> anyhow::Result<()> {
 fn members(s: &mut Session, id: Uuid) -> anyhow::Result<()> {
     let epoch = s.call_unrecorded(1, &join_request(NAME, "m-1"))?.member_epoch;
     for by in [1, 100, -1] {
-        s.all(&format!("beat: an epoch {by} further"), |_| heartbeat_request(NAME, "m-1", epoch + by))?;
+        s.all(&format!("heartbeat: an epoch {by} ahead"), |_| heartbeat_request(NAME, "m-1", epoch + by))?;
     }
     for invalid in [-2, -3] {
-        s.all(&format!("beat: epoch {invalid}"), |_| heartbeat_request(NAME, "m-1", invalid))?;
+        s.all(&format!("heartbeat: epoch {invalid}"), |_| heartbeat_request(NAME, "m-1", invalid))?;
     }
-    s.all("beat: an unknown member", |_| heartbeat_request(NAME, "m-9", epoch))?;
-    s.all("beat: an unknown member leaves", |_| heartbeat_request(NAME, "m-9", -1))?;
-    s.all("beat: an unknown instance", |_| {
+    s.all("heartbeat: an unknown member", |_| heartbeat_request(NAME, "m-9", epoch))?;
+    s.all("heartbeat: an unknown member leaves", |_| heartbeat_request(NAME, "m-9", -1))?;
+    s.all("heartbeat: an unknown instance", |_| {
         heartbeat_request(NAME, "m-1", epoch).with_instance_id(Some(text("instance")))
     })?;
-    s.all("beat: an unknown assignor", |_| {
+    s.all("heartbeat: an unknown assignor", |_| {
         heartbeat_request(NAME, "m-1", epoch).with_server_assignor(Some(text("nobody")))
     })?;
-    s.each("beat: a regular expression that is none", [1], |_| {
+    s.each("heartbeat: an invalid regular expression", [1], |_| {
         heartbeat_request(NAME, "m-1", epoch).with_subscribed_topic_regex(Some(text("(")))
     })?;
-    s.all("beat: an empty assignor", |_| {
+    s.all("heartbeat: an empty assignor", |_| {
         heartbeat_request(NAME, "m-1", epoch).with_server_assignor(Some(text("")))
     })?;
-    s.all("beat: owning what nobody gave it", |_| {
+    s.all("heartbeat: owning unassigned partitions", |_| {
         heartbeat_request(NAME, "m-1", epoch).with_topic_partitions(owning(Uuid::from_u128(77), &[0]))
     })?;
-    s.all("beat: owning a partition that is not there", |_| {
+    s.all("heartbeat: owning a partition that does not exist", |_| {
         heartbeat_request(NAME, "m-1", epoch).with_topic_partitions(owning(id, &[9]))
     })?;
-    s.all("beat", |_| heartbeat_request(NAME, "m-1", epoch))?;
+    s.all("heartbeat", |_| heartbeat_request(NAME, "m-1", epoch))?;
     Ok(())
 }
 
@@ -168,12 +168,12 @@ fn offsets(s: &mut Session) -> anyhow::Result<()> {
     let epoch = s.call_unrecorded(1, &join_request(NAME, "m-1"))?.member_epoch;
     for (label, member, epoch) in [
         ("by the member", "m-1", epoch),
-        ("in an epoch to come", "m-1", epoch + 1),
-        ("in an epoch before", "m-1", epoch - 1),
+        ("with a future epoch", "m-1", epoch + 1),
+        ("with a stale epoch", "m-1", epoch - 1),
         ("without an epoch", "m-1", -1),
         ("by an unknown member", "m-9", epoch),
-        ("by nobody", "", -1),
-        ("by nobody in an epoch", "", epoch),
+        ("without a member id", "", -1),
+        ("with an epoch but no member id", "", epoch),
     ] {
         s.each(&format!("commit: {label}"), 2..=9, |_| commit(member, epoch))?;
         s.each(&format!("fetch: {label}"), [9], |_| fetch(member, epoch))?;

@@ -41,7 +41,7 @@ fn versions(s: &mut Session) -> anyhow::Result<()> {
         response
             .api_keys
             .retain(|api| Api::by_number(api.api_key).is_some_and(Api::is_advertised_by_controller));
-        s.note(&format!("what klamm serves, v{version}"), &response);
+        s.note(&format!("the APIs that klamm supports, v{version}"), &response);
     }
     Ok(())
 }
@@ -62,7 +62,7 @@ fn described(s: &mut Session, leader: i32) -> anyhow::Result<()> {
         response.controller_id = BrokerId(if response.controller_id.0 == leader { 1 } else { -1 });
         s.note(&format!("describe the controllers, v{version}"), &response);
     }
-    s.each("describe no such endpoints", [1, 2], |_| {
+    s.each("describe an unknown endpoint type", [1, 2], |_| {
         DescribeClusterRequest::default().with_endpoint_type(3)
     })?;
 
@@ -75,7 +75,7 @@ fn described(s: &mut Session, leader: i32) -> anyhow::Result<()> {
     for node in &mut response.nodes {
         node.node_id = BrokerId(1);
     }
-    s.note("where the leader listens", &response);
+    s.note("the leader's endpoints", &response);
 
     let resource = |kind: i8, name: &str, keys: &[&str]| {
         DescribeConfigsResource::default()
@@ -95,7 +95,7 @@ fn described(s: &mut Session, leader: i32) -> anyhow::Result<()> {
             *message = text(&message.replace(&format!("expected {leader} "), "expected ITS "));
         }
     })?;
-    s.all("configs of no number", |_| describe(resource(4, "x", &["min.insync.replicas"])))?;
+    s.all("configs of a non-numeric node id", |_| describe(resource(4, "x", &["min.insync.replicas"])))?;
     s.all("configs of a group", |_| describe(resource(32, "g", &["consumer.session.timeout.ms"])))?;
     let mut response = s.call_unrecorded(
         4,
@@ -104,7 +104,7 @@ fn described(s: &mut Session, leader: i32) -> anyhow::Result<()> {
     for result in &mut response.results {
         result.resource_name = text("1");
     }
-    s.note("configs of its own", &response);
+    s.note("configs of the controller itself", &response);
     Ok(())
 }
 
@@ -134,7 +134,7 @@ fn topics(s: &mut Session) -> anyhow::Result<()> {
             .with_validate_only(true)
             .with_timeout_ms(30_000)
     };
-    s.each("keep a feature", [1, 2], |_| update("group.version", 1))?;
+    s.each("update a feature to its current level", [1, 2], |_| update("group.version", 1))?;
     s.each("reassignments", [0], |_| {
         ListPartitionReassignmentsRequest::default().with_topics(None).with_timeout_ms(30_000)
     })?;
@@ -142,12 +142,12 @@ fn topics(s: &mut Session) -> anyhow::Result<()> {
 }
 
 fn registrations(s: &mut Session, leader: i32) -> anyhow::Result<()> {
-    s.all("unregister a broker that is not there", |_| {
+    s.all("unregister a broker that does not exist", |_| {
         UnregisterBrokerRequest::default().with_broker_id(BrokerId(77))
     })?;
     let unregister = |id: i32| UnregisterControllerRequest::default().with_controller_id(id);
-    s.all("unregister a controller that is not there", |_| unregister(77))?;
-    s.all("unregister no controller", |_| unregister(-1))?;
+    s.all("unregister a controller that does not exist", |_| unregister(77))?;
+    s.all("unregister an invalid controller id", |_| unregister(-1))?;
     s.all("unregister the active controller", |_| unregister(leader))?;
     s.on(1).all("unregister a controller through a broker", |_| unregister(77))?;
     s.all("unregister the active controller through a broker", |_| unregister(leader))?;
@@ -184,9 +184,9 @@ fn voters(s: &mut Session, leader: i32) -> anyhow::Result<()> {
         ("without a directory", update().with_voter_directory_id(Uuid::nil())),
         ("without a listener", update().with_listeners(vec![])),
         ("with another listener", update().with_listeners(vec![listener("OTHER")])),
-        ("with levels that are none", update().with_k_raft_version_feature(levels(1, 0))),
-        ("with negative levels", update().with_k_raft_version_feature(levels(-1, 1))),
-        ("with later levels", update().with_k_raft_version_feature(levels(1, 1))),
+        ("with an invalid kraft.version range", update().with_k_raft_version_feature(levels(1, 0))),
+        ("with a negative kraft.version", update().with_k_raft_version_feature(levels(-1, 1))),
+        ("with a newer kraft.version range", update().with_k_raft_version_feature(levels(1, 1))),
     ];
     for (label, request) in cases {
         s.call_redacted(&format!("update a voter {label}"), 0, &request, |response| {

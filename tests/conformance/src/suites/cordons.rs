@@ -21,9 +21,9 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         ("none", "1", &[(SET, KEY, Some(""))]),
         ("all, and one more", "1", &[(SET, KEY, Some("*,/nowhere"))]),
         ("all, twice", "1", &[(SET, KEY, Some("*,*"))]),
-        ("one that is no log directory", "1", &[(SET, KEY, Some("/nowhere"))]),
-        ("of every broker", "", &[(SET, KEY, Some("*"))]),
-        ("what is not set", "1", &[(DELETE, KEY, None)]),
+        ("a path that is not a log directory", "1", &[(SET, KEY, Some("/nowhere"))]),
+        ("cluster-wide", "", &[(SET, KEY, Some("*"))]),
+        ("a key that is not set", "1", &[(DELETE, KEY, None)]),
     ];
     for (label, name, changes) in cases {
         s.at(&format!("validate: {label}"), 1, change(BROKER, name, changes).with_validate_only(true))?;
@@ -42,7 +42,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.note("replicas on the others", &response.topics[0].error_code);
     s.newest("a replica moved into that directory", moved_to(path))?;
 
-    s.newest("let it have replicas again", change(BROKER, "1", &[(DELETE, KEY, None)]))?;
+    s.newest("uncordon broker 1", change(BROKER, "1", &[(DELETE, KEY, None)]))?;
     cordoned(s, false).context("the log directory is still cordoned")?;
     let may = klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         let response = s.call_unrecorded(7, &everywhere()).ok()?;

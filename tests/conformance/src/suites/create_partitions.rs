@@ -33,7 +33,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.all("the same topic twice", |_| validate(vec![to("more-a", 3, None), to("more-a", 4, None)]))?;
     s.all("no topics", |_| validate(vec![]))?;
     let cases: &[(&str, &[&[i32]])] = &[
-        ("a good one", &[&[1, 2], &[3, 1]]),
+        ("a valid one", &[&[1, 2], &[3, 1]]),
         ("too few", &[&[1, 2]]),
         ("too many", &[&[1, 2], &[1, 2], &[1, 2]]),
         ("none", &[]),
@@ -48,10 +48,10 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     for (label, assignments) in cases {
         s.all(&format!("to 4, assigned: {label}"), |_| validate(vec![to("more-a", 4, Some(assignments))]))?;
     }
-    s.at("one good, one bad", 3, validate(vec![to("more-a", 5, None), to("more-none", 5, None)]))?;
-    s.at("in earnest", 3, validate(vec![to("more-a", 3, Some(&[&[3, 1]]))]).with_validate_only(false))?;
+    s.at("one valid, one invalid", 3, validate(vec![to("more-a", 5, None), to("more-none", 5, None)]))?;
+    s.at("applied", 3, validate(vec![to("more-a", 3, Some(&[&[3, 1]]))]).with_validate_only(false))?;
     s.wait_for_topic("more-a")?;
-    s.at("to where it is now", 3, validate(vec![to("more-a", 3, None)]))?;
+    s.at("to the current count", 3, validate(vec![to("more-a", 3, None)]))?;
     s.at("with a timeout of 0", 3, validate(vec![to("more-a", 5, None)]).with_timeout_ms(0))?;
     s.at("a huge number", 3, validate(vec![to("more-a", 20_000, None)]))?;
     Ok(())

@@ -64,7 +64,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     assignments(s)?;
     configs(s)?;
     s.at(
-        "one good, one bad",
+        "one valid, one invalid",
         7,
         validate(vec![plain("create-good", 1, 1), plain("create bad", 1, 1), plain("create-more", 1, 9)]),
     )?;
@@ -112,7 +112,7 @@ fn shapes(s: &mut Session) -> anyhow::Result<()> {
 
 fn assignments(s: &mut Session) -> anyhow::Result<()> {
     let cases: &[(&str, &[Assigned<'_>])] = &[
-        ("a good one", &[(0, &[1, 2]), (1, &[2, 3])]),
+        ("a valid one", &[(0, &[1, 2]), (1, &[2, 3])]),
         ("out of order", &[(1, &[1, 2]), (0, &[2, 3])]),
         ("a gap", &[(0, &[1]), (2, &[1])]),
         ("not from 0", &[(1, &[1])]),
@@ -123,8 +123,8 @@ fn assignments(s: &mut Session) -> anyhow::Result<()> {
         ("two unknown brokers", &[(0, &[8, 9])]),
         ("a negative broker", &[(0, &[-1])]),
         ("no brokers", &[(0, &[])]),
-        ("unequal numbers", &[(0, &[1, 2]), (1, &[1])]),
-        ("unequal numbers, more", &[(0, &[1]), (1, &[1, 2])]),
+        ("unequal replica counts", &[(0, &[1, 2]), (1, &[1])]),
+        ("unequal replica counts, increasing", &[(0, &[1]), (1, &[1, 2])]),
     ];
     for (label, partitions) in cases {
         s.all(&format!("assigned: {label}"), |_| validate(vec![assigned("create-assigned", partitions)]))?;
@@ -137,7 +137,7 @@ fn assignments(s: &mut Session) -> anyhow::Result<()> {
     };
     s.all("assigned: and a number of partitions", |_| with_counts(1, -1))?;
     s.all("assigned: and a number of replicas", |_| with_counts(-1, 2))?;
-    s.all("assigned: and both numbers", |_| with_counts(1, 2))?;
+    s.all("assigned: and both counts", |_| with_counts(1, 2))?;
     Ok(())
 }
 

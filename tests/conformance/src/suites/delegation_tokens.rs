@@ -86,18 +86,23 @@ fn created(s: &mut Session) -> anyhow::Result<CreateDelegationTokenResponse> {
     for version in 1..=3 {
         create(s, "create", version, &mine())?;
     }
-    create(s, "create for no time", 3, &mine().with_max_lifetime_ms(0))?;
-    create(s, "create for a minute", 3, &mine().with_max_lifetime_ms(MINUTE))?;
-    create(s, "create for too long", 3, &mine().with_max_lifetime_ms(i64::MAX))?;
-    create(s, "create for oneself", 3, &of("User", "alice"))?;
-    create(s, "create for another", 3, &of("User", "bob"))?;
-    create(s, "create for somebody of another type", 3, &of("Group", "alice"))?;
-    create(s, "create for a renewer who is no user", 3, &mine().with_renewers(vec![renewer("Group", "g")]))?;
+    create(s, "create with a max lifetime of 0", 3, &mine().with_max_lifetime_ms(0))?;
+    create(s, "create with a max lifetime of one minute", 3, &mine().with_max_lifetime_ms(MINUTE))?;
+    create(s, "create with too long a max lifetime", 3, &mine().with_max_lifetime_ms(i64::MAX))?;
+    create(s, "create for the requester", 3, &of("User", "alice"))?;
+    create(s, "create for another user", 3, &of("User", "bob"))?;
+    create(s, "create for another principal type", 3, &of("Group", "alice"))?;
+    create(
+        s,
+        "create with a renewer that is not a user",
+        3,
+        &mine().with_renewers(vec![renewer("Group", "g")]),
+    )?;
     s.set_credentials(user("node"));
-    create(s, "create for another, as who may", 3, &of("User", "bob"))?;
-    create(s, "create for another type, as who may", 3, &of("Group", "g"))?;
+    create(s, "create for another user, authorized", 3, &of("User", "bob"))?;
+    create(s, "create for another principal type, authorized", 3, &of("Group", "g"))?;
     s.set_credentials(user("alice"));
-    create(s, "create for renewers", 2, &mine().with_renewers(vec![renewer("User", "bob")]))
+    create(s, "create with renewers", 2, &mine().with_renewers(vec![renewer("User", "bob")]))
 }
 
 fn described(s: &mut Session) -> anyhow::Result<()> {
@@ -129,9 +134,9 @@ fn described(s: &mut Session) -> anyhow::Result<()> {
     for version in 1..=3 {
         describe("describe all", version, of(None))?;
     }
-    describe("describe nobody's", 3, of(Some(&[])))?;
+    describe("describe with an empty owner list", 3, of(Some(&[])))?;
     describe("describe a user's", 3, of(Some(&[("User", "bob")])))?;
-    describe("describe those of several", 3, of(Some(&[("Group", "g"), ("User", "nobody")])))?;
+    describe("describe with several owners", 3, of(Some(&[("Group", "g"), ("User", "nobody")])))?;
     for name in ["alice", "bob"] {
         s.set_credentials(user(name));
         let mut of_name = |label: &str, request: DescribeDelegationTokenRequest| {
@@ -187,9 +192,9 @@ fn wait_for_renew_error(s: &mut Session, hmac: &Bytes, expected: ErrorCode) -> a
 fn renewed(s: &mut Session, token: &CreateDelegationTokenResponse) -> anyhow::Result<()> {
     let (hmac, hour) = (&token.hmac, 60 * MINUTE);
     wait_for_renew_error(s, hmac, ErrorCode::DelegationTokenOwnerMismatch)?;
-    expire(s, "expire another's", 2, hmac, -1)?;
-    renew(s, "renew what is not there", 2, &Bytes::from_static(b"guess"), -1)?;
-    expire(s, "expire what is not there", 2, &Bytes::new(), -1)?;
+    expire(s, "expire another user's token", 2, hmac, -1)?;
+    renew(s, "renew an unknown token", 2, &Bytes::from_static(b"guess"), -1)?;
+    expire(s, "expire an unknown token", 2, &Bytes::new(), -1)?;
     for name in ["alice", "bob"] {
         s.set_credentials(user(name));
         for version in 1..=2 {
@@ -197,7 +202,7 @@ fn renewed(s: &mut Session, token: &CreateDelegationTokenResponse) -> anyhow::Re
             expire(s, &format!("expire later, as {name}"), version, hmac, 50 * hour)?;
         }
     }
-    renew(s, "renew for the usual time", 2, hmac, -1)?;
+    renew(s, "renew for the default period", 2, hmac, -1)?;
     renew(s, "renew for too long", 2, hmac, 1000 * hour)?;
     expire(s, "expire after too long", 2, hmac, i64::MAX)
 }
@@ -226,31 +231,34 @@ fn wait_for_token(
 fn used(s: &mut Session, alices: &CreateDelegationTokenResponse) -> anyhow::Result<()> {
     wait_for_token(s, alices, |token| token.expiry_timestamp == token.max_timestamp)?;
     s.try_authenticate(
-        "log in with what is no token",
+        "authenticate with an unknown token",
         Credentials::Token { id: "guess".to_owned(), hmac: vec![1] },
     )?;
     let id = alices.token_id.to_string();
-    s.try_authenticate("log in with a wrong password", Credentials::Token { id, hmac: vec![1] })?;
-    s.try_authenticate("log in with a token", token(alices))?;
+    s.try_authenticate("authenticate with an incorrect password", Credentials::Token { id, hmac: vec![1] })?;
+    s.try_authenticate("authenticate with a token", token(alices))?;
     s.call_unrecorded(12, &MetadataRequest::default())?;
-    create(s, "create, by a token", 3, &mine())?;
-    renew(s, "renew, by a token", 2, &alices.hmac, -1)?;
-    expire(s, "expire, by a token", 2, &alices.hmac, -1)?;
-    s.newest("describe, by a token", DescribeDelegationTokenRequest::default().with_owners(None))?;
+    create(s, "create, authenticated by a token", 3, &mine())?;
+    renew(s, "renew, authenticated by a token", 2, &alices.hmac, -1)?;
+    expire(s, "expire, authenticated by a token", 2, &alices.hmac, -1)?;
+    s.newest(
+        "describe, authenticated by a token",
+        DescribeDelegationTokenRequest::default().with_owners(None),
+    )?;
     Ok(())
 }
 
 fn ended(s: &mut Session, alices: &CreateDelegationTokenResponse) -> anyhow::Result<()> {
     let hmac = &alices.hmac;
     s.set_credentials(user("alice"));
-    expire(s, "expire at once, and keep it", 2, hmac, 0)?;
+    expire(s, "expire immediately, without removal", 2, hmac, 0)?;
     wait_for_renew_error(s, hmac, ErrorCode::DelegationTokenExpired)?;
     s.set_credentials(user("alice"));
-    renew(s, "renew what has ended", 2, hmac, -1)?;
-    expire(s, "expire what has ended", 2, hmac, 5)?;
+    renew(s, "renew an expired token", 2, hmac, -1)?;
+    expire(s, "expire an expired token", 2, hmac, 5)?;
     wait_for_token(s, alices, |token| token.expiry_timestamp < now())?;
-    s.try_authenticate("log in with what has ended", token(alices))?;
-    s.newest("ask, with what has ended", MetadataRequest::default().with_topics(Some(vec![])))?;
+    s.try_authenticate("authenticate with an expired token", token(alices))?;
+    s.newest("send a request with an expired token", MetadataRequest::default().with_topics(Some(vec![])))?;
     s.set_credentials(user("bob"));
     expire(s, "remove", 2, hmac, -1)?;
     wait_for_renew_error(s, hmac, ErrorCode::DelegationTokenNotFound)?;

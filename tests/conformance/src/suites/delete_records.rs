@@ -28,7 +28,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.all("-2", |_| delete_request("drop-a", 0, -2))?;
     s.all("before 0", |_| delete_request("drop-a", 0, 0))?;
     s.all("before 3", |_| delete_request("drop-a", 0, 3))?;
-    s.all("before 2, when it begins at 3", |_| delete_request("drop-a", 0, 2))?;
+    s.all("before 2, with log start offset 3", |_| delete_request("drop-a", 0, 2))?;
     s.all("an unknown partition", |_| delete_request("drop-a", 9, 0))?;
     s.all("another broker's partition", |_| delete_request("drop-a", 2, 0))?;
     s.all("an unknown topic", |_| delete_request("drop-none", 0, 0))?;
@@ -36,7 +36,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.all("a compacted topic", |_| delete_request("drop-compacted", 0, 1))?;
     s.all("an empty partition", |_| delete_request("drop-a", 1, -1))?;
     s.all("nothing", |_| DeleteRecordsRequest::default().with_timeout_ms(1000))?;
-    s.each("a fetch from before", [4, 12, 18], |v| request(v, a, vec![partition(0, 0)]))?;
+    s.each("a fetch below the log start offset", [4, 12, 18], |v| request(v, a, vec![partition(0, 0)]))?;
     s.each("a fetch from the start", [4, 12, 18], |v| request(v, a, vec![partition(0, 3)]))?;
     for timestamp in [-1, -2, 0] {
         let requested = ListOffsetsPartition::default().with_partition_index(0).with_timestamp(timestamp);

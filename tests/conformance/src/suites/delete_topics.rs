@@ -30,16 +30,16 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     let b = s.create("delete-b", &[&[1]], &[])?;
     s.all("an unknown topic", |v| request(v, &["delete-none"]))?;
     s.all("an unknown topic twice", |v| request(v, &["delete-none", "delete-none"]))?;
-    s.all("a name that no topic may have", |v| request(v, &["a b", ""]))?;
+    s.all("an invalid topic name", |v| request(v, &["a b", ""]))?;
     s.all("nothing", |v| request(v, &[]))?;
     s.at("an unknown id", 6, ids(&[(None, Uuid::from_u128(7))]))?;
     s.at("no id and no name", 6, ids(&[(None, Uuid::nil())]))?;
     s.at("an id and a name", 6, ids(&[(Some("delete-a"), a)]))?;
-    s.at("an id and another's name", 6, ids(&[(Some("delete-b"), a)]))?;
+    s.at("an id and another topic's name", 6, ids(&[(Some("delete-b"), a)]))?;
     s.at("an id twice", 6, ids(&[(None, a), (None, a)]))?;
     s.at("an id and its name", 6, ids(&[(None, a), (Some("delete-a"), Uuid::nil())]))?;
     s.at("a name twice", 6, request(6, &["delete-a", "delete-a"]))?;
-    s.at("they are still there", 6, ids(&[(None, Uuid::from_u128(7)), (None, b)]))?;
+    s.at("the topics still exist", 6, ids(&[(None, Uuid::from_u128(7)), (None, b)]))?;
     s.wait_for_deletion("delete-b")?;
     for version in 1..=6 {
         let name = "delete-c";
@@ -47,8 +47,8 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         s.each(&format!("a topic, v{version}"), [version], |v| request(v, &[name]))?;
         s.wait_for_deletion(name)?;
     }
-    s.at("an id of a topic that was", 6, ids(&[(None, b)]))?;
+    s.at("the id of a deleted topic", 6, ids(&[(None, b)]))?;
     s.at("with a timeout of 0", 6, request(6, &["delete-a"]).with_timeout_ms(0))?;
-    s.at("an internal topic that is not there", 6, request(6, &["__transaction_state"]))?;
+    s.at("an internal topic that does not exist", 6, request(6, &["__transaction_state"]))?;
     Ok(())
 }

@@ -28,7 +28,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     let cases: &[(&str, &[Partitions<'_>])] = &[
         ("the preferred leader leads", &[("elect-a", &[0, 1])]),
         ("an unknown topic", &[("elect-none", &[0])]),
-        ("a name that no topic may have", &[("a b", &[0]), ("", &[0])]),
+        ("an invalid topic name", &[("a b", &[0]), ("", &[0])]),
         ("an unknown partition", &[("elect-a", &[0, 2, -1])]),
         ("no partitions", &[("elect-a", &[])]),
         ("a partition twice", &[("elect-a", &[0, 0])]),
@@ -43,17 +43,17 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         let label = format!("an election of type {election_type}");
         s.each(&label, 1..=2, |_| elect(election_type, Some(&[("elect-a", &[0]), ("elect-none", &[0])])))?;
         s.each(&format!("{label} in no topics"), 1..=2, |_| elect(election_type, Some(&[])))?;
-        s.each(&format!("{label} everywhere"), 1..=2, |_| elect(election_type, None))?;
+        s.each(&format!("{label} in all partitions"), 1..=2, |_| elect(election_type, None))?;
     }
     for timeout in [0, -1] {
         let request = elect(PREFERRED, Some(&[("elect-a", &[0])])).with_timeout_ms(timeout);
         s.at(&format!("a timeout of {timeout}"), 2, request)?;
         let request = elect(PREFERRED, Some(&[])).with_timeout_ms(timeout);
-        s.at(&format!("a timeout of {timeout}, for nothing"), 2, request)?;
+        s.at(&format!("a timeout of {timeout}, for no partitions"), 2, request)?;
         let request = elect(PREFERRED, None).with_timeout_ms(timeout);
-        s.at(&format!("a timeout of {timeout}, for everything"), 2, request)?;
+        s.at(&format!("a timeout of {timeout}, for all partitions"), 2, request)?;
     }
-    s.at("cut off in the middle", 2, elect(PREFERRED, Some(&[("elect-a", &[i32::MAX, i32::MIN])])))?;
+    s.at("a truncated request", 2, elect(PREFERRED, Some(&[("elect-a", &[i32::MAX, i32::MIN])])))?;
 
     // Reordering the same replicas completes immediately and keeps the leader.
     s.call_unrecorded(
@@ -62,9 +62,9 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     )?;
     wait_for_state(s, "elect-a", 0, "leader 1 epoch 0 replicas [2, 1, 3] isr [1, 2, 3]")?;
     s.at("unclean, where there is a leader", 2, elect(UNCLEAN, Some(&[("elect-a", &[0, 1])])))?;
-    s.at("in earnest", 2, elect(PREFERRED, Some(&[("elect-a", &[0])])))?;
+    s.at("an election that changes the leader", 2, elect(PREFERRED, Some(&[("elect-a", &[0])])))?;
     wait_for_state(s, "elect-a", 0, "leader 2 epoch 1 replicas [2, 1, 3] isr [1, 2, 3]")?;
-    s.at("in earnest, once more", 2, elect(PREFERRED, Some(&[("elect-a", &[0])])))?;
+    s.at("the same election again", 2, elect(PREFERRED, Some(&[("elect-a", &[0])])))?;
     let mut everywhere = s.call_unrecorded(2, &elect(PREFERRED, None))?;
     // The response also lists the topics of other suites, even where no election took place.
     everywhere.replica_election_results.retain(|topic| &*topic.topic.0 == "elect-a");

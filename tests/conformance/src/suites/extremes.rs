@@ -32,14 +32,14 @@ fn produced(s: &mut Session, to: TopicRef<'_>) -> anyhow::Result<()> {
         s.at(&format!("produce: a timeout of {timeout}"), 13, request)?;
     }
     for (label, id, epoch, sequence) in [
-        ("the last of all producer ids", i64::MAX, i16::MAX, 0),
+        ("the maximum producer id", i64::MAX, i16::MAX, 0),
         ("a producer id of -2", -2, 0, 0),
-        ("the least of all producer ids", i64::MIN, 0, 0),
-        ("the last sequence", 5_000_000, 0, i32::MAX),
+        ("the minimum producer id", i64::MIN, 0, 0),
+        ("the maximum sequence", 5_000_000, 0, i32::MAX),
         ("an epoch of -2", 5_000_001, -2, 0),
-        ("the last epoch", 5_000_002, i16::MAX, 0),
-        ("an epoch before the last", 5_000_002, i16::MAX - 1, 0),
-        ("the least sequence", 5_000_003, 0, i32::MIN),
+        ("the maximum epoch", 5_000_002, i16::MAX, 0),
+        ("an epoch below the maximum", 5_000_002, i16::MAX - 1, 0),
+        ("the minimum sequence", 5_000_003, 0, i32::MIN),
     ] {
         let records = build(BatchBuilder::new().producer(id, epoch, sequence), 1).to_bytes();
         to.send(s, &format!("produce: {label}"), records)?;
@@ -82,7 +82,7 @@ fn offset_requests(s: &mut Session) -> anyhow::Result<()> {
             ListOffsetsTopic::default().with_name(topic(TOPIC)).with_partitions(vec![offset_requests]);
         ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![offset_requests])
     };
-    s.at("list: the last of all times", 10, list(i64::MAX, -1))?;
+    s.at("list: the maximum timestamp", 10, list(i64::MAX, -1))?;
     for epoch in [i32::MAX, i32::MIN] {
         s.at(&format!("list: a leader epoch of {epoch}"), 10, list(-1, epoch))?;
     }
@@ -151,9 +151,9 @@ fn committed(s: &mut Session) -> anyhow::Result<()> {
             .groups
             .first()
             .and_then(|group| group.topics.first()?.partitions.first()?.metadata.clone());
-        s.note(&format!("commit: bytes of {label} that are kept"), &kept.map(|text| text.len()));
+        s.note(&format!("commit: stored bytes of {label}"), &kept.map(|text| text.len()));
     }
-    s.at("commit: more than a string may hold", 9, with(&"x".repeat(40_000)))?;
+    s.at("commit: more than the maximum string length", 9, with(&"x".repeat(40_000)))?;
     s.use_coordinator(NAME)?;
     for offset in [i64::MAX, i64::MIN] {
         s.at(&format!("commit: offset {offset}"), 9, commit(9, NAME, TOPIC, 0, offset))?;
@@ -165,7 +165,11 @@ fn committed(s: &mut Session) -> anyhow::Result<()> {
             partition.committed_metadata = Some(text(""));
         }
         s.at(&format!("commit: a leader epoch of {epoch}"), 9, request)?;
-        s.at(&format!("commit: what is kept of it ({epoch})"), 9, fetch(9, NAME, Some(&[(TOPIC, &[1])])))?;
+        s.at(
+            &format!("commit: the stored leader epoch ({epoch})"),
+            9,
+            fetch(9, NAME, Some(&[(TOPIC, &[1])])),
+        )?;
     }
     for time in [-5, i64::MIN, i64::MAX] {
         let request = commit(4, NAME, TOPIC, 1, 5).with_retention_time_ms(time);

@@ -51,7 +51,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         s.all(&format!("from offset {offset}"), |v| request(v, a, vec![partition(0, offset)]))?;
     }
     s.all("from the end", |v| request(v, a, vec![partition(0, 5)]))?;
-    s.all("behind the end", |v| request(v, a, vec![partition(0, 6)]))?;
+    s.all("beyond the log end offset", |v| request(v, a, vec![partition(0, 6)]))?;
     s.all("from -1", |v| request(v, a, vec![partition(0, -1)]))?;
     s.all("two partitions", |v| request(v, a, vec![partition(0, 0), partition(1, 0)]))?;
     s.all("a partition twice", |v| request(v, a, vec![partition(1, 0), partition(1, 1)]))?;
@@ -65,14 +65,14 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.all("at most one byte", |v| {
         request(v, a, vec![partition(0, 0).with_partition_max_bytes(1), partition(1, 0)]).with_max_bytes(1)
     })?;
-    s.all("at most one byte a partition", |v| {
+    s.all("at most one byte per partition", |v| {
         request(
             v,
             a,
             vec![partition(0, 0).with_partition_max_bytes(1), partition(1, 0).with_partition_max_bytes(1)],
         )
     })?;
-    s.all("at most nothing", |v| request(v, a, vec![partition(0, 0).with_partition_max_bytes(0)]))?;
+    s.all("at most 0 bytes", |v| request(v, a, vec![partition(0, 0).with_partition_max_bytes(0)]))?;
     s.all("at most a negative number", |v| {
         request(v, a, vec![partition(0, 0).with_partition_max_bytes(-1)])
     })?;
@@ -88,7 +88,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         })?;
     }
     s.all("read committed", |v| request(v, a, vec![partition(0, 0)]).with_isolation_level(1))?;
-    s.all("an unknown isolation", |v| request(v, a, vec![partition(0, 5)]).with_isolation_level(7))?;
+    s.all("an unknown isolation level", |v| request(v, a, vec![partition(0, 5)]).with_isolation_level(7))?;
     s.each("from a rack", 11..=18, |v| request(v, a, vec![partition(0, 5)]).with_rack_id(text("r")))?;
     s.each("a cluster id of another cluster", 12..=18, |v| {
         request(v, a, vec![partition(0, 5)]).with_cluster_id(Some(text("other")))
@@ -99,18 +99,20 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.each("a follower's partition", [4, 11, 12, 18], |v| {
         request(v, a, vec![partition(2, 0).with_current_leader_epoch(if v < 9 { -1 } else { 0 })])
     })?;
-    s.each("as a replica that is none", [12, 14], |v| {
+    s.each("as a broker that is not a replica", [12, 14], |v| {
         request(v, a, vec![partition(1, 0)]).with_replica_id(BrokerId(3))
     })?;
-    s.each("as a broker that is not there", [12, 14], |v| {
+    s.each("as a broker that does not exist", [12, 14], |v| {
         request(v, a, vec![partition(0, 0)]).with_replica_id(BrokerId(99))
     })?;
-    s.each("as a replica that is none, with an epoch", [15, 18], |v| {
+    s.each("as a broker that is not a replica, with an epoch", [15, 18], |v| {
         request(v, a, vec![partition(1, 0)])
             .with_replica_state(ReplicaState::default().with_replica_id(BrokerId(3)).with_replica_epoch(0))
     })?;
-    s.each("as a debugger", [12], |v| request(v, a, vec![partition(0, 4)]).with_replica_id(BrokerId(-2)))?;
-    s.each("as a replica of -3", [12], |v| {
+    s.each("as the debugging replica", [12], |v| {
+        request(v, a, vec![partition(0, 4)]).with_replica_id(BrokerId(-2))
+    })?;
+    s.each("with replica id -3", [12], |v| {
         request(v, a, vec![partition(0, 4)]).with_replica_id(BrokerId(-3))
     })?;
     Ok(())

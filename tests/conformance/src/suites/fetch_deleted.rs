@@ -47,13 +47,13 @@ fn in_a_session(s: &mut Session, version: i16) -> anyhow::Result<()> {
     delete(s)?;
     s.wait_for_deletion(NAME)?;
     s.on(1);
-    s.at(&label("the topic is gone"), version, nothing(id, 1))?;
-    s.at(&label("and stays away"), version, nothing(id, 2))?;
-    s.at(&label("asked for again in the session"), version, in_session(all(), id, 3))?;
+    s.at(&label("the topic is deleted"), version, nothing(id, 1))?;
+    s.at(&label("the topic is still deleted"), version, nothing(id, 2))?;
+    s.at(&label("requested again in the session"), version, in_session(all(), id, 3))?;
     s.at(&label("outside of the session"), version, all())?;
     create(s)?;
-    s.at(&label("another one has its name"), version, nothing(id, 4))?;
-    s.at(&label("of which more is asked"), version, in_session(all(), id, 5))?;
+    s.at(&label("the topic is recreated"), version, nothing(id, 4))?;
+    s.at(&label("the recreated topic is requested again"), version, in_session(all(), id, 5))?;
     s.at(&label("outside of the session again"), version, all())?;
     delete(s)?;
     s.wait_for_deletion(NAME)

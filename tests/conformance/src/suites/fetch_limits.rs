@@ -95,7 +95,7 @@ fn partition_rotation(s: &mut Session, a: TopicRef<'_>) -> anyhow::Result<()> {
         let mut moved = Vec::new();
         for epoch in 1..10 {
             let request = in_session(std::mem::take(&mut moved), id, epoch);
-            let response = note(s, &format!("v{version}: turn {epoch}"), version, &request)?;
+            let response = note(s, &format!("v{version}: session epoch {epoch}"), version, &request)?;
             for p in response.responses.iter().flat_map(|topic| &topic.partitions) {
                 if p.records.as_ref().is_some_and(|records| !records.is_empty()) {
                     let at = p.partition_index;
@@ -113,7 +113,7 @@ fn partition_rotation(s: &mut Session, a: TopicRef<'_>) -> anyhow::Result<()> {
         let request = in_session(moved, id, 10).with_forgotten_topics_data(vec![forgotten]);
         note(s, &format!("v{version}: one is forgotten"), version, &request)?;
         let again = in_session(vec![partition(2, 0)], id, 11);
-        note(s, &format!("v{version}: and named again"), version, &again)?;
+        note(s, &format!("v{version}: and added again"), version, &again)?;
         let all = in_session(vec![partition(0, 0), partition(1, 0)], id, 12).with_max_bytes(1 << 20);
         note(s, &format!("v{version}: everything"), version, &all)?;
     }

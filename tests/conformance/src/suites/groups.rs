@@ -97,7 +97,8 @@ fn lifecycle(s: &mut Session, version: i16) -> anyhow::Result<()> {
     let first = s.at(&label("join without a member id"), version, join(version, name, ""))?;
     let mut member = named(s, first.as_ref(), &format!("member {version}"));
     if version >= 4 {
-        let again = s.at(&label("join with it"), version, join(version, name, &member))?;
+        let again =
+            s.at(&label("join with the assigned member id"), version, join(version, name, &member))?;
         member = named(s, again.as_ref(), &format!("member {version}"));
     }
     let beats = version.min(4);
@@ -129,7 +130,7 @@ fn lifecycle(s: &mut Session, version: i16) -> anyhow::Result<()> {
     s.at(&label("sync without assignments"), syncs, sync(2, &member, &[]))?;
     s.at(&label("an unknown member leaves"), version.min(5), leave(version.min(5), name, "nobody"))?;
     s.at(&label("the member leaves"), version.min(5), leave(version.min(5), name, &member))?;
-    s.at(&label("and again"), version.min(5), leave(version.min(5), name, &member))?;
+    s.at(&label("the member leaves again"), version.min(5), leave(version.min(5), name, &member))?;
     s.at(&label("heartbeat after that"), beats, heartbeat(name, 2, &member))?;
     s.at(&label("described when empty"), 6, DescribeGroupsRequest::default().with_groups(vec![group(name)]))?;
     Ok(())
@@ -141,13 +142,17 @@ fn not_coordinator(s: &mut Session) -> anyhow::Result<()> {
     s.use_coordinator(name)?;
     let member = join_alone(s, name, "member elsewhere")?;
     s.use_other_broker();
-    s.all("elsewhere: join", |v| join(v, name, ""))?;
-    s.all("elsewhere: join again", |v| join(v, name, &member))?;
-    s.all("elsewhere: sync", |_| sync(name, 1, &member, &[]))?;
-    s.all("elsewhere: heartbeat", |_| heartbeat(name, 1, &member))?;
-    s.all("elsewhere: leave", |v| leave(v, name, &member))?;
-    s.all("elsewhere: describe", |_| DescribeGroupsRequest::default().with_groups(vec![group(name)]))?;
-    s.all("elsewhere: delete", |_| DeleteGroupsRequest::default().with_groups_names(vec![group(name)]))?;
+    s.all("not the coordinator: join", |v| join(v, name, ""))?;
+    s.all("not the coordinator: join again", |v| join(v, name, &member))?;
+    s.all("not the coordinator: sync", |_| sync(name, 1, &member, &[]))?;
+    s.all("not the coordinator: heartbeat", |_| heartbeat(name, 1, &member))?;
+    s.all("not the coordinator: leave", |v| leave(v, name, &member))?;
+    s.all("not the coordinator: describe", |_| {
+        DescribeGroupsRequest::default().with_groups(vec![group(name)])
+    })?;
+    s.all("not the coordinator: delete", |_| {
+        DeleteGroupsRequest::default().with_groups_names(vec![group(name)])
+    })?;
     Ok(())
 }
 
@@ -159,33 +164,37 @@ fn two_members(s: &mut Session) -> anyhow::Result<()> {
         request.with_protocol_type(Some(text("consumer"))).with_protocol_name(Some(text("range")))
     };
     let first = join_alone(s, name, "member A")?;
-    s.at("two: A syncs", 5, in_protocol(sync(name, 1, &first, &[&first])))?;
-    let second = s.at("two: B joins", 9, join_with(9, name, "", &["sticky", "range"]))?;
+    s.at("two members: A syncs", 5, in_protocol(sync(name, 1, &first, &[&first])))?;
+    let second = s.at("two members: B joins", 9, join_with(9, name, "", &["sticky", "range"]))?;
     let second = named(s, second.as_ref(), "member B");
     let joining = s.start(9, &join_with(9, name, &second, &["sticky", "range"]))?;
     let beat = heartbeat(name, 1, &first);
     klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         (s.call_unrecorded(4, &beat).ok()?.error_code != 0).then_some(())
     });
-    s.at("two: A hears of it", 4, beat)?;
-    s.at("two: A syncs too late", 5, in_protocol(sync(name, 1, &first, &[])))?;
-    s.at("two: described while B waits", 6, DescribeGroupsRequest::default().with_groups(vec![group(name)]))?;
-    s.at("two: A joins again", 9, join(9, name, &first))?;
-    s.finish_one("two: B has joined", joining)?;
+    s.at("two members: A is notified of the rebalance", 4, beat)?;
+    s.at("two members: A syncs too late", 5, in_protocol(sync(name, 1, &first, &[])))?;
+    s.at(
+        "two members: described while B waits",
+        6,
+        DescribeGroupsRequest::default().with_groups(vec![group(name)]),
+    )?;
+    s.at("two members: A joins again", 9, join(9, name, &first))?;
+    s.finish_one("two members: B has joined", joining)?;
     let syncing = s.start(5, &in_protocol(sync(name, 2, &second, &[])))?;
-    s.at("two: A assigns", 5, in_protocol(sync(name, 2, &first, &[&first, &second])))?;
-    s.finish_one("two: B is assigned to", syncing)?;
-    s.at("two: described", 6, DescribeGroupsRequest::default().with_groups(vec![group(name)]))?;
-    s.at("two: B joins as it was", 9, join_with(9, name, &second, &["sticky", "range"]))?;
+    s.at("two members: A assigns", 5, in_protocol(sync(name, 2, &first, &[&first, &second])))?;
+    s.finish_one("two members: B gets its assignment", syncing)?;
+    s.at("two members: described", 6, DescribeGroupsRequest::default().with_groups(vec![group(name)]))?;
+    s.at("two members: B rejoins unchanged", 9, join_with(9, name, &second, &["sticky", "range"]))?;
     let rejoining = s.start(9, &join_with(9, name, &second, &["range"]))?;
     let beat = heartbeat(name, 2, &first);
     klamm_tests::wait_until(klamm_tests::TIMEOUT, || {
         (s.call_unrecorded(4, &beat).ok()?.error_code != 0).then_some(())
     });
-    s.at("two: A hears that B wants other protocols", 4, beat)?;
-    s.at("two: A leaves", 5, leave(5, name, &first))?;
-    s.finish_one("two: B leads now", rejoining)?;
-    s.at("two: both leave", 5, {
+    s.at("two members: A is notified after B changes protocols", 4, beat)?;
+    s.at("two members: A leaves", 5, leave(5, name, &first))?;
+    s.finish_one("two members: B leads now", rejoining)?;
+    s.at("two members: both leave", 5, {
         let both = [&first, &second].map(|member| MemberIdentity::default().with_member_id(text(member)));
         LeaveGroupRequest::default().with_group_id(group(name)).with_members(both.to_vec())
     })?;
@@ -197,7 +206,7 @@ fn errors(s: &mut Session) -> anyhow::Result<()> {
     s.use_coordinator("")?;
     s.all("join: an empty group id", |v| join(v, "", ""))?;
     s.use_coordinator(name)?;
-    s.all("join: an unknown member of a group that is not there", |v| join(v, name, "nobody"))?;
+    s.all("join: an unknown member of a group that does not exist", |v| join(v, name, "nobody"))?;
     s.all("join: a session timeout too small", |v| join(v, name, "").with_session_timeout_ms(1))?;
     s.all("join: a session timeout too large", |v| join(v, name, "").with_session_timeout_ms(i32::MAX))?;
     s.all("join: no protocols", |v| join_with(v, name, "", &[]))?;
@@ -207,19 +216,21 @@ fn errors(s: &mut Session) -> anyhow::Result<()> {
         join(v, "negative", "").with_rebalance_timeout_ms(-1)
     })?;
     s.use_coordinator("refused-none")?;
-    s.all("sync: a group that is not there", |_| sync("refused-none", 1, "m", &[]))?;
+    s.all("sync: a group that does not exist", |_| sync("refused-none", 1, "m", &[]))?;
     s.use_coordinator("")?;
     s.all("sync: an empty group id", |_| sync("", 1, "m", &[]))?;
     s.use_coordinator("refused-none")?;
-    s.all("heartbeat: a group that is not there", |_| heartbeat("refused-none", 1, "m"))?;
+    s.all("heartbeat: a group that does not exist", |_| heartbeat("refused-none", 1, "m"))?;
     s.use_coordinator("")?;
     s.all("heartbeat: an empty group id", |_| heartbeat("", 1, "m"))?;
     s.use_coordinator("refused-none")?;
-    s.all("leave: a group that is not there", |v| leave(v, "refused-none", "m"))?;
+    s.all("leave: a group that does not exist", |v| leave(v, "refused-none", "m"))?;
     s.use_coordinator("")?;
     s.all("leave: an empty group id", |v| leave(v, "", "m"))?;
     s.use_coordinator("refused-none")?;
-    s.each("leave: nobody", 3..=5, |_| LeaveGroupRequest::default().with_group_id(group("refused-none")))?;
+    s.each("leave: no members", 3..=5, |_| {
+        LeaveGroupRequest::default().with_group_id(group("refused-none"))
+    })?;
 
     s.use_coordinator(name)?;
     let member = join_alone(s, name, "first member")?;
@@ -239,7 +250,7 @@ fn errors(s: &mut Session) -> anyhow::Result<()> {
             .with_protocol_name(Some(text("sticky")))
     })?;
     s.each("sync: no protocol", [5], |_| sync(name, 1, &member, &[]))?;
-    s.each("sync: with an instance id that is unknown", [3, 5], |v| {
+    s.each("sync: with an unknown instance id", [3, 5], |v| {
         let request = sync(name, 1, &member, &[]).with_group_instance_id(Some(text("i")));
         if v < 5 {
             request
@@ -247,14 +258,14 @@ fn errors(s: &mut Session) -> anyhow::Result<()> {
             request.with_protocol_type(Some(text("consumer"))).with_protocol_name(Some(text("range")))
         }
     })?;
-    s.each("heartbeat: with an instance id that is unknown", [3, 4], |_| {
+    s.each("heartbeat: with an unknown instance id", [3, 4], |_| {
         heartbeat(name, 1, &member).with_group_instance_id(Some(text("i")))
     })?;
     s.all("delete: a group with members", |_| {
         DeleteGroupsRequest::default().with_groups_names(vec![group(name)])
     })?;
     s.use_coordinator("refused-none")?;
-    s.all("delete: a group that is not there", |_| {
+    s.all("delete: a group that does not exist", |_| {
         DeleteGroupsRequest::default().with_groups_names(vec![group("refused-none")])
     })?;
     s.all("delete: a group twice", |_| {
@@ -272,9 +283,13 @@ fn errors(s: &mut Session) -> anyhow::Result<()> {
         2,
         DeleteGroupsRequest::default().with_groups_names(vec![group(name)]),
     )?;
-    s.at("delete: a group that was", 2, DeleteGroupsRequest::default().with_groups_names(vec![group(name)]))?;
+    s.at(
+        "delete: an already deleted group",
+        2,
+        DeleteGroupsRequest::default().with_groups_names(vec![group(name)]),
+    )?;
     s.use_coordinator("refused-none")?;
-    s.all("describe: groups that are not there", |_| {
+    s.all("describe: groups that do not exist", |_| {
         DescribeGroupsRequest::default().with_groups(vec![group("refused-none")])
     })?;
     s.use_coordinator("")?;
@@ -295,20 +310,28 @@ fn static_members(s: &mut Session) -> anyhow::Result<()> {
             .with_protocol_type(Some(text("consumer")))
             .with_protocol_name(Some(text("range")))
     };
-    let first = s.at("fixed: join", 9, join(""))?;
+    let first = s.at("static: join", 9, join(""))?;
     let first = named(s, first.as_ref(), "first instance");
-    s.at("fixed: sync", 5, synced(1, &first, &[&first]))?;
-    s.at("fixed: described", 6, DescribeGroupsRequest::default().with_groups(vec![group(name)]))?;
-    let second = s.at("fixed: replaced", 9, join(""))?;
+    s.at("static: sync", 5, synced(1, &first, &[&first]))?;
+    s.at("static: described", 6, DescribeGroupsRequest::default().with_groups(vec![group(name)]))?;
+    let second = s.at("static: replaced", 9, join(""))?;
     let second = named(s, second.as_ref(), "second instance");
-    s.at("fixed: the replacement syncs", 5, synced(1, &second, &[]))?;
-    s.at("fixed: the first beats", 4, heartbeat(name, 1, &first).with_group_instance_id(instance()))?;
-    s.at("fixed: the first beats without its instance id", 4, heartbeat(name, 1, &first))?;
-    s.at("fixed: the first syncs", 5, synced(1, &first, &[]))?;
-    s.at("fixed: the first joins", 9, join(&first))?;
-    s.at("fixed: the second beats", 4, heartbeat(name, 1, &second).with_group_instance_id(instance()))?;
-    s.at("fixed: the second joins again", 9, join(&second))?;
-    let replaced = s.at("fixed: replaced in version 4 of join", 5, join("").with_reason(None))?;
+    s.at("static: the replacement syncs", 5, synced(1, &second, &[]))?;
+    s.at(
+        "static: the first sends a heartbeat",
+        4,
+        heartbeat(name, 1, &first).with_group_instance_id(instance()),
+    )?;
+    s.at("static: the first sends a heartbeat without its instance id", 4, heartbeat(name, 1, &first))?;
+    s.at("static: the first syncs", 5, synced(1, &first, &[]))?;
+    s.at("static: the first joins", 9, join(&first))?;
+    s.at(
+        "static: the second sends a heartbeat",
+        4,
+        heartbeat(name, 1, &second).with_group_instance_id(instance()),
+    )?;
+    s.at("static: the second joins again", 9, join(&second))?;
+    let replaced = s.at("static: replaced in version 4 of join", 5, join("").with_reason(None))?;
     let third = named(s, replaced.as_ref(), "third instance");
     let leave = |member: &str, instance: &str| {
         let gone = MemberIdentity::default()
@@ -316,12 +339,12 @@ fn static_members(s: &mut Session) -> anyhow::Result<()> {
             .with_group_instance_id(Some(text(instance)));
         LeaveGroupRequest::default().with_group_id(group(name)).with_members(vec![gone])
     };
-    s.each("fixed: the second leaves", [3, 5], |_| leave(&second, "instance"))?;
-    s.each("fixed: an unknown instance leaves", [3, 5], |_| leave("", "other"))?;
-    s.each("fixed: an unknown instance with a member id leaves", [3, 5], |_| leave(&third, "other"))?;
-    s.at("fixed: leave by instance id alone", 5, leave("", "instance"))?;
-    s.at("fixed: leave again", 5, leave("", "instance"))?;
-    s.at("fixed: described at the end", 6, DescribeGroupsRequest::default().with_groups(vec![group(name)]))?;
+    s.each("static: the second leaves", [3, 5], |_| leave(&second, "instance"))?;
+    s.each("static: an unknown instance leaves", [3, 5], |_| leave("", "other"))?;
+    s.each("static: an unknown instance with a member id leaves", [3, 5], |_| leave(&third, "other"))?;
+    s.at("static: leave by instance id alone", 5, leave("", "instance"))?;
+    s.at("static: leave again", 5, leave("", "instance"))?;
+    s.at("static: described at the end", 6, DescribeGroupsRequest::default().with_groups(vec![group(name)]))?;
     Ok(())
 }
 
@@ -334,23 +357,23 @@ fn removed_while_pending(s: &mut Session) -> anyhow::Result<()> {
     let joining = s.start(3, &join(3, name, ""))?;
     another_member(s, name, &first)?;
     s.call_unrecorded(3, &join(3, name, &first))?;
-    let second = s.finish_one("gone: B joins", joining)?;
+    let second = s.finish_one("removed: B joins", joining)?;
     let second = named(s, second.as_ref(), "member that follows");
 
     let syncing = s.start(2, &sync(name, 2, &second, &[]))?;
     another_member(s, name, &first)?;
     let again = s.start(2, &sync(name, 2, &second, &[]))?;
-    s.finish_silent("gone: a SyncGroup that is followed by another", syncing)?;
-    s.at("gone: B is removed while it syncs", 3, leave(3, name, &second))?;
-    s.finish_silent("gone: its SyncGroup", again)?;
+    s.finish_silent("removed: a SyncGroup that is followed by another", syncing)?;
+    s.at("removed: B is removed while it syncs", 3, leave(3, name, &second))?;
+    s.finish_silent("removed: its SyncGroup", again)?;
 
     let joining = s.start(3, &join(3, name, ""))?;
     let third = another_member(s, name, &first)?;
     s.mask_as(&third, "member that waits");
     let again = s.start(3, &join(3, name, &third))?;
-    s.finish_silent("gone: a JoinGroup that is followed by another", joining)?;
-    s.at("gone: C is removed while it joins", 3, leave(3, name, &third))?;
-    s.finish_one("gone: its JoinGroup", again)?;
+    s.finish_silent("removed: a JoinGroup that is followed by another", joining)?;
+    s.at("removed: C is removed while it joins", 3, leave(3, name, &third))?;
+    s.finish_one("removed: its JoinGroup", again)?;
     Ok(())
 }
 

@@ -60,7 +60,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         }
         request
     })?;
-    s.all("as a debugger", |_| list_request("offsets-a", 0, -1).with_replica_id(BrokerId(-2)))?;
+    s.all("as the debugging replica", |_| list_request("offsets-a", 0, -1).with_replica_id(BrokerId(-2)))?;
     s.all("as a follower", |_| list_request("offsets-a", 0, -1).with_replica_id(BrokerId(2)))?;
     s.all("no topics", |_| ListOffsetsRequest::default().with_replica_id(BrokerId(-1)))?;
     epochs(s)

@@ -35,15 +35,15 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.all("two topics", |_| about(&["metadata-b", "metadata-a"]))?;
     s.all("a topic twice", |_| about(&["metadata-b", "metadata-b"]))?;
     s.each("no topic", 1..=13, |_| about(&[]))?;
-    s.each("an unknown topic, not to be created", 4..=13, |v| without_creation(&["metadata-none"], v))?;
+    s.each("an unknown topic, without auto-creation", 4..=13, |v| without_creation(&["metadata-none"], v))?;
     for name in ["", ".", "..", "a b", "ä", &"x".repeat(250), "__consumer_offsetz!"] {
         let label = if name.len() > 100 { "250 letters" } else { name };
         s.all(&format!("an invalid name: {label:?}"), |_| about(&[name]))?;
-        s.each(&format!("an invalid name, not to be created: {label:?}"), 4..=13, |v| {
+        s.each(&format!("an invalid name, without auto-creation: {label:?}"), 4..=13, |v| {
             without_creation(&[name], v)
         })?;
     }
-    s.each("a good one and a bad one", 4..=13, |v| {
+    s.each("one valid, one invalid", 4..=13, |v| {
         without_creation(&["metadata-a", "metadata-none", "a b"], v)
     })?;
     s.each("a topic by id", 10..=13, |_| by_id(id))?;
@@ -83,12 +83,12 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     response.topics.retain(|found| found.name.as_ref().is_some_and(|name| name.0.starts_with("metadata-")));
     s.note("every topic, v0", &response);
 
-    s.at("a topic created by being asked for", 8, about(&["metadata-new"]))?;
+    s.at("an auto-created topic", 8, about(&["metadata-new"]))?;
     s.wait_for_topic("metadata-new")?;
-    s.at("and once it is there", 8, about(&["metadata-new"]))?;
+    s.at("the auto-created topic once it exists", 8, about(&["metadata-new"]))?;
     s.at("one that collides with another", 8, about(&["metadata_new", "metadata.new"]))?;
     s.at(
-        "the offsets topic before it is there, not to be created",
+        "the offsets topic before it exists, without auto-creation",
         8,
         without_creation(&["__share_group_state"], 8),
     )?;
@@ -112,13 +112,13 @@ fn partitions(s: &mut Session) -> anyhow::Result<()> {
     s.newest("partitions: one topic twice", send(&["partitions-a", "partitions-a"], 2000, None))?;
     s.newest("partitions: at most two", send(both, 2, None))?;
     s.newest("partitions: at most three", send(both, 3, None))?;
-    s.newest("partitions: at most none", send(both, 0, None))?;
-    s.newest("partitions: fewer than none", send(both, -1, None))?;
+    s.newest("partitions: a limit of 0", send(both, 0, None))?;
+    s.newest("partitions: a negative limit", send(both, -1, None))?;
     s.newest("partitions: from a cursor", send(both, 2, Some(("partitions-a", 1))))?;
-    s.newest("partitions: from a cursor behind the last", send(both, 2, Some(("partitions-a", 3))))?;
+    s.newest("partitions: from a cursor after the last partition", send(both, 2, Some(("partitions-a", 3))))?;
     s.newest("partitions: from a cursor at a negative index", send(both, 2, Some(("partitions-a", -1))))?;
     s.newest("partitions: from a cursor between topics", send(both, 9, Some(("partitions-aa", 5))))?;
-    s.newest("partitions: from a cursor behind all", send(both, 9, Some(("partitions-z", 0))))?;
+    s.newest("partitions: from a cursor after all topics", send(both, 9, Some(("partitions-z", 0))))?;
     s.newest("partitions: an unknown topic", send(&["partitions-none", "partitions-a"], 9, None))?;
     s.newest("partitions: an invalid name", send(&["a b", ""], 9, None))?;
     Ok(())

@@ -31,43 +31,40 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     let good = token(HEADER, r#"{"sub":"u","exp":SOON,"scope":["read","write"]}"#);
     messages(s, &good)?;
     for (label, claims) in [
-        (
-            "more than is needed",
-            r#"{"sub":"u","exp":SOON,"iat":NOW,"scope":["read"," write ","",7],"a":{"b":[]}}"#,
-        ),
-        ("a name of spaces around", r#"{"sub":" u ","exp":SOON,"scope":["read","write"]}"#),
+        ("extra fields", r#"{"sub":"u","exp":SOON,"iat":NOW,"scope":["read"," write ","",7],"a":{"b":[]}}"#),
+        ("a name with surrounding spaces", r#"{"sub":" u ","exp":SOON,"scope":["read","write"]}"#),
         ("two subjects", r#"{"sub":"v","sub":"u","exp":SOON,"scope":["read","write"]}"#),
-        ("text behind the claims", r#"{"sub":"u","exp":SOON,"scope":["read","write"]} and more"#),
-        ("within the skew", r#"{"sub":"u","exp":NOW,"scope":["read","write"]}"#),
+        ("text after the claims", r#"{"sub":"u","exp":SOON,"scope":["read","write"]} and more"#),
+        ("within the allowed clock skew", r#"{"sub":"u","exp":NOW,"scope":["read","write"]}"#),
         ("a number that is large", r#"{"sub":"u","exp":99999999999,"scope":["read","write"]}"#),
         ("a subject that is null", r#"{"sub":null,"exp":SOON,"scope":["read","write"]}"#),
         ("a subject that is true", r#"{"sub":true,"exp":SOON,"scope":["read","write"]}"#),
         ("a subject that is a number", r#"{"sub":1,"exp":SOON,"scope":["read","write"]}"#),
         ("a subject that is an object", r#"{"sub":{"a":1},"exp":SOON,"scope":["read","write"]}"#),
         ("no subject", r#"{"exp":SOON,"scope":["read","write"]}"#),
-        ("no end", r#"{"sub":"u","scope":["read","write"]}"#),
-        ("an end that is text", r#"{"sub":"u","exp":"SOON","scope":["read","write"]}"#),
+        ("no expiration time", r#"{"sub":"u","scope":["read","write"]}"#),
+        ("an expiration time that is a string", r#"{"sub":"u","exp":"SOON","scope":["read","write"]}"#),
         ("expired", r#"{"sub":"u","exp":1,"scope":["read","write"]}"#),
-        ("of the future", r#"{"sub":"u","exp":9999999999,"iat":SOON,"scope":["read","write"]}"#),
-        ("issued after its end", r#"{"sub":"u","exp":SOON,"iat":SOON,"scope":["read","write"]}"#),
+        ("issued in the future", r#"{"sub":"u","exp":9999999999,"iat":SOON,"scope":["read","write"]}"#),
+        ("issued after its expiration time", r#"{"sub":"u","exp":SOON,"iat":SOON,"scope":["read","write"]}"#),
         ("no scope", r#"{"sub":"u","exp":SOON}"#),
         ("one scope of two", r#"{"sub":"u","exp":SOON,"scope":["read"]}"#),
-        ("two scopes in one text", r#"{"sub":"u","exp":SOON,"scope":"read write"}"#),
+        ("two scopes in one string", r#"{"sub":"u","exp":SOON,"scope":"read write"}"#),
         ("a scope that is a number", r#"{"sub":"u","exp":SOON,"scope":1}"#),
         ("claims that are an array", "[1]"),
-        ("claims that are no JSON", "sub=u"),
+        ("claims that are not JSON", "sub=u"),
     ] {
         authenticate(s, &format!("claims: {label}"), &[&bearer(&token(HEADER, claims)), "\x01"])?;
     }
     let claims = r#"{"sub":"u","exp":SOON,"scope":["read","write"]}"#;
     for (label, header) in [
-        ("more than is needed", r#"{"typ":"JWT","alg":"none"}"#),
+        ("extra fields", r#"{"typ":"JWT","alg":"none"}"#),
         ("another algorithm", r#"{"alg":"HS256"}"#),
         ("no algorithm", r#"{"typ":"JWT"}"#),
         ("null", r#"{"alg":null}"#),
         ("an array", "[]"),
         ("empty", ""),
-        ("no JSON", "none"),
+        ("not JSON", "none"),
     ] {
         authenticate(s, &format!("header: {label}"), &[&bearer(&token(header, claims)), "\x01"])?;
     }
@@ -79,7 +76,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         ("an empty part", ".a.a".to_owned()),
         ("two empty parts", "..a".to_owned()),
         ("padding", format!("{good}=")),
-        ("no base64", "a/b.c/d.".to_owned()),
+        ("not base64", "a/b.c/d.".to_owned()),
     ] {
         authenticate(s, &format!("token: {label}"), &[&bearer(&token), "\x01"])?;
     }
@@ -94,26 +91,26 @@ fn messages(s: &mut Session, good: &str) -> anyhow::Result<()> {
     authenticate(s, "a good token", &[&bearer(good)])?;
     authenticate(s, "a good one after a bad one", &[&bearer("a.b.c"), &bearer(good)])?;
     authenticate(s, "a bad one after a bad one", &[&bearer("a.b.c"), &bearer("a.b.c"), "\x01"])?;
-    authenticate(s, "a confirmation of nothing", &["\x01"])?;
+    authenticate(s, "an error acknowledgement without an error", &["\x01"])?;
     for (label, message) in [
         ("extensions", "n,,\x01auth=Bearer TOKEN\x01tenant=a = b\x01trace=\t1\x01\x01"),
-        ("extensions before it", "n,,\x01tenant=a\x01auth=Bearer TOKEN\x01\x01"),
+        ("extensions before the token", "n,,\x01tenant=a\x01auth=Bearer TOKEN\x01\x01"),
         ("two tokens", "n,,\x01auth=Bearer a\x01auth=Bearer TOKEN\x01\x01"),
-        ("who it says", "n,a=u,\x01auth=Bearer TOKEN\x01\x01"),
-        ("somebody else", "n,a=v,\x01auth=Bearer TOKEN\x01\x01"),
-        ("somebody else with a comma", "n,a=v=2Cw,\x01auth=Bearer TOKEN\x01\x01"),
-        ("nobody", "n,a=,\x01auth=Bearer TOKEN\x01\x01"),
+        ("a matching authorization id", "n,a=u,\x01auth=Bearer TOKEN\x01\x01"),
+        ("another authorization id", "n,a=v,\x01auth=Bearer TOKEN\x01\x01"),
+        ("another authorization id with a comma", "n,a=v=2Cw,\x01auth=Bearer TOKEN\x01\x01"),
+        ("an empty authorization id", "n,a=,\x01auth=Bearer TOKEN\x01\x01"),
         ("a name with =", "n,a=v=w,\x01auth=Bearer TOKEN\x01\x01"),
         ("another scheme", "n,,\x01auth=Basic TOKEN\x01\x01"),
-        ("a scheme in small letters", "n,,\x01auth=bearer  TOKEN\x01\x01"),
+        ("a lowercase scheme", "n,,\x01auth=bearer  TOKEN\x01\x01"),
         ("no scheme", "n,,\x01auth=TOKEN\x01\x01"),
         ("no token", "n,,\x01auth=Bearer \x01\x01"),
         ("no pairs", "n,,\x01\x01"),
         ("no auth", "n,,\x01tenant=a\x01\x01"),
         ("an extension without a value", "n,,\x01auth=Bearer TOKEN\x01tenant=\x01\x01"),
-        ("an extension with a strange name", "n,,\x01auth=Bearer TOKEN\x01ten-ant=a\x01\x01"),
+        ("an extension with an invalid name", "n,,\x01auth=Bearer TOKEN\x01ten-ant=a\x01\x01"),
         ("a channel binding", "y,,\x01auth=Bearer TOKEN\x01\x01"),
-        ("no end", "n,,\x01auth=Bearer TOKEN\x01"),
+        ("no expiration time", "n,,\x01auth=Bearer TOKEN\x01"),
         ("nothing", ""),
     ] {
         authenticate(s, &format!("message: {label}"), &[&message.replace("TOKEN", good)])?;

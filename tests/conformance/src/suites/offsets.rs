@@ -66,10 +66,10 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     let id = s.create("committed", &[&[1], &[2], &[3]], &[])?;
     let name = "committing";
     s.use_coordinator(name)?;
-    s.all("fetch: of a group that is not there", |v| fetch(v, name, Some(&[("committed", &[0])])))?;
-    s.each("fetch: all of a group that is not there", 2..=9, |v| fetch(v, name, None))?;
+    s.all("fetch: of a group that does not exist", |v| fetch(v, name, Some(&[("committed", &[0])])))?;
+    s.each("fetch: all of a group that does not exist", 2..=9, |v| fetch(v, name, None))?;
     s.all("commit: without a generation", |v| commit(v, name, "committed", 0, 5))?;
-    s.all("fetch: what was committed", |v| fetch(v, name, Some(&[("committed", &[0, 1, 9])])))?;
+    s.all("fetch: the committed offsets", |v| fetch(v, name, Some(&[("committed", &[0, 1, 9])])))?;
     s.each("fetch: everything", 2..=9, |v| fetch(v, name, None))?;
     s.all("fetch: nothing", |v| fetch(v, name, Some(&[])))?;
     s.all("fetch: no partitions", |v| fetch(v, name, Some(&[("committed", &[])])))?;
@@ -123,7 +123,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         commit(v, name, "committed", 0, 5).with_generation_id_or_member_epoch(0).with_member_id(text("m"))
     })?;
     s.use_coordinator("committing-none")?;
-    s.all("commit: a generation of a group that is not there", |v| {
+    s.all("commit: a generation of a group that does not exist", |v| {
         commit(v, "committing-none", "committed", 0, 5)
             .with_generation_id_or_member_epoch(3)
             .with_member_id(text("m"))
@@ -135,10 +135,10 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     by_id(s, id)?;
     members(s)?;
     s.use_coordinator(name)?.use_other_broker();
-    s.all("elsewhere: commit", |v| commit(v, name, "committed", 0, 5))?;
-    s.all("elsewhere: fetch", |v| fetch(v, name, Some(&[("committed", &[0])])))?;
-    s.each("elsewhere: fetch everything", 2..=9, |v| fetch(v, name, None))?;
-    s.newest("elsewhere: delete", delete(name, "committed", &[0]))?;
+    s.all("not the coordinator: commit", |v| commit(v, name, "committed", 0, 5))?;
+    s.all("not the coordinator: fetch", |v| fetch(v, name, Some(&[("committed", &[0])])))?;
+    s.each("not the coordinator: fetch everything", 2..=9, |v| fetch(v, name, None))?;
+    s.newest("not the coordinator: delete", delete(name, "committed", &[0]))?;
     deletions(s)
 }
 
@@ -171,14 +171,14 @@ fn by_id(s: &mut Session, id: Uuid) -> anyhow::Result<()> {
         OffsetFetchRequest::default().with_groups(vec![requested])
     };
     let (none, nil) = (Uuid::from_u128(77), Uuid::nil());
-    s.at("ids: nothing that there is", 10, commit(&[(none, &[0]), (nil, &[0]), (id, &[9])]))?;
-    s.at("ids: no partitions", 10, commit(&[(id, &[]), (none, &[])]))?;
-    s.at("ids: some of what there is", 10, commit(&[(none, &[0]), (id, &[0, 9])]))?;
-    s.at("ids: fetch", 10, fetch(Some(&[(id, &[0, 1, 9])])))?;
-    s.at("ids: fetch what nobody knows", 10, fetch(Some(&[(none, &[0]), (nil, &[0]), (id, &[0])])))?;
-    s.at("ids: fetch nothing", 10, fetch(Some(&[])))?;
-    s.at("ids: fetch everything", 10, fetch(None))?;
-    s.at("ids: fetch everything that is stable", 10, fetch(None).with_require_stable(true)).map(drop)
+    s.at("topic ids: only unknown partitions", 10, commit(&[(none, &[0]), (nil, &[0]), (id, &[9])]))?;
+    s.at("topic ids: no partitions", 10, commit(&[(id, &[]), (none, &[])]))?;
+    s.at("topic ids: known and unknown partitions", 10, commit(&[(none, &[0]), (id, &[0, 9])]))?;
+    s.at("topic ids: fetch", 10, fetch(Some(&[(id, &[0, 1, 9])])))?;
+    s.at("topic ids: fetch an unknown topic", 10, fetch(Some(&[(none, &[0]), (nil, &[0]), (id, &[0])])))?;
+    s.at("topic ids: fetch nothing", 10, fetch(Some(&[])))?;
+    s.at("topic ids: fetch everything", 10, fetch(None))?;
+    s.at("topic ids: fetch everything that is stable", 10, fetch(None).with_require_stable(true)).map(drop)
 }
 
 fn members(s: &mut Session) -> anyhow::Result<()> {
@@ -194,7 +194,7 @@ fn members(s: &mut Session) -> anyhow::Result<()> {
     s.all("commit: without a generation into a group with members", |v| as_member(v, -1, ""))?;
     s.all("commit: an unknown member", |v| as_member(v, 1, "nobody"))?;
     s.all("commit: a wrong generation", |v| as_member(v, 2, &member))?;
-    s.each("commit: with an instance id that is unknown", 7..=9, |v| {
+    s.each("commit: with an unknown instance id", 7..=9, |v| {
         as_member(v, 1, &member).with_group_instance_id(Some(text("i")))
     })?;
     s.at("delete: offsets of a group that is not subscribed", 0, delete(name, "committed", &[0]))?;
@@ -205,15 +205,15 @@ fn deletions(s: &mut Session) -> anyhow::Result<()> {
     let name = "committing";
     s.use_coordinator(name)?;
     s.newest("delete: one offset", delete(name, "committed", &[0]))?;
-    s.newest("delete: it again", delete(name, "committed", &[0]))?;
+    s.newest("delete: the same offset again", delete(name, "committed", &[0]))?;
     s.newest("delete: an unknown partition", delete(name, "committed", &[9]))?;
     s.newest("delete: an unknown topic", delete(name, "committed-none", &[0]))?;
     s.use_coordinator("committing-nobody")?;
-    s.newest("delete: of a group that is not there", delete("committing-nobody", "committed", &[0]))?;
+    s.newest("delete: of a group that does not exist", delete("committing-nobody", "committed", &[0]))?;
     s.use_coordinator("")?;
     s.newest("delete: of an empty group id", delete("", "committed", &[0]))?;
     s.use_coordinator(name)?;
     s.newest("delete: no partitions", delete(name, "committed", &[]))?;
-    s.each("fetch: what is left", [1, 9], |v| fetch(v, name, Some(&[("committed", &[0, 1])])))?;
+    s.each("fetch: the remaining offsets", [1, 9], |v| fetch(v, name, Some(&[("committed", &[0, 1])])))?;
     Ok(())
 }

@@ -23,7 +23,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         })?;
     }
     s.send_one_way(13, &a.produce(13, 0, 99, Some(batch(1).to_bytes())))?;
-    s.at("after a refused one with acks 0", 13, a.produce(13, 1, 0, Some(batch(1).to_bytes())))?;
+    s.at("after a rejected one with acks 0", 13, a.produce(13, 1, 0, Some(batch(1).to_bytes())))?;
     s.all("an unknown partition", |v| a.produce(v, -1, 9, Some(batch(1).to_bytes())))?;
     s.all("a negative partition", |v| a.produce(v, -1, -1, Some(batch(1).to_bytes())))?;
     s.all("another broker's partition", |v| a.produce(v, -1, 1, Some(batch(1).to_bytes())))?;
@@ -37,7 +37,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.all("no topics", |v| a.produce(v, -1, 0, None).with_topic_data(vec![]))?;
     s.all("no partitions", |v| a.partitions(v, -1, vec![]))?;
     s.at(
-        "one good, one bad",
+        "one valid, one invalid",
         13,
         a.partitions(13, -1, vec![(0, Some(batch(1).to_bytes())), (7, Some(batch(1).to_bytes()))]),
     )?;
@@ -64,7 +64,7 @@ fn broken(s: &mut Session, a: TopicRef<'_>) -> anyhow::Result<()> {
         ("a batch length too small", damaged(&good, 8, &[0, 0, 0, 3])),
         ("a batch length one less", damaged(&good, 8, &(good.header.batch_length - 1).to_be_bytes())),
         ("a negative batch length", damaged(&good, 8, &[0xff, 0xff, 0xff, 0xff])),
-        ("a batch that is cut off", good.to_bytes().slice(..good.to_bytes().len() - 3)),
+        ("a truncated batch", good.to_bytes().slice(..good.to_bytes().len() - 3)),
         ("half a header", good.to_bytes().slice(..30)),
         ("ten bytes", good.to_bytes().slice(..10)),
         ("two batches", two.freeze()),
@@ -77,7 +77,7 @@ fn broken(s: &mut Session, a: TopicRef<'_>) -> anyhow::Result<()> {
         ("a last offset delta too large", patched(&good, 23, &5_i32.to_be_bytes())),
         ("a last offset delta too small", patched(&good, 23, &0_i32.to_be_bytes())),
         ("a negative last offset delta", patched(&good, 23, &(-1_i32).to_be_bytes())),
-        ("a record's length wrong", patched(&good, 61, b"\x7e")),
+        ("an invalid record length", patched(&good, 61, b"\x7e")),
         ("a control batch", build(BatchBuilder::new().control(), 1).to_bytes()),
         ("a transactional batch", transactional.to_bytes()),
         ("LogAppendTime from the client", patched(&good, 21, &8_i16.to_be_bytes())),

@@ -28,7 +28,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     for codec in Compression::ALL {
         let name = codec.name();
         // A record is ten bytes longer than its value.
-        a.send(s, &format!("{name}: as large as it may be"), sized(codec, &[90]).to_bytes())?;
+        a.send(s, &format!("{name}: the maximum size"), sized(codec, &[90]).to_bytes())?;
         a.send(s, &format!("{name}: one byte more"), sized(codec, &[91]).to_bytes())?;
         a.send(s, &format!("{name}: several, together larger"), sized(codec, &[50, 60, 70]).to_bytes())?;
         a.send(s, &format!("{name}: the last is too large"), sized(codec, &[50, 60, 700]).to_bytes())?;
@@ -40,7 +40,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     );
     s.on(1);
     b.send(s, "compressed by the broker", sized(Compression::None, &[700]).to_bytes())?;
-    b.send(s, "compressed otherwise by the broker", sized(Compression::Lz4, &[700]).to_bytes())?;
+    b.send(s, "recompressed by the broker", sized(Compression::Lz4, &[700]).to_bytes())?;
     frames(s)?;
     keyless(s)
 }
@@ -79,10 +79,10 @@ fn frames(s: &mut Session) -> anyhow::Result<()> {
     s.on(1);
     let batch = sized(Compression::Lz4, &[50]);
     let flags = batch.body[4];
-    d.send(s, "lz4: blocks that stand alone", batch.to_bytes())?;
+    d.send(s, "lz4: independent blocks", batch.to_bytes())?;
     d.send(s, "lz4: linked blocks", patched(&batch, HEADER_LEN + 4, &[flags & !0x20]))?;
     d.send(s, "lz4: another version", patched(&batch, HEADER_LEN + 4, &[flags ^ 0xc0]))?;
-    d.send(s, "lz4: the frames of before", patched(&batch, HEADER_LEN, &[0x02, 0x21, 0x4c, 0x18]))?;
+    d.send(s, "lz4: the legacy frame format", patched(&batch, HEADER_LEN, &[0x02, 0x21, 0x4c, 0x18]))?;
     Ok(())
 }
 
@@ -107,8 +107,11 @@ fn keyless(s: &mut Session) -> anyhow::Result<()> {
     let key: Option<&[u8]> = Some(b"key");
     send("one without a key, one too old", &[(now, None), (BASE_TIMESTAMP, key), (now, key)])?;
     send("one too old, one without a key", &[(now, key), (BASE_TIMESTAMP, key), (now, None)])?;
-    send("one that is both", &[(now, key), (BASE_TIMESTAMP, None)])?;
-    send("one that is both, one too old", &[(BASE_TIMESTAMP, None), (now, key), (BASE_TIMESTAMP, key)])?;
+    send("one too old and without a key", &[(now, key), (BASE_TIMESTAMP, None)])?;
+    send(
+        "one too old and without a key, one too old",
+        &[(BASE_TIMESTAMP, None), (now, key), (BASE_TIMESTAMP, key)],
+    )?;
     send("without a key", &[(now, None), (now, None)])?;
     send("too old", &[(BASE_TIMESTAMP, key), (now, key)])?;
     send("neither", &[(now, key)])

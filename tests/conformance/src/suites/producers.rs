@@ -41,13 +41,13 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     a.send(s, "then: the sequence that follows", send(0, 6, 2))?;
     a.send(s, "the same again", send(0, 6, 2))?;
     a.send(s, "a gap", send(0, 9, 1))?;
-    a.send(s, "a sequence from before, of another length", send(0, 6, 1))?;
+    a.send(s, "an earlier sequence with another record count", send(0, 6, 1))?;
     a.send(s, "the first again", send(0, 5, 1))?;
     for sequence in 8..=13 {
         a.fill(s, 0, send(0, sequence, 1))?;
     }
     a.send(s, "one of the last five again", send(0, 9, 1))?;
-    a.send(s, "one of before the last five again", send(0, 6, 2))?;
+    a.send(s, "a batch older than the last five again", send(0, 6, 2))?;
     a.send(s, "a newer epoch, not from 0", send(1, 5, 1))?;
     a.send(s, "a newer epoch, from 0", send(1, 0, 1))?;
     a.send(s, "the older epoch", send(0, 14, 1))?;
@@ -57,11 +57,11 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     a.send(s, "a negative epoch", send(-1, 0, 1))?;
     let mut two = bytes::BytesMut::from(&send(1, 1, 1)[..]);
     two.extend_from_slice(&send(1, 2, 1));
-    a.send(s, "two batches at once", two.freeze())?;
+    a.send(s, "two batches in one request", two.freeze())?;
     let over = build(BatchBuilder::new().producer(producer + 1, 0, i32::MAX - 1), 3).to_bytes();
-    a.send(s, "a sequence about to begin again", over)?;
+    a.send(s, "a sequence about to wrap around", over)?;
     let after = build(BatchBuilder::new().producer(producer + 1, 0, 1), 1).to_bytes();
-    a.send(s, "a sequence that began again", after)?;
+    a.send(s, "a sequence that wrapped around", after)?;
     s.all("a duplicate in every version", |v| {
         let records = build(BatchBuilder::new().producer(producer + 2, 0, 0), 1).to_bytes();
         a.produce(v, -1, 0, Some(records))

@@ -63,10 +63,10 @@ fn rejected(s: &mut Session) -> anyhow::Result<()> {
         ("an empty name", &[("user", Some(""))], &[("producer_byte_rate", Some(1.0))]),
         ("an unknown key", user, &[("bytes", Some(1.0))]),
         ("an unknown key removed", user, &[("bytes", None)]),
-        ("an address's key", user, &[("connection_creation_rate", Some(1.0))]),
-        ("a client's key of an address", &[("ip", Some("1.2.3.4"))], &[("producer_byte_rate", Some(1.0))]),
+        ("an IP quota key", user, &[("connection_creation_rate", Some(1.0))]),
+        ("a client quota key on an IP", &[("ip", Some("1.2.3.4"))], &[("producer_byte_rate", Some(1.0))]),
         (
-            "an address and a user",
+            "an IP and a user",
             &[("ip", Some("1.2.3.4")), ("user", None)],
             &[("producer_byte_rate", Some(1.0))],
         ),
@@ -75,8 +75,8 @@ fn rejected(s: &mut Session) -> anyhow::Result<()> {
         ("a fraction of a byte", user, &[("consumer_byte_rate", Some(1.5))]),
         ("too many bytes", user, &[("consumer_byte_rate", Some(1e19))]),
         ("a key twice", user, &[("producer_byte_rate", Some(1.0)), ("producer_byte_rate", Some(2.0))]),
-        ("what is not there is removed", user, &[("producer_byte_rate", None)]),
-        ("nothing of somebody", user, &[]),
+        ("remove a quota that is not set", user, &[("producer_byte_rate", None)]),
+        ("an entity without operations", user, &[]),
         ("request time", user, &[("request_percentage", Some(50.0))]),
     ];
     for (label, parts, ops) in cases {
@@ -112,10 +112,10 @@ fn described(s: &mut Session) -> anyhow::Result<()> {
         ("the default user", &[("user", 1, None)]),
         ("any user", &[("user", 2, None)]),
         ("a user's default client id", &[("user", 0, user), ("client-id", 1, None)]),
-        ("any of both", &[("user", 2, None), ("client-id", 2, None)]),
-        ("nobody", &[("user", 0, Some("quota-none"))]),
-        ("any address", &[("ip", 2, None)]),
-        ("an address and a user", &[("ip", 2, None), ("user", 2, None)]),
+        ("any user and any client id", &[("user", 2, None), ("client-id", 2, None)]),
+        ("an unknown user", &[("user", 0, Some("quota-none"))]),
+        ("any IP", &[("ip", 2, None)]),
+        ("an IP and a user", &[("ip", 2, None), ("user", 2, None)]),
         ("a type twice", &[("user", 2, None), ("user", 1, None)]),
         ("an unknown type", &[("group", 2, None)]),
         ("an empty type", &[("", 2, None)]),
@@ -146,7 +146,7 @@ fn counted(s: &mut Session) -> anyhow::Result<()> {
     s.on(1);
     s.call_unrecorded(13, &TopicRef("quota-fetched", id).produce(13, -1, 0, Some(records.clone())))?;
     s.newest(
-        "so many bytes",
+        "set byte rate quotas",
         alter(me, &[("producer_byte_rate", Some(1e3)), ("consumer_byte_rate", Some(1e3))]),
     )?;
     let id = s.create("quota-produced", &[&[1]], &[])?;
@@ -169,7 +169,7 @@ fn counted(s: &mut Session) -> anyhow::Result<()> {
     let fetched = s.at("a Fetch above the quota", 12, fetched)?;
     s.note("the throttle of a Fetch", &fetched.map_or(-1, |fetched| fetched.throttle_time_ms));
     s.newest(
-        "so many partitions",
+        "set a controller mutation quota",
         alter(
             me,
             &[
@@ -195,7 +195,7 @@ fn counted(s: &mut Session) -> anyhow::Result<()> {
     // Use a separate connection for the throttled request.
     s.call_unrecorded(7, &create("quota-many", 200))?;
     let rejected = s.start(7, &create("quota-one", 1))?;
-    s.finish_one("in debt", rejected)?;
-    s.newest("no more", alter(me, &[("controller_mutation_rate", None)]))?;
+    s.finish_one("a request above the mutation quota", rejected)?;
+    s.newest("remove the mutation quota", alter(me, &[("controller_mutation_rate", None)]))?;
     Ok(())
 }

@@ -103,7 +103,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         let request = reassign_request(&[("move-a", 0, Some(&[2, 1]))]).with_timeout_ms(timeout);
         s.at(&format!("a timeout of {timeout}"), 1, request)?;
         s.at(
-            &format!("a timeout of {timeout}, for nothing"),
+            &format!("a timeout of {timeout}, for no partitions"),
             1,
             reassign_request(&[]).with_timeout_ms(timeout),
         )?;
@@ -111,8 +111,8 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     }
     moved(s)?;
     in_progress(s)?;
-    s.at("unregister a broker that is not there", 0, unregister(9))?;
-    s.at("unregister a broker that cannot be", 0, unregister(-1))?;
+    s.at("unregister a broker that does not exist", 0, unregister(9))?;
+    s.at("unregister an invalid broker id", 0, unregister(-1))?;
     Ok(())
 }
 
@@ -125,14 +125,14 @@ fn rejected(s: &mut Session) -> anyhow::Result<()> {
     let cases: &[(&str, &[Target<'_>])] = &[
         ("nothing", &[]),
         ("an unknown topic", &[("move-none", 0, Some(&[1]))]),
-        ("names that no topic may have", &[("a b", 0, Some(&[1])), ("", 0, None)]),
+        ("invalid topic names", &[("a b", 0, Some(&[1])), ("", 0, None)]),
         ("an unknown partition", &[("move-a", 2, Some(&[1, 2])), ("move-a", -1, Some(&[1, 2]))]),
         ("no replicas", &[("move-a", 0, Some(&[]))]),
         ("an unknown broker", &[("move-a", 0, Some(&[1, 9]))]),
         ("a negative broker", &[("move-a", 0, Some(&[1, -1]))]),
         ("a broker twice", &[("move-a", 0, Some(&[1, 1]))]),
-        ("as it is", &[("move-a", 0, Some(&[1, 2]))]),
-        ("cancel what is not under way", &[("move-a", 0, None)]),
+        ("to the current replicas", &[("move-a", 0, Some(&[1, 2]))]),
+        ("cancel with no reassignment in progress", &[("move-a", 0, None)]),
         ("cancel in an unknown topic", &[("move-none", 0, None)]),
         ("cancel in an unknown partition", &[("move-a", 7, None)]),
     ];
@@ -141,7 +141,7 @@ fn rejected(s: &mut Session) -> anyhow::Result<()> {
     }
     for replicas in [&[1][..], &[1, 2, 3], &[9], &[]] {
         let request = reassign_request(&[("move-a", 0, Some(replicas))]);
-        let label = format!("{replicas:?}, the replication factor guarded");
+        let label = format!("{replicas:?}, replication factor change disallowed");
         s.at(&label, 1, request.with_allow_replication_factor_change(false))?;
     }
     let lists: &[(&str, Option<&[Partitions<'_>]>)] = &[
@@ -170,7 +170,7 @@ fn moved(s: &mut Session) -> anyhow::Result<()> {
         wait_for_state(s, "move-a", 0, after)?;
     }
     s.at(
-        "one good, one bad",
+        "one valid, one invalid",
         1,
         reassign_request(&[("move-a", 1, Some(&[3, 2])), ("move-a", 0, Some(&[9]))]),
     )?;

@@ -43,9 +43,9 @@ fn acls(s: &mut Session) -> anyhow::Result<()> {
             .with_permission_type(1)
     };
     s.all("acls: describe all", |_| any())?;
-    s.all("acls: describe an unknown type of resource", |_| any().with_resource_type_filter(0))?;
+    s.all("acls: describe an unknown resource type", |_| any().with_resource_type_filter(0))?;
     s.all("acls: describe an unknown permission", |_| any().with_permission_type(0))?;
-    s.all("acls: describe a type of resource that is none", |_| any().with_resource_type_filter(77))?;
+    s.all("acls: describe an invalid resource type", |_| any().with_resource_type_filter(77))?;
 
     let acl = |name: &str| {
         AclCreation::default()
@@ -58,7 +58,7 @@ fn acls(s: &mut Session) -> anyhow::Result<()> {
             .with_permission_type(ALLOW)
     };
     s.all("acls: create two", |_| CreateAclsRequest::default().with_creations(vec![acl("a"), acl("")]))?;
-    s.all("acls: create none", |_| CreateAclsRequest::default())?;
+    s.all("acls: create an empty list", |_| CreateAclsRequest::default())?;
     s.all("acls: create one of an unknown operation", |_| {
         CreateAclsRequest::default().with_creations(vec![acl("a"), acl("b").with_operation(0)])
     })?;
@@ -75,7 +75,7 @@ fn acls(s: &mut Session) -> anyhow::Result<()> {
     };
     let delete = |filters: Vec<DeleteAclsFilter>| DeleteAclsRequest::default().with_filters(filters);
     s.all("acls: delete by two filters", |_| delete(vec![filter(READ), filter(1)]))?;
-    s.all("acls: delete by none", |_| delete(vec![]))?;
+    s.all("acls: delete with no filters", |_| delete(vec![]))?;
     s.all("acls: delete by an unknown operation", |_| delete(vec![filter(0)]))?;
     Ok(())
 }
@@ -86,7 +86,7 @@ fn scram(s: &mut Session) -> anyhow::Result<()> {
         DescribeUserScramCredentialsRequest::default().with_users(Some(users.collect()))
     };
     s.all("scram: describe all", |_| DescribeUserScramCredentialsRequest::default().with_users(None))?;
-    s.all("scram: describe nobody in particular", |_| describe(&[]))?;
+    s.all("scram: describe with an empty user list", |_| describe(&[]))?;
     s.all("scram: describe some", |_| describe(&["nobody", "twice", "", "twice", "twice"]))?;
 
     let delete = |name: &str, mechanism: i8| {
@@ -104,10 +104,10 @@ fn scram(s: &mut Session) -> anyhow::Result<()> {
         AlterUserScramCredentialsRequest::default().with_deletions(deletions).with_upsertions(upsertions)
     };
     s.all("scram: alter nothing", |_| alter(vec![], vec![]))?;
-    s.all("scram: delete what is not there", |_| {
+    s.all("scram: delete a nonexistent credential", |_| {
         alter(vec![delete("a", 1), delete("b", 2), delete("b", 2), delete("", 1), delete("c", 0)], vec![])
     })?;
-    s.all("scram: set what cannot be", |_| {
+    s.all("scram: set invalid credentials", |_| {
         let upsertions = vec![
             upsert("few", 1, 4095),
             upsert("many", 2, 16385),
@@ -135,10 +135,10 @@ fn delegation_tokens(s: &mut Session) -> anyhow::Result<()> {
         3.. => create(None, None),
         _ => CreateDelegationTokenRequest::default().with_max_lifetime_ms(-1),
     })?;
-    s.each("tokens: create for another", [3], |_| create(Some("User"), Some("u")))?;
-    s.each("tokens: create for nobody", [3], |_| create(Some("User"), Some("")))?;
-    s.each("tokens: create for another of no type", [3], |_| create(None, Some("u")))?;
-    s.each("tokens: create with a renewer that is no user", [3], |_| {
+    s.each("tokens: create for another user", [3], |_| create(Some("User"), Some("u")))?;
+    s.each("tokens: create for an empty owner name", [3], |_| create(Some("User"), Some("")))?;
+    s.each("tokens: create for an owner without a principal type", [3], |_| create(None, Some("u")))?;
+    s.each("tokens: create with a renewer that is not a user", [3], |_| {
         let renewer =
             CreatableRenewers::default().with_principal_type(text("Group")).with_principal_name(text("g"));
         create(None, None).with_renewers(vec![renewer])
@@ -150,7 +150,7 @@ fn delegation_tokens(s: &mut Session) -> anyhow::Result<()> {
         ExpireDelegationTokenRequest::default().with_hmac(BLOB).with_expiry_time_period_ms(-1)
     })?;
     s.all("tokens: describe all", |_| DescribeDelegationTokenRequest::default().with_owners(None))?;
-    s.all("tokens: describe nobody's", |_| {
+    s.all("tokens: describe with an empty owner list", |_| {
         DescribeDelegationTokenRequest::default().with_owners(Some(vec![]))
     })?;
     s.all("tokens: describe one user's", |_| {

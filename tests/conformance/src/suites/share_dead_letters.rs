@@ -52,27 +52,27 @@ fn keys(s: &mut Session) -> anyhow::Result<()> {
     let long = "x".repeat(250);
     let cases: &[(&str, i8, &str, Change<'_>)] = &[
         ("a queue", GROUP, NAME, (SET, QUEUE_NAME, Some(QUEUE))),
-        ("a queue of the cluster's own", GROUP, NAME, (SET, QUEUE_NAME, Some("__consumer_offsets"))),
-        ("a queue of the cluster's own, behind a space", GROUP, NAME, (SET, QUEUE_NAME, Some(" __a"))),
+        ("an internal topic as the queue", GROUP, NAME, (SET, QUEUE_NAME, Some("__consumer_offsets"))),
+        ("an internal topic as the queue, after a space", GROUP, NAME, (SET, QUEUE_NAME, Some(" __a"))),
         ("no queue", GROUP, NAME, (SET, QUEUE_NAME, Some(""))),
         ("a space for a queue", GROUP, NAME, (SET, QUEUE_NAME, Some(" "))),
         ("null for a queue", GROUP, NAME, (SET, QUEUE_NAME, None)),
-        ("a queue that can be no topic", GROUP, NAME, (SET, QUEUE_NAME, Some("dlq.a b"))),
+        ("an invalid topic name as the queue", GROUP, NAME, (SET, QUEUE_NAME, Some("dlq.a b"))),
         ("a queue with a long name", GROUP, NAME, (SET, QUEUE_NAME, Some(&long))),
         ("a queue without the prefix", GROUP, NAME, (SET, QUEUE_NAME, Some("other"))),
         ("copies", GROUP, NAME, (SET, COPIES, Some("TRUE"))),
-        ("copies: maybe", GROUP, NAME, (SET, COPIES, Some("maybe"))),
-        ("a key of brokers on a group", GROUP, NAME, (SET, AUTO_CREATE, Some("true"))),
-        ("a key of topics on a group", GROUP, NAME, (SET, ENABLED, Some("true"))),
-        ("enabled: maybe", TOPIC_RESOURCE, TOPIC, (SET, ENABLED, Some("maybe"))),
-        ("a key of groups on a topic", TOPIC_RESOURCE, TOPIC, (SET, QUEUE_NAME, Some(QUEUE))),
-        ("queues that are made: maybe", BROKER, "", (SET, AUTO_CREATE, Some("maybe"))),
-        ("queues that are made, by one broker", BROKER, "1", (SET, AUTO_CREATE, Some("true"))),
+        ("copy records: not a boolean", GROUP, NAME, (SET, COPIES, Some("maybe"))),
+        ("a broker key on a group", GROUP, NAME, (SET, AUTO_CREATE, Some("true"))),
+        ("a topic key on a group", GROUP, NAME, (SET, ENABLED, Some("true"))),
+        ("enabled: not a boolean", TOPIC_RESOURCE, TOPIC, (SET, ENABLED, Some("maybe"))),
+        ("a group key on a topic", TOPIC_RESOURCE, TOPIC, (SET, QUEUE_NAME, Some(QUEUE))),
+        ("auto-creation: not a boolean", BROKER, "", (SET, AUTO_CREATE, Some("maybe"))),
+        ("auto-creation on one broker", BROKER, "1", (SET, AUTO_CREATE, Some("true"))),
         ("a prefix", BROKER, "", (SET, PREFIX, Some("dead."))),
         ("an empty prefix", BROKER, "", (SET, PREFIX, Some(""))),
-        ("a prefix of the cluster's own topics", BROKER, "", (SET, PREFIX, Some("__"))),
+        ("the prefix of internal topics", BROKER, "", (SET, PREFIX, Some("__"))),
         ("a prefix for one broker", BROKER, "1", (SET, PREFIX, Some("dead."))),
-        ("a key of groups on brokers", BROKER, "", (SET, QUEUE_NAME, Some(QUEUE))),
+        ("a group key on brokers", BROKER, "", (SET, QUEUE_NAME, Some(QUEUE))),
     ];
     for (label, kind, name, set) in cases {
         s.at(&format!("validate: {label}"), 1, change(*kind, name, &[*set]).with_validate_only(true))?;
@@ -118,7 +118,7 @@ impl Group<'_> {
         partition: i32,
         acks: &[AckBatch<'_>],
     ) -> anyhow::Result<()> {
-        self.member.fetch(s, &format!("{label}: taken"), &[(partition, &[])])?;
+        self.member.fetch(s, &format!("{label}: acquired"), &[(partition, &[])])?;
         let request = self.member.acknowledge_request(self.to.1, partition, acks);
         self.member.send(s, label, request)
     }
@@ -199,7 +199,7 @@ fn undeliverable(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
     let types = &[ACCEPT, REJECT, REJECT, GAP, REJECT, ACCEPT];
     group.take(s, "rejected", 0, &[(0, 5, types)])?;
     group.done(s, "rejected", 0)?;
-    record_queue(s, "rejected: told", (QUEUE, id, 2), 0, 3)?;
+    record_queue(s, "rejected: queue contents", (QUEUE, id, 2), 0, 3)?;
     // Use a single record, because some of several records are throttled near the delivery count
     // limit.
     group.to.fill(s, 0, batch(1).to_bytes())?;
@@ -207,11 +207,11 @@ fn undeliverable(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
         group.take(s, &format!("released {delivery} times"), 0, &[(6, 6, &[RELEASE])])?;
     }
     group.done(s, "released too often", 0)?;
-    record_queue(s, "released too often: told", (QUEUE, id, 2), 0, 4)?;
+    record_queue(s, "released too often: queue contents", (QUEUE, id, 2), 0, 4)?;
     group.to.fill(s, 1, batch(2).to_bytes())?;
     group.take(s, "another partition", 1, &[(0, 1, &[REJECT])])?;
     group.done(s, "another partition", 1)?;
-    record_queue(s, "another partition: told", (QUEUE, id, 3), 1, 2)
+    record_queue(s, "another partition: queue contents", (QUEUE, id, 3), 1, 2)
 }
 
 /// Builds records with headers, some of them large.
@@ -232,7 +232,7 @@ fn copied(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
     group.to.fill(s, 0, large(Compression::None))?;
     group.take(s, "copied", 0, &[(7, 11, &[REJECT])])?;
     group.done(s, "copied", 0)?;
-    record_queue(s, "copied: told", (QUEUE, id, 2), 0, 9)?;
+    record_queue(s, "copied: queue contents", (QUEUE, id, 2), 0, 9)?;
     group.set(s, &[(QUEUE_NAME, SMALL)])?;
     for (label, compression, count) in
         [("a small queue", Compression::None, 5), ("a small queue, compressed", Compression::Gzip, 10)]
@@ -241,7 +241,7 @@ fn copied(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
         let first = 7 + i64::try_from(count)?;
         group.take(s, label, 0, &[(first, first + 4, &[REJECT])])?;
         group.done(s, label, 0)?;
-        record_queue(s, &format!("{label}: told"), (SMALL, small, 2), 0, count)?;
+        record_queue(s, &format!("{label}: queue contents"), (SMALL, small, 2), 0, count)?;
     }
     Ok(())
 }
@@ -254,7 +254,7 @@ fn unusable_queues(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()>
     let other = s.create(OTHER, &[&[1]], &[(ENABLED, "true")])?;
     for (at, (label, queue, id)) in (22..).zip([
         ("no such topic", "dlq.share-dead-none", None),
-        ("a topic that is no queue", DISABLED, Some(disabled)),
+        ("a topic that is not enabled as a queue", DISABLED, Some(disabled)),
         ("a topic without the prefix", OTHER, Some(other)),
     ]) {
         group.set(s, &[(QUEUE_NAME, queue)])?;
@@ -262,10 +262,10 @@ fn unusable_queues(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()>
         group.take(s, label, 0, &[(at, at, &[REJECT])])?;
         group.done(s, label, 0)?;
         match id {
-            Some(id) => record_queue(s, &format!("{label}: told"), (queue, id, 1), 0, 0)?,
+            Some(id) => record_queue(s, &format!("{label}: queue contents"), (queue, id, 1), 0, 0)?,
             None => {
                 let error = s.metadata(queue)?.topics.first().map(|topic| topic.error_code);
-                s.note(&format!("{label}: told"), &error);
+                s.note(&format!("{label}: queue contents"), &error);
             }
         }
     }
@@ -275,19 +275,19 @@ fn unusable_queues(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()>
 /// Tests a queue that is auto-created on first use.
 fn auto_created(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
     const NEW: &str = "dlq.share-dead-new";
-    s.newest("queues are made", change(BROKER, "", &[(SET, AUTO_CREATE, Some("true"))]))?;
+    s.newest("enable auto-creation", change(BROKER, "", &[(SET, AUTO_CREATE, Some("true"))]))?;
     group.set(s, &[(QUEUE_NAME, NEW)])?;
     group.to.fill(s, 0, batch(1).to_bytes())?;
-    group.take(s, "a queue is made", 0, &[(25, 25, &[REJECT])])?;
-    group.done(s, "a queue is made", 0)?;
+    group.take(s, "auto-created queue", 0, &[(25, 25, &[REJECT])])?;
+    group.done(s, "auto-created queue", 0)?;
     let id = s.wait_for_topic(NEW)?;
     let metadata = s.metadata(NEW)?;
     let leader =
         metadata.topics.first().and_then(|topic| topic.partitions.first()).context("no partition")?;
-    record_queue(s, "a queue is made: told", (NEW, id, leader.leader_id.0), 0, 1)?;
-    s.note("a queue is made: the topic", &metadata.topics);
-    s.at("a queue is made: its keys", 4, {
+    record_queue(s, "auto-created queue: queue contents", (NEW, id, leader.leader_id.0), 0, 1)?;
+    s.note("auto-created queue: the topic", &metadata.topics);
+    s.at("auto-created queue: its configs", 4, {
         of(TOPIC_RESOURCE, NEW, Some(&[ENABLED, "message.timestamp.type"])).with_include_synonyms(true)
     })?;
-    s.newest("queues are no longer made", change(BROKER, "", &[(DELETE, AUTO_CREATE, None)])).map(drop)
+    s.newest("disable auto-creation", change(BROKER, "", &[(DELETE, AUTO_CREATE, None)])).map(drop)
 }

@@ -80,8 +80,8 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.use_coordinator(NAME)?;
     described(s, "described before", NAME)?;
     invalid_joins(s)?;
-    described(s, "described after refusals", NAME)?;
-    s.at("enter", 1, join_request(NAME, "m-1", &[MISSING_TOPIC]))?;
+    described(s, "described after errors", NAME)?;
+    s.at("join", 1, join_request(NAME, "m-1", &[MISSING_TOPIC]))?;
     described(s, "described with a member", NAME)?;
     s.at("described twice", 1, {
         ShareGroupDescribeRequest::default().with_group_ids(vec![group(NAME), group(NAME)])
@@ -106,36 +106,36 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
 fn invalid_joins(s: &mut Session) -> anyhow::Result<()> {
     let join_request = || join_request(NAME, "m-1", &[MISSING_TOPIC]);
     s.use_coordinator("")?;
-    s.at("enter: an empty group id", 1, beat("", "m-1", 0))?;
+    s.at("join: an empty group id", 1, beat("", "m-1", 0))?;
     s.use_coordinator(NAME)?;
-    s.at("enter: an empty member id", 1, self::join_request(NAME, "", &[MISSING_TOPIC]))?;
-    s.at("enter: no subscription", 1, join_request().with_subscribed_topic_names(None))?;
-    s.at("enter: an empty subscription", 1, join_request().with_subscribed_topic_names(Some(vec![])))?;
-    s.at("enter: an empty rack", 1, join_request().with_rack_id(Some(text(""))))?;
+    s.at("join: an empty member id", 1, self::join_request(NAME, "", &[MISSING_TOPIC]))?;
+    s.at("join: no subscription", 1, join_request().with_subscribed_topic_names(None))?;
+    s.at("join: an empty subscription", 1, join_request().with_subscribed_topic_names(Some(vec![])))?;
+    s.at("join: an empty rack", 1, join_request().with_rack_id(Some(text(""))))?;
     for epoch in [1, i32::MAX, -1, -2, -3, i32::MIN] {
-        s.at(&format!("epoch {epoch} of a group that is not there"), 1, beat(NAME, "m-1", epoch))?;
+        s.at(&format!("epoch {epoch} of a group that does not exist"), 1, beat(NAME, "m-1", epoch))?;
     }
     s.use_other_broker();
-    s.at("elsewhere: enter", 1, join_request())?;
+    s.at("not the coordinator: join", 1, join_request())?;
     s.use_coordinator(NAME).map(drop)
 }
 
 /// Tests the requests that a group with one member rejects, and two that it accepts.
 fn members(s: &mut Session) -> anyhow::Result<()> {
     let epoch = s.call_unrecorded(1, &join_request(NAME, "m-1", &[MISSING_TOPIC]))?.member_epoch;
-    s.at("beat", 1, beat(NAME, "m-1", epoch))?;
+    s.at("heartbeat", 1, beat(NAME, "m-1", epoch))?;
     for by in [1, 100] {
-        s.at(&format!("beat: an epoch {by} further"), 1, beat(NAME, "m-1", epoch + by))?;
+        s.at(&format!("heartbeat: an epoch {by} ahead"), 1, beat(NAME, "m-1", epoch + by))?;
     }
     for invalid in [-2, -3, i32::MAX, i32::MIN] {
-        s.at(&format!("beat: epoch {invalid}"), 1, beat(NAME, "m-1", invalid))?;
+        s.at(&format!("heartbeat: epoch {invalid}"), 1, beat(NAME, "m-1", invalid))?;
     }
-    s.at("beat: an unknown member", 1, beat(NAME, "m-9", epoch))?;
-    s.at("beat: an unknown member leaves", 1, beat(NAME, "m-9", -1))?;
-    s.at("beat: a subscription to nothing", 1, {
+    s.at("heartbeat: an unknown member", 1, beat(NAME, "m-9", epoch))?;
+    s.at("heartbeat: an unknown member leaves", 1, beat(NAME, "m-9", -1))?;
+    s.at("heartbeat: a subscription to nothing", 1, {
         beat(NAME, "m-1", epoch).with_subscribed_topic_names(Some(vec![]))
     })?;
-    described(s, "described after more refusals", NAME)?;
+    described(s, "described after more errors", NAME)?;
 
     // Invalid topic names, a duplicate, and a very long list.
     let long = "x".repeat(300);
@@ -143,16 +143,16 @@ fn members(s: &mut Session) -> anyhow::Result<()> {
         ["", ".", "..", "a b", "\u{1F600}", MISSING_TOPIC, MISSING_TOPIC, &long].map(str::to_owned).into();
     odd.extend((0..2_000).map(|n| format!("{MISSING_TOPIC}-{n}")));
     let odd: Vec<&str> = odd.iter().map(String::as_str).collect();
-    s.at("enter: odd names", 1, join_request(NAME, "m-2", &odd))?;
+    s.at("join: odd names", 1, join_request(NAME, "m-2", &odd))?;
     s.at(
-        "enter: a member id that no string may have",
+        "join: a member id above the maximum string length",
         1,
         join_request(NAME, &"m".repeat(40_000), &[MISSING_TOPIC]),
     )?;
     let member = "m".repeat(30_000);
-    s.at("enter: an oversized member id", 1, join_request(NAME, &member, &[MISSING_TOPIC]))?;
-    s.at("enter: one more than there is room for", 1, join_request(NAME, "m-3", &[MISSING_TOPIC]))?;
-    s.at("enter: still one more", 1, join_request(NAME, "m-4", &[MISSING_TOPIC]))?;
+    s.at("join: an oversized member id", 1, join_request(NAME, &member, &[MISSING_TOPIC]))?;
+    s.at("join: one member above the maximum size", 1, join_request(NAME, "m-3", &[MISSING_TOPIC]))?;
+    s.at("join: still one more", 1, join_request(NAME, "m-4", &[MISSING_TOPIC]))?;
     s.at("leave: the oversized member id", 1, beat(NAME, &member, -1)).map(drop)
 }
 
@@ -165,7 +165,7 @@ fn other_protocols(s: &mut Session) -> anyhow::Result<()> {
             .with_generation_id(1)
             .with_member_id(text("m-1"))
     })?;
-    s.at("a consumer group's member enters", 1, {
+    s.at("a consumer group's member joins", 1, {
         ConsumerGroupHeartbeatRequest::default()
             .with_group_id(group(NAME))
             .with_member_id(text("m-8"))
@@ -235,7 +235,7 @@ fn offsets(s: &mut Session) -> anyhow::Result<()> {
     let both: &[(i32, i64)] = &[(0, 5), (1, 7)];
     s.use_coordinator(GROUP)?;
     s.all("offsets: of an unknown group", |_| describe_offsets_request(GROUP, Some(&[(TOPIC, &[0, 1])])))?;
-    s.all("offsets: every one of an unknown group", |_| describe_offsets_request(GROUP, None))?;
+    s.all("offsets: all of an unknown group", |_| describe_offsets_request(GROUP, None))?;
     s.at("alter: an unknown group", 0, altered(GROUP, &[(MISSING_TOPIC, &[(0, 1)])]))?;
     s.at("delete: offsets of an unknown group", 0, deleted(GROUP, &[TOPIC]))?;
     s.at("alter: an empty group id", 0, altered("", &[(TOPIC, both)]))?;
@@ -251,7 +251,7 @@ fn offsets(s: &mut Session) -> anyhow::Result<()> {
         describe_offsets_request(GROUP, Some(&[(MISSING_TOPIC, &[0])]))
     })?;
     s.all("offsets: of nothing", |_| describe_offsets_request(GROUP, Some(&[])))?;
-    s.all("offsets: every one", |_| describe_offsets_request(GROUP, None))?;
+    s.all("offsets: all", |_| describe_offsets_request(GROUP, None))?;
     s.at("alter: nothing", 0, altered(GROUP, &[]))?;
     s.at("alter: an unknown topic", 0, altered(GROUP, &[(MISSING_TOPIC, &[(0, 1)])]))?;
     s.at("alter: an unknown partition", 0, altered(GROUP, &[(TOPIC, &[(9, 1)])]))?;
@@ -260,11 +260,11 @@ fn offsets(s: &mut Session) -> anyhow::Result<()> {
     s.at("delete: offsets of nothing", 0, deleted(GROUP, &[]))?;
     s.at("delete: offsets of an unknown topic", 0, deleted(GROUP, &[MISSING_TOPIC]))?;
     s.at("delete: offsets", 0, deleted(GROUP, &[TOPIC]))?;
-    s.at("delete: offsets that are gone", 0, deleted(GROUP, &[TOPIC]))?;
+    s.at("delete: already deleted offsets", 0, deleted(GROUP, &[TOPIC]))?;
     s.all("offsets: of a topic that was deleted", |_| {
         describe_offsets_request(GROUP, Some(&[(TOPIC, &[0, 1])]))
     })?;
-    s.all("offsets: every one that is left", |_| describe_offsets_request(GROUP, None))?;
+    s.all("offsets: all remaining", |_| describe_offsets_request(GROUP, None))?;
 
     let consumers = "shared-consumers";
     s.use_coordinator(consumers)?;
@@ -273,6 +273,6 @@ fn offsets(s: &mut Session) -> anyhow::Result<()> {
     s.all("offsets: of a classic group", |_| describe_offsets_request(consumers, Some(&[(TOPIC, &[0])])))?;
     s.at("alter: a classic group", 0, altered(consumers, &[(TOPIC, both)]))?;
     s.at("delete: offsets of a classic group", 0, deleted(consumers, &[TOPIC]))?;
-    s.at("enter: a classic group", 1, join_request(consumers, "m-1", &[MISSING_TOPIC]))?;
+    s.at("join: a classic group", 1, join_request(consumers, "m-1", &[MISSING_TOPIC]))?;
     described(s, "described: a classic group", consumers)
 }

@@ -72,7 +72,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     one.fetch_empty(s, "open: the other one too", &[(1, &[])])?;
     sessions(s, &mut one)?;
     invalid_acknowledgements(s, &mut one)?;
-    start(s, coordinator, "offsets: after the refusals")?;
+    start(s, coordinator, "offsets: after the errors")?;
 
     let mut two = member("m-2", id);
     two.fetch_empty(s, "another member: nothing is left", &[(0, &[])])?;
@@ -128,10 +128,10 @@ fn sessions(s: &mut Session, one: &mut Member) -> anyhow::Result<()> {
     one.fetch_empty(s, "fetch: an unknown partition", &[(9, &[])])?;
     let forgotten = ForgottenTopic::default().with_topic_id(one.topic).with_partitions(vec![9]);
     let request = none.with_share_session_epoch(one.epoch).with_forgotten_topics_data(vec![forgotten]);
-    one.get(s, "fetch: that is forgotten", request)?;
+    one.get(s, "fetch: forget that partition", request)?;
     for (label, min, max, records, size) in [
         ("no bytes at all", 0, 0, 100, 100),
-        ("a negative least number of bytes", -1, 1 << 20, 100, 100),
+        ("negative min bytes", -1, 1 << 20, 100, 100),
         ("no records at all", 1, 1 << 20, 0, 100),
         ("a negative number of records", 1, 1 << 20, -1, 100),
         ("a batch size of 0", 1, 1 << 20, 100, 0),
@@ -158,7 +158,7 @@ fn invalid_acknowledgements(s: &mut Session, one: &mut Member) -> anyhow::Result
         ("reversed", &[(5, 3, &[ACCEPT])]),
         ("reversed, a type for each", &[(5, 3, &[ACCEPT, ACCEPT, ACCEPT])]),
         ("negative", &[(-5, -1, &[ACCEPT])]),
-        ("the whole of what there could be", &[(0, i64::MAX, &[ACCEPT])]),
+        ("the maximum offset range", &[(0, i64::MAX, &[ACCEPT])]),
         ("overlapping", &[(0, 2, &[ACCEPT]), (2, 4, &[ACCEPT])]),
         ("the same twice in one request", &[(0, 2, &[ACCEPT]), (0, 2, &[ACCEPT])]),
         ("in the wrong order", &[(4, 5, &[ACCEPT]), (0, 1, &[ACCEPT])]),
@@ -169,10 +169,10 @@ fn invalid_acknowledgements(s: &mut Session, one: &mut Member) -> anyhow::Result
         ("a negative type", &[(0, 3, &[-1])]),
         ("a renewal", &[(0, 3, &[4])]),
         ("an unknown type among others", &[(0, 3, &[ACCEPT, ACCEPT, 9, ACCEPT])]),
-        ("a right batch beside a wrong one", &[(0, 3, &[ACCEPT]), (100, 101, &[ACCEPT])]),
+        ("a valid and an invalid batch", &[(0, 3, &[ACCEPT]), (100, 101, &[ACCEPT])]),
         ("nothing", &[]),
         // This case comes last because it is accepted.
-        ("from before the beginning", &[(-1, 3, &[ACCEPT])]),
+        ("below the start offset", &[(-1, 3, &[ACCEPT])]),
     ];
     for (label, acks) in cases {
         one.acknowledge(s, &format!("acknowledge: {label}"), acks)?;
@@ -204,7 +204,7 @@ fn dispositions(s: &mut Session, one: &mut Member, two: &mut Member) -> anyhow::
         &[(4, 9, &[RELEASE, RELEASE, RELEASE, REJECT, REJECT, RELEASE])],
     )?;
     one.acknowledge(s, "accepted after they were released", &[(4, 6, &[ACCEPT])])?;
-    two.fetch(s, "the other member gets what was released", &[])?;
+    two.fetch(s, "the other member acquires the released records", &[])?;
     one.acknowledge(s, "accepted after another got them", &[(4, 6, &[ACCEPT])])?;
     two.acknowledge(s, "released again", &[(4, 6, &[RELEASE]), (9, 9, &[RELEASE])])?;
     // The last delivery is of one record at a time.
@@ -222,12 +222,12 @@ fn piggybacked(s: &mut Session, to: TopicRef<'_>, one: &mut Member) -> anyhow::R
     to.fill(s, 0, batch(3).to_bytes())?;
     one.fetch(s, "three more", &[])?;
     to.fill(s, 0, batch(2).to_bytes())?;
-    one.fetch(s, "with a fetch: wrong ones", &[(0, &[(100, 101, &[ACCEPT])])])?;
+    one.fetch(s, "with a fetch: invalid acknowledgements", &[(0, &[(100, 101, &[ACCEPT])])])?;
     one.fetch_empty(s, "with a fetch: overlapping", &[(0, &[(10, 11, &[ACCEPT]), (11, 12, &[ACCEPT])])])?;
     one.fetch_empty(s, "with a fetch: of an unknown partition", &[(9, &[(10, 11, &[ACCEPT])])])?;
     to.fill(s, 0, batch(1).to_bytes())?;
-    one.fetch(s, "with a fetch: right ones", &[(0, &[(10, 12, &[ACCEPT, REJECT, ACCEPT])])])?;
-    one.fetch(s, "with a fetch: what it releases comes back", &[(0, &[(13, 15, &[RELEASE])])])?;
+    one.fetch(s, "with a fetch: valid acknowledgements", &[(0, &[(10, 12, &[ACCEPT, REJECT, ACCEPT])])])?;
+    one.fetch(s, "with a fetch: released records are redelivered", &[(0, &[(13, 15, &[RELEASE])])])?;
     to.fill(s, 0, batch(1).to_bytes())?;
     one.fetch(s, "with a fetch: of one partition of two", &[(0, &[(13, 13, &[ACCEPT])]), (1, &[])])?;
     let both = one.acknowledge_request(one.topic, 0, &[(16, 16, &[ACCEPT])]);
@@ -246,11 +246,15 @@ fn endings(s: &mut Session, to: TopicRef<'_>, one: &mut Member, two: &mut Member
     let open = one.fetch_request(&[(0, &[])]);
     let epoch = one.epoch;
     s.at("closed with a partition", 1, open.with_share_session_epoch(-1))?;
-    s.at("and gone", 1, one.fetch_request(&[]).with_share_session_epoch(epoch))?;
-    two.fetch(s, "what the closed session held", &[])?;
+    s.at("the closed session is not found", 1, one.fetch_request(&[]).with_share_session_epoch(epoch))?;
+    two.fetch(s, "the records of the closed session", &[])?;
     let acks = two.acknowledge_request(two.topic, 0, &[(15, 15, &[ACCEPT])]).with_share_session_epoch(-1);
     s.at("closed with an acknowledgement", 1, acks)?;
-    s.at("and gone too", 1, two.acknowledge_request(two.topic, 0, &[(15, 15, &[ACCEPT])]))?;
+    s.at(
+        "the second closed session is not found",
+        1,
+        two.acknowledge_request(two.topic, 0, &[(15, 15, &[ACCEPT])]),
+    )?;
     *one = member(one.id, one.topic);
     to.fill(s, 1, batch(1).to_bytes())?;
     one.fetch(s, "opened again", &[(1, &[])])?;
@@ -272,7 +276,7 @@ fn unknown_topic(s: &mut Session, id: Uuid) -> anyhow::Result<()> {
     let request = three.fetch_request(&[]).with_topics(vec![]).with_forgotten_topics_data(vec![forgotten]);
     s.at("unknown: forgotten", 1, request)?;
     three.next(true);
-    three.fetch_empty(s, "unknown: the session goes on", &[])?;
+    three.fetch_empty(s, "unknown: the session continues", &[])?;
     let request = three.fetch_request(&[]).with_max_bytes(-1);
     s.at("fetch: a negative number of bytes", 1, request).map(drop)
 }

@@ -52,57 +52,57 @@ fn announced(s: &mut Session, one: &Member) -> anyhow::Result<()> {
     let fetching = || for_renewals(one.fetch_request(&[(0, &[])]));
     for (label, request) in [
         ("bytes", fetching().with_max_bytes(1)),
-        ("a least number of bytes", fetching().with_min_bytes(1)),
+        ("min bytes", fetching().with_min_bytes(1)),
         ("records", fetching().with_max_records(1)),
-        ("a wait", fetching().with_max_wait_ms(1)),
-        ("a negative wait", fetching().with_max_wait_ms(-1)),
+        ("a max wait", fetching().with_max_wait_ms(1)),
+        ("a negative max wait", fetching().with_max_wait_ms(-1)),
         ("everything", one.fetch_request(&[(0, &[])]).with_is_renew_ack(true)),
     ] {
-        s.at(&format!("announced: with {label}"), 2, request)?;
+        s.at(&format!("IsRenewAck: with {label}"), 2, request)?;
     }
     s.at(
-        "announced: a renewal in the first request",
+        "IsRenewAck: a renewal in the first request",
         2,
         for_renewals(one.fetch_request(&[(0, &[(0, 3, &[RENEW])])])),
     )?;
-    s.at("announced: epoch 1 without a session", 2, fetching().with_share_session_epoch(1)).map(drop)
+    s.at("IsRenewAck: epoch 1 without a session", 2, fetching().with_share_session_epoch(1)).map(drop)
 }
 
 /// Tests valid and invalid renewals of ten records that the first member acquired.
 fn renewed(s: &mut Session, one: &mut Member, two: &mut Member) -> anyhow::Result<()> {
     let all: &[AckBatch<'_>] = &[(0, 3, &[RENEW])];
-    one.acknowledge(s, "not announced", all)?;
-    one.acknowledge(s, "not announced, beside others", &[(0, 3, &[RENEW]), (4, 9, &[ACCEPT])])?;
+    one.acknowledge(s, "without IsRenewAck", all)?;
+    one.acknowledge(s, "without IsRenewAck, alongside other types", &[(0, 3, &[RENEW]), (4, 9, &[ACCEPT])])?;
     one.version = 1;
     one.acknowledge(s, "in version 1", all)?;
     one.version = 2;
     let cases: &[(&str, &[AckBatch<'_>])] = &[
         ("a batch", all),
         ("again", all),
-        ("all that it has", &[(0, 9, &[RENEW])]),
+        ("all acquired records", &[(0, 9, &[RENEW])]),
         ("a part", &[(1, 2, &[RENEW])]),
         ("one by one", &[(0, 3, &[RENEW, RENEW, RENEW, RENEW])]),
         ("never acquired", &[(100, 101, &[RENEW])]),
         ("some of them never acquired", &[(8, 12, &[RENEW])]),
-        ("from before the beginning", &[(-1, 3, &[RENEW])]),
+        ("below the start offset", &[(-1, 3, &[RENEW])]),
         ("reversed", &[(3, 0, &[RENEW])]),
         ("fewer types than records", &[(0, 3, &[RENEW, RENEW])]),
-        ("beside a wrong batch", &[(0, 3, &[RENEW]), (100, 101, &[RENEW])]),
+        ("alongside an invalid batch", &[(0, 3, &[RENEW]), (100, 101, &[RENEW])]),
         ("an unknown type", &[(0, 3, &[5])]),
         ("an unknown type among others", &[(0, 3, &[RENEW, 5, RENEW, RENEW])]),
         ("nothing", &[]),
-        ("beside what is accepted, rejected and a gap", &[(0, 3, &[RENEW, ACCEPT, REJECT, GAP])]),
-        ("what was accepted", &[(1, 1, &[RENEW])]),
+        ("alongside an accept, a reject and a gap", &[(0, 3, &[RENEW, ACCEPT, REJECT, GAP])]),
+        ("accepted records", &[(1, 1, &[RENEW])]),
         ("all, of which some were accepted", &[(0, 3, &[RENEW])]),
-        ("announced, and none among them", &[(4, 4, &[RELEASE])]),
-        ("what was released", &[(4, 4, &[RENEW])]),
+        ("IsRenewAck without a renewal", &[(4, 4, &[RELEASE])]),
+        ("released records", &[(4, 4, &[RENEW])]),
     ];
     for (label, acks) in cases {
         let request = one.acknowledge_request(one.topic, 0, acks).with_is_renew_ack(true);
         one.send(s, &format!("renewed: {label}"), request)?;
     }
     let request = two.acknowledge_request(two.topic, 0, &[(5, 9, &[RENEW])]).with_is_renew_ack(true);
-    two.send(s, "renewed: what another member has", request)?;
+    two.send(s, "renewed: another member's records", request)?;
     let request = one.acknowledge_request(one.topic, 9, all).with_is_renew_ack(true);
     one.send(s, "renewed: an unknown partition", request)?;
     let request = one.acknowledge_request(one.topic, 1, all).with_is_renew_ack(true);
@@ -114,10 +114,10 @@ fn with_a_fetch(s: &mut Session, to: TopicRef<'_>, one: &mut Member) -> anyhow::
     to.fill(s, 0, batch(3).to_bytes())?;
     one.nothing_renewed(s, "with a fetch: nothing to renew", &[])?;
     one.nothing_renewed(s, "with a fetch: a renewal", &[(0, &[(0, 0, &[RENEW]), (5, 9, &[RENEW])])])?;
-    one.nothing_renewed(s, "with a fetch: a wrong one", &[(0, &[(1, 3, &[RENEW])])])?;
+    one.nothing_renewed(s, "with a fetch: an invalid renewal", &[(0, &[(1, 3, &[RENEW])])])?;
     one.nothing_renewed(s, "with a fetch: of an unknown partition", &[(9, &[(0, 0, &[RENEW])])])?;
-    one.fetch(s, "with a fetch: not announced", &[(0, &[(0, 0, &[RENEW])])])?;
-    one.fetch_empty(s, "with a fetch: not announced, and nothing there", &[(0, &[(0, 0, &[RENEW])])])
+    one.fetch(s, "with a fetch: without IsRenewAck", &[(0, &[(0, 0, &[RENEW])])])?;
+    one.fetch_empty(s, "with a fetch: without IsRenewAck, and no records", &[(0, &[(0, 0, &[RENEW])])])
 }
 
 impl Member {
@@ -135,7 +135,7 @@ impl Member {
 /// Tests a group with renewals disabled.
 fn renewals_disabled(s: &mut Session, one: &mut Member) -> anyhow::Result<()> {
     const KEY: &str = "share.renew.acknowledge.enable";
-    configure(s, "a value that is none", NAME, KEY, "maybe")?;
+    configure(s, "an invalid value", NAME, KEY, "maybe")?;
     let renewal: &[AckBatch<'_>] = &[(5, 9, &[RENEW])];
     for (value, label) in [("false", "not enabled"), ("TRUE", "enabled again")] {
         configure(s, &format!("configured: {value}"), NAME, KEY, value)?;
@@ -148,7 +148,7 @@ fn renewals_disabled(s: &mut Session, one: &mut Member) -> anyhow::Result<()> {
         let request = one
             .acknowledge_request(one.topic, 0, &[(4, 4, &[ACCEPT]), (5, 9, &[RENEW])])
             .with_is_renew_ack(true);
-        one.send(s, &format!("{label}: beside what is accepted"), request)?;
+        one.send(s, &format!("{label}: alongside an accept"), request)?;
         one.nothing_renewed(s, &format!("{label}: with a fetch"), &[(0, renewal)])?;
     }
     Ok(())
@@ -167,8 +167,8 @@ fn limited(s: &mut Session, to: TopicRef<'_>, one: &mut Member, two: &mut Member
     two.get(s, "limit: the rest, and one more", limited(two, 3))?;
     let request = one.acknowledge_request(one.topic, 1, &[(0, 2, &[RELEASE])]);
     one.send(s, "limit: released", request)?;
-    one.get(s, "limit: two of what was released", limited(one, 2))?;
-    one.get(s, "limit: what is left, and new ones", limited(one, 4).with_batch_size(1))?;
+    one.get(s, "limit: two of the released records", limited(one, 2))?;
+    one.get(s, "limit: the remaining and new records", limited(one, 4).with_batch_size(1))?;
     two.get(s, "limit: more than there is", limited(two, 100).with_batch_size(2))?;
     for mode in [2, -1] {
         let request = limited(one, 3).with_share_acquire_mode(mode);

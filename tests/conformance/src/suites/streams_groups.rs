@@ -86,7 +86,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     described(s, "described before")?;
     invalid_joins(s)?;
     topologies(s)?;
-    described(s, "described after refusals")?;
+    described(s, "described after errors")?;
     lifecycle(s)?;
     other_protocols(s)?;
     s.at("delete: with members", 2, DeleteGroupsRequest::default().with_groups_names(vec![group(NAME)]))?;
@@ -102,20 +102,20 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
 /// Tests invalid joins.
 fn invalid_joins(s: &mut Session) -> anyhow::Result<()> {
     let join_request = || join_request("m-1", SOURCE);
-    s.at("enter: an empty member id", 1, self::join_request("", SOURCE))?;
-    s.at("enter: an empty rack", 1, join_request().with_rack_id(Some(text(""))))?;
-    s.at("enter: an empty instance id", 1, join_request().with_instance_id(Some(text(""))))?;
-    s.at("enter: no timeout", 1, join_request().with_rebalance_timeout_ms(-1))?;
-    s.at("enter: no topology", 1, join_request().with_topology(None))?;
-    s.at("enter: no active tasks", 1, join_request().with_active_tasks(None))?;
-    s.at("enter: tasks", 1, join_request().with_standby_tasks(tasks(&[("0", &[0])])))?;
+    s.at("join: an empty member id", 1, self::join_request("", SOURCE))?;
+    s.at("join: an empty rack", 1, join_request().with_rack_id(Some(text(""))))?;
+    s.at("join: an empty instance id", 1, join_request().with_instance_id(Some(text(""))))?;
+    s.at("join: no timeout", 1, join_request().with_rebalance_timeout_ms(-1))?;
+    s.at("join: no topology", 1, join_request().with_topology(None))?;
+    s.at("join: no active tasks", 1, join_request().with_active_tasks(None))?;
+    s.at("join: tasks", 1, join_request().with_standby_tasks(tasks(&[("0", &[0])])))?;
     for epoch in [1, i32::MAX, -1, -2, -3, i32::MIN] {
-        s.at(&format!("epoch {epoch} of a group that is not there"), 1, beat("m-1", epoch))?;
+        s.at(&format!("epoch {epoch} of a group that does not exist"), 1, beat("m-1", epoch))?;
     }
     s.at("a topology later on", 1, beat("m-1", 1).with_topology(Some(topology(SOURCE))))?;
-    s.at("one kind of tasks", 1, beat("m-1", 1).with_active_tasks(Some(vec![])))?;
+    s.at("only active tasks", 1, beat("m-1", 1).with_active_tasks(Some(vec![])))?;
     s.use_other_broker();
-    s.at("elsewhere: enter", 1, join_request())?;
+    s.at("not the coordinator: join", 1, join_request())?;
     s.use_coordinator(NAME).map(drop)
 }
 
@@ -134,11 +134,11 @@ fn topologies(s: &mut Session) -> anyhow::Result<()> {
     s.at("topology: a changelog's partitions", 1, {
         join_request(&|t| t.subtopologies[1].state_changelog_topics[0].partitions = 2)
     })?;
-    s.at("topology: Kafka's own topic", 1, {
+    s.at("topology: an internal Kafka topic", 1, {
         join_request(&|t| t.subtopologies[0].source_topics = vec![topic("__consumer_offsets")])
     })?;
     s.at(
-        "topology: no name for a topic",
+        "topology: an invalid topic name",
         1,
         join_request(&|t| t.subtopologies[0].source_topics = vec![topic("a b")]),
     )?;
@@ -148,12 +148,12 @@ fn topologies(s: &mut Session) -> anyhow::Result<()> {
             t.subtopologies[0].repartition_source_topics = vec![internal(REPARTITION)];
         })
     })?;
-    s.at("topology: nobody writes a topic", 1, {
+    s.at("topology: a topic that no subtopology writes", 1, {
         join_request(&|t| t.subtopologies[0].repartition_sink_topics.clear())
     })?;
-    s.at("topology: nothing is read", 1, join_request(&|t| t.subtopologies[0].source_topics.clear()))?;
+    s.at("topology: no source topics", 1, join_request(&|t| t.subtopologies[0].source_topics.clear()))?;
     s.at("topology: an epoch below 0", 1, join_request(&|t| t.epoch = -1))?;
-    s.at("topology: copartitions that are not there", 1, {
+    s.at("topology: invalid copartition groups", 1, {
         join_request(&|t| {
             t.subtopologies[0].copartition_groups =
                 vec![CopartitionGroup::default().with_source_topics(vec![7])]
@@ -168,7 +168,7 @@ fn topologies(s: &mut Session) -> anyhow::Result<()> {
 
 /// Tests a member that joins before its topics exist and gets its tasks once they do.
 fn lifecycle(s: &mut Session) -> anyhow::Result<()> {
-    s.at("enter: a topic is missing", 1, join_request("m-1", MISSING_TOPIC))?;
+    s.at("join: a topic is missing", 1, join_request("m-1", MISSING_TOPIC))?;
     described(s, "described without its topics")?;
     s.at("leave: without topics", 1, beat("m-1", -1))?;
     s.at(
@@ -179,13 +179,13 @@ fn lifecycle(s: &mut Session) -> anyhow::Result<()> {
     s.create(REPARTITION, &[&[1], &[2]], &[])?;
     s.create(CHANGELOG, &[&[1], &[2]], &[])?;
     let endpoint = Endpoint::default().with_host(text("here")).with_port(1234);
-    s.at("enter", 1, join_request("m-1", SOURCE).with_user_endpoint(Some(endpoint)))?;
+    s.at("join", 1, join_request("m-1", SOURCE).with_user_endpoint(Some(endpoint)))?;
     s.at("alive", 1, beat("m-1", 2))?;
-    s.at("alive: as of version 0", 0, beat("m-1", 2))?;
+    s.at("heartbeat: version 0", 0, beat("m-1", 2))?;
     described(s, "described with a member")?;
     s.at("epoch 9", 1, beat("m-1", 9))?;
     s.at("epoch 1", 1, beat("m-1", 1))?;
-    s.at("a task that is not there", 1, {
+    s.at("a task that does not exist", 1, {
         let none = || Some(vec![]);
         beat("m-1", 2)
             .with_active_tasks(tasks(&[("0", &[2])]))
@@ -195,12 +195,12 @@ fn lifecycle(s: &mut Session) -> anyhow::Result<()> {
     s.at("another topology", 1, join_request("m-3", MISSING_TOPIC))?;
     s.at("a second member", 1, join_request("m-2", SOURCE))?;
     s.at("a third member", 1, join_request("m-3", SOURCE))?;
-    s.at("the first one is to give tasks up", 1, beat("m-1", 2))?;
-    s.at("the first one has given them up", 1, {
+    s.at("the first member must revoke tasks", 1, beat("m-1", 2))?;
+    s.at("the first member has revoked them", 1, {
         let none = || Some(vec![]);
         beat("m-1", 2).with_active_tasks(none()).with_standby_tasks(none()).with_warmup_tasks(none())
     })?;
-    s.at("a member asks for the end", 1, beat("m-2", 3).with_shutdown_application(true))?;
+    s.at("a member requests application shutdown", 1, beat("m-2", 3).with_shutdown_application(true))?;
     let update = StreamsGroupTopologyDescriptionUpdateRequest::default()
         .with_group_id(group(NAME))
         .with_member_id(text("m-1"));
@@ -222,6 +222,6 @@ fn other_protocols(s: &mut Session) -> anyhow::Result<()> {
         .with_rebalance_timeout_ms(30_000)
         .with_subscribed_topic_names(Some(vec![]))
         .with_topic_partitions(Some(vec![]));
-    s.at("enter: a consumer", 1, consumer)?;
-    s.at("enter: a classic member", 9, super::groups::join(9, NAME, "")).map(drop)
+    s.at("join: a consumer", 1, consumer)?;
+    s.at("join: a classic member", 9, super::groups::join(9, NAME, "")).map(drop)
 }

@@ -76,7 +76,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     ] {
         everywhere(s, &format!("list: state {state:?}"), 0..=2, &list(&[state], &[]))?;
     }
-    everywhere(s, "list: two states and nonsense twice", 0..=2, &{
+    everywhere(s, "list: two states and an invalid one twice", 0..=2, &{
         list(&["Empty", "Ongoing", "Nonsense", "Nonsense", "No"], &[])
     })?;
     everywhere(s, "list: of one producer", 0..=2, &list(&[], &[open.id]))?;
@@ -90,9 +90,9 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         ["", ".*", "txn-listed-open", "txn-listed", ".*-(open|empty)", "[", "(", "a{2,1}", "\\", "*"]
     {
         let request = list(&[], &[]).with_transactional_id_pattern(Some(text(pattern)));
-        everywhere(s, &format!("list: like {pattern:?}"), 2..=2, &request)?;
+        everywhere(s, &format!("list: matching {pattern:?}"), 2..=2, &request)?;
     }
-    everywhere(s, "list: everything at once", 2..=2, &{
+    everywhere(s, "list: all filters combined", 2..=2, &{
         list(&["Ongoing", "Nonsense"], &[open.id])
             .with_duration_filter(0)
             .with_transactional_id_pattern(Some(text("txn-.*")))
@@ -112,8 +112,8 @@ fn descriptions(s: &mut Session) -> anyhow::Result<()> {
     s.all("describe: nothing", |_| described(&[]))?;
     let name = "txn-listed-open";
     use_txn_coordinator(s, name)?.use_other_broker();
-    s.all("elsewhere: describe", |_| described(&[name]))?;
-    s.all("elsewhere: describe, and an empty one", |_| described(&[name, ""]))?;
+    s.all("not the coordinator: describe", |_| described(&[name]))?;
+    s.all("not the coordinator: describe, and an empty one", |_| described(&[name, ""]))?;
     Ok(())
 }
 

@@ -48,7 +48,7 @@ fn record_state(s: &mut Session, label: &str) -> anyhow::Result<()> {
     s.on(1);
     s.newest(&format!("{label}, producers"), producers(TOPIC, &[0]))?;
     s.at(&format!("{label}, end"), 7, ends(0))?;
-    s.at(&format!("{label}, stable end"), 7, ends(1))?;
+    s.at(&format!("{label}, last stable offset"), 7, ends(1))?;
     Ok(())
 }
 
@@ -61,7 +61,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
 }
 
 fn described(s: &mut Session, to: TopicRef<'_>) -> anyhow::Result<()> {
-    record_state(s, "nobody")?;
+    record_state(s, "no producer")?;
     let idempotent = build(klamm_wire::BatchBuilder::new().producer(1_000_000, 3, 0), 2).to_bytes();
     to.fill(s, 2, idempotent)?;
     s.newest("describe: an idempotent producer", producers(TOPIC, &[2]))?;
@@ -91,7 +91,7 @@ fn markers(s: &mut Session) -> anyhow::Result<()> {
     send("write: to an unknown partition", vec![marker(p, true, 0, &[(TOPIC, &[9])])])?;
     send("write: to a negative partition", vec![marker(p, true, 0, &[(TOPIC, &[-1])])])?;
     send("write: to another broker's partition", vec![marker(p, true, 0, &[(TOPIC, &[1])])])?;
-    record_state(s, "write: refused")?;
+    record_state(s, "write: rejected")?;
     let mut send = |label: &str, markers: Vec<WritableTxnMarker>| s.newest(label, write(markers)).map(drop);
     send("write: a commit of an unknown producer", vec![marker(p, true, 3, one)])?;
     send("write: again", vec![marker(p, true, 3, one)])?;
@@ -154,7 +154,7 @@ fn with_transaction_version(s: &mut Session, to: TopicRef<'_>) -> anyhow::Result
             s.newest(&format!("version {version}: {what} epoch"), write(vec![marker]))?;
         }
     }
-    record_state(s, "newer rules: written")?;
+    record_state(s, "with transaction versions: written")?;
     for (name, by) in [("txn-marked-by-two", 0), ("txn-marked-by-two-later", 1)] {
         let p = Producer::new(s, name)?;
         s.call_unrecorded(3, &p.add(3, one))?;

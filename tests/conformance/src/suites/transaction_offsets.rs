@@ -68,7 +68,7 @@ fn additions(s: &mut Session) -> anyhow::Result<()> {
     s.all("add: an older epoch", |_| p.epoch_by(-1).add_offsets(of))?;
     s.all("add: a newer epoch", |_| p.epoch_by(1).add_offsets(of))?;
     s.all("add: no transactional id", |_| p.named("").add_offsets(of))?;
-    s.newest("add: described after refusals", described(&[name]))?;
+    s.newest("add: described after errors", described(&[name]))?;
     s.all("add: offsets", |_| p.add_offsets(of))?;
     s.newest("add: commit", p.end(true))?;
     let p = p.wait_for_completion(s, "add: committed")?;
@@ -77,9 +77,9 @@ fn additions(s: &mut Session) -> anyhow::Result<()> {
     p.wait_for_completion(s, "add: aborted")?;
     let other = "txn-offsets-none";
     use_txn_coordinator(s, other)?;
-    s.all("add: a transactional id that is not there", |_| p.named(other).add_offsets(of))?;
+    s.all("add: a transactional id that does not exist", |_| p.named(other).add_offsets(of))?;
     use_txn_coordinator(s, name)?.use_other_broker();
-    s.all("elsewhere: add", |_| p.add_offsets(of))?;
+    s.all("not the coordinator: add", |_| p.add_offsets(of))?;
     Ok(())
 }
 
@@ -116,7 +116,7 @@ fn lifecycle(s: &mut Session) -> anyhow::Result<()> {
         s.at(&label("abort"), version, p.end(false))?;
         p.wait_for_completion(s, &label("aborted"))?;
         record_offsets(s, &label("aborted"), of)?;
-        s.at(&label("what was aborted comes again"), version, commit(p, version, of, 0, 9))?;
+        s.at(&label("the aborted offsets are sent again"), version, commit(p, version, of, 0, 9))?;
     }
     Ok(())
 }
@@ -144,7 +144,7 @@ fn errors(s: &mut Session) -> anyhow::Result<()> {
     s.each("commit: an unknown member", 3..=5, |v| {
         commit(p, v, of, 0, 5).with_generation_id_or_member_epoch(1).with_member_id(text("nobody"))
     })?;
-    s.each("commit: an instance id that is unknown", 3..=5, |v| {
+    s.each("commit: an unknown instance id", 3..=5, |v| {
         commit(p, v, of, 0, 5)
             .with_generation_id_or_member_epoch(1)
             .with_member_id(text("nobody"))
@@ -153,13 +153,13 @@ fn errors(s: &mut Session) -> anyhow::Result<()> {
     s.each("commit: a generation without a member", 3..=5, |v| {
         commit(p, v, of, 0, 5).with_generation_id_or_member_epoch(1)
     })?;
-    record_offsets(s, "commit: after refusals", of)?;
+    record_offsets(s, "commit: after errors", of)?;
     s.all("commit: a negative offset", |v| commit(p, v, of, 0, -1))?;
     s.all("commit: no metadata", |v| with_metadata(commit(p, v, of, 1, 5), None))?;
     s.use_coordinator("")?;
     s.all("commit: an empty group id", |v| commit(p, v, "", 0, 5))?;
     s.use_coordinator(of)?.use_other_broker();
-    s.all("elsewhere: commit", |v| commit(p, v, of, 0, 5))?;
+    s.all("not the coordinator: commit", |v| commit(p, v, of, 0, 5))?;
     use_txn_coordinator(s, name)?;
     s.newest("commit: end", p.end(true))?;
     p.wait_for_completion(s, "commit: ended")?;
@@ -177,12 +177,12 @@ fn members(s: &mut Session) -> anyhow::Result<()> {
     let by = |v: i16, generation: i32, member: &str| {
         commit(p, v, of, 0, 7).with_generation_id_or_member_epoch(generation).with_member_id(text(member))
     };
-    s.each("member: nobody in particular", 0..=5, |v| commit(p, v, of, 0, 7))?;
+    s.each("member: no member id", 0..=5, |v| commit(p, v, of, 0, 7))?;
     s.each("member: before it has synced", 3..=5, |v| by(v, 1, &member))?;
     s.each("member: a wrong generation", 3..=5, |v| by(v, 2, &member))?;
     s.each("member: no generation", 3..=5, |v| by(v, -1, &member))?;
     s.each("member: an unknown member", 3..=5, |v| by(v, 1, "nobody"))?;
-    s.each("member: an instance id that is unknown", 3..=5, |v| {
+    s.each("member: an unknown instance id", 3..=5, |v| {
         by(v, 1, &member).with_group_instance_id(Some(text("instance")))
     })?;
     use_txn_coordinator(s, name)?;

@@ -40,16 +40,16 @@ fn initial(s: &mut Session) -> anyhow::Result<()> {
     s.at("init: another id", 5, current.other_id().init())?;
     s.at("init: an id and no epoch", 5, Producer { epoch: -1, ..current }.init())?;
     s.at("init: an epoch and no id", 5, Producer { id: -1, ..current }.init())?;
-    s.at("init: as who it is", 5, current.init())?;
-    s.at("init: as who it was just before", 5, current.init())?;
-    s.at("init: as who it is, version 3", 3, current.epoch_by(1).init())?;
+    s.at("init: with the current id and epoch", 5, current.init())?;
+    s.at("init: with the previous epoch", 5, current.init())?;
+    s.at("init: with the current id and epoch, version 3", 3, current.epoch_by(1).init())?;
     s.at("init: an older epoch, version 3", 3, current.epoch_by(-3).init())?;
     s.newest("described after all that", described(&[name]))?;
     let unknown = Producer { name: "txn-init-claimed", ..current };
     use_txn_coordinator(s, unknown.name)?;
     s.at("init: a new transactional id with an id and an epoch", 5, unknown.init())?;
     use_txn_coordinator(s, name)?.use_other_broker();
-    s.all("elsewhere: init", |_| init(name))?;
+    s.all("not the coordinator: init", |_| init(name))?;
     Ok(())
 }
 
@@ -68,25 +68,25 @@ fn additions(s: &mut Session) -> anyhow::Result<()> {
     s.all("add: an older epoch", |v| p.epoch_by(-1).add(v, one))?;
     s.all("add: a newer epoch", |v| p.epoch_by(1).add(v, one))?;
     s.all("add: an unknown topic", |v| p.add(v, &[("transacted-none", &[0])]))?;
-    s.all("add: an unknown topic beside a known one", |v| {
+    s.all("add: an unknown and a known topic", |v| {
         p.add(v, &[("transacted-none", &[0]), ("transacted", &[0, 9])])
     })?;
     s.all("add: an invalid topic", |v| p.add(v, &[("a b", &[0])]))?;
     s.all("add: a negative partition", |v| p.add(v, &[("transacted", &[-1])]))?;
-    s.newest("add: described after refusals", described(&[name]))?;
+    s.newest("add: described after errors", described(&[name]))?;
     s.each("add: no partitions", 0..=MAX_CLIENT_VERSION, |v| p.add(v, &[("transacted", &[])]))?;
     s.each("add: no topics", 0..=MAX_CLIENT_VERSION, |v| p.add(v, &[]))?;
     s.newest("add: described after nothing", described(&[name]))?;
     s.all("add: partitions of several brokers", |v| p.add(v, &[("transacted", &[0, 1, 2])]))?;
     s.all("add: a partition twice", |v| p.add(v, &[("transacted", &[1, 1])]))?;
     s.newest("add: described with three", described(&[name]))?;
-    s.all("add: the offsets' topic", |v| p.add(v, &[("__consumer_offsets", &[0])]))?;
+    s.all("add: the offsets topic", |v| p.add(v, &[("__consumer_offsets", &[0])]))?;
     s.newest("add: described with four", described(&[name]))?;
     let other = "txn-add-none";
     use_txn_coordinator(s, other)?;
-    s.all("add: a transactional id that is not there", |v| p.named(other).add(v, one))?;
+    s.all("add: a transactional id that does not exist", |v| p.named(other).add(v, one))?;
     use_txn_coordinator(s, name)?.use_other_broker();
-    s.all("elsewhere: add", |v| p.add(v, one))?;
+    s.all("not the coordinator: add", |v| p.add(v, one))?;
     use_txn_coordinator(s, name)?;
     let unused_local_id = unused_local_id(s)?;
     s.each("add: one good transaction and two bad", 4..=5, |_| {
@@ -96,7 +96,7 @@ fn additions(s: &mut Session) -> anyhow::Result<()> {
             p.named(&unused_local_id).transaction(one, false),
         ])
     })?;
-    s.each("add: one transaction added, another asked for", 4..=5, |_| {
+    s.each("add: one transaction added, another verified", 4..=5, |_| {
         AddPartitionsToTxnRequest::default().with_transactions(vec![
             p.transaction(&[("transacted", &[1])], false),
             p.named(&unused_local_id).transaction(one, true),
@@ -127,9 +127,9 @@ fn verifications(s: &mut Session) -> anyhow::Result<()> {
     let one: &[(&str, &[i32])] = &[("transacted", &[0])];
     s.each("verify: no transaction", 4..=5, |_| p.verify(one))?;
     s.call_unrecorded(3, &p.add(3, one))?;
-    s.each("verify: in it", 4..=5, |_| p.verify(one))?;
-    s.each("verify: not in it", 4..=5, |_| p.verify(&[("transacted", &[1])]))?;
-    s.each("verify: some in it", 4..=5, |_| p.verify(&[("transacted", &[0, 1])]))?;
+    s.each("verify: in the transaction", 4..=5, |_| p.verify(one))?;
+    s.each("verify: not in the transaction", 4..=5, |_| p.verify(&[("transacted", &[1])]))?;
+    s.each("verify: some in the transaction", 4..=5, |_| p.verify(&[("transacted", &[0, 1])]))?;
     s.each("verify: an unknown partition", 4..=5, |_| p.verify(&[("transacted", &[0, 9])]))?;
     s.each("verify: another producer id", 4..=5, |_| p.other_id().verify(one))?;
     s.each("verify: an older epoch", 4..=5, |_| p.epoch_by(-1).verify(one))?;
@@ -140,7 +140,7 @@ fn verifications(s: &mut Session) -> anyhow::Result<()> {
     p.wait_for_completion(s, "verify: committed")?;
     s.each("verify: committed, verified", 4..=5, |_| p.verify(one))?;
     use_txn_coordinator(s, name)?.use_other_broker();
-    s.each("elsewhere: verify", 4..=5, |_| p.verify(one))?;
+    s.each("not the coordinator: verify", 4..=5, |_| p.verify(one))?;
     Ok(())
 }
 
@@ -150,8 +150,8 @@ fn ends(s: &mut Session) -> anyhow::Result<()> {
         let name = &format!("txn-end-{version}")[..];
         let label = |what: &str| format!("end: v{version}: {what}");
         let mut p = Producer::new(s, name)?;
-        s.at(&label("commit what has not begun"), version, p.end(true))?;
-        s.at(&label("abort what has not begun"), version, p.end(false))?;
+        s.at(&label("commit without an ongoing transaction"), version, p.end(true))?;
+        s.at(&label("abort without an ongoing transaction"), version, p.end(false))?;
         p = p.wait_for_completion(s, &label("described after that"))?;
         for committed in [true, false] {
             let outcome = if committed { "commit" } else { "abort" };
@@ -175,11 +175,11 @@ fn ends(s: &mut Session) -> anyhow::Result<()> {
     let name = "txn-end-none";
     use_txn_coordinator(s, name)?;
     let unknown_producer = Producer { name, id: 1_000_000, epoch: 0 };
-    s.all("end: a transactional id that is not there", |_| unknown_producer.end(true))?;
+    s.all("end: a transactional id that does not exist", |_| unknown_producer.end(true))?;
     s.all("end: no transactional id", |_| unknown_producer.named("").end(true))?;
     let p = Producer::new(s, name)?;
     use_txn_coordinator(s, name)?.use_other_broker();
-    s.all("elsewhere: end", |_| p.end(true))?;
+    s.all("not the coordinator: end", |_| p.end(true))?;
     Ok(())
 }
 
@@ -198,7 +198,7 @@ fn fences(s: &mut Session) -> anyhow::Result<()> {
     s.all("fence: the old one adds offsets", |_| p.add_offsets("txn-group"))?;
     s.all("fence: the old one commits", |_| p.end(true))?;
     s.all("fence: the old one aborts", |_| p.end(false))?;
-    s.each("fence: the old one begins anew", 3..=5, |_| p.init())?;
+    s.each("fence: the old one reinitializes", 3..=5, |_| p.init())?;
     s.newest("fence: described at the end", described(&[name]))?;
     Ok(())
 }
@@ -229,7 +229,7 @@ fn records(s: &mut Session) -> anyhow::Result<()> {
     s.each("produce: records of another transactional id", [11, 13], |v| {
         produce(v, p.batch(0, 1)).with_transactional_id(Some(transactional_id("txn-other")))
     })?;
-    s.each("produce: records of a producer nobody was given", [11, 13], |v| {
+    s.each("produce: records of an unallocated producer id", [11, 13], |v| {
         produce(v, p.other_id().batch(0, 1))
     })?;
     s.each("produce: a request without a transactional id", [11, 13], |v| {
@@ -246,13 +246,13 @@ fn records(s: &mut Session) -> anyhow::Result<()> {
     s.at("produce: v11, a newer epoch", 11, produce(11, p.epoch_by(1).batch(0, 1)))?;
     s.newest("produce: open, its producers", producers("transacted-log", &[0]))?;
     s.at("produce: open, the end", 7, stable(0))?;
-    s.at("produce: open, the stable end", 7, stable(1))?;
+    s.at("produce: open, the last stable offset", 7, stable(1))?;
     use_txn_coordinator(s, name)?;
     s.at("produce: v4, commit", 4, p.end(true))?;
     let p = p.wait_for_completion(s, "produce: v4, committed")?;
     s.on(1);
     s.newest("produce: committed, its producers", producers("transacted-log", &[0]))?;
-    s.at("produce: committed, the stable end", 7, stable(1))?;
+    s.at("produce: committed, the last stable offset", 7, stable(1))?;
     s.at("produce: v13, adds its partition by itself", 13, produce(13, p.batch(2, 1)))?;
     s.newest("produce: v13, its producers", producers("transacted-log", &[0]))?;
     use_txn_coordinator(s, name)?;
@@ -262,9 +262,9 @@ fn records(s: &mut Session) -> anyhow::Result<()> {
     s.on(1);
     s.newest("produce: aborted, its producers", producers("transacted-log", &[0]))?;
     s.at("produce: aborted, the end", 7, stable(0))?;
-    s.at("produce: aborted, the stable end", 7, stable(1))?;
-    s.at("produce: a record of the aborted transaction comes late", 13, produce(13, p.batch(3, 1)))?;
-    s.at("produce: the next transaction begins in the middle", 13, produce(13, then.batch(3, 1)))?;
+    s.at("produce: aborted, the last stable offset", 7, stable(1))?;
+    s.at("produce: a record of the aborted transaction arrives late", 13, produce(13, p.batch(3, 1)))?;
+    s.at("produce: the next transaction starts at a nonzero sequence", 13, produce(13, then.batch(3, 1)))?;
     s.at("produce: the next transaction", 13, produce(13, then.batch(0, 1)))?;
     s.newest("produce: the next transaction, its producers", producers("transacted-log", &[0]))?;
     use_txn_coordinator(s, name)?;

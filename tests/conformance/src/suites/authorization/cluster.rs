@@ -31,19 +31,21 @@ fn metadata(names: &[&str], version: i16) -> MetadataRequest {
 
 pub(super) fn run(s: &mut Session, topics: Topics) -> anyhow::Result<()> {
     let hidden: &[Permission<'_>] = &[(Describe, Topic, CLOSED)];
-    without(s, "metadata: a hidden topic", hidden, |v| metadata(&[OPEN, CLOSED], v))?;
+    without(s, "metadata: an unauthorized topic", hidden, |v| metadata(&[OPEN, CLOSED], v))?;
     without(s, "metadata: every topic", hidden, |v| {
         let request = metadata(&[], v);
         if v == 0 { request } else { request.with_topics(None) }
     })?;
     as_restricted_client(s, hidden, |s| {
         let by_id = |id| MetadataRequestTopic::default().with_topic_id(id).with_name(None);
-        s.each("metadata: a hidden topic by id", 12..=13, |v| {
+        s.each("metadata: an unauthorized topic by id", 12..=13, |v| {
             metadata(&[], v).with_topics(Some(vec![by_id(topics.open.1), by_id(topics.closed.1)]))
         })
         .map(drop)
     })?;
-    without(s, "metadata: without the cluster", &[(Describe, Cluster, CLUSTER)], |v| metadata(&[OPEN], v))?;
+    without(s, "metadata: without cluster permissions", &[(Describe, Cluster, CLUSTER)], |v| {
+        metadata(&[OPEN], v)
+    })?;
     without(s, "metadata: some operations", &[(Alter, Cluster, CLUSTER), (Delete, Topic, OPEN)], |v| {
         metadata(&[OPEN], v)
     })?;
@@ -56,12 +58,12 @@ pub(super) fn run(s: &mut Session, topics: Topics) -> anyhow::Result<()> {
             .with_topics(topics.collect())
             .with_response_partition_limit(100)
     };
-    without(s, "partitions: a hidden topic", hidden, |_| partitions(&[OPEN, CLOSED]))?;
+    without(s, "partitions: an unauthorized topic", hidden, |_| partitions(&[OPEN, CLOSED]))?;
     without(s, "partitions: every topic", hidden, |_| partitions(&[]))?;
 
     let described = |_| DescribeClusterRequest::default().with_include_cluster_authorized_operations(true);
-    without(s, "cluster: hidden", &[(Describe, Cluster, CLUSTER)], described)?;
-    without(s, "cluster: not to be altered", &[(Alter, Cluster, CLUSTER)], described)?;
+    without(s, "cluster: unauthorized", &[(Describe, Cluster, CLUSTER)], described)?;
+    without(s, "cluster: without the Alter permission", &[(Alter, Cluster, CLUSTER)], described)?;
     configurations(s)?;
     directories(s)
 }

@@ -105,10 +105,10 @@ fn described(s: &mut Session) -> anyhow::Result<()> {
     };
     without(s, "described", &hidden, describe)?;
     without(s, "described: some operations", &[(Delete, Group, NAME)], describe)?;
-    without(s, "listed: without a group", &[hidden[0], (Describe, Cluster, CLUSTER)], |_| {
+    without(s, "listed: without permission on a group", &[hidden[0], (Describe, Cluster, CLUSTER)], |_| {
         ListGroupsRequest::default()
     })?;
-    without(s, "listed: with the cluster", &hidden, |_| ListGroupsRequest::default())?;
+    without(s, "listed: with cluster permission", &hidden, |_| ListGroupsRequest::default())?;
     without(s, "delete groups", &[(Delete, Group, NAME)], |_| {
         DeleteGroupsRequest::default().with_groups_names(vec![
             group(NAME),
@@ -144,7 +144,7 @@ fn consumers(s: &mut Session, unread: &[Permission<'_>]) -> anyhow::Result<()> {
             .with_include_authorized_operations(true)
     };
     without(s, "consumer: described", &[(Describe, Group, MODERN)], describe)?;
-    without(s, "consumer: described with a hidden topic", &[(Describe, Topic, CLOSED)], describe)?;
+    without(s, "consumer: described with an unauthorized topic", &[(Describe, Topic, CLOSED)], describe)?;
     without(s, "consumer: described with some operations", &[(Delete, Group, MODERN)], describe)
 }
 
@@ -186,5 +186,5 @@ fn streams(s: &mut Session) -> anyhow::Result<()> {
             .with_include_authorized_operations(true)
     };
     without(s, "streams: described", &[(Describe, Group, APPLICATION)], describe)?;
-    without(s, "streams: described with a hidden topic", &[(Describe, Topic, CLOSED)], describe)
+    without(s, "streams: described with an unauthorized topic", &[(Describe, Topic, CLOSED)], describe)
 }

@@ -86,9 +86,9 @@ fn session(s: &mut Session, both: impl Fn(i16) -> klamm_wire::messages::FetchReq
     let next = |epoch| both(VERSION).with_topics(vec![]).with_session_id(id).with_session_epoch(epoch);
     s.at("session: nothing new", VERSION, next(1))?;
     super::as_restricted_client(s, &[(Read, Topic, CLOSED)], |s| {
-        s.at("session: a topic is closed", VERSION, next(2))?;
-        s.at("session: it still is", VERSION, next(3)).map(drop)
+        s.at("session: a topic is denied", VERSION, next(2))?;
+        s.at("session: the topic is still denied", VERSION, next(3)).map(drop)
     })?;
-    s.at("session: it is open again", VERSION, next(4))?;
+    s.at("session: the topic is allowed again", VERSION, next(4))?;
     s.at("session: nothing new again", VERSION, next(5)).map(drop)
 }

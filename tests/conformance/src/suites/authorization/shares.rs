@@ -32,7 +32,7 @@ pub(super) fn run(s: &mut Session, topics: Topics) -> anyhow::Result<()> {
             .with_include_authorized_operations(true)
     };
     without(s, "share: described", &[(Describe, Group, NAME)], describe)?;
-    without(s, "share: described with a hidden topic", hidden, describe)?;
+    without(s, "share: described with an unauthorized topic", hidden, describe)?;
     records(s, topics)?;
     s.use_coordinator(NAME)?;
     s.call_unrecorded(1, &beat(NAME, MEMBER, -1))?;
@@ -99,7 +99,7 @@ fn state(s: &mut Session, topics: Topics) -> anyhow::Result<()> {
         "state: read" ReadShareGroupStateRequest read_share_group_state_request ReadStateData;
         "state: written" WriteShareGroupStateRequest write_share_group_state_request WriteStateData;
         "state: deleted" DeleteShareGroupStateRequest delete_share_group_state_request DeleteStateData;
-        "state: summed up" ReadShareGroupStateSummaryRequest read_share_group_state_summary_request ReadStateSummaryData;
+        "state: summary read" ReadShareGroupStateSummaryRequest read_share_group_state_summary_request ReadStateSummaryData;
     }
     Ok(())
 }

@@ -80,7 +80,7 @@ fn markers(s: &mut Session, p: Producer<'_>) -> anyhow::Result<()> {
 fn describe_open_transaction(s: &mut Session, p: Producer<'_>) -> anyhow::Result<()> {
     s.call_unrecorded(3, &p.add(3, &[(OPEN, &[0]), (CLOSED, &[0])]))?;
     without(s, "described", &[(Describe, TransactionalId, NAME)], |_| described(&[NAME]))?;
-    without(s, "described with a hidden topic", &[(Describe, Topic, CLOSED)], |_| described(&[NAME]))?;
+    without(s, "described with an unauthorized topic", &[(Describe, Topic, CLOSED)], |_| described(&[NAME]))?;
     without(s, "listed", &[(Describe, TransactionalId, NAME)], |_| ListTransactionsRequest::default())?;
     s.call_unrecorded(3, &p.end(false)).map(drop)
 }

@@ -157,7 +157,10 @@ fn builder_accepts_properties_file_and_any_broker_ids() {
     let build =
         || Cluster::builder().properties(&file).port(0).config("num.partitions", "5").topic("t", -1, 2);
     let cluster = build().start_blocking().unwrap();
-    assert_eq!(cluster.broker(98).unwrap_err().to_string(), "node 98 does not exist");
+    assert_eq!(
+        cluster.broker(98).unwrap_err().to_string(),
+        "broker 98 does not exist; the highest broker id is 101"
+    );
     assert!(cluster.broker(99).is_ok() && cluster.broker(101).is_ok());
     assert!(cluster.controller(102).is_ok(), "the controller id follows the broker ids");
     assert!(cluster.partition("t", 4).is_ok(), "the builder overrides the file");

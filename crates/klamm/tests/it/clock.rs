@@ -34,7 +34,7 @@ fn paused_clock_delays_long_poll_until_advanced() {
 fn advance_reports_progress_and_can_be_stopped() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     // This fault counts every heartbeat, so no time can be skipped.
-    cluster.faults().on(ApiKey::BrokerHeartbeat).nth(1_000_000).drop_request().unwrap();
+    let _fault = cluster.faults().on(ApiKey::BrokerHeartbeat).nth(1_000_000).drop_request().unwrap();
     let clock = cluster.clock();
     clock.pause();
     let before = clock.elapsed();

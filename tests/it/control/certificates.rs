@@ -33,6 +33,14 @@ fn with_invalid_certificate(api: &Api, what: &str, during: impl FnOnce()) {
 }
 
 #[test]
+fn step_that_connects_to_a_paused_broker_completes_after_it_resumes() {
+    let (api, _) = secured();
+    let steps = "producer p\npause 1\nsend p a\nresume 1\nawait p\nexpect { result p a error=NONE; }";
+    let outcome = api.request_ok("POST /v1/steps", &json!({ "steps": steps }));
+    assert_eq!(outcome["passed"], true, "{outcome}");
+}
+
+#[test]
 fn librdkafka_rejects_invalid_certificate() {
     if toolchain::skip("certificates", clients::find("confluent-kafka").unwrap().toolchain()) {
         return;

@@ -92,8 +92,8 @@ impl FileDisk {
         Self::open_observed(root, |_, _| {})
     }
 
-    /// Like [`FileDisk::open`], and calls `on_error` with the real path whenever the operating system
-    /// fails a later operation. It may be called on any thread, and must not use the disk.
+    /// Like [`FileDisk::open`], and calls `on_error` with the real path whenever the operating
+    /// system fails a later operation. It may be called on any thread, and must not use the disk.
     pub fn open_observed(
         root: impl AsRef<Path>,
         on_error: impl Fn(&Path, &io::Error) + Send + Sync + 'static,

@@ -9,8 +9,7 @@ use serde_json::Value;
 
 use crate::lifecycle::{get, open, request_json};
 
-const MARKER: &str =
-    "<!-- series: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
+const MARKER: &str = "<!-- series: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
 
 fn read_reference() -> (PathBuf, String) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/metrics.md");

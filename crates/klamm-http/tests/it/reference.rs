@@ -7,8 +7,7 @@ use std::path::PathBuf;
 use klamm_http::openapi;
 use serde_json::Value;
 
-const MARKER: &str =
-    "<!-- requests: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
+const MARKER: &str = "<!-- requests: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
 
 /// The section headings, by path prefix. All other paths go in the section "Cluster".
 const SECTIONS: [(&str, &str); 12] = [

@@ -18,10 +18,9 @@ impl Planner<'_> {
                 );
                 return None;
             }
-            (group @ Some(_), None) | (group @ None, Some(_)) if line.get("broker").is_some() => {
-                let other = if group.is_some() { "group" } else { "topic" };
+            (Some(_), None) if line.get("broker").is_some() => {
                 self.report_error(
-                    format!("cannot alter a broker and a {other} in one step"),
+                    "cannot alter a broker and a group in one step",
                     line.span,
                     "specify only one",
                 );

@@ -6,8 +6,7 @@ use std::path::PathBuf;
 use klamm_scenario::syntax::grammar::{Scope, keywords, reference};
 use klamm_scenario::{Options, parse, run};
 
-const BEGIN: &str =
-    "<!-- reference: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
+const BEGIN: &str = "<!-- reference: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
 
 fn page() -> (PathBuf, String) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/scenarios.md");

@@ -260,9 +260,6 @@ fn alter_config_is_sent_to_the_broker_that_it_names() {
         failure_of("crash 3\nalter-config broker=3 log.cleaner.threads=2"),
         "the result: expected success, actual DISCONNECTED: broker 3 did not respond"
     );
-    let errors =
-        check("a.kdl", "scenario \"A\"\ntopic t\nalter-config t broker=2 retention.ms=1").unwrap_err();
-    assert_eq!(errors.iter().next().unwrap().message, "cannot alter a broker and a topic in one step");
 }
 
 #[test]

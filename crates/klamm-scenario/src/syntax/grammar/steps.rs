@@ -279,7 +279,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         name: "alter-config",
         args: &[optional("topic", Kind::Name)],
         props: &[
-            prop("broker", Kind::Node, "alter the configuration of this broker"),
+            prop("broker", Kind::Node, "alter the configuration of this broker, if no topic is given"),
             prop(
                 "group",
                 Kind::Text,

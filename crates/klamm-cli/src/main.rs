@@ -14,6 +14,7 @@ mod produce;
 mod proxy;
 mod record;
 mod replay;
+mod run;
 mod scenario;
 mod serve;
 mod sim;
@@ -56,6 +57,7 @@ struct Arguments {
 #[derive(Subcommand)]
 enum Command {
     Serve(Box<serve::Arguments>),
+    Run(Box<run::Arguments>),
     Proxy(proxy::Arguments),
     Topics(topics::Arguments),
     Produce(produce::Arguments),
@@ -73,6 +75,9 @@ enum Command {
 fn main() -> ExitCode {
     let result = match Arguments::parse().command {
         Command::Serve(arguments) => serve::run(*arguments),
+        Command::Run(arguments) => {
+            return run::run(*arguments).unwrap_or_else(|error| errors::report(Err(error)));
+        }
         Command::Proxy(arguments) => proxy::run(arguments),
         Command::Topics(arguments) => topics::run(arguments),
         Command::Produce(arguments) => produce::run(&arguments),

@@ -113,13 +113,14 @@ pub(crate) struct Arguments {
     pub(super) exit_with_parent: bool,
     /// Print the startup information as one line of JSON
     #[arg(long)]
-    pub(super) json: bool,
+    pub(crate) json: bool,
 }
 
 impl Arguments {
     /// Builds the server settings. Also returns a warning about the server properties, if needed.
     pub(super) fn settings(
         self,
+        default_port: u16,
     ) -> Result<(ServerSettings, Option<ClientConfigs>, Option<String>), UsageError> {
         let usage_error = |error: StartError| UsageError(error.to_string());
         let mut properties = match &self.properties {
@@ -138,7 +139,7 @@ impl Arguments {
         let mut settings = ServerSettings {
             brokers: self.brokers,
             controllers: self.controllers,
-            port: 9092,
+            port: default_port,
             controller_port: self.controller_port,
             listeners: self.listener,
             users: self.user,

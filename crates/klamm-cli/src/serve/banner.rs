@@ -11,19 +11,19 @@ use super::clients::ClientConfigs;
 use super::ready_line;
 
 /// The information in the startup banner.
-pub(super) struct Banner<'a> {
-    pub(super) server: &'a Server,
-    pub(super) secured: Option<&'a ClientConfigs>,
+pub(crate) struct Banner<'a> {
+    pub(crate) server: &'a Server,
+    pub(crate) secured: Option<&'a ClientConfigs>,
     /// The address of the scenario port.
-    pub(super) scenario_server: Option<SocketAddr>,
+    pub(crate) scenario_server: Option<SocketAddr>,
     /// The address of the HTTP control API.
-    pub(super) api: Option<SocketAddr>,
+    pub(crate) api: Option<SocketAddr>,
 }
 
 impl Banner<'_> {
-    /// Prints the banner as one line of JSON. It contains no passwords or keys, only the directory
-    /// that holds them.
-    pub(super) fn print_json(&self, warnings: &[String]) -> anyhow::Result<()> {
+    /// Returns the banner as JSON. It contains no passwords or keys, only the directory that holds
+    /// them.
+    pub(crate) fn json(&self, warnings: &[String]) -> anyhow::Result<serde_json::Value> {
         let server = self.server;
         let mut line = ready_line(&server.bootstrap_servers(), server.brokers());
         line["bootstrap_controllers"] = server.bootstrap_controllers().into();
@@ -53,6 +53,12 @@ impl Banner<'_> {
         if let Some(api) = self.api {
             line["http"] = format!("http://{api}").into();
         }
+        Ok(line)
+    }
+
+    /// Prints the banner as one line of JSON.
+    pub(super) fn print_json(&self, warnings: &[String]) -> anyhow::Result<()> {
+        let line = self.json(warnings)?;
         let mut stdout = std::io::stdout().lock();
         writeln!(stdout, "{line}")?;
         Ok(stdout.flush()?)

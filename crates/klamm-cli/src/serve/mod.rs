@@ -2,19 +2,17 @@
 
 use std::io::Write as _;
 use std::net::TcpListener;
-use std::os::unix::process::parent_id;
 use std::thread::JoinHandle;
 use std::time::Instant;
 
 use anyhow::Context as _;
-use klamm_server::{BrokerEndpoint, RemoteControlServer, Server, StartError, TraceStream};
+use klamm_server::{BrokerEndpoint, StartError, TraceStream};
 use tracing_subscriber::FmtSubscriber;
 use tracing_subscriber::filter::LevelFilter;
 use tracing_subscriber::fmt::format::{DefaultFields, Format};
 use tracing_subscriber::util::SubscriberInitExt as _;
 
 use crate::errors::UsageError;
-use crate::output;
 use crate::trace::file::Writer;
 
 #[cfg(feature = "http")]
@@ -22,6 +20,7 @@ mod allowed_hosts;
 mod arguments;
 mod banner;
 mod clients;
+mod cluster;
 mod shutdown;
 mod size;
 mod start;
@@ -31,66 +30,24 @@ mod warnings;
 #[cfg(feature = "http")]
 pub(crate) use allowed_hosts::AllowedHosts;
 pub(crate) use arguments::Arguments;
-use banner::Banner;
+pub(crate) use banner::Banner;
+pub(crate) use cluster::{Cluster, Defaults, Owner};
 pub(crate) use shutdown::ShutdownSignal;
 pub(crate) use topic::topic;
-use warnings::StartupWarnings;
 
 pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let started = Instant::now();
-    klamm_server::raise_file_limit();
-    klamm_server::monitor_memory(arguments.max_memory, crate::release_free_memory)
-        .map_err(|error| UsageError(format!("--max-memory: {error}")))?;
-    #[cfg(feature = "http")]
-    let allowed_hosts = arguments.allowed_hosts.clone();
     let json = arguments.json;
-    let parent = arguments.exit_with_parent.then(parent_id);
-    let (print, file) = (arguments.trace, arguments.trace_file.clone());
-    let control =
-        arguments.control.as_deref().map(|address| listen("--scenario-port", address)).transpose()?;
-    #[cfg(feature = "http")]
-    let http = arguments.http.as_deref().map(|address| listen("--http", address)).transpose()?;
-    #[cfg(not(feature = "http"))]
-    let http: Option<TcpListener> = None;
-    let (settings, secured, notes) = arguments.settings()?;
-    let warnings = StartupWarnings::install(notes);
-    let file = file.as_deref().map(Writer::create).transpose()?;
     // One thread is enough to wait for a signal. The cluster has its own runtime.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let _entered = runtime.enter();
-    // Install the signal handlers first, so that a signal during startup is not lost.
-    let mut shutdown = ShutdownSignal::install(parent)?;
-    let Some(server) = start::start(&runtime, settings.clone(), &mut shutdown)? else { return Ok(()) };
-    let tracer = (print || file.is_some()).then(|| spawn_trace_writer(server.trace(), print, file));
-    let scenario_server = control.as_ref().map(TcpListener::local_addr).transpose()?;
-    let api = http.as_ref().map(TcpListener::local_addr).transpose()?;
-    let warnings = warnings.finish();
-    let print_banner = |server: &Server| {
-        let banner = Banner { server, secured: secured.as_ref(), scenario_server, api };
-        if json { banner.print_json(&warnings) } else { banner.print_text(started) }
-    };
-    match control {
-        None => {
-            print_banner(&server)?;
-            #[cfg(feature = "http")]
-            if let Some(http) = http {
-                let api = klamm_http::ControlServer::open(allowed_hosts.listener(http), server, settings)?;
-                runtime.block_on(shutdown.recv());
-                api.stop();
-                return join_trace_writer(tracer);
-            }
-            runtime.block_on(shutdown.recv());
-            // The trace writer finishes once the cluster has stopped.
-            server.stop();
-        }
-        Some(control) => {
-            print_banner(&server)?;
-            let scenario_server = RemoteControlServer::open(control, server, settings)?;
-            runtime.block_on(shutdown.recv());
-            scenario_server.stop();
-        }
-    }
-    join_trace_writer(tracer)
+    let defaults = Defaults { port: 9092, keep_recording: false };
+    let running = Cluster::start(&runtime, arguments, defaults, |banner, warnings| {
+        if json { banner.print_json(warnings) } else { banner.print_text(started) }
+    })?;
+    let Some((mut cluster, ())) = running else { return Ok(()) };
+    runtime.block_on(cluster.shutdown.recv());
+    cluster.stop()
 }
 
 /// Waits for the trace writer, if there is one, to finish.
@@ -147,7 +104,7 @@ fn stderr_log() -> FmtSubscriber<DefaultFields, Format, LevelFilter, fn() -> std
         .with_max_level(LevelFilter::WARN)
         .with_writer::<fn() -> _>(std::io::stderr)
         .with_target(false)
-        .with_ansi(output::has_colours(&std::io::stderr()))
+        .with_ansi(false)
         .finish()
 }
 

@@ -30,6 +30,11 @@ impl ShutdownSignal {
         })
     }
 
+    /// Waits until the watched parent process has exited. Never completes if there is none.
+    pub(crate) async fn parent_exited(&self) {
+        parent_exited(self.parent).await;
+    }
+
     /// Waits until shutdown is requested.
     pub(crate) async fn recv(&mut self) {
         tokio::select! {

@@ -14,6 +14,7 @@ mod process;
 mod proxy;
 mod records;
 mod resource_limits;
+mod run;
 mod sasl;
 mod scenario;
 mod security_settings;

@@ -24,7 +24,7 @@ const TRUST_STORE: &str = "truststore.p12";
 
 /// The clients of a secured cluster, and the directory for their files. A temporary directory is
 /// deleted on drop.
-pub(super) struct ClientConfigs {
+pub(crate) struct ClientConfigs {
     pub(super) protocol: SecurityProtocol,
     clients: Vec<ClientSettings>,
     directory: PathBuf,
@@ -69,7 +69,7 @@ impl ClientConfigs {
         Ok(Self { protocol, clients, directory, _temporary: temporary })
     }
 
-    pub(super) fn directory(&self) -> &Path {
+    pub(crate) fn directory(&self) -> &Path {
         &self.directory
     }
 
@@ -79,7 +79,7 @@ impl ClientConfigs {
 
     /// Writes each client's files, once the broker addresses are known. Returns each user's name
     /// and file name prefix.
-    pub(super) fn write(&self, bootstrap: &str) -> Result<Vec<(&str, PathBuf)>, CaError> {
+    pub(crate) fn write(&self, bootstrap: &str) -> Result<Vec<(&str, PathBuf)>, CaError> {
         let stems = file_names::file_stems(self.users()).into_iter().map(|name| self.directory.join(name));
         let mut written = Vec::new();
         for (client, stem) in self.clients.iter().zip(stems) {

@@ -1,0 +1,64 @@
+//! The environment variables through which a command finds its cluster.
+
+use std::ffi::OsString;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::process::Command;
+
+use crate::serve::Banner;
+
+/// The variables of one cluster. A variable without a value is removed, so that a command never
+/// inherits one that describes another cluster.
+pub(super) struct Environment(Vec<(String, Option<OsString>)>);
+
+impl Environment {
+    /// Collects the variables, and writes the client configuration files of a secured cluster.
+    /// `exports` names further variables for the bootstrap servers.
+    pub(super) fn new(banner: &Banner<'_>, exports: &[String]) -> anyhow::Result<Self> {
+        let bootstrap = banner.server.bootstrap_servers();
+        let clients = banner.secured.map(|secured| secured.write(&bootstrap)).transpose()?;
+        let properties = clients.unwrap_or_default().into_iter().next().map(|(_, stem)| {
+            let mut path = stem.into_os_string();
+            path.push(".properties");
+            path
+        });
+        let own = [
+            ("KLAMM_BOOTSTRAP_SERVERS", Some(OsString::from(&bootstrap))),
+            ("KLAMM_HTTP_URL", banner.api.map(|api| format!("http://{}", connectable(api)).into())),
+            (
+                "KLAMM_SCENARIO_SERVER",
+                banner.scenario_server.map(|port| connectable(port).to_string().into()),
+            ),
+            ("KLAMM_CLIENT_PROPERTIES", properties),
+            ("KLAMM_CLIENT_CONFIG_DIR", banner.secured.map(|secured| secured.directory().into())),
+        ];
+        let exported = exports.iter().map(|name| (name.as_str(), Some(OsString::from(&bootstrap))));
+        Ok(Self(own.into_iter().chain(exported).map(|(name, value)| (name.to_owned(), value)).collect()))
+    }
+
+    pub(super) fn apply(&self, command: &mut Command) {
+        for (name, value) in &self.0 {
+            match value {
+                Some(value) => command.env(name, value),
+                None => command.env_remove(name),
+            };
+        }
+    }
+}
+
+/// Returns the address at which a local client reaches a listener: loopback instead of a wildcard.
+pub(super) fn connectable(listener: SocketAddr) -> SocketAddr {
+    match listener {
+        _ if !listener.ip().is_unspecified() => listener,
+        SocketAddr::V4(_) => (Ipv4Addr::LOCALHOST, listener.port()).into(),
+        SocketAddr::V6(_) => (Ipv6Addr::LOCALHOST, listener.port()).into(),
+    }
+}
+
+/// Parses the value of `--export`.
+pub(super) fn variable_name(text: &str) -> Result<String, String> {
+    let is_name_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '.' | '-' | ':');
+    if !text.is_empty() && text.chars().all(is_name_char) {
+        return Ok(text.to_owned());
+    }
+    Err("expected one variable name without a value, such as KAFKA_BOOTSTRAP_SERVERS".to_owned())
+}

@@ -1,0 +1,72 @@
+//! `klamm run`: runs a command with a new cluster, and exits with the command's exit code.
+
+use std::ffi::OsString;
+use std::io::Write as _;
+use std::process::ExitCode;
+
+use crate::{output, serve};
+
+mod environment;
+mod execution;
+mod recording;
+mod report;
+mod unix;
+
+use execution::{Exit, Job};
+
+/// Start a cluster, run a command with KLAMM_BOOTSTRAP_SERVERS set, and exit with its exit code
+#[derive(clap::Args)]
+#[group(skip)]
+#[command(mut_arg("port", |port| port.help(
+    "Port of the first broker; further brokers use consecutive ports [default: free ports]"
+)))]
+#[command(mut_arg("json", |json| json.help("Print the startup information to stderr as one line of JSON")))]
+#[command(mut_arg("exit_with_parent", |exit| exit.help(
+    "Send SIGTERM to the command when klamm's parent process exits"
+)))]
+pub(crate) struct Arguments {
+    /// Also set this environment variable to the bootstrap servers; can be repeated
+    #[arg(long, value_name = "NAME", value_parser = environment::variable_name)]
+    export: Vec<String>,
+    #[command(flatten)]
+    cluster: serve::Arguments,
+    /// The command to run, and its arguments
+    #[arg(last = true, required = true, value_name = "COMMAND")]
+    command: Vec<OsString>,
+}
+
+pub(crate) fn run(Arguments { export, cluster, command }: Arguments) -> anyhow::Result<ExitCode> {
+    let json = cluster.json;
+    let job = Job::new(command, export)?;
+    let outcome = job.execute(cluster, report::is_enabled(), |banner, warnings| {
+        if json {
+            writeln!(std::io::stderr(), "{}", banner.json(warnings)?)?;
+        } else {
+            note(&format!("cluster started at {}", banner.server.bootstrap_servers()));
+        }
+        Ok(())
+    })?;
+    let failure = format!("{} {}", job.name(), outcome.exit);
+    match (&outcome.exit, outcome.recording) {
+        (Exit::NotStarted(_), _) => note(&failure),
+        (_, Some(recording)) => {
+            note(&format!("{failure}; {}", report::write(&job.name(), &failure, recording)))
+        }
+        (_, None) => {}
+    }
+    match (outcome.exit.code(), outcome.stopped) {
+        (0, Err(error)) => Err(error),
+        (code, stopped) => {
+            if let Err(error) = stopped {
+                note(&format!("{error:#}"));
+            }
+            Ok(ExitCode::from(code))
+        }
+    }
+}
+
+/// Prints a line to stderr. A closed pipe or terminal must not change the exit code, so errors are
+/// ignored.
+fn note(text: &str) {
+    let _ = writeln!(std::io::stderr(), "klamm: {}", output::sanitize(text));
+}

@@ -1,0 +1,124 @@
+//! Safe wrappers for the system calls that the standard library does not provide.
+
+use std::os::fd::RawFd;
+use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
+use std::process::{Child, Command, ExitStatus};
+use std::{io, mem, ptr};
+
+use libc::{c_int, pid_t};
+
+/// A process group. Its id is the process id of its leader.
+#[derive(Clone, Copy)]
+pub(super) struct ProcessGroup(pid_t);
+
+impl ProcessGroup {
+    /// Returns the group of the calling process.
+    pub(super) fn own() -> Self {
+        // SAFETY: the call has no arguments and cannot fail.
+        Self(unsafe { libc::getpgrp() })
+    }
+
+    /// Returns the group that `child` leads. [`Self::leader_status`] reaps the child.
+    pub(super) fn led_by(child: Child) -> Self {
+        Self(child.id().cast_signed())
+    }
+
+    /// Sends a signal to every process of the group, if there is any.
+    pub(super) fn signal(self, signal: c_int) {
+        // SAFETY: the call takes no pointers.
+        unsafe { libc::killpg(self.0, signal) };
+    }
+
+    /// Returns the leader's status if it has exited or stopped since the last call.
+    pub(super) fn leader_status(self) -> io::Result<Option<ExitStatus>> {
+        let mut status = 0;
+        // SAFETY: `status` is valid for writes.
+        match unsafe { libc::waitpid(self.0, &raw mut status, libc::WNOHANG | libc::WUNTRACED) } {
+            -1 => Err(io::Error::last_os_error()),
+            0 => Ok(None),
+            _ => Ok(Some(ExitStatus::from_raw(status))),
+        }
+    }
+
+    /// Returns whether no process is left that klamm can signal. The leader must have been reaped.
+    pub(super) fn is_empty(self) -> bool {
+        // SAFETY: `waitpid` accepts a null status, and signal 0 is not delivered.
+        unsafe {
+            // As process 1 of a container, klamm inherits the orphans and must reap them.
+            while libc::waitpid(-self.0, ptr::null_mut(), libc::WNOHANG) > 0 {}
+            libc::killpg(self.0, 0) != 0
+        }
+    }
+
+    pub(super) fn is_foreground(self, terminal: RawFd) -> bool {
+        // SAFETY: the call takes no pointers.
+        unsafe { libc::tcgetpgrp(terminal) == self.0 }
+    }
+
+    /// Makes this the foreground process group. Does nothing if the terminal has been closed.
+    pub(super) fn move_to_foreground(self, terminal: RawFd) {
+        // SAFETY: a signal set is valid when zeroed, and all pointers refer to local variables.
+        unsafe {
+            // Unless SIGTTOU is blocked, it stops a caller that is in the background.
+            let (mut blocked, mut previous) = (mem::zeroed(), mem::zeroed());
+            libc::sigemptyset(&raw mut blocked);
+            libc::sigaddset(&raw mut blocked, libc::SIGTTOU);
+            libc::pthread_sigmask(libc::SIG_BLOCK, &raw const blocked, &raw mut previous);
+            libc::tcsetpgrp(terminal, self.0);
+            libc::pthread_sigmask(libc::SIG_SETMASK, &raw const previous, ptr::null_mut());
+        }
+    }
+}
+
+/// A process's limit on open files.
+#[derive(Clone, Copy)]
+pub(super) struct FileLimit(libc::rlimit);
+
+impl FileLimit {
+    pub(super) fn current() -> io::Result<Self> {
+        let mut limit = libc::rlimit { rlim_cur: 0, rlim_max: 0 };
+        // SAFETY: `limit` is valid for writes.
+        match unsafe { libc::getrlimit(libc::RLIMIT_NOFILE, &raw mut limit) } {
+            0 => Ok(Self(limit)),
+            _ => Err(io::Error::last_os_error()),
+        }
+    }
+}
+
+/// Sets the command up to start with `file_limit` and, if a terminal is given, in its foreground.
+/// On Linux, the command receives SIGTERM if klamm is killed.
+pub(super) fn prepare(command: &mut Command, file_limit: FileLimit, terminal: Option<RawFd>) {
+    // SAFETY: between `fork` and `exec`, the closure only makes system calls. It does not allocate
+    // or lock.
+    unsafe {
+        command.pre_exec(move || {
+            libc::setrlimit(libc::RLIMIT_NOFILE, &raw const file_limit.0);
+            #[cfg(target_os = "linux")]
+            libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGTERM as libc::c_ulong);
+            if let Some(terminal) = terminal {
+                ProcessGroup::own().move_to_foreground(terminal);
+            }
+            Ok(())
+        });
+    }
+}
+
+pub(super) fn is_ignored(signal: c_int) -> bool {
+    // SAFETY: a `sigaction` is valid when zeroed, and a null action changes nothing.
+    unsafe {
+        let mut action: libc::sigaction = mem::zeroed();
+        libc::sigaction(signal, ptr::null(), &raw mut action);
+        action.sa_sigaction == libc::SIG_IGN
+    }
+}
+
+/// Stops the caller's process group as Ctrl-Z does, and returns when it continues.
+pub(super) fn suspend_own_group() {
+    // SAFETY: a zeroed `sigaction` is the default action, and the previous action is restored.
+    unsafe {
+        let (default, mut previous): (libc::sigaction, libc::sigaction) = (mem::zeroed(), mem::zeroed());
+        libc::sigaction(libc::SIGTSTP, &raw const default, &raw mut previous);
+        libc::kill(0, libc::SIGTSTP);
+        libc::sigaction(libc::SIGTSTP, &raw const previous, ptr::null_mut());
+    }
+}

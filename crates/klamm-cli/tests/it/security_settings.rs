@@ -68,6 +68,10 @@ fn unenforceable_security_setting_stops_the_start() {
         ("create.topic.policy.class.name=com.example.Policy", "remove it, or set it to an empty value"),
         ("listener.name.a.plain.sasl.server.callback.handler.class=com.example.Ldap", "klamm cannot load"),
         ("listeners=A://:9093\nlistener.security.protocol.map=A:SASL-SSL", "unknown security protocol"),
+        (
+            "listeners=OUT://:9093\nssl.client.auth=required",
+            "no security protocol is defined for listener OUT",
+        ),
         ("listeners=TLS://:9093", "no security protocol is defined for listener TLS"),
         ("listeners=SSL://:9093", "listener SSL uses TLS: ssl.keystore.location: TLS requires a private key"),
         ("listeners=PLAINTEXT://:9092,SSL://:0", "generate certificates with the secure option"),

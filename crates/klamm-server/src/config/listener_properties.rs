@@ -90,12 +90,13 @@ pub(crate) fn validate_configs(
             format!("{} is not defined in {LISTENERS}; expected one of: {}", stray.name, names.join(", ")),
         );
     }
-    // Otherwise a listener named, say, SASL or TLS would be opened without either.
+    // A listener without a protocol is plaintext, unless its name or any key suggests otherwise.
     let (key, opened) = if all.is_empty() { (ADVERTISED, &advertised) } else { (LISTENERS, &all) };
     let has_protocol = |name: &str| protocol(properties, name) == client_protocol(properties, name);
-    if let Some(listener) =
-        broker_listeners(opened, properties).iter().find(|entry| !has_protocol(entry.name))
-    {
+    if let Some(listener) = broker_listeners(opened, properties).iter().find(|entry| {
+        !has_protocol(entry.name)
+            && (mentions_security(entry.name) || properties.keys().any(|key| mentions_security(key)))
+    }) {
         let name = listener.name;
         return invalid(
             key,
@@ -132,4 +133,10 @@ pub(crate) fn validate_configs(
         INTER_BROKER_LISTENER,
         format!("no broker listener has this name; expected one of: {}", names.join(", ")),
     )
+}
+
+/// Returns `true` if a listener name or a configuration key refers to TLS or authentication.
+fn mentions_security(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    ["ssl", "tls", "sasl", "scram", "oauth", "secure"].iter().any(|word| name.contains(word))
 }

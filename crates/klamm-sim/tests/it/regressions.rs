@@ -3,7 +3,7 @@
 use klamm_sim::{PlanFile, run};
 
 fn assert_passes(plan: &str) {
-    let outcome = run(&PlanFile::parse(plan).unwrap().plan);
+    let outcome = run(&PlanFile::parse(plan).expect("a valid plan file").plan);
     assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);
     assert!(!outcome.truncated, "{} events", outcome.events);
 }

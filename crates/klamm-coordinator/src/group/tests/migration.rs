@@ -140,3 +140,16 @@ fn empty_group_switches_protocol_and_keeps_offsets() {
     assert_eq!(h.state("g").name(), "Empty");
     assert_eq!(h.fetch("g", "orders"), 5);
 }
+
+#[test]
+fn classic_join_whose_write_times_out_returns_no_member_id() {
+    let mut h = Harness::new();
+    h.broker.set_topic("orders", 1);
+    Consumer::new("g", "new", "orders").heartbeat(&mut h);
+    h.broker.auto_commit = false;
+    let (_, join) = h.join_new("g");
+    h.advance(5_000);
+    let response = h.join_response(join);
+    assert_eq!(error(response.error_code), ErrorCode::CoordinatorNotAvailable);
+    assert_eq!(response.member_id, StrBytes::default());
+}

@@ -217,7 +217,7 @@ impl Shard {
         let MemberJoin { group, requester, response, session_timeout_ms, rebalance_timeout_ms, downgraded } =
             join;
         if let Some(error) = error {
-            return reply::join_error(env.ctx, requester, response.member_id, error);
+            return reply::join_error(env.ctx, requester, StrBytes::default(), error);
         }
         let member = response.member_id.clone();
         env.cancel_timer(self.member_join_timer(&group, &member));

@@ -8,6 +8,7 @@ use klamm_server::{
 };
 
 use super::clients::ClientConfigs;
+use super::compose::ContainerConfig;
 use super::topic;
 use crate::errors::UsageError;
 
@@ -16,6 +17,7 @@ use crate::errors::UsageError;
 pub(crate) struct Arguments {
     /// Number of brokers
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=1000))]
+    #[arg(default_value_if("from_env", "true", "1"))]
     pub(super) brokers: u16,
     /// Number of controllers: 1, or 3 for a quorum that tolerates one failure
     #[arg(long, default_value_t = 1, value_parser = controllers)]
@@ -63,6 +65,15 @@ pub(crate) struct Arguments {
     /// Kafka `server.properties` file to load; other options override it
     #[arg(long, value_name = "FILE")]
     pub(super) properties: Option<PathBuf>,
+    /// Start the Kafka services of a Docker Compose file, without Docker: their brokers, settings,
+    /// topics and published ports
+    #[arg(long, value_name = "FILE")]
+    #[arg(conflicts_with_all = ["brokers", "controllers", "first_broker_id", "racks", "properties", "control"])]
+    pub(super) compose: Option<PathBuf>,
+    /// Configure one broker from the KAFKA_* and KAFKA_CFG_* environment variables, as Kafka's
+    /// container images do
+    #[arg(long, conflicts_with_all = ["compose", "properties"])]
+    pub(super) from_env: bool,
     /// Set a server property; can be repeated
     #[arg(long, value_name = "KEY=VALUE")]
     pub(super) config: Vec<String>,
@@ -117,11 +128,18 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// Builds the server settings. Also returns a warning about the server properties, if needed.
+    /// Reads the configuration that `--compose` or `--from-env` selects.
+    pub(super) fn container_config(&self) -> Result<Option<ContainerConfig>, UsageError> {
+        let is_selected = self.compose.is_some() || self.from_env;
+        is_selected.then(|| ContainerConfig::read(self.compose.as_deref(), &self.config)).transpose()
+    }
+
+    /// Builds the server settings. Also returns the warnings about the configuration.
     pub(super) fn settings(
         self,
         default_port: u16,
-    ) -> Result<(ServerSettings, Option<ClientConfigs>, Option<String>), UsageError> {
+        containers: Option<&ContainerConfig>,
+    ) -> Result<(ServerSettings, Option<ClientConfigs>, Vec<String>), UsageError> {
         let usage_error = |error: StartError| UsageError(error.to_string());
         let mut properties = match &self.properties {
             Some(file) => Properties::read(file).map_err(usage_error)?,
@@ -134,10 +152,11 @@ impl Arguments {
             let (racks, brokers) = (self.racks.len(), self.brokers);
             return Err(UsageError(format!("--racks lists {racks} racks, but --brokers is {brokers}")));
         }
-        let topics = self.topic.iter().map(|spec| topic(spec, self.brokers)).collect::<Result<_, _>>()?;
+        let brokers = containers.and_then(ContainerConfig::brokers).unwrap_or(self.brokers);
+        let topics = self.topic.iter().map(|spec| topic(spec, brokers)).collect::<Result<_, _>>()?;
         let trace_capacity = self.trace_capacity();
         let mut settings = ServerSettings {
-            brokers: self.brokers,
+            brokers,
             controllers: self.controllers,
             port: default_port,
             controller_port: self.controller_port,
@@ -163,7 +182,14 @@ impl Arguments {
             first_broker_id: self.first_broker_id,
             racks: self.racks.iter().map(|rack| rack.trim().to_owned()).collect(),
         };
-        let notes = settings.apply_properties(properties, &topology).map_err(usage_error)?;
+        let warnings = match containers {
+            // Its properties include those of `--config`.
+            Some(containers) => containers.apply(&mut settings, &topology)?,
+            None => {
+                let notes = settings.apply_properties(properties, &topology).map_err(usage_error)?;
+                Vec::from_iter(notes.map(|notes| format!("server properties: {notes}")))
+            }
+        };
         // `--user` implies SASL if no listener is configured for it.
         let implies_sasl = !settings.users.is_empty() && settings.is_unauthenticated();
         let secure = self.secure.or_else(|| implies_sasl.then_some(SecurityProtocol::SaslPlaintext));
@@ -181,7 +207,7 @@ impl Arguments {
             Some(protocol) => Some(ClientConfigs::create(&mut settings, protocol, self.secure_dir)?),
             None => None,
         };
-        Ok((settings, secured, notes.map(|notes| format!("server properties: {notes}"))))
+        Ok((settings, secured, warnings))
     }
 }
 

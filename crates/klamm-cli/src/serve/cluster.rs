@@ -60,14 +60,18 @@ impl Cluster {
         let http = arguments.http.as_deref().map(|address| listen("--http", address)).transpose()?;
         #[cfg(not(feature = "http"))]
         let http: Option<TcpListener> = None;
-        let (mut settings, secured, notes) = arguments.settings(defaults.port)?;
+        let containers = arguments.container_config()?;
+        let (mut settings, secured, notes) = arguments.settings(defaults.port, containers.as_ref())?;
         // The scenario port provides no access to the recording.
         settings.keep_recording |= defaults.keep_recording && control.is_none();
         let warnings = StartupWarnings::install(notes);
         let file = file.as_deref().map(Writer::create).transpose()?;
         // Install the signal handlers first, so that a signal during startup is not lost.
         let mut shutdown = ShutdownSignal::install(parent)?;
-        let Some(server) = start::start(runtime, settings.clone(), &mut shutdown)? else { return Ok(None) };
+        let Some(server) = start::start(runtime, settings.clone(), containers.as_ref(), &mut shutdown)?
+        else {
+            return Ok(None);
+        };
         let tracer = (print || file.is_some()).then(|| spawn_trace_writer(server.trace(), print, file));
         let scenario_server = control.as_ref().map(TcpListener::local_addr).transpose()?;
         let api = http.as_ref().map(TcpListener::local_addr).transpose()?;

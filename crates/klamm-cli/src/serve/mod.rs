@@ -21,6 +21,7 @@ mod arguments;
 mod banner;
 mod clients;
 mod cluster;
+mod compose;
 mod shutdown;
 mod size;
 mod start;

@@ -7,6 +7,7 @@ use tokio::runtime::Runtime;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
+use super::compose::ContainerConfig;
 use super::shutdown::ShutdownSignal;
 use super::start_error_for;
 
@@ -19,6 +20,7 @@ const CANCEL_TIMEOUT: Duration = Duration::from_secs(1);
 pub(super) fn start(
     runtime: &Runtime,
     settings: ServerSettings,
+    containers: Option<&ContainerConfig>,
     shutdown: &mut ShutdownSignal,
 ) -> anyhow::Result<Option<Server>> {
     let controllers =
@@ -45,6 +47,9 @@ pub(super) fn start(
     });
     match result {
         Some(Ok(Some(result))) => result.map(Some).map_err(|error| {
+            if let Some(explained) = containers.and_then(|containers| containers.explain(&error)) {
+                return explained.into();
+            }
             let is_controller_port =
                 matches!(&error, StartError::Bind { address, .. } if controllers.contains(&address.port()));
             start_error_for(if is_controller_port { "--controller-port" } else { "--port" }, error)

@@ -13,12 +13,12 @@ pub(super) struct StartupWarnings(Mutex<Option<Vec<String>>>);
 
 impl StartupWarnings {
     /// Prints `notes` to stderr, and installs a log that writes to stderr and to the returned value.
-    pub(super) fn install(notes: Option<String>) -> Arc<Self> {
-        if let Some(notes) = &notes {
+    pub(super) fn install(notes: Vec<String>) -> Arc<Self> {
+        for note in &notes {
             // Ignore errors: stderr may be closed.
-            let _ = writeln!(io::stderr(), "klamm: {notes}");
+            let _ = writeln!(io::stderr(), "klamm: {note}");
         }
-        let warnings = Arc::new(Self(Mutex::new(Some(Vec::from_iter(notes)))));
+        let warnings = Arc::new(Self(Mutex::new(Some(notes))));
         let messages = tracing_subscriber::fmt::layer().without_time().with_level(false).with_target(false);
         stderr_log().with(messages.with_ansi(false).with_writer(warnings.clone())).init();
         warnings

@@ -4,6 +4,7 @@
 mod allowed_hosts;
 mod client_commands;
 mod compatibility;
+mod compose;
 mod doctor;
 mod doctor_authorization;
 mod flags;

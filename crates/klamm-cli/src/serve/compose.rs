@@ -1,0 +1,173 @@
+//! Applies a Docker Compose file (`--compose`) or the variables of Kafka's images (`--from-env`) to
+//! the server settings.
+
+use std::path::Path;
+
+use klamm_common::config::{ConfigError, is_foreign, read_properties};
+use klamm_compose::{Cluster, Listener, Options, StringMap};
+use klamm_server::{
+    ListenerSpec, Properties, ServerSettings, StartError, TopicSpec, TopologyOverrides, User,
+};
+
+use crate::errors::UsageError;
+
+const LOOPBACK: &str = "127.0.0.1";
+
+/// The configuration of Kafka containers.
+pub(super) struct ContainerConfig {
+    /// The compose file or the environment, as named in messages.
+    source: String,
+    cluster: Cluster,
+}
+
+impl ContainerConfig {
+    /// Reads a compose file, or else the environment. `overrides` are the values of `--config`.
+    pub(super) fn read(file: Option<&Path>, overrides: &[String]) -> Result<Self, UsageError> {
+        let variables = std::env::vars_os().filter_map(|(name, value)| {
+            Some((name.into_string().ok()?, value.to_string_lossy().into_owned()))
+        });
+        let mut options = Options::new(variables.collect(), parse_properties);
+        let overrides = overrides.iter().filter_map(|pair| pair.split_once('='));
+        options.overrides =
+            overrides.map(|(key, value)| (key.trim().to_owned(), value.trim().to_owned())).collect();
+        let (source, cluster) = match file {
+            Some(file) => (file.display().to_string(), klamm_compose::from_compose_file(file, &options)),
+            None => ("environment".to_owned(), klamm_compose::from_environment(&options)),
+        };
+        Ok(Self { source, cluster: cluster.map_err(|error| UsageError(error.to_string()))? })
+    }
+
+    /// Returns the number of brokers, if the configuration determines it.
+    pub(super) fn brokers(&self) -> Option<u16> {
+        let topology = self.cluster.topology.as_ref()?;
+        Some(u16::try_from(topology.services.len()).unwrap_or(u16::MAX))
+    }
+
+    /// Applies the configuration to `settings`, and returns the warnings. The topics, users and
+    /// listeners that are already in `settings` take precedence, and so does `given`.
+    pub(super) fn apply(
+        &self,
+        settings: &mut ServerSettings,
+        given: &TopologyOverrides,
+    ) -> Result<Vec<String>, UsageError> {
+        let cluster = &self.cluster;
+        let mut warnings = cluster.warnings.clone();
+        let notes = self.apply_properties(settings, given, &mut warnings);
+        let notes = notes.map_err(|reason| UsageError(format!("{}: {reason}", self.source)))?;
+        warnings.extend(notes);
+        for (name, password) in &cluster.users {
+            if !settings.users.iter().any(|user| user.name == *name) {
+                settings.users.push(User { name: name.clone(), password: password.clone() });
+            }
+        }
+        for topic in &cluster.topics {
+            if !settings.topics.iter().any(|given| given.name == topic.name) {
+                let (partitions, factor) =
+                    (topic.partitions.unwrap_or(-1), topic.replication_factor.unwrap_or(-1));
+                let spec = TopicSpec::new(&topic.name, partitions, factor);
+                settings.topics.push(TopicSpec { config: topic.config.clone(), ..spec });
+            }
+        }
+        Ok(warnings.iter().map(|warning| format!("{}: {warning}", self.source)).collect())
+    }
+
+    fn apply_properties(
+        &self,
+        settings: &mut ServerSettings,
+        given: &TopologyOverrides,
+        warnings: &mut Vec<String>,
+    ) -> Result<Option<String>, String> {
+        let mut properties = known_properties(&self.cluster.properties, warnings)?;
+        let Some(topology) = &self.cluster.topology else {
+            return settings.apply_properties(properties, given).map_err(|error| error.to_string());
+        };
+        // The server validates the listeners' names and security. Their addresses are set below.
+        let listeners = topology.listeners.iter().map(|listener| format!("{}://{LOOPBACK}:0", listener.name));
+        properties
+            .set("listeners", Vec::from_iter(listeners).join(","))
+            .map_err(|error| error.to_string())?;
+        let from_options = settings.listeners.clone();
+        let free_ports = TopologyOverrides { port: Some(0), ..TopologyOverrides::default() };
+        let notes = settings.apply_properties(properties, &free_ports).map_err(|error| error.to_string())?;
+
+        settings.controllers = topology.controllers;
+        settings.first_broker_id = topology.first_broker_id;
+        settings.racks.clone_from(&topology.racks);
+        settings.listeners = from_options;
+        for (at, listener) in topology.listeners.iter().enumerate() {
+            let spec = listener_spec(listener, at == 0, given);
+            if at == 0 {
+                (settings.listener_name, settings.host, settings.advertise) =
+                    (spec.name, spec.host, spec.advertise);
+                (settings.port, settings.ports) = (spec.port, spec.ports);
+            } else if !settings.listeners.iter().any(|given| given.name.eq_ignore_ascii_case(&spec.name)) {
+                settings.listeners.push(spec);
+            }
+        }
+        Ok(notes)
+    }
+
+    /// Explains an error that this configuration caused during startup.
+    pub(super) fn explain(&self, error: &StartError) -> Option<UsageError> {
+        let reason = match error {
+            StartError::Bind { address, source } if source.kind() == std::io::ErrorKind::AddrInUse => {
+                let (topology, port) = (self.cluster.topology.as_ref()?, address.port());
+                let mut brokers =
+                    topology.listeners.iter().flat_map(|it| it.ports.iter().zip(&topology.services));
+                let (_, service) = brokers.find(|(published, _)| **published == port)?;
+                format!(
+                    "port {port} of service {service} is already in use; stop what uses it, such as the \
+                     container (`docker compose stop {service}`), or use --port 0 to pick free ports"
+                )
+            }
+            StartError::Settings(_) | StartError::Topic { .. } => error.to_string(),
+            _ => return None,
+        };
+        Some(UsageError(format!("{}: {reason}", self.source)))
+    }
+}
+
+/// Returns the addresses of a listener. Unlike Docker, klamm binds other addresses than loopback
+/// only if `--host` is given, and then only for the first listener and the published ones.
+fn listener_spec(listener: &Listener, is_first: bool, given: &TopologyOverrides) -> ListenerSpec {
+    let is_external = is_first || listener.is_published;
+    let host = given.host.as_deref().filter(|_| is_external);
+    // A listener that is bound to one address cannot be reached at another.
+    let one_address = host.filter(|host| !host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_unspecified()));
+    let advertise = given.advertise.as_deref().filter(|_| is_external).or(one_address);
+    let port = given.port.filter(|port| is_first || *port == 0);
+    ListenerSpec {
+        name: listener.name.clone(),
+        host: host.unwrap_or(LOOPBACK).to_owned(),
+        port: port.unwrap_or(0),
+        ports: if port.is_some() { Vec::new() } else { listener.ports.clone() },
+        advertise: Some(advertise.unwrap_or(&listener.advertised_host).to_owned()),
+        advertised_port: None,
+    }
+}
+
+/// Validates the properties. Unknown keys only cause a warning, because Kafka ignores them.
+fn known_properties(values: &StringMap, warnings: &mut Vec<String>) -> Result<Properties, String> {
+    let (mut properties, mut unknown) = (Properties::default(), Vec::new());
+    for (key, value) in values {
+        match properties.set(key, value) {
+            Ok(()) => {}
+            Err(ConfigError::UnknownBrokerKey { nearest: Some(nearest), .. }) if !is_foreign(key) => {
+                unknown.push(format!("{key} (did you mean {nearest}?)"));
+            }
+            Err(ConfigError::UnknownBrokerKey { .. }) => unknown.push(key.clone()),
+            Err(error) => {
+                return Err(format!("{error}; correct it, or override it with --config {key}=VALUE"));
+            }
+        }
+    }
+    if !unknown.is_empty() {
+        warnings.push(format!("ignored, because unknown to Kafka 4: {}", unknown.join(", ")));
+    }
+    Ok(properties)
+}
+
+fn parse_properties(bytes: &[u8]) -> Result<StringMap, String> {
+    let entries = read_properties(bytes).map_err(|error| error.to_string())?;
+    Ok(entries.into_iter().map(|entry| (entry.name, entry.value.trim().to_owned())).collect())
+}

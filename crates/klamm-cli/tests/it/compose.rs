@@ -1,0 +1,181 @@
+//! Tests of `klamm serve --compose` and `--from-env`.
+
+use std::net::TcpListener;
+use std::process::Command;
+
+use klamm_tls::ca::{CertificateAuthority, Validity, key_store};
+use tempfile::TempDir;
+
+use crate::process::{KlammProcess, klamm, klamm_ok};
+
+/// A directory with a compose file.
+struct Project(TempDir);
+
+impl Project {
+    fn new(compose: &str) -> Self {
+        let project = Self(tempfile::tempdir().unwrap());
+        project.write("compose.yml", compose);
+        project
+    }
+
+    /// Writes a file, and returns its path.
+    fn write(&self, name: &str, contents: impl AsRef<[u8]>) -> String {
+        std::fs::write(self.path(name), contents).unwrap();
+        self.path(name)
+    }
+
+    fn path(&self, name: &str) -> String {
+        self.0.path().join(name).display().to_string()
+    }
+
+    fn serve(&self, arguments: &[&str]) -> KlammProcess {
+        KlammProcess::run(&[&["serve", "--json", "--compose", &self.path("compose.yml")], arguments].concat())
+    }
+
+    /// Returns the error of a start that must fail, without the name of the compose file.
+    fn error(&self) -> String {
+        let file = self.path("compose.yml");
+        let output = klamm(&["serve", "--compose", &file]);
+        let printed = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(2), "{printed}");
+        let message = printed.lines().last().and_then(|line| line.strip_prefix(&format!("klamm: {file}: ")));
+        message.unwrap_or_else(|| panic!("the file is not named: {printed}")).to_owned()
+    }
+}
+
+/// Returns free ports below the range from which the operating system assigns them.
+fn free_ports<const N: usize>(from: u16) -> [u16; N] {
+    let first = from + u16::try_from(std::process::id() % 400).unwrap();
+    let mut ports = (first..).step_by(7).filter(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok());
+    std::array::from_fn(|_| ports.next().unwrap())
+}
+
+fn assert_round_trip(client: &[&str], topic: &str) {
+    klamm_ok(&[&["produce", topic], client].concat(), "record\n");
+    assert_eq!(
+        klamm_ok(&[&["consume", topic, "--from-beginning", "-e", "--raw"], client].concat(), ""),
+        "record\n"
+    );
+}
+
+#[test]
+fn brokers_serve_clients_on_their_published_ports() {
+    let [low, high] = free_ports(13_000);
+    let broker = |id: u16, port: u16| {
+        format!(
+            "
+  kafka{id}:
+    image: confluentinc/cp-kafka:7.6.0
+    ports: ['{port}:9092']
+    environment:
+      KAFKA_BROKER_ID: {id}
+      KAFKA_ZOOKEEPER_CONNECT: zookeeper:2181
+      KAFKA_LISTENERS: IN://0.0.0.0:19092,OUT://0.0.0.0:9092
+      KAFKA_ADVERTISED_LISTENERS: IN://kafka{id}:19092,OUT://localhost:{port}
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: IN:PLAINTEXT,OUT:PLAINTEXT
+      KAFKA_INTER_BROKER_LISTENER_NAME: IN
+      KAFKA_AUTO_CREATE_TOPICS_ENABLE: 'false'
+      KAFKA_NUM_PARTITION: 2"
+        )
+    };
+    let init = "\n  init: {image: confluentinc/cp-kafka, command: kafka-topics --create --topic orders}";
+    let project = Project::new(&format!("services:{}{}{init}", broker(5, high), broker(6, low)));
+    let served = project.serve(&[]);
+    assert_eq!(served.bootstrap(), format!("localhost:{high},localhost:{low}"));
+    assert_eq!(served.line["brokers"][1]["id"], 6);
+    assert_round_trip(&["--bootstrap-server", &format!("localhost:{low}")], "orders");
+    let internal = served.line["listeners"]["IN"].as_str().unwrap();
+    assert!(klamm_ok(&["topics", "list", "--bootstrap-server", internal], "").contains("orders"));
+    let warnings = [
+        "skipped services: init",
+        "listener IN is not published, so it uses free ports of localhost",
+        "ignored, because unknown to Kafka 4: num.partition (did you mean num.partitions?), zookeeper.connect",
+    ];
+    let file = project.path("compose.yml");
+    assert_eq!(
+        served.line["warnings"],
+        serde_json::json!(warnings.map(|warning| format!("{file}: {warning}")))
+    );
+
+    assert_eq!(
+        project.error(),
+        format!(
+            "port {high} of service kafka5 is already in use; stop what uses it, such as the container \
+             (`docker compose stop kafka5`), or use --port 0 to pick free ports"
+        )
+    );
+    assert_round_trip(&["--bootstrap-server", project.serve(&["--port", "0"]).bootstrap()], "orders");
+}
+
+#[test]
+fn mounted_keystore_and_jaas_file_secure_the_listener() {
+    let project = Project::new(
+        "
+services:
+  kafka:
+    image: apache/kafka
+    ports: [9092]
+    volumes: [.:/etc/kafka/secrets]
+    environment:
+      KAFKA_ADVERTISED_LISTENERS: SASL_SSL://localhost:9092,PLAINTEXT://kafka:19092
+      KAFKA_SASL_ENABLED_MECHANISMS: PLAIN
+      KAFKA_SSL_KEYSTORE_FILENAME: broker.p12
+      KAFKA_SSL_KEYSTORE_CREDENTIALS: password
+      KAFKA_OPTS: -Djava.security.auth.login.config=/etc/kafka/secrets/jaas.conf
+",
+    );
+    let now = std::time::SystemTime::now();
+    let ca = CertificateAuthority::new(now).unwrap();
+    let issued = ca.issue_server(&["localhost".to_owned()], Validity::days(now, 1)).unwrap();
+    project
+        .write("broker.p12", key_store(&issued.certificate, &issued.key, ca.certificate(), "right").unwrap());
+    let module = "org.apache.kafka.common.security.plain.PlainLoginModule";
+    project
+        .write("jaas.conf", format!("KafkaServer {{\n  {module} required\n  user_alice=\"secret\";\n}};\n"));
+    project.write("password", "other\n");
+    let message = project.error();
+    assert!(message.contains("broker.p12") && message.contains("incorrect password"), "{message}");
+
+    project.write("password", "right\n");
+    let served = project.serve(&["--topic", "orders"]);
+    let client_file = |password: &str| {
+        let (bootstrap, ca) = (served.bootstrap(), project.write("ca.pem", ca.certificate()));
+        let properties = format!(
+            "bootstrap.servers={bootstrap}\nsecurity.protocol=SASL_SSL\nssl.ca.location={ca}\n\
+             sasl.mechanism=PLAIN\nsasl.username=alice\nsasl.password={password}\n"
+        );
+        project.write("client.properties", properties)
+    };
+    assert_round_trip(&["--command-config", &client_file("secret")], "orders");
+    assert!(!klamm(&["topics", "list", "--command-config", &client_file("guess")]).status.success());
+}
+
+#[test]
+fn security_setting_that_cannot_be_enforced_stops_the_start() {
+    for (variables, expected) in [
+        ("KAFKA_AUTHORIZER_CLASS_NAME: my.Authorizer", "klamm cannot load this Java plugin"),
+        ("KAFKA_LISTENERS: 'SECURE://:9092'", "no security protocol is defined for listener SECURE"),
+        ("KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092'", "GSSAPI contains no supported mechanism"),
+    ] {
+        let compose = format!(
+            "services: {{kafka: {{image: apache/kafka, ports: [9092], environment: {{{variables}}}}}}}"
+        );
+        let message = Project::new(&compose).error();
+        assert!(message.contains(expected), "{message}");
+    }
+}
+
+#[test]
+fn variables_apply_only_with_from_env() {
+    let [port] = free_ports(14_000);
+    let serve = |arguments: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_klamm"));
+        command.env("KAFKA_ADVERTISED_LISTENERS", format!("PLAINTEXT://localhost:{port}"));
+        command.env("KAFKA_CFG_NODE_ID", "7").env("KAFKA_BOOTSTRAP_SERVERS", "of-an-application:9092");
+        KlammProcess::spawn(command, &[&["serve", "--json"], arguments].concat())
+    };
+    let served = serve(&["--from-env", "--topic", "orders"]);
+    assert_eq!(served.line["brokers"], serde_json::json!([{ "id": 7, "host": "localhost", "port": port }]));
+    assert_round_trip(&["--bootstrap-server", served.bootstrap()], "orders");
+    assert_eq!(serve(&["--port", "0"]).line["brokers"][2]["id"], 3);
+}

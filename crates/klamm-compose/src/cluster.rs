@@ -1,0 +1,224 @@
+//! Combines Kafka nodes into one cluster, whose brokers share their server properties.
+
+use std::collections::BTreeSet;
+
+use crate::files::FileSystem;
+use crate::image::Image;
+use crate::listeners::{self, ADVERTISED, LISTENERS, Listener, PROTOCOL_MAP};
+use crate::node::Node;
+use crate::service::Service;
+use crate::topics::Topic;
+use crate::{Options, StringMap};
+
+/// The properties that [`Topology`] replaces.
+const TOPOLOGY_KEYS: [&str; 6] =
+    [LISTENERS, ADVERTISED, "broker.id", "broker.rack", "node.id", "process.roles"];
+
+/// The result of a translation. It has no `Debug`, because it contains passwords.
+#[non_exhaustive]
+pub struct Cluster {
+    /// The server properties of all brokers. They may include keys that Kafka ignores.
+    pub properties: StringMap,
+    /// The nodes and listeners of a compose file. If `None`, the properties describe one broker.
+    pub topology: Option<Topology>,
+    /// The names and passwords of SASL users, apart from those in the properties.
+    pub users: Vec<(String, String)>,
+    pub topics: Vec<Topic>,
+    /// What was skipped or changed.
+    pub warnings: Vec<String>,
+}
+
+/// The nodes and listeners of a compose file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Topology {
+    /// The service of each broker, in the order of their ids.
+    pub services: Vec<String>,
+    /// Further brokers have consecutive ids.
+    pub first_broker_id: i32,
+    /// The rack of each broker, or an empty string.
+    pub racks: Vec<String>,
+    /// The number of controllers: 1 or 3.
+    pub controllers: u16,
+    /// The listeners, starting with the one that clients on this machine use.
+    pub listeners: Vec<Listener>,
+}
+
+/// A service that runs a Kafka node.
+pub(crate) struct Broker<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) service: &'a Service,
+    pub(crate) node: Node,
+}
+
+impl Broker<'_> {
+    /// Returns the configured id. In Kafka, -1 means that the id is generated.
+    fn id(&self) -> Result<Option<i32>, String> {
+        let mut values =
+            ["node.id", "broker.id"].into_iter().filter_map(|key| self.node.properties.get_key_value(key));
+        let Some((key, value)) = values.find(|(_, value)| !value.is_empty()) else { return Ok(None) };
+        let id: i32 = value
+            .parse()
+            .map_err(|_| format!("service {}: {key}={value}: expected an integer", self.name))?;
+        Ok((id >= 0).then_some(id))
+    }
+
+    fn cluster_id(&self) -> Option<String> {
+        let mut variables = self.service.environment();
+        ["CLUSTER_ID", "KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"]
+            .iter()
+            .find_map(|name| variables.remove(*name))
+    }
+}
+
+impl Cluster {
+    pub(crate) fn from_environment(options: &Options) -> Result<Self, String> {
+        let Node { properties, users, topics, mut warnings, .. } =
+            Node::new(Image::Other, &options.variables, FileSystem::Host, options)?;
+        if !options.variables.keys().any(|name| name.starts_with("KAFKA_")) {
+            warnings.push("no KAFKA_* variable is set, so the defaults apply".to_owned());
+        }
+        Ok(Self { properties, topology: None, users, topics, warnings })
+    }
+
+    /// Combines at least one broker, and the nodes that are only controllers.
+    pub(crate) fn from_services(
+        mut brokers: Vec<Broker<'_>>,
+        controllers: &[Broker<'_>],
+        script_topics: Vec<Topic>,
+        mut warnings: Vec<String>,
+    ) -> Result<Self, String> {
+        let first_broker_id = order_by_id(&mut brokers, &mut warnings)?;
+        for warning in brokers.iter().chain(controllers).flat_map(|it| &it.node.warnings) {
+            if !warnings.contains(warning) {
+                warnings.push(warning.clone());
+            }
+        }
+        let listeners = listeners::resolve(&brokers, &mut warnings)?;
+        let properties = shared_properties(&brokers, controllers, &mut warnings)?;
+        let users = brokers[0].node.users.clone();
+        if let Some(other) = brokers.iter().find(|broker| broker.node.users != users) {
+            return Err(format!(
+                "services {} and {} have different SASL users; give all brokers the same users",
+                brokers[0].name, other.name
+            ));
+        }
+
+        let (mut topics, mut names) = (Vec::new(), BTreeSet::new());
+        for topic in brokers.iter().flat_map(|broker| broker.node.topics.clone()).chain(script_topics) {
+            match topic.replication_factor {
+                _ if !names.insert(topic.name.clone()) => {}
+                Some(factor) if usize::try_from(factor).is_ok_and(|factor| factor > brokers.len()) => {
+                    warnings.push(format!(
+                        "topic {} is not created, as in Kafka: its replication factor {factor} exceeds the \
+                         number of brokers",
+                        topic.name
+                    ));
+                }
+                _ => topics.push(topic),
+            }
+        }
+
+        let voters = controllers.len() + brokers.iter().filter(|it| it.node.has_role("controller")).count();
+        let controllers = if voters >= 3 { 3 } else { 1 };
+        if voters > 1 && voters != 3 {
+            warnings.push(format!("the controller quorum has size {controllers} instead of {voters}"));
+        }
+        let rack =
+            |broker: &Broker<'_>| broker.node.properties.get("broker.rack").cloned().unwrap_or_default();
+        let topology = Topology {
+            services: brokers.iter().map(|broker| broker.name.to_owned()).collect(),
+            first_broker_id,
+            racks: brokers.iter().map(rack).collect(),
+            controllers,
+            listeners,
+        };
+        Ok(Self { properties, topology: Some(topology), users, topics, warnings })
+    }
+}
+
+/// Sorts the brokers by id, checks that they belong to one cluster, and returns the first id.
+fn order_by_id(brokers: &mut [Broker<'_>], warnings: &mut Vec<String>) -> Result<i32, String> {
+    brokers.sort_by_key(|broker| broker.id().ok().flatten().unwrap_or(i32::MAX));
+    let ids = brokers.iter().map(Broker::id).collect::<Result<Vec<_>, _>>()?;
+    for (pair, ids) in brokers.windows(2).zip(ids.windows(2)) {
+        let reason = match pair[0].cluster_id().zip(pair[1].cluster_id()) {
+            Some((one, other)) if one != other => "different cluster ids",
+            _ if ids[0].is_some() && ids[0] == ids[1] => "the same broker id",
+            _ => continue,
+        };
+        return Err(format!(
+            "services {} and {} have {reason}, but klamm starts one cluster; correct the ids, or put each \
+             cluster in its own file or profile",
+            pair[0].name, pair[1].name
+        ));
+    }
+    let first = ids[0].unwrap_or(1);
+    for ((broker, configured), id) in brokers.iter().zip(ids).zip(i64::from(first)..) {
+        if let Some(configured) = configured.filter(|configured| i64::from(*configured) != id) {
+            let name = broker.name;
+            warnings.push(format!(
+                "service {name} has broker id {id} instead of {configured}, because ids are consecutive"
+            ));
+        }
+    }
+    Ok(first)
+}
+
+/// Merges the nodes' properties. Where they differ, the first broker that sets a key decides.
+fn shared_properties(
+    brokers: &[Broker<'_>],
+    controllers: &[Broker<'_>],
+    warnings: &mut Vec<String>,
+) -> Result<StringMap, String> {
+    let mut shared = StringMap::new();
+    for (key, value) in brokers.iter().flat_map(|broker| &broker.node.properties) {
+        if TOPOLOGY_KEYS.contains(&&**key) || shared.contains_key(key) {
+            continue;
+        }
+        shared.insert(key.clone(), value.clone());
+        // The protocols have been compared listener by listener.
+        let differs =
+            |broker: &&Broker<'_>| key != PROTOCOL_MAP && broker.node.properties.get(key) != Some(value);
+        let source = brokers.iter().find(|broker| !differs(broker)).map_or("", |broker| broker.name);
+        match brokers.iter().find(differs) {
+            Some(other) if is_security_key(key) => {
+                return Err(format!(
+                    "services {source} and {} differ in the security setting {key}, but klamm's brokers share \
+                     their properties; make it equal, or set it for all with --config {key}=VALUE",
+                    other.name
+                ));
+            }
+            Some(_) => {
+                warnings.push(format!("{key} differs between brokers, so all use that of service {source}"))
+            }
+            None => {}
+        }
+    }
+    // Controllers apply topic defaults, policies and ACLs, but their listeners are klamm's own.
+    for (key, value) in controllers.iter().flat_map(|controller| &controller.node.properties) {
+        if !TOPOLOGY_KEYS.contains(&&**key)
+            && !["listener", "ssl.", "sasl."].iter().any(|it| key.contains(it))
+        {
+            shared.entry(key.clone()).or_insert_with(|| value.clone());
+        }
+    }
+    Ok(shared)
+}
+
+/// Returns whether a key affects encryption, authentication or authorization on a broker.
+fn is_security_key(key: &str) -> bool {
+    let parts = [
+        "acl",
+        "authorizer",
+        "delegation",
+        "policy.class",
+        "principal",
+        "sasl.",
+        "security",
+        "ssl.",
+        "super.users",
+    ];
+    let is_ignored = key.starts_with("zookeeper.") || key.starts_with("confluent.");
+    !is_ignored && (parts.iter().any(|part| key.contains(part)) || key.ends_with("connections.max.reauth.ms"))
+}

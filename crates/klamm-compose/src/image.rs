@@ -1,0 +1,100 @@
+//! Recognizes Kafka's container images, and converts their variables to server properties.
+
+use crate::{StringMap, bitnami};
+
+/// Variables that configure the JVM or an image's scripts, without the prefix `KAFKA_`.
+const NOT_PROPERTIES: [&str; 8] =
+    ["CREATE_TOPICS", "CREATE_TOPICS_SEPARATOR", "DEBUG", "HOME", "LOG", "OPTS", "VERSION", "CLUSTER_ID"];
+/// The prefixes of further such variables.
+const NOT_PROPERTY_PREFIXES: [&str; 6] = ["GC_LOG_", "HEAP_", "JMX_", "JVM_", "LOG4J_", "TOOLS_"];
+
+/// The rules by which a container is configured.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Image {
+    Apache,
+    Confluent,
+    Bitnami,
+    Wurstmeister,
+    /// An unknown image, or no container. Both `KAFKA_*` and `KAFKA_CFG_*` apply.
+    Other,
+}
+
+impl Image {
+    /// Recognizes an image name, with any registry, tag or digest.
+    pub(crate) fn from_name(name: &str) -> Option<Self> {
+        let mut path = name.split('@').next()?.rsplit('/');
+        match (path.next()?.split(':').next()?, path.next()?) {
+            ("kafka" | "kafka-native", "apache") => Some(Self::Apache),
+            ("cp-kafka" | "cp-server" | "cp-enterprise-kafka" | "confluent-local", _) => {
+                Some(Self::Confluent)
+            }
+            ("kafka", "bitnami" | "bitnamilegacy" | "bitnamisecure") => Some(Self::Bitnami),
+            ("kafka", "wurstmeister") => Some(Self::Wurstmeister),
+            _ => None,
+        }
+    }
+
+    /// Returns the places where a mounted `server.properties` takes effect.
+    pub(crate) const fn properties_files(self) -> &'static [&'static str] {
+        const SHARED: &str = "/mnt/shared/config/server.properties";
+        const IN_KAFKA_HOME: &str = "/opt/kafka/config/server.properties";
+        match self {
+            Self::Apache => &[SHARED, "/etc/kafka/docker/server.properties"],
+            // The image generates its file from the variables alone.
+            Self::Confluent => &[],
+            Self::Bitnami => &[bitnami::MOUNTED_PROPERTIES, "/opt/bitnami/kafka/config/server.properties"],
+            Self::Wurstmeister => &[IN_KAFKA_HOME],
+            Self::Other => &[SHARED, IN_KAFKA_HOME],
+        }
+    }
+
+    /// Returns the properties that the variables set. Adds the variables that look like properties,
+    /// but that the image ignores, to `ignored`.
+    pub(crate) fn properties(self, variables: &StringMap, ignored: &mut Vec<String>) -> StringMap {
+        let (mut plain, mut prefixed) = (StringMap::new(), StringMap::new());
+        let has_bitnami_rules = self.has_bitnami_rules(variables);
+        for (variable, value) in variables {
+            let Some(name) = variable.strip_prefix("KAFKA_") else { continue };
+            if NOT_PROPERTIES.contains(&name)
+                || NOT_PROPERTY_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
+                || has_bitnami_rules && bitnami::is_script_variable(name)
+            {
+                continue;
+            }
+            let (properties, key) = match (name.strip_prefix("CFG_"), self) {
+                (Some(name), Self::Bitnami | Self::Other) => (&mut prefixed, Some(bitnami::key(name))),
+                (Some(_), _) => (&mut plain, None),
+                (None, Self::Bitnami) => (&mut plain, bitnami::alias(name)),
+                (None, Self::Wurstmeister) => (&mut plain, Some(name.to_lowercase().replace('_', "."))),
+                (None, _) => (&mut plain, Some(key(name))),
+            };
+            match key {
+                Some(key) => properties.extend([(key, value.trim().to_owned())]),
+                None => ignored.push(variable.clone()),
+            }
+        }
+        // In Bitnami's image, an alias replaces the variable that it stands for.
+        let (first, second) = if self == Self::Bitnami { (prefixed, plain) } else { (plain, prefixed) };
+        first.into_iter().chain(second).collect()
+    }
+
+    /// Returns whether Bitnami's variables for users and certificates apply.
+    pub(crate) fn has_bitnami_rules(self, variables: &StringMap) -> bool {
+        self == Self::Bitnami
+            || self == Self::Other && variables.keys().any(|it| it.starts_with("KAFKA_CFG_"))
+    }
+}
+
+/// Converts a variable name as `KafkaDockerWrapper` does: one underscore becomes a dot, two an
+/// underscore, and three a hyphen.
+fn key(name: &str) -> String {
+    name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_")
+}
+
+/// Returns whether the variables configure a Kafka node, and not only a client.
+pub(crate) fn configures_node(variables: &StringMap) -> bool {
+    ["LISTENERS", "ADVERTISED_LISTENERS", "ADVERTISED_HOST_NAME", "PROCESS_ROLES"].iter().any(|name| {
+        variables.contains_key(&format!("KAFKA_{name}"))
+            || variables.contains_key(&format!("KAFKA_CFG_{name}"))
+    })
+}

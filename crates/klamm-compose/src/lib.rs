@@ -1,0 +1,76 @@
+//! Translates a Docker Compose file, or the environment variables of Kafka's container images, into
+//! server properties, brokers, listeners and topics.
+//!
+//! This crate reads files, but runs no commands and opens no sockets. It does not know Kafka's
+//! configuration keys: the caller validates the properties.
+
+mod bitnami;
+mod cluster;
+mod env_file;
+mod files;
+mod image;
+mod interpolation;
+mod jaas;
+mod listeners;
+mod node;
+mod ports;
+mod project;
+mod service;
+mod topics;
+mod yaml;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+pub use cluster::{Cluster, Topology};
+pub use listeners::Listener;
+pub use topics::Topic;
+
+/// Environment variables or server properties, by name.
+pub type StringMap = BTreeMap<String, String>;
+
+/// A parser for Java properties files.
+pub type PropertiesParser = fn(&[u8]) -> Result<StringMap, String>;
+
+/// The inputs of a translation other than the compose file.
+#[non_exhaustive]
+pub struct Options {
+    /// The environment variables of the process.
+    pub variables: StringMap,
+    /// Server properties that replace those of every broker. Their paths are paths of this machine.
+    pub overrides: StringMap,
+    /// The parser for mounted `server.properties` files.
+    pub parse_properties: PropertiesParser,
+}
+
+impl Options {
+    /// Creates options without overrides.
+    pub const fn new(variables: StringMap, parse_properties: PropertiesParser) -> Self {
+        Self { variables, overrides: StringMap::new(), parse_properties }
+    }
+}
+
+/// A configuration that cannot be translated. The message names the source, the cause and the
+/// remedy.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct Error(String);
+
+/// Returns the cluster that the Kafka services of a compose file describe.
+///
+/// # Errors
+///
+/// Returns an error if the file is invalid, has no Kafka broker, or describes brokers that cannot
+/// form one cluster with the configured security.
+pub fn from_compose_file(path: &Path, options: &Options) -> Result<Cluster, Error> {
+    project::read(path, options).map_err(|reason| Error(format!("{}: {reason}", path.display())))
+}
+
+/// Returns the broker that the `KAFKA_*` and `KAFKA_CFG_*` variables describe.
+///
+/// # Errors
+///
+/// Returns an error if a listener is malformed, or a file that a variable names cannot be read.
+pub fn from_environment(options: &Options) -> Result<Cluster, Error> {
+    Cluster::from_environment(options).map_err(|reason| Error(format!("environment: {reason}")))
+}

@@ -12,7 +12,7 @@ use super::stderr_log;
 pub(super) struct StartupWarnings(Mutex<Option<Vec<String>>>);
 
 impl StartupWarnings {
-    /// Prints `notes` to stderr, and installs a log that writes to stderr and to the returned value.
+    /// Prints `notes` to stderr, and installs a log that writes to stderr and the returned value.
     pub(super) fn install(notes: Vec<String>) -> Arc<Self> {
         for note in &notes {
             // Ignore errors: stderr may be closed.

@@ -1086,7 +1086,7 @@ func (l *AlterConfigStep) Step() *line.Line {
 	return l.line
 }
 
-// Broker: alter the configuration of this broker.
+// Broker: alter the configuration of this broker, if no topic is given.
 func (l *AlterConfigStep) Broker(value int) *AlterConfigStep {
 	l.line.Props["broker"] = value
 	return l
@@ -1389,6 +1389,35 @@ func (l *ForVersionsStep) Block(lines ...Step) *ForVersionsStep {
 }
 
 func (l *ForVersionsStep) hold(lines []Step) {
+	for _, inner := range lines {
+		l.line.Block = append(l.line.Block, inner.Step())
+	}
+}
+
+// Profile: An alias of for-versions.
+//
+//   - release: a Kafka version in quotes, such as "3.6"
+func Profile(release ...string) *ProfileStep {
+	return &ProfileStep{line.New("profile", line.Any(release))}
+}
+
+// ProfileStep is the line that [Profile] returns.
+type ProfileStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *ProfileStep) Step() *line.Line {
+	return l.line
+}
+
+// Block: adds nested lines.
+func (l *ProfileStep) Block(lines ...Step) *ProfileStep {
+	l.hold(lines)
+	return l
+}
+
+func (l *ProfileStep) hold(lines []Step) {
 	for _, inner := range lines {
 		l.line.Block = append(l.line.Block, inner.Step())
 	}
@@ -2681,6 +2710,12 @@ func (l *FaultStep) Do(value string) *FaultStep {
 // Error: respond with this error without processing the request: a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *FaultStep) Error(value string) *FaultStep {
 	l.line.Props["error"] = value
+	return l
+}
+
+// Answer: an alias of error: a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
+func (l *FaultStep) Answer(value string) *FaultStep {
+	l.line.Props["answer"] = value
 	return l
 }
 

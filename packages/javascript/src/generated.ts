@@ -317,7 +317,7 @@ export interface StepsDeleteTopic {
 
 /** The options of `alter-config`. */
 export interface StepsAlterConfig {
-  /** Alter the configuration of this broker. */
+  /** Alter the configuration of this broker, if no topic is given. */
   broker?: number;
   /** Alter the configuration of this group, which does not have to exist yet. */
   group?: string;
@@ -687,6 +687,12 @@ export interface StepsFault {
   do?: string;
   /** Respond with this error without processing the request. */
   error?: string;
+  /**
+   * An alias of `error`.
+   *
+   * @hidden
+   */
+  answer?: string;
   /** Delay the request by this duration. */
   delay?: Time;
   /** Delay the response by this duration. */
@@ -1034,6 +1040,16 @@ export abstract class Steps<T> {
    */
   forVersions(release: Many<string>, block?: Many<Line>): T {
     return this.line("for-versions", [release, block]);
+  }
+
+  /**
+   * An alias of `for-versions`.
+   *
+   * @param release a Kafka version in quotes, such as "3.6"
+   * @hidden
+   */
+  profile(release: Many<string>, block?: Many<Line>): T {
+    return this.line("profile", [release, block]);
   }
 
   /** Checks that all expectations in the block pass now. */

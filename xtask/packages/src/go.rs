@@ -4,7 +4,9 @@ use std::fmt::Write as _;
 
 use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope};
 
-use super::shared::{self, File, do_actions, fault, is_action, is_variadic, keywords_in, props, wrapped};
+use super::shared::{
+    self, File, builder_props, do_actions, is_action, is_variadic, keywords_in, props, wrapped,
+};
 
 /// The maximum width of a comment line.
 const WIDTH: usize = 130;
@@ -220,7 +222,7 @@ fn request_fault_builder() -> String {
         "On builds a request fault. Add filters, then call an action, which injects the fault immediately.";
     comment(doc, &mut out);
     out.push_str("type On struct {\n\tapi  api\n\tline *line.Line\n}\n\n");
-    props(fault()).iter().for_each(|prop| write_builder_method(prop, &mut out));
+    builder_props().iter().for_each(|prop| write_builder_method(prop, &mut out));
     out.truncate(out.trim_end().len());
     out.push('\n');
     out

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Scope};
 
 use super::shared::{
-    File, capitalize, do_actions, fault, is_action, is_variadic, keywords_in, pascal, props, wrapped,
+    File, builder_props, capitalize, do_actions, is_action, is_variadic, keywords_in, pascal, props, wrapped,
 };
 
 /// The maximum width of a comment line.
@@ -274,7 +274,7 @@ fn request_fault_builder() -> String {
             writeln!(out, "    put({call});\n    return this;\n  }}")
         };
     };
-    for prop in &props(fault()) {
+    for prop in &builder_props() {
         let (name, doc, of) = (camel(prop.name), prose(prop.doc), prose(prop.kind.describe()));
         match prop.name {
             "do" => {

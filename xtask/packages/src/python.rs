@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope};
 
 use super::shared::{
-    File, do_actions, fault, is_action, keywords_in, keywords_with_aliases, props, sentence, wrapped,
+    File, builder_props, do_actions, is_action, keywords_in, keywords_with_aliases, props, sentence, wrapped,
 };
 
 const FILE: &str = "packages/python/src/klamm/_generated.py";
@@ -83,7 +83,7 @@ fn module() -> String {
             .for_each(|keyword| method(keyword, false, &mut out));
     }
     out.push_str(FAULT);
-    props(fault()).iter().for_each(|prop| write_builder_method(prop, &mut out));
+    builder_props().iter().for_each(|prop| write_builder_method(prop, &mut out));
     out
 }
 

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use klamm_scenario::syntax::grammar::{Kind, Prop};
 use klamm_wire::{ErrorCode, api::APIS};
 
-use super::shared::{File, do_actions, fault, is_action, is_alias, props, sentence, wrapped};
+use super::shared::{File, builder_props, do_actions, is_action, is_alias, sentence, wrapped};
 
 /// The maximum width of a comment line.
 const WIDTH: usize = 100;
@@ -82,7 +82,7 @@ fn enumeration(
 /// Generates the filters and actions of `RequestRule`.
 fn request_fault_builder() -> String {
     let mut out = format!("//! The filters and actions of request faults.\n{HEADER}{HEAD}");
-    props(fault()).iter().for_each(|prop| write_builder_method(prop, &mut out));
+    builder_props().iter().for_each(|prop| write_builder_method(prop, &mut out));
     out.truncate(out.trim_end().len());
     out.push_str("\n}\n");
     out

@@ -32,12 +32,17 @@ pub(super) fn props(keyword: &Keyword) -> Vec<Prop> {
     let mut props = Vec::new();
     for prop in keyword.props {
         props.push(Prop { ..*prop });
-        // The method for `answer` has always been called `error`.
-        if let Some(name) = keyword.old_name_of(prop).filter(|name| *name != "answer") {
+        if let Some(name) = keyword.old_name_of(prop) {
             props.push(Prop { name, kind: prop.kind, doc: format!("an alias of `{}`", prop.name).leak() });
         }
     }
     props
+}
+
+/// Returns the properties that become methods of the request fault builder.
+pub(super) fn builder_props() -> Vec<Prop> {
+    // The method for `answer` has always been called `error`.
+    props(fault()).into_iter().filter(|prop| prop.name != "answer").collect()
 }
 
 /// Returns `true` if a doc comment is that of an alias.
@@ -45,11 +50,10 @@ pub(super) fn is_alias(doc: &str) -> bool {
     doc.to_lowercase().starts_with("an alias of ")
 }
 
-/// Returns all keywords. Each renamed one that works on a running cluster is followed by an alias
-/// with its old name.
+/// Returns all keywords. Each renamed one is followed by an alias with its old name.
 pub(super) fn keywords_with_aliases() -> impl Iterator<Item = &'static Keyword> {
     keywords().flat_map(|keyword| {
-        let alias = keyword.old_name().filter(|_| keyword.is_live()).map(|name| {
+        let alias = keyword.old_name().map(|name| {
             let doc = format!("An alias of `{}`.", keyword.name).leak();
             &*Box::leak(Box::new(Keyword { name, doc, ..*keyword }))
         });
@@ -68,7 +72,7 @@ pub(super) fn keywords_in(scope: Scope) -> impl Iterator<Item = &'static Keyword
 }
 
 /// Returns the `fault` keyword, whose properties become the methods of the request fault builder.
-pub(super) fn fault() -> &'static Keyword {
+fn fault() -> &'static Keyword {
     let fault = keywords().find(|keyword| keyword.name == "fault").expect("the grammar has `fault`");
     let values = fault.props.iter().find(|prop| prop.name == "do").expect("`fault` has `do`").doc;
     let known = DO_ACTIONS.map(|(value, _)| value).join(", ").replace(", close-after", " or close-after");

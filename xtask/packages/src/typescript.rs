@@ -6,8 +6,8 @@ use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope};
 
 use super::python::WIDTH;
 use super::shared::{
-    File, capitalize, do_actions, fault, is_action, is_alias, keywords_in, keywords_with_aliases, props,
-    sentence, wrapped,
+    File, builder_props, capitalize, do_actions, is_action, is_alias, keywords_in, keywords_with_aliases,
+    props, sentence, wrapped,
 };
 
 const FILE: &str = "packages/javascript/src/generated.ts";
@@ -56,7 +56,7 @@ fn module() -> String {
         Class { name, doc, is_steps: false }.write(&in_scope, &mut out);
     }
     out.push_str(FAULT);
-    props(fault()).iter().for_each(|prop| write_builder_method(prop, &mut out));
+    builder_props().iter().for_each(|prop| write_builder_method(prop, &mut out));
     out.push_str("}\n");
     out
 }

@@ -720,7 +720,7 @@ class Steps(ABC, Generic[T]):
         """Sets configuration keys of a topic, a group or one broker. If none of these is given,
         sets them for all brokers.
 
-        broker: alter the configuration of this broker
+        broker: alter the configuration of this broker, if no topic is given
         group: alter the configuration of this group, which does not have to exist yet
         error: the expected error (default: NONE)
         config: configs, by their Kafka names
@@ -939,6 +939,22 @@ class Steps(ABC, Generic[T]):
         """
         return self._line(
             "for-versions",
+            [*release],
+            {},
+            block,
+        )
+
+    def profile(
+        self,
+        *release: str,
+        block: Sequence[Line] = (),
+    ) -> T:
+        """An alias of `for-versions`.
+
+        release: a Kafka version in quotes, such as "3.6"
+        """
+        return self._line(
+            "profile",
             [*release],
             {},
             block,
@@ -1861,6 +1877,7 @@ class Steps(ABC, Generic[T]):
         chance: float | None = None,
         do: str | None = None,
         error: str | None = None,
+        answer: str | None = None,
         delay: Time | None = None,
         delay_response: Time | None = None,
         delay_answer: Time | None = None,
@@ -1912,6 +1929,7 @@ class Steps(ABC, Generic[T]):
                 "chance": chance,
                 "do": do,
                 "error": error,
+                "answer": answer,
                 "delay": as_time(delay),
                 "delay-response": as_time(delay_response),
                 "delay-answer": as_time(delay_answer),

@@ -438,6 +438,16 @@ public final class Steps {
   }
 
   /**
+   * An alias of {@code for-versions}.
+   *
+   * @param release a Kafka version in quotes, such as "3.6"
+   * @return the line
+   */
+  public static Profile profile(String... release) {
+    return new Profile((Object) release);
+  }
+
+  /**
    * Checks that all expectations in the block pass now.
    *
    * @param block the nested lines
@@ -2740,7 +2750,7 @@ public final class Steps {
     }
 
     /**
-     * Alter the configuration of this broker.
+     * Alter the configuration of this broker, if no topic is given.
      *
      * @param value a node id
      * @return this line
@@ -3074,6 +3084,24 @@ public final class Steps {
      * @return this line
      */
     public ForVersions block(Step... lines) {
+      hold(lines);
+      return this;
+    }
+  }
+
+  /** A {@code profile} line, with methods to set its options. */
+  public static final class Profile extends Step {
+    private Profile(Object... args) {
+      super("profile", args);
+    }
+
+    /**
+     * Adds nested lines.
+     *
+     * @param lines the lines
+     * @return this line
+     */
+    public Profile block(Step... lines) {
       hold(lines);
       return this;
     }
@@ -4324,6 +4352,17 @@ public final class Steps {
      */
     public Fault error(String value) {
       put("error", value);
+      return this;
+    }
+
+    /**
+     * An alias of {@code error}.
+     *
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
+     * @return this line
+     */
+    public Fault answer(String value) {
+      put("answer", value);
       return this;
     }
 

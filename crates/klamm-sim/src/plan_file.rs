@@ -299,7 +299,7 @@ impl<'a> Node<'a> {
 
     fn invalid(&self, description: &str) -> PlanFileError {
         PlanFileError {
-            line: line_at(self.text, self.node.span().offset()),
+            line: line_at(self.text, self.node.name().span().offset()),
             description: format!("{}: {description}", self.name()),
         }
     }

@@ -114,8 +114,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("secrets"), "a=one\nb=two").unwrap();
         let dir = dir.path().display();
-        let both = format!("<${{file:{dir}/secrets:b}}|${{env:CARGO_PKG_NAME}}>");
-        assert_eq!(password(&both, &[]).unwrap(), "<two|klamm-net-client>");
+        let both = format!("<${{file:{dir}/secrets:b}}|${{env:CARGO_MANIFEST_DIR}}>");
+        assert_eq!(password(&both, &[]).unwrap(), concat!("<two|", env!("CARGO_MANIFEST_DIR"), ">"));
         let class = format!("{PACKAGE}DirectoryConfigProvider");
         let whole = password(&format!("${{d:{dir}:secrets}}"), &[("config.providers.d.class", &class)]);
         assert_eq!(whole.unwrap(), "a=one\nb=two");
@@ -129,7 +129,8 @@ mod tests {
             "sasl.password: cannot resolve ${env:UNSET_}: the environment variable UNSET_ is not set"
         );
         let error = |value: &str, key: &str, setting: &str| password(value, &[(key, setting)]).unwrap_err();
-        let pattern = error("${env:CARGO_PKG_NAME}", "config.providers.env.param.allowlist.pattern", "CARGO");
+        let pattern =
+            error("${env:CARGO_MANIFEST_DIR}", "config.providers.env.param.allowlist.pattern", "CARGO");
         assert!(pattern.ends_with("does not match the provider's allowlist.pattern"), "{pattern}");
         let outside = error("${file:Cargo.toml:name}", "config.providers.file.param.allowed.paths", "src");
         assert!(outside.ends_with("Cargo.toml is outside the provider's allowed.paths"), "{outside}");

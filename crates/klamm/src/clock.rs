@@ -72,8 +72,8 @@ impl Clock<'_> {
         self.server.advance_clock(by);
     }
 
-    /// Like [`Clock::advance`], but calls `should_continue` with the cluster time that has passed so
-    /// far, at least once for each second that cannot be skipped. Stops if it returns `false`.
+    /// Like [`Clock::advance`], but calls `should_continue` with the cluster time that has passed
+    /// so far, at least once for each second that cannot be skipped. Stops if it returns `false`.
     ///
     /// Use it to show progress or to set a timeout when the cluster is not idle, for example while
     /// a fault affects the traffic between brokers.

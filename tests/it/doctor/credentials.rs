@@ -55,18 +55,18 @@ fn token_endpoint(status: &'static str, body: String) -> (String, JoinHandle<Str
 #[test]
 fn credentials_come_from_the_environment_and_from_files() {
     // Cargo sets this variable for tests, and the command inherits it.
-    let user = format!("{}:secret", std::env::var("CARGO_PKG_NAME").unwrap());
+    let user = format!("alice:{}", std::env::var("CARGO_MANIFEST_DIR").unwrap());
     let served = Serve::start(&["--brokers", "1", "--topic", "t", "--user", &user]).unwrap();
     let mut secrets = tempfile::NamedTempFile::new().unwrap();
-    write!(secrets, "password=secret").unwrap();
+    write!(secrets, "user=alice").unwrap();
     let with_key = |key: &str| {
-        let password = format!("${{file:{}:{key}}}", secrets.path().display());
+        let name = format!("${{file:{}:{key}}}", secrets.path().display());
         describe(
             &served,
-            &format!("sasl.mechanism=PLAIN\nsasl.username=${{env:CARGO_PKG_NAME}}\nsasl.password={password}"),
+            &format!("sasl.mechanism=PLAIN\nsasl.username={name}\nsasl.password=${{env:CARGO_MANIFEST_DIR}}"),
         )
     };
-    with_key("password").success();
+    with_key("user").success();
     let missing = with_key("other");
     assert!(missing.code == Some(2) && missing.stderr.ends_with(" has no key other\n"), "{missing:?}");
 }

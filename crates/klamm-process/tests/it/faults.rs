@@ -42,7 +42,9 @@ fn unfired_fault_panics_with_faults_must_fire() -> Result<(), Error> {
     assert!(cluster.expect("partition t-0 high-watermark=7").is_err());
     let message = panic_message(|| drop(cluster));
     assert!(
-        message.starts_with("1 fault never fired:\n  fault 0 (Produce about t: drop the answer)"),
+        message.starts_with(
+            "1 fault never fired:\n  fault 0 (drop the response to every Produce request for t)"
+        ),
         "{message}"
     );
     assert!(message.contains(&format!(", injected at {}:", file!())), "{message}");

@@ -54,10 +54,18 @@ fn all_scenarios_pass() {
             Err(diagnostics) => failed.push_str(&diagnostics.render(false)),
             Ok(reports) => {
                 let events = reports.iter().flat_map(|report| &report.entries).flat_map(|entry| &entry.trace);
-                for event in events
-                    .filter(|event| event.cause.is_none() && MUST_HAVE_CAUSE.contains(&event.kind.kind()))
-                {
-                    failed.push_str(&format!("{name}: event has no cause: {event:#}\n"));
+                let mut requested_transition = None;
+                for event in events.filter(|event| event.cause.is_none()) {
+                    let (kind, step) = (event.kind.kind(), Some((event.at, event.node)));
+                    if kind == EventKind::TransactionState {
+                        requested_transition = step;
+                    }
+                    // A coordinator that is alone in its ISR sends markers while it handles EndTxn.
+                    let is_requested =
+                        kind == EventKind::TransactionMarkersSent && step == requested_transition;
+                    if MUST_HAVE_CAUSE.contains(&kind) && !is_requested {
+                        failed.push_str(&format!("{name}: event has no cause: {event:#}\n"));
+                    }
                 }
                 for report in reports.iter().filter(|report| !report.passed()) {
                     failed.push_str(&text::render(report, text::Style::default()));

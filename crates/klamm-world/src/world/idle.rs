@@ -71,8 +71,8 @@ fn nanos(duration: Duration) -> u64 {
 
 impl World {
     /// Returns the end of the idle period that starts now, at most `end`. The cluster is not idle
-    /// while a message is in transit, a fault could fire on the periodic traffic, a node's monotonic
-    /// clock differs from world time, or a link has jitter.
+    /// while a message is in transit, a fault could fire on the periodic traffic, a node's
+    /// monotonic clock differs from world time, or a link has jitter.
     pub fn idle_until(&self, end: Timestamp) -> Timestamp {
         self.find_idle(end).map_or(self.now, |(until, _)| until)
     }

@@ -54,7 +54,7 @@ function prepare(place: HTMLElement): void {
   field.addEventListener("input", show);
   const loadIndex = () => {
     const script = document.createElement("script");
-    script.src = `${root}/heading.js`;
+    script.src = `${root}/words.js`;
     document.head.append(script);
   };
   field.addEventListener("focus", loadIndex, { once: true });

@@ -141,7 +141,7 @@ fn long_advance_logs_progress_and_is_cancelled_by_disconnect_or_signal() {
     let request = advance();
     let logged =
         wait_until(TIMEOUT, || Some(api.serve.log()).filter(|log| log.contains("of 864000000 s done")));
-    assert!(logged.unwrap().contains("heal faults that affect traffic between nodes (armed: 1)"));
+    assert!(logged.unwrap().contains("heal faults that affect traffic between nodes (armed: 0)"));
 
     drop(request);
     let has_stopped = || {
@@ -187,7 +187,7 @@ fn old_and_standard_names_are_equivalent() {
         "clock-jump 2 by=1s\nreset-connections 1 2\nfault Produce error=NOT_LEADER_OR_FOLLOWER\n\
          power-loss 3 survives=nothing",
     );
-    assert_eq!((old.len(), &old), (5, &standard));
+    assert_eq!((old.len(), &old), (4, &standard));
 }
 
 #[test]

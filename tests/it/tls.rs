@@ -59,7 +59,7 @@ fn librdkafka_and_kafka_python_connect_with_tls() {
     let finished = running.finish(clients::DEADLINE).unwrap();
     eprintln!("{}", clients::check_result("confluent-tls", &finished, started.elapsed()).unwrap());
     let log = secured.served.log();
-    assert!(log.contains("TLS handshake failed") && log.contains("sent no certificates"), "{log}");
+    assert!(log.contains("TLS handshake failed") && log.contains("the peer sent no certificate"), "{log}");
 }
 
 #[test]

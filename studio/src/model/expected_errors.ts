@@ -47,5 +47,6 @@ export function withExpectedErrors(text: string, run: Run | undefined): string |
 }
 
 function errorOf({ expected, actual }: Failure): string | undefined {
-  return ERROR.test(expected) ? actual.match(ERROR)?.[1] : undefined;
+  const errorName = (result: string) => (result === "success" ? "NONE" : result.match(ERROR)?.[1]);
+  return errorName(expected) === undefined ? undefined : errorName(actual);
 }

@@ -23,6 +23,8 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
 pub use self::nodes::NodeError;
+#[cfg(doc)]
+use crate::ServerSettings;
 use crate::config::sasl_config::{self, User};
 use crate::config::secure_mode::ClientCertificates;
 use crate::driver::Driver;

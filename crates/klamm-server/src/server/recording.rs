@@ -3,6 +3,8 @@
 use klamm_common::TraceEvent;
 
 use super::{Core, Server};
+#[cfg(doc)]
+use crate::ServerSettings;
 use crate::driver::State;
 use crate::recording::network_capture::NetworkCapture;
 use crate::recording::recorder::NoRecording;

@@ -1,4 +1,4 @@
-//! Tests how `klamm serve` exits: on a signal during startup, and with its parent process.
+//! Tests how `klamm serve` exits: on a signal during startup, with its parent, and with its stdin.
 
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Command, Stdio};
@@ -38,6 +38,23 @@ fn ctrl_c_interrupts_hanging_startup() {
     let mut output = String::new();
     child.stdout.take().unwrap().read_to_string(&mut output).unwrap();
     assert_eq!(output, "");
+}
+
+#[test]
+fn closing_stdin_shuts_down_gracefully() {
+    let data = tempfile::tempdir().unwrap();
+    let mut serve = Command::new(binary().unwrap());
+    serve.args(["serve", "--json", "--port=0", "--brokers=1", "--exit-with-stdin", "--data-dir"]);
+    let mut child = serve.arg(data.path()).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    let mut line = String::new();
+    BufReader::new(child.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
+    let marker = data.path().join("node-1/logs/.kafka_cleanshutdown");
+    assert!(line.contains("bootstrap") && !marker.exists(), "{line}");
+    drop(child.stdin.take());
+    let status = wait_until(TIMEOUT, || child.try_wait().unwrap());
+    let _ = child.kill();
+    assert!(child.wait().unwrap().success() && status.is_some(), "{status:?}");
+    assert!(marker.exists());
 }
 
 /// Starts a cluster from a shell, kills the shell, and returns whether the cluster exits within

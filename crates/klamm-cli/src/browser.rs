@@ -5,8 +5,8 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// The command that opens a file with the user's default application.
-const OPENER: &str = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
+use crate::platform;
+
 /// Time to wait for the command to fail. If it is still running after that, it is assumed to have
 /// opened the file.
 const LAUNCH_TIMEOUT: Duration = Duration::from_secs(2);
@@ -14,17 +14,17 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Opens an HTML file. Returns `false` if no browser could open it.
 ///
-/// `BROWSER` is a colon-separated list of commands to try first, in which `%s` stands for the file.
+/// `BROWSER` lists commands to try first, separated as in `PATH`. `%s` stands for the file.
 pub(crate) fn open(page: &Path) -> bool {
     let preferred = env::var("BROWSER").unwrap_or_default();
-    let mut commands = preferred.split(':').chain([OPENER]).filter_map(|words| command(words, page));
-    commands.any(launch)
+    let mut commands = preferred.split(platform::LIST_SEPARATOR).filter_map(|words| command(words, page));
+    commands.any(launch) || platform::open_file(page, launch)
 }
 
 /// Parses a command line. Returns `None` if it is empty.
 fn command(words: &str, page: &Path) -> Option<Command> {
     let mut words = words.split_whitespace();
-    let mut command = Command::new(words.next()?);
+    let mut command = platform::command(words.next()?.as_ref());
     let mut has_placeholder = false;
     for word in words {
         match word {

@@ -10,6 +10,7 @@ mod groups;
 mod lag;
 mod lines;
 mod output;
+mod platform;
 mod produce;
 mod proxy;
 mod record;
@@ -25,23 +26,6 @@ mod view;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
-use mimalloc::MiMalloc;
-
-/// A request makes about 40 small allocations, and a batch makes one large allocation that lives as
-/// long as its log. The system allocator spends a tenth of a request's instructions on the former,
-/// and makes repeated system calls for the latter.
-#[global_allocator]
-static ALLOCATOR: MiMalloc = MiMalloc;
-
-/// Returns the allocator's unused pages to the operating system. An idle process keeps them.
-fn release_free_memory() {
-    // SAFETY: this is the signature in `mimalloc.h`, and any thread may call the function at any
-    // time. The `mimalloc` crate links it, but has no wrapper for it.
-    unsafe extern "C" {
-        safe fn mi_collect(force: bool);
-    }
-    mi_collect(true);
-}
 
 #[derive(Parser)]
 #[command(

@@ -3,7 +3,6 @@
 
 use std::io::Write as _;
 use std::net::SocketAddr;
-use std::os::unix::process::parent_id;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -12,6 +11,7 @@ use klamm_proxy::{Proxy, ProxyError, ProxySettings};
 
 use crate::client::security;
 use crate::errors::UsageError;
+use crate::platform::Parent;
 use crate::serve::{ShutdownSignal, log_to_stderr, ready_line, start_error};
 
 /// Run a fault-injection proxy in front of an existing Kafka cluster
@@ -48,13 +48,16 @@ pub(crate) struct Arguments {
     /// Exit when the parent process exits, so that a crashed test does not leave the proxy running
     #[arg(long)]
     exit_with_parent: bool,
+    /// Shut down gracefully when standard input is closed; replaces SIGTERM on Windows
+    #[arg(long)]
+    exit_with_stdin: bool,
     /// Print the startup information as one line of JSON
     #[arg(long)]
     json: bool,
 }
 
 pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
-    let parent = arguments.exit_with_parent.then(parent_id);
+    let parent = arguments.exit_with_parent.then(Parent::current).transpose()?;
     #[cfg(feature = "http")]
     let http = arguments.http.as_deref().map(|at| crate::serve::listen("--http", at)).transpose()?;
     #[cfg(not(feature = "http"))]
@@ -62,7 +65,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let api = http.as_ref().map(std::net::TcpListener::local_addr).transpose()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let _entered = runtime.enter();
-    let mut shutdown = ShutdownSignal::install(parent)?;
+    let mut shutdown = ShutdownSignal::install(parent, arguments.exit_with_stdin)?;
     log_to_stderr();
     let settings = ProxySettings {
         security: security(arguments.command_config.as_deref())?,

@@ -145,7 +145,9 @@ impl Node {
                 && let Some(path) = value.strip_prefix("file://").or_else(|| value.strip_prefix("file:"))
             {
                 let path = files.locate(path).map_err(|reason| format!("{key}: {reason}"))?;
-                *value = format!("file://{}", std::path::absolute(&path).unwrap_or(path).display());
+                let path = std::path::absolute(&path).unwrap_or(path).display().to_string();
+                // A Windows path starts with a drive letter instead of a slash.
+                *value = format!("file:///{}", path.trim_start_matches('/'));
             }
         }
         Ok(())

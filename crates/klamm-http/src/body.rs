@@ -2,7 +2,6 @@
 
 use std::convert::Infallible;
 use std::fs::File;
-use std::os::unix::fs::FileExt as _;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -16,6 +15,7 @@ use hyper::header::{CONTENT_TYPE, HeaderValue};
 use serde_json::Value;
 use tokio::sync::mpsc;
 
+use crate::platform;
 use crate::route::{LiveLines, Reply};
 
 /// An HTTP response.
@@ -66,7 +66,9 @@ fn stream_file(file: &Arc<File>, len: u64, to: &mpsc::Sender<Bytes>) {
     while offset < len {
         let size = usize::try_from(len - offset).unwrap_or(CHUNK_SIZE).min(CHUNK_SIZE);
         let mut chunk = vec![0; size];
-        if file.read_exact_at(&mut chunk, offset).is_err() || to.blocking_send(chunk.into()).is_err() {
+        if platform::read_exact_at(file, &mut chunk, offset).is_err()
+            || to.blocking_send(chunk.into()).is_err()
+        {
             return;
         }
         offset += size as u64;

@@ -15,6 +15,7 @@ mod instance;
 mod openapi;
 mod origin_check;
 mod path;
+mod platform;
 mod prometheus_format;
 mod request;
 mod route;

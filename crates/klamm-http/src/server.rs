@@ -3,7 +3,6 @@
 use std::convert::Infallible;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
-use std::os::fd::AsFd as _;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -16,6 +15,7 @@ use tokio::sync::watch;
 
 use crate::dispatch::{Api, handle_request};
 use crate::hosted::{ApiBackend, HostedCluster};
+use crate::platform;
 use crate::routes::{Proxied, routes};
 
 /// The socket of a [`ControlServer`], and the host names under which clients may address it.
@@ -142,7 +142,7 @@ async fn accept(listener: &tokio::net::TcpListener, api: &Arc<Api>) {
         let api = api.clone();
         // Duplicate the socket, so that handlers can check whether the client is still connected.
         // The duplicate is closed with the connection.
-        let socket = stream.as_fd().try_clone_to_owned().map(|socket| Arc::new(socket.into()));
+        let socket = platform::duplicate(&stream).map(Arc::new);
         let service = service_fn(move |request| {
             let (api, socket) = (api.clone(), socket.as_ref().map(Arc::downgrade).unwrap_or_default());
             async move { Ok::<_, Infallible>(handle_request(api, socket, request).await) }

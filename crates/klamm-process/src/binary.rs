@@ -2,12 +2,12 @@
 
 use std::env;
 use std::ffi::{OsStr, OsString};
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Once;
 
 use crate::error::Error;
+use crate::platform::is_executable;
 
 /// The version of this crate, which the binary's version should match.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -24,10 +24,10 @@ fn find_in(named: Option<OsString>, path: Option<OsString>) -> Result<PathBuf, E
     let named = named.filter(|name| !name.is_empty());
     let name = named.as_deref().unwrap_or_else(|| OsStr::new("klamm"));
     let found = if Path::new(name).components().count() > 1 {
-        Some(PathBuf::from(name)).filter(|file| is_executable(file))
+        executable(PathBuf::from(name))
     } else {
-        let dirs = path.iter().flat_map(env::split_paths);
-        dirs.map(|dir| dir.join(name)).find(|file| is_executable(file))
+        let mut dirs = path.iter().flat_map(env::split_paths);
+        dirs.find_map(|dir| executable(dir.join(name)))
     };
     found.ok_or_else(|| {
         Error::NoBinary(match &named {
@@ -41,8 +41,9 @@ fn find_in(named: Option<OsString>, path: Option<OsString>) -> Result<PathBuf, E
     })
 }
 
-fn is_executable(file: &Path) -> bool {
-    file.metadata().is_ok_and(|found| found.is_file() && found.permissions().mode() & 0o111 != 0)
+/// Returns the file if it is executable. On Windows, its name may lack `.exe`.
+fn executable(file: PathBuf) -> Option<PathBuf> {
+    [file.with_added_extension(env::consts::EXE_EXTENSION), file].into_iter().find(|it| is_executable(it))
 }
 
 /// Prints a warning, once per process, if the binary's version differs from this crate's.
@@ -75,9 +76,10 @@ fn warning(program: &str) -> Option<String> {
     })
 }
 
-#[cfg(test)]
+#[cfg(all(test, unix))]
 mod tests {
     use std::fs;
+    use std::os::unix::fs::PermissionsExt as _;
 
     use super::*;
 

@@ -57,6 +57,7 @@ mod inspect;
 mod json;
 mod line;
 mod node;
+mod platform;
 mod process;
 mod report;
 mod spawn_blocking;

@@ -2,7 +2,6 @@
 
 use std::ffi::OsString;
 use std::io::{BufRead as _, BufReader, Read as _};
-use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Child, ChildStderr, ChildStdout, Command, Stdio};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -13,6 +12,7 @@ use tinyjson::JsonValue;
 
 use crate::error::Error;
 use crate::json::Json as _;
+use crate::platform;
 
 /// The timeout for a graceful shutdown, after which the process is killed.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -22,14 +22,6 @@ const EXIT_WAIT: Duration = Duration::from_secs(1);
 const STDERR_TAIL_BYTES: usize = 1 << 16;
 /// The polling interval while waiting for the process.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
-
-const SIGTERM: i32 = 15;
-
-// The standard library already links libc. `kill` is safe to call with any arguments, because it
-// does not access this process's memory.
-unsafe extern "C" {
-    safe fn kill(pid: i32, signal: i32) -> i32;
-}
 
 /// A running `klamm` process.
 #[derive(Debug)]
@@ -53,9 +45,8 @@ impl Process {
     ) -> Result<(Self, JsonValue), Error> {
         let mut command = Command::new(program);
         command.args(arguments).args(["--json", "--http=0", "--exit-with-parent"]);
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        // Ctrl-C signals the terminal's whole process group, even in a debugger.
-        command.process_group(0);
+        command.stdout(Stdio::piped()).stderr(Stdio::piped());
+        platform::prepare(&mut command);
         let mut child = command
             .spawn()
             .map_err(|error| Error::Start(format!("cannot start {}: {error}", program.display())))?;
@@ -127,10 +118,7 @@ impl Process {
         if self.exits_within(Duration::ZERO) {
             return;
         }
-        // The process has not been reaped yet, so its pid cannot have been reused.
-        if let Ok(pid) = i32::try_from(lock(&self.child).id()) {
-            kill(pid, SIGTERM);
-        }
+        platform::request_stop(&mut lock(&self.child));
         if !self.exits_within(SHUTDOWN_TIMEOUT) {
             let mut child = lock(&self.child);
             // The only possible error means that the process has already exited.

@@ -2,8 +2,7 @@
 
 use std::io::{self, ErrorKind};
 
-/// `EMFILE` on Linux and macOS, for which `ErrorKind` has no variant.
-const TOO_MANY_OPEN_FILES: i32 = 24;
+use crate::platform::is_too_many_open_files;
 
 /// Returns the error's message, followed by a remedy if one is known.
 pub(crate) fn explain(error: &io::Error) -> String {
@@ -11,7 +10,7 @@ pub(crate) fn explain(error: &io::Error) -> String {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => "free disk space, or lower the retention",
         ErrorKind::FileTooLarge => "raise the file size limit (ulimit -f), or lower log.segment.bytes",
         ErrorKind::AddrInUse => "stop the process that uses this port",
-        _ if error.raw_os_error() == Some(TOO_MANY_OPEN_FILES) => "raise the open file limit (ulimit -n)",
+        _ if is_too_many_open_files(error) => "raise the open file limit (ulimit -n)",
         _ => return error.to_string(),
     };
     format!("{error}; {remedy}")

@@ -17,7 +17,7 @@ use tokio::runtime::{Builder, Handle};
 
 /// The runtimes, each started on first use.
 static WORKERS: LazyLock<Box<[OnceLock<Handle>]>> = LazyLock::new(|| {
-    raise_file_limit();
+    crate::raise_file_limit();
     let threads = std::thread::available_parallelism().map_or(2, std::num::NonZero::get).clamp(2, 8);
     (0..threads).map(|_| OnceLock::new()).collect()
 });
@@ -99,11 +99,4 @@ pub(crate) async fn enter<F: Future>(future: F) -> F::Output {
         future.as_mut().poll(context)
     })
     .await
-}
-
-/// Raises the process's soft limit on file descriptors to its hard limit. Many clusters or clients
-/// need more than the common default of 1,024. Starting a server does this automatically.
-pub fn raise_file_limit() {
-    // On failure the limit is unchanged. An `accept` that hits it logs a warning and retries.
-    let _ = rlimit::increase_nofile_limit(u64::MAX);
 }

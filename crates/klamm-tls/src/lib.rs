@@ -13,6 +13,7 @@ mod describe;
 mod error;
 mod pem;
 mod pkcs12;
+mod platform;
 mod protocols;
 mod server;
 mod settings;

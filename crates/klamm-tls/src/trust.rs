@@ -42,7 +42,7 @@ impl Trust {
     /// Uses the system's root certificates.
     pub(crate) fn system_roots(provider: Arc<CryptoProvider>) -> Result<Self, String> {
         let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        roots.add_parsable_certificates(crate::platform::root_certificates());
         if roots.is_empty() {
             return Err("not set, and the system has no trusted root certificates".to_owned());
         }

@@ -2,13 +2,12 @@
 
 use std::ffi::OsString;
 use std::path::Path;
-use std::process::Command;
 use std::{fmt, io};
 
 use super::environment::Environment;
 use super::recording;
-use super::unix::Supervisor;
 use crate::errors::UsageError;
+use crate::platform::{self, Supervisor};
 use crate::serve::{self, Banner, Cluster, Defaults};
 
 /// A command that needs a cluster.
@@ -63,6 +62,10 @@ impl Job {
         keep_recording: bool,
         announce: impl FnOnce(&Banner<'_>, &[String]) -> anyhow::Result<()>,
     ) -> anyhow::Result<Outcome> {
+        if options.exit_with_stdin {
+            let problem = "--exit-with-stdin cannot be used with a command, which reads standard input";
+            return Err(UsageError(format!("{problem}; use --exit-with-parent")).into());
+        }
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let _entered = runtime.enter();
         let mut supervisor = Supervisor::install()?;
@@ -75,7 +78,7 @@ impl Job {
             let exit = runtime.block_on(supervisor.interruption());
             return Ok(Outcome { exit, recording: None, stopped: Ok(()) });
         };
-        let mut command = Command::new(&self.program);
+        let mut command = platform::command(&self.program);
         environment.apply(command.args(&self.arguments));
         let exit = runtime.block_on(supervisor.run(command, cluster.shutdown.parent_exited()))?;
         let has_failed = !matches!(exit, Exit::Code(0) | Exit::NotStarted(_));

@@ -10,9 +10,8 @@ mod environment;
 mod execution;
 mod recording;
 mod report;
-mod unix;
 
-use execution::{Exit, Job};
+pub(crate) use execution::{Exit, Job};
 
 /// Start a cluster, run a command with KLAMM_BOOTSTRAP_SERVERS set, and exit with its exit code
 #[derive(clap::Args)]
@@ -24,6 +23,7 @@ use execution::{Exit, Job};
 #[command(mut_arg("exit_with_parent", |exit| exit.help(
     "Send SIGTERM to the command when klamm's parent process exits"
 )))]
+#[command(mut_arg("exit_with_stdin", |exit| exit.hide(true)))]
 pub(crate) struct Arguments {
     /// Also set this environment variable to the bootstrap servers; can be repeated
     #[arg(long, value_name = "NAME", value_parser = environment::variable_name)]

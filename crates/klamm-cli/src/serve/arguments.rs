@@ -122,6 +122,9 @@ pub(crate) struct Arguments {
     /// running
     #[arg(long)]
     pub(super) exit_with_parent: bool,
+    /// Shut down gracefully when standard input is closed; replaces SIGTERM on Windows
+    #[arg(long)]
+    pub(crate) exit_with_stdin: bool,
     /// Print the startup information as one line of JSON
     #[arg(long)]
     pub(crate) json: bool,

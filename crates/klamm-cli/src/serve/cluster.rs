@@ -1,7 +1,6 @@
 //! Starts and stops the cluster that the options of `klamm serve` describe.
 
 use std::net::TcpListener;
-use std::os::unix::process::parent_id;
 use std::thread::JoinHandle;
 
 use klamm_server::{RemoteControlServer, Server};
@@ -11,6 +10,7 @@ use super::clients::ClientConfigs;
 use super::warnings::StartupWarnings;
 use super::{Arguments, Banner, ShutdownSignal, join_trace_writer, listen, spawn_trace_writer, start};
 use crate::errors::UsageError;
+use crate::platform::{self, Parent};
 use crate::trace::file::Writer;
 
 /// The settings that apply unless the options specify others.
@@ -48,11 +48,12 @@ impl Cluster {
         announce: impl FnOnce(&Banner<'_>, &[String]) -> anyhow::Result<T>,
     ) -> anyhow::Result<Option<(Self, T)>> {
         klamm_server::raise_file_limit();
-        klamm_server::monitor_memory(arguments.max_memory, crate::release_free_memory)
+        klamm_server::monitor_memory(arguments.max_memory, platform::release_free_memory)
             .map_err(|error| UsageError(format!("--max-memory: {error}")))?;
         #[cfg(feature = "http")]
         let allowed_hosts = arguments.allowed_hosts.clone();
-        let parent = arguments.exit_with_parent.then(parent_id);
+        let parent = arguments.exit_with_parent.then(Parent::current).transpose()?;
+        let watch_stdin = arguments.exit_with_stdin;
         let (print, file) = (arguments.trace, arguments.trace_file.clone());
         let control =
             arguments.control.as_deref().map(|address| listen("--scenario-port", address)).transpose()?;
@@ -67,7 +68,7 @@ impl Cluster {
         let warnings = StartupWarnings::install(notes);
         let file = file.as_deref().map(Writer::create).transpose()?;
         // Install the signal handlers first, so that a signal during startup is not lost.
-        let mut shutdown = ShutdownSignal::install(parent)?;
+        let mut shutdown = ShutdownSignal::install(parent, watch_stdin)?;
         let Some(server) = start::start(runtime, settings.clone(), containers.as_ref(), &mut shutdown)?
         else {
             return Ok(None);

@@ -4,7 +4,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
 use serde_json::Value;
-use tokio::signal::unix::{SignalKind, signal};
+
+use crate::platform::StopSignals;
 
 /// The results accumulated so far.
 pub(super) trait Summary: Send + 'static {
@@ -29,19 +30,13 @@ impl<S: Summary> SummaryPrinter<S> {
         let printer = Self { summary: Arc::new(Mutex::new(Some(summary))), started_at: Instant::now(), json };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
         let entered = runtime.enter();
-        let (mut interrupt, mut terminate) =
-            (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+        let mut signals = StopSignals::install()?;
         drop(entered);
         let shared = Self { summary: Arc::clone(&printer.summary), ..printer };
         std::thread::spawn(move || {
-            let signal = runtime.block_on(async {
-                tokio::select! {
-                    _ = interrupt.recv() => SignalKind::interrupt(),
-                    _ = terminate.recv() => SignalKind::terminate(),
-                }
-            });
+            let signal = runtime.block_on(signals.recv());
             shared.print(true);
-            std::process::exit(128 + signal.as_raw_value());
+            std::process::exit(128 + signal);
         });
         Ok(printer)
     }

@@ -40,7 +40,7 @@ impl JwksLocation {
                 rest.strip_prefix("//").map_or(Some(rest), |rest| rest.find('/').map(|at| &rest[at..]));
             let path =
                 path.filter(|path| path.starts_with('/')).ok_or_else(|| invalid("no absolute path"))?;
-            return Ok(Self::File(path.into()));
+            return Ok(Self::File(crate::platform::local_path(path).into()));
         }
         if scheme != "http" {
             return Err(invalid("unsupported URL scheme"));

@@ -19,6 +19,7 @@ use crate::net::connection::{self, AcceptedConnection, Limits};
 use crate::net::stream::Stream;
 use crate::net::tls::Keyring;
 use crate::os_error::explain;
+use crate::platform;
 
 /// The listen backlog.
 const BACKLOG: i32 = 1024;
@@ -59,7 +60,7 @@ impl Port {
     /// Returns a handle that keeps the port reserved after this value is dropped. Only on Linux,
     /// where a second socket can bind the address meanwhile.
     pub(crate) fn reservation(&self) -> Option<Arc<Socket>> {
-        self.reservation.clone().filter(|_| cfg!(target_os = "linux"))
+        self.reservation.clone().filter(|_| platform::CAN_SHARE_BOUND_PORT)
     }
 
     /// Starts listening. From now on the kernel completes incoming connections.
@@ -71,7 +72,7 @@ impl Port {
     fn listen(&mut self) -> io::Result<Socket> {
         // Linux lets a second socket bind the address as long as no socket is listening. Other
         // systems require releasing the port briefly.
-        if !cfg!(target_os = "linux") {
+        if !platform::CAN_SHARE_BOUND_PORT {
             self.reservation = None;
         }
         let listening = socket(self.address)?;
@@ -79,9 +80,9 @@ impl Port {
         Ok(listening)
     }
 
-    /// Reserves the port while nothing listens on it.
+    /// Reserves the port while nothing listens on it, unless that would make clients hang.
     fn reserve(&mut self) {
-        if self.reservation.is_none() {
+        if self.reservation.is_none() && platform::BOUND_PORT_REFUSES_CONNECTIONS {
             self.reservation = socket(self.address).ok().map(Arc::new);
         }
     }
@@ -112,8 +113,7 @@ pub(crate) struct Listening {
 fn socket(address: SocketAddr) -> io::Result<Socket> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
     // Connections from the broker's previous incarnation may linger in TIME_WAIT.
-    #[cfg(unix)]
-    socket.set_reuse_address(true)?;
+    platform::allow_rebinding(&socket)?;
     socket.set_nonblocking(true)?;
     socket.bind(&address.into())?;
     Ok(socket)
@@ -137,7 +137,7 @@ pub(crate) async fn run(
                 is_listening.send_replace(true);
                 accept(&driver, broker, &listener, &config, &mut desired, limits, &alive).await;
                 if *desired.borrow() == ListenerState::Silent {
-                    drop_incoming_packets(&listener);
+                    platform::drop_incoming_packets(&listener);
                     is_listening.send_replace(false);
                     // An error means that the server is shutting down, which is detected below.
                     let _ = desired.wait_for(|state| *state != ListenerState::Silent).await;
@@ -158,21 +158,6 @@ pub(crate) async fn run(
         socket = port.listen();
         config.keyring.reload_on_restart(broker);
     }
-}
-
-/// Makes connection attempts time out. Without a socket filter, the kernel completes them, and they
-/// then get no response.
-fn drop_incoming_packets(listener: &TcpListener) {
-    #[cfg(target_os = "linux")]
-    {
-        /// The classic BPF instruction `ret #0`, which accepts no bytes of a packet.
-        const DROP: socket2::SockFilter = socket2::SockFilter::new(0x06, 0, 0, 0);
-        if let Err(error) = SockRef::from(listener).attach_filter(&[DROP]) {
-            tracing::debug!(%error, "cannot attach a socket filter");
-        }
-    }
-    #[cfg(not(target_os = "linux"))]
-    let _ = listener;
 }
 
 /// Returns a broker's incarnation if it has started but the controller has not unfenced it yet.

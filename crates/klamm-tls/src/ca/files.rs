@@ -24,13 +24,9 @@ pub enum Readers {
 pub fn write(path: &Path, bytes: &[u8], readers: Readers) -> Result<(), CaError> {
     let dir = path.parent().unwrap_or_else(|| Path::new("."));
     let mut builder = tempfile::Builder::new();
-    #[cfg(unix)]
     if readers == Readers::All {
-        use std::os::unix::fs::PermissionsExt as _;
-        builder.permissions(fs::Permissions::from_mode(0o644));
+        crate::platform::make_readable_by_all(&mut builder);
     }
-    #[cfg(not(unix))]
-    let _ = readers;
     let written = fs::create_dir_all(dir).and_then(|()| builder.tempfile_in(dir)).and_then(|mut file| {
         file.write_all(bytes)?;
         Ok(file.persist(path)?)

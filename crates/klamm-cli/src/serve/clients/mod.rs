@@ -63,7 +63,8 @@ impl ClientConfigs {
             _ => io_error(&directory, error),
         })?;
         // Clients have their own working directories, so they need absolute paths.
-        let directory = directory.canonicalize().map_err(|error| io_error(&directory, error))?;
+        let directory =
+            crate::platform::resolve_path(&directory).map_err(|error| io_error(&directory, error))?;
         let clients =
             settings.secure(protocol, Some(&directory)).map_err(|error| UsageError(error.to_string()))?;
         Ok(Self { protocol, clients, directory, _temporary: temporary })

@@ -207,7 +207,7 @@ impl Disk for FileDisk {
             let handle = shared_handle.lock().unwrap_or_else(PoisonError::into_inner).take();
             handle
                 .unwrap_or_else(|| Err(DiskError::new(DiskErrorKind::Io, &*path, "it was flushed before")))?
-                .sync_data()
+                .map_or(Ok(()), |handle| handle.sync_data())
                 .map_err(|e| write_behind.reporter.error(&path, &e))
         }));
         Ok(FlushState::Pending(flush))
@@ -305,6 +305,9 @@ impl Disk for FileDisk {
             self.drop_file(to);
         } else if !is_dir {
             return Err(DiskError::new(DiskErrorKind::NotFound, from, "no such file or directory"));
+        }
+        if is_dir && super::os::OPEN_FILES_BLOCK_RENAME {
+            self.readers.clear();
         }
         self.write_behind.queue_required_dirs(to);
         let op = self.push(from, FileOp::Rename { from: from.to_owned(), to: to.to_owned() });

@@ -11,7 +11,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use smallvec::SmallVec;
 
 use super::fd_cache::{FdCache, open_write};
-use super::os::ignore_not_found;
+use super::os::{self, OPEN_FILES_BLOCK_RENAME, ignore_not_found};
 use super::pending_dirs::Files;
 use super::reporter::ErrorReporter;
 
@@ -22,8 +22,9 @@ const MAX_WRITE_SLICES: usize = 512;
 /// The approximate memory used by an operation in addition to its data, in bytes.
 const OVERHEAD: u64 = 256;
 
-/// A slot through which the executor passes a file handle to an fsync job.
-pub(super) type HandleSlot = Arc<Mutex<Option<Result<Arc<File>, DiskError>>>>;
+/// A slot through which the executor passes a file handle to an fsync job. There is no handle if
+/// the executor has done the fsync itself.
+pub(super) type HandleSlot = Arc<Mutex<Option<Result<Option<Arc<File>>, DiskError>>>>;
 
 /// A file operation. Its paths are the ones that are current when it executes.
 #[derive(Debug)]
@@ -155,6 +156,12 @@ impl FileOpExecutor {
         self.handles.get(file, || open_write(&self.reporter.root.join(path)))
     }
 
+    fn share_handle(&self, file: u64, path: &str) -> io::Result<Option<Arc<File>>> {
+        let handle = self.handle(file, path)?;
+        // The job may not run before a later rename, which its handle would block.
+        if OPEN_FILES_BLOCK_RENAME { handle.sync_data().map(|()| None) } else { Ok(Some(handle)) }
+    }
+
     fn fail(&mut self, path: &str, cause: &io::Error) -> DiskError {
         self.failed.push(path.to_owned());
         self.reporter.error(path, cause)
@@ -171,7 +178,9 @@ impl FileOpExecutor {
             FileOp::ShareHandle { file, path, to } => {
                 let handle_result = match self.broken.contains(&file) {
                     true => Err(DiskError::new(DiskErrorKind::Io, &*path, "not everything was written")),
-                    false => self.handle(file, &path).map_err(|cause| self.reporter.error(&path, &cause)),
+                    false => {
+                        self.share_handle(file, &path).map_err(|cause| self.reporter.error(&path, &cause))
+                    }
                 };
                 *to.lock().unwrap_or_else(PoisonError::into_inner) = Some(handle_result);
                 return Ok(());
@@ -192,7 +201,12 @@ impl FileOpExecutor {
             FileOp::Replace { path, contents } => (write_atomically(&root.join(&path), &contents), path),
             FileOp::CreateDir { dir, files } => (create_dir_with_files(&root.join(&dir), &files), dir),
             FileOp::CreateFile(path) => (create_file(&root.join(&*path)), path.to_string()),
-            FileOp::Rename { from, to } => (fs::rename(root.join(&from), root.join(to)), from),
+            FileOp::Rename { from, to } => {
+                if OPEN_FILES_BLOCK_RENAME && root.join(&from).is_dir() {
+                    self.handles.clear();
+                }
+                (os::rename(&root.join(&from), &root.join(to)), from)
+            }
             FileOp::Delete(path) => (ignore_not_found(fs::remove_file(root.join(&path))), path),
             FileOp::RemoveDir(dir) => (ignore_not_found(fs::remove_dir_all(root.join(&dir))), dir),
         };
@@ -243,5 +257,5 @@ fn write_atomically(file: &Path, contents: &[u8]) -> io::Result<()> {
     let mut temp_path = file.as_os_str().to_owned();
     temp_path.push(".tmp");
     fs::write(&temp_path, contents)?;
-    fs::rename(&temp_path, file)
+    os::rename(temp_path.as_ref(), file)
 }

@@ -45,6 +45,10 @@ impl FdCache {
         Ok(file)
     }
 
+    pub(super) fn clear(&self) {
+        self.0.borrow_mut().files.clear();
+    }
+
     pub(super) fn remove(&self, number: u64) {
         self.0.borrow_mut().files.remove(&number);
     }

@@ -1,12 +1,11 @@
 //! The state of an open file on the file disk.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use memmap2::Mmap;
-
+use super::os::{Mapping, map};
 use super::tail::Tail;
 use crate::disk::FileKind;
 
@@ -35,7 +34,7 @@ pub(super) enum FileData {
     /// operation that completes the real file; until then the real file has stale contents.
     Buffered { bytes: Vec<u8>, written: usize, sealed: Option<u64> },
     /// A sealed index, memory-mapped.
-    Mapped(Mmap),
+    Mapped(Mapping),
 }
 
 impl FileData {
@@ -129,14 +128,6 @@ impl OpenFile {
         }
         true
     }
-}
-
-fn map(path: &Path) -> io::Result<Mmap> {
-    let file = File::open(path)?;
-    // SAFETY: the mapping is sound as long as the file is not truncated or modified. The file is in
-    // a directory that this disk has locked, every access goes through this disk, and the disk
-    // drops the mapping before it queues a change to the file.
-    unsafe { Mmap::map(&file) }
 }
 
 #[cfg(test)]

@@ -1,11 +1,52 @@
-//! Operating system calls, and the conversion of their errors to disk errors.
+//! Everything that depends on the operating system, and the conversion of I/O errors.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
 
 use crate::disk::{DiskError, DiskErrorKind};
+
+/// Whether a directory cannot be renamed while a file in it is open or memory-mapped.
+pub(super) const OPEN_FILES_BLOCK_RENAME: bool = cfg!(windows);
+
+/// The contents of a file that no longer changes.
+#[cfg(not(windows))]
+pub(super) type Mapping = memmap2::Mmap;
+/// A copy of the file, because a mapping would block the renaming of its directory.
+#[cfg(windows)]
+pub(super) type Mapping = Vec<u8>;
+
+#[cfg(not(windows))]
+pub(super) fn map(path: &Path) -> io::Result<Mapping> {
+    let file = File::open(path)?;
+    // SAFETY: the mapping is sound as long as the file is not truncated or modified. The file is in
+    // a directory that this disk has locked, every access goes through this disk, and the disk
+    // drops the mapping before it queues a change to the file.
+    unsafe { Mapping::map(&file) }
+}
+
+#[cfg(windows)]
+pub(super) fn map(path: &Path) -> io::Result<Mapping> {
+    fs::read(path)
+}
+
+/// Renames a file or directory. On Windows, it retries for two seconds while a file is in use by
+/// another thread's job or by a virus scanner.
+pub(super) fn rename(from: &Path, to: &Path) -> io::Result<()> {
+    const ERROR_ACCESS_DENIED: i32 = 5;
+    const ERROR_SHARING_VIOLATION: i32 = 32;
+    let mut retries = if OPEN_FILES_BLOCK_RENAME { 0..200 } else { 0..0 };
+    loop {
+        let result = fs::rename(from, to);
+        let code = result.as_ref().err().and_then(io::Error::raw_os_error);
+        if !matches!(code, Some(ERROR_ACCESS_DENIED | ERROR_SHARING_VIOLATION)) || retries.next().is_none() {
+            return result;
+        }
+        std::thread::sleep(Duration::from_millis(10));
+    }
+}
 
 /// Converts an I/O error on `path` to a disk error.
 pub(super) fn error(path: &str, cause: &io::Error) -> DiskError {
@@ -65,7 +106,7 @@ pub(super) fn replace(real: &Path, temp_path: &Path, contents: &[u8], alive: &Mu
             fs::remove_file(temp_path)?;
             return Err(io::Error::other("the process ended before the file was replaced"));
         }
-        fs::rename(temp_path, real)?;
+        rename(temp_path, real)?;
     }
     // On other platforms a directory cannot be opened and needs no fsync.
     #[cfg(unix)]

@@ -1,4 +1,4 @@
-//! The platform-specific part of running a command: process groups, signals and the terminal.
+//! Runs a command: process groups, signals and the terminal.
 //!
 //! The command leads its own process group. A signal therefore reaches each of its processes
 //! exactly once, whether it was sent to klamm or to klamm's group, and leftover processes can be
@@ -15,13 +15,9 @@ use libc::{SIGCONT, SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGTERM, SIGTSTP, c_int};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::{sleep, timeout};
 
-use super::execution::Exit;
-
-mod system;
-mod terminal;
-
-use system::{FileLimit, ProcessGroup};
-use terminal::Terminal;
+use super::system::{self, FileLimit, ProcessGroup};
+use super::terminal::Terminal;
+use crate::run::Exit;
 
 /// Time that the processes which outlive the command have to exit after a signal.
 const GRACE_PERIOD: Duration = Duration::from_secs(5);
@@ -29,7 +25,7 @@ const GRACE_PERIOD: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Runs a command, and forwards this process's signals to it.
-pub(super) struct Supervisor {
+pub(crate) struct Supervisor {
     forwarded: Vec<(c_int, Signal)>,
     file_limit: FileLimit,
 }
@@ -37,7 +33,7 @@ pub(super) struct Supervisor {
 impl Supervisor {
     /// Installs the signal handlers, and saves the limit on open files. Call this before the
     /// cluster starts, which raises the limit.
-    pub(super) fn install() -> io::Result<Self> {
+    pub(crate) fn install() -> io::Result<Self> {
         // A handler would undo `nohup`, because a command inherits only ignored signals.
         let optional = [SIGHUP, SIGQUIT, SIGTSTP].into_iter().filter(|number| !system::is_ignored(*number));
         let listen = |number| Ok((number, signal(SignalKind::from_raw(number))?));
@@ -47,13 +43,13 @@ impl Supervisor {
     }
 
     /// Returns the exit for an interrupted startup. The exit of the parent counts as SIGTERM.
-    pub(super) async fn interruption(&mut self) -> Exit {
+    pub(crate) async fn interruption(&mut self) -> Exit {
         Exit::Signal(timeout(Duration::ZERO, self.next_signal()).await.unwrap_or(SIGTERM))
     }
 
     /// Runs the command until all processes of its group have exited. Sends SIGTERM to them when
     /// `cancelled` completes.
-    pub(super) async fn run(
+    pub(crate) async fn run(
         &mut self,
         mut command: Command,
         cancelled: impl Future<Output = ()>,

@@ -1,0 +1,73 @@
+//! Linux and macOS.
+
+use std::ffi::OsStr;
+use std::io;
+use std::os::unix::process::parent_id;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use tokio::signal::unix::{Signal, SignalKind, signal};
+
+mod supervisor;
+mod system;
+mod terminal;
+
+pub(crate) use supervisor::Supervisor;
+
+/// The separator of the commands in the `BROWSER` variable.
+pub(crate) const LIST_SEPARATOR: char = ':';
+
+/// The signals that request a shutdown: SIGINT and SIGTERM.
+pub(crate) struct StopSignals {
+    interrupt: Signal,
+    terminate: Signal,
+}
+
+impl StopSignals {
+    /// Installs the signal handlers. No signal is lost after this call.
+    pub(crate) fn install() -> io::Result<Self> {
+        // By default, exceeding the file size limit kills the process without a message. With a
+        // handler, which stays installed, the write fails instead.
+        drop(signal(SignalKind::from_raw(libc::SIGXFSZ))?);
+        Ok(Self { interrupt: signal(SignalKind::interrupt())?, terminate: signal(SignalKind::terminate())? })
+    }
+
+    /// Waits for a signal, and returns its number.
+    pub(crate) async fn recv(&mut self) -> i32 {
+        tokio::select! {
+            _ = self.interrupt.recv() => libc::SIGINT,
+            _ = self.terminate.recv() => libc::SIGTERM,
+        }
+    }
+}
+
+/// The process that started this one.
+pub(crate) struct Parent(u32);
+
+impl Parent {
+    pub(crate) fn current() -> io::Result<Self> {
+        Ok(Self(parent_id()))
+    }
+
+    pub(crate) fn has_exited(&self) -> bool {
+        parent_id() != self.0
+    }
+}
+
+/// Returns a command for a program that the user has named.
+pub(crate) fn command(program: &OsStr) -> Command {
+    Command::new(program)
+}
+
+/// Opens a file with the user's default application. `launch` runs a command and returns whether it
+/// succeeded.
+pub(crate) fn open_file(file: &Path, launch: impl FnOnce(Command) -> bool) -> bool {
+    let mut opener = Command::new(if cfg!(target_os = "macos") { "open" } else { "xdg-open" });
+    opener.arg(file);
+    launch(opener)
+}
+
+/// Returns the absolute path of a file, in a form that other programs accept.
+pub(crate) fn resolve_path(path: &Path) -> io::Result<PathBuf> {
+    path.canonicalize()
+}

@@ -1,0 +1,72 @@
+//! Windows. Console events take the place of signals, and are reported with the signals' numbers.
+
+use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, io};
+
+use tokio::signal::windows::{CtrlBreak, CtrlC, CtrlClose, ctrl_break, ctrl_c, ctrl_close};
+
+mod supervisor;
+mod system;
+
+pub(crate) use supervisor::Supervisor;
+pub(crate) use system::Parent;
+
+/// The separator of the commands in the `BROWSER` variable.
+pub(crate) const LIST_SEPARATOR: char = ';';
+
+const SIGINT: i32 = 2;
+const SIGTERM: i32 = 15;
+/// The extensions of the files that can be started as a process, in the order of `PATHEXT`.
+const PROGRAM_EXTENSIONS: [&str; 4] = ["com", "exe", "bat", "cmd"];
+
+/// The console events that request a shutdown: Ctrl-C, Ctrl-Break and closing the window.
+pub(crate) struct StopSignals {
+    interrupt: CtrlC,
+    terminate: CtrlBreak,
+    close: CtrlClose,
+}
+
+impl StopSignals {
+    /// Installs the event handlers. No event is lost after this call.
+    pub(crate) fn install() -> io::Result<Self> {
+        Ok(Self { interrupt: ctrl_c()?, terminate: ctrl_break()?, close: ctrl_close()? })
+    }
+
+    /// Waits for an event, and returns the number of the equivalent signal.
+    pub(crate) async fn recv(&mut self) -> i32 {
+        tokio::select! {
+            _ = self.interrupt.recv() => SIGINT,
+            _ = self.terminate.recv() => SIGTERM,
+            _ = self.close.recv() => SIGTERM,
+        }
+    }
+}
+
+/// Returns a command for a program that the user has named. Unlike [`Command::new`], this also
+/// finds batch files, such as `mvn.cmd` for `mvn`.
+pub(crate) fn command(program: &OsStr) -> Command {
+    let program = Path::new(program);
+    let directories = match program.components().count() {
+        1 => env::split_paths(&env::var_os("PATH").unwrap_or_default()).collect(),
+        _ => vec![PathBuf::new()],
+    };
+    let mut candidates = directories.iter().flat_map(|directory| {
+        PROGRAM_EXTENSIONS.map(|extension| directory.join(program).with_added_extension(extension))
+    });
+    // `cmd.exe` needs backslashes in the path of a batch file.
+    let found = candidates.find(|file| file.is_file()).and_then(|file| resolve_path(&file).ok());
+    Command::new(found.map_or_else(|| OsString::from(program), OsString::from))
+}
+
+/// Opens a file with the user's default application. This needs no command to launch.
+pub(crate) fn open_file(file: &Path, _launch: impl FnOnce(Command) -> bool) -> bool {
+    resolve_path(file).is_ok_and(|file| system::shell_open(&file))
+}
+
+/// Returns the absolute path of a file, in a form that other programs accept. Many reject the
+/// `\\?\` prefix of a canonical path.
+pub(crate) fn resolve_path(path: &Path) -> io::Result<PathBuf> {
+    std::path::absolute(path)
+}

@@ -1,0 +1,53 @@
+//! Everything in the server that depends on the operating system: ports, limits and paths.
+
+use std::io;
+
+use socket2::Socket;
+use tokio::net::TcpListener;
+
+/// Whether a socket can listen on an address to which another socket is bound.
+pub(crate) const CAN_SHARE_BOUND_PORT: bool = cfg!(target_os = "linux");
+
+/// Whether the kernel refuses connections to a port that is bound but not listening. macOS drops
+/// the packets, so clients of a crashed broker would time out.
+pub(crate) const BOUND_PORT_REFUSES_CONNECTIONS: bool = !cfg!(target_os = "macos");
+
+/// Lets a socket bind a port that has connections in TIME_WAIT. That is the default on Windows,
+/// where `SO_REUSEADDR` would let the socket take a port that is in use.
+pub(crate) fn allow_rebinding(socket: &Socket) -> io::Result<()> {
+    if cfg!(windows) { Ok(()) } else { socket.set_reuse_address(true) }
+}
+
+/// Makes connection attempts time out. Without a socket filter, the kernel completes them, and they
+/// then get no response.
+pub(crate) fn drop_incoming_packets(listener: &TcpListener) {
+    #[cfg(target_os = "linux")]
+    {
+        /// The classic BPF instruction `ret #0`, which accepts no bytes of a packet.
+        const DROP: socket2::SockFilter = socket2::SockFilter::new(0x06, 0, 0, 0);
+        if let Err(error) = socket2::SockRef::from(listener).attach_filter(&[DROP]) {
+            tracing::debug!(%error, "cannot attach a socket filter");
+        }
+    }
+    #[cfg(not(target_os = "linux"))]
+    let _ = listener;
+}
+
+/// Raises the process's soft limit on file descriptors to its hard limit. Many clusters or clients
+/// need more than the common default of 1,024. Starting a server does this automatically. Windows
+/// has no such limit.
+pub fn raise_file_limit() {
+    // On failure the limit is unchanged. An `accept` that hits it logs a warning and retries.
+    let _ = rlimit::increase_nofile_limit(u64::MAX);
+}
+
+/// Returns whether the error is `EMFILE`, for which `ErrorKind` has no variant.
+pub(crate) fn is_too_many_open_files(error: &io::Error) -> bool {
+    cfg!(unix) && error.raw_os_error() == Some(24)
+}
+
+/// Converts the path of a `file:` URL to a local path. On Windows, `/C:/keys` is `C:/keys`.
+pub(crate) fn local_path(url_path: &str) -> &str {
+    let has_drive = matches!(url_path.as_bytes(), [b'/', drive, b':', ..] if drive.is_ascii_alphabetic());
+    if cfg!(windows) && has_drive { &url_path[1..] } else { url_path }
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"sync"
 )
 
@@ -15,7 +16,7 @@ const installHint = "build it with `cargo build --release -p klamm-cli` in a che
 
 var warned sync.Once
 
-// binary returns the path of the klamm binary, from the KLAMM environment variable or the PATH.
+// binary returns the path of the klamm binary, from KLAMM, the release at KLAMM_RELEASE, or the PATH.
 func binary() (string, error) {
 	if named := os.Getenv("KLAMM"); named != "" {
 		path, err := exec.LookPath(named)
@@ -25,9 +26,24 @@ func binary() (string, error) {
 		}
 		return path, nil
 	}
+	platform := runtime.GOOS + "/" + runtime.GOARCH
+	if location := os.Getenv("KLAMM_RELEASE"); location != "" {
+		from := release{location, os.Getenv("KLAMM_RELEASE_SHA256")}
+		path, err := from.install(platform)
+		if err != nil {
+			message := fmt.Sprintf("cannot install klamm from %v: %v; check that KLAMM_RELEASE names a release of "+
+				"version %s, or %s", from, err, Version, installHint)
+			return "", &Error{Name: "BINARY_NOT_FOUND", Message: message}
+		}
+		return path, nil
+	}
 	path, err := exec.LookPath("klamm")
 	if err != nil {
-		return "", &Error{Name: "BINARY_NOT_FOUND", Message: "klamm was not found on the PATH; " + installHint}
+		remedy := "set KLAMM_RELEASE to the URL or directory of a release, or "
+		if archiveSuffixes[platform] == "" {
+			remedy = fmt.Sprintf("releases have no binary for %s, only for %s, so ", platform, platforms)
+		}
+		return "", &Error{Name: "BINARY_NOT_FOUND", Message: "klamm was not found on the PATH; " + remedy + installHint}
 	}
 	return path, nil
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 )
 
@@ -25,6 +24,8 @@ type klammProcess struct {
 	command *exec.Cmd
 	stderr  output
 	ended   chan struct{}
+	// requestStop requests a graceful shutdown.
+	requestStop func() error
 	// timeout is the timeout of a call.
 	timeout time.Duration
 	// reports is true if the process records the data for a failure report.
@@ -96,7 +97,9 @@ func start(path string, arguments []string) (*klammProcess, error) {
 	all := append(arguments, "--json", "--http=0", "--exit-with-parent")
 	process := &klammProcess{command: exec.Command(path, all...), ended: make(chan struct{}), reports: slices.Contains(arguments, reportFlag)}
 	process.timeout = timeout
-	detach(process.command)
+	if process.requestStop, err = prepare(process.command); err != nil {
+		return nil, failed("cannot start %s: %v", path, err)
+	}
 	process.command.Stderr = &process.stderr
 	stdout, err := process.command.StdoutPipe()
 	if err != nil {
@@ -151,7 +154,7 @@ func (s *klammProcess) diagnose() string {
 
 func (s *klammProcess) stop() {
 	// Ignore the error: the code below also handles a process that cannot be signaled or has already exited.
-	_ = s.command.Process.Signal(syscall.SIGTERM)
+	_ = s.requestStop()
 	select {
 	case <-s.ended:
 	case <-time.After(stopTimeout):

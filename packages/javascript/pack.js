@@ -35,10 +35,11 @@ try {
     const [os, cpu] = machine.split("-");
     const name = `@klamm/${machine}`;
     const description = `The klamm binary for ${machine}: install klamm instead.`;
-    const rest = { os: [os], cpu: [cpu], bin: { klamm: "bin/klamm" }, preferUnplugged: true };
+    const file = os === "win32" ? "bin/klamm.exe" : "bin/klamm";
+    const rest = { os: [os], cpu: [cpu], bin: { klamm: file }, preferUnplugged: true };
     pack(machine, { name, version, description, license, ...rest }, (folder) => {
-      cpSync(path, join(folder, "bin/klamm"));
-      chmodSync(join(folder, "bin/klamm"), 0o755);
+      cpSync(path, join(folder, file));
+      chmodSync(join(folder, file), 0o755);
     });
     optionalDependencies[name] = version;
   }

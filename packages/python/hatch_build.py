@@ -1,7 +1,6 @@
-"""Adds the klamm binary to the wheel.
+"""Adds the klamm binary to a wheel, and its Rust sources to a source distribution.
 
-The binary comes from the `KLAMM` environment variable or `src/klamm/_bin`, or is built with
-cargo from the enclosing repository.
+The binary comes from the `KLAMM` environment variable or `src/klamm/_bin`, or is built with cargo.
 """
 
 from __future__ import annotations
@@ -10,28 +9,53 @@ import json
 import os
 import platform
 import shutil
+import struct
 import subprocess
+import sysconfig
 from pathlib import Path
 from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-INSIDE = "klamm/_bin/klamm"
+# The directory of a source distribution that contains the Cargo workspace.
+WORKSPACE = "workspace"
+# The parts of the repository that the workspace needs. Crates embed docs and scenarios.
+SOURCES = ["Cargo.*", "*.md", "LICENSE-*", "crates", "scenarios", "tests", "xtask", ":!packages"]
+WEB_UI = "crates/klamm-studio-assets/page.html.gz"
+PLATFORMS = "Linux (x86-64, arm64), macOS (x86-64, arm64) and Windows (x86-64)"
+
+ELF_MACHINES = {0x3E: "x86_64", 0xB7: "aarch64"}
+MACH_O_MACHINES = {0x0100_0007: "x86_64", 0x0100_000C: "arm64"}
+PE_MACHINES = {0x8664: "amd64", 0xAA64: "arm64"}
+LC_VERSION_MIN_MACOSX, LC_BUILD_VERSION = 0x24, 0x32
 
 
 class Binary(BuildHookInterface[Any]):
-    """The hook that hatchling calls before it builds a wheel."""
+    """The hook that hatchling calls before it builds a distribution."""
 
     PLUGIN_NAME = "custom"
 
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
-        """Adds the binary and sets the wheel's platform tag."""
-        if version == "editable":
-            return
-        binary = find(Path(self.root))
-        build_data["force_include"][str(binary)] = INSIDE
-        build_data["pure_python"] = False
-        build_data["tag"] = f"py3-none-{machine(binary)}"
+        """Adds the files, and sets a wheel's platform tag."""
+        root = Path(self.root)
+        if self.target_name == "sdist":
+            build_data["force_include"].update(sources(root.parent.parent))
+        elif version != "editable":
+            binary = find(root)
+            tag = platform_tag(binary)
+            name = "klamm.exe" if tag.startswith("win") else "klamm"
+            build_data["shared_scripts"][str(binary)] = name
+            build_data["pure_python"] = False
+            build_data["tag"] = f"py3-none-{tag}"
+
+
+def sources(repository: Path) -> dict[str, str]:
+    """Maps the files of the Cargo workspace to their paths in a source distribution."""
+    if not (repository / ".git").exists():
+        raise SystemExit("a source distribution can be built only in a git checkout of klamm")
+    listed = subprocess.check_output(["git", "ls-files", "-z", *SOURCES], cwd=repository, text=True)
+    files = [file for file in [*listed.split("\0"), WEB_UI] if (repository / file).is_file()]
+    return {str(repository / file): f"{WORKSPACE}/{file}" for file in files}
 
 
 def find(root: Path) -> Path:
@@ -40,8 +64,9 @@ def find(root: Path) -> Path:
         if not os.access(given, os.X_OK):
             raise SystemExit(f"KLAMM is set to {given}, which is not an executable file")
         return Path(given).resolve()
-    inside = root / "src" / INSIDE
-    return inside if inside.exists() else build(root.parent.parent)
+    if inside := next((root / "src/klamm/_bin").glob("klamm*"), None):
+        return inside
+    return build(root / WORKSPACE if (root / WORKSPACE).is_dir() else root.parent.parent)
 
 
 def build(repository: Path) -> Path:
@@ -53,26 +78,46 @@ def build(repository: Path) -> Path:
         )
     if shutil.which("cargo") is None:
         raise SystemExit(
-            "cannot build the klamm binary because cargo was not found: install Rust "
-            "(https://rustup.rs), or set KLAMM to the path of a klamm binary"
+            f"cannot build the klamm binary for {platform.system()} {platform.machine()} because "
+            "cargo was not found: install Rust (https://rustup.rs), or set KLAMM to the path of a "
+            f"klamm binary. Wheels, which need neither, exist for {PLATFORMS}"
         )
     command = ["cargo", "build", "--release", "--locked", "--package", "klamm-cli"]
     command.append("--message-format=json-render-diagnostics")
-    built = subprocess.run(command, cwd=repository, stdout=subprocess.PIPE, text=True, check=False)
+    built = subprocess.run(command, cwd=repository, stdout=subprocess.PIPE, check=False)
     if built.returncode != 0:
         raise SystemExit(f"`{' '.join(command)}` failed in {repository}")
     messages = map(json.loads, built.stdout.splitlines())
     return Path([path for message in messages if (path := message.get("executable"))][-1])
 
 
-def machine(binary: Path) -> str:
-    """Returns the platform tag for a wheel that contains the binary."""
-    system, processor = platform.system(), platform.machine()
-    if system != "Linux":
-        return f"macosx_{platform.mac_ver()[0].split('.')[0]}_0_{processor}"
-    # A static binary has no dynamic loader and runs on any distribution.
+def platform_tag(binary: Path) -> str:
+    """Returns the platform tag for a wheel that contains the binary, from the binary's header."""
     with binary.open("rb") as file:
-        is_static = b"/ld-" not in file.read(4096)
-    if is_static:
-        return f"manylinux_2_17_{processor}.musllinux_1_1_{processor}"
-    return f"linux_{processor}"
+        header = file.read(16_384)
+    # A static binary has no dynamic loader and runs on any Linux distribution.
+    if header.startswith(b"\x7fELF") and b"/ld-" not in header[:4096]:
+        if machine := ELF_MACHINES.get(struct.unpack_from("<H", header, 18)[0]):
+            return f"manylinux_2_17_{machine}.musllinux_1_1_{machine}"
+    elif header.startswith(b"\xcf\xfa\xed\xfe"):
+        return f"macosx_{oldest_macos(header)}_{MACH_O_MACHINES[word(header, 4)]}"
+    elif header.startswith(b"MZ"):
+        machine = PE_MACHINES.get(word(header, word(header, 0x3C) + 4) & 0xFFFF)
+        return f"win_{machine}" if machine else "win32"
+    return sysconfig.get_platform().replace("-", "_").replace(".", "_")
+
+
+def oldest_macos(header: bytes) -> str:
+    """Returns the oldest version of macOS that a Mach-O binary runs on, such as `11_0`."""
+    offset = 32
+    while (command := word(header, offset)) not in (LC_BUILD_VERSION, LC_VERSION_MIN_MACOSX):
+        offset += word(header, offset + 4)
+    version = word(header, offset + (12 if command == LC_BUILD_VERSION else 8))
+    major, minor = version >> 16, version >> 8 & 0xFF
+    # Since macOS 11, installers accept only a minor version of 0.
+    return f"{major}_{minor if major == 10 else 0}"
+
+
+def word(header: bytes, offset: int) -> int:
+    """Reads a little-endian 32-bit integer."""
+    return int(struct.unpack_from("<I", header, offset)[0])

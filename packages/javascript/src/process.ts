@@ -1,10 +1,9 @@
 // The child process that runs the cluster.
 
-import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Socket } from "node:net";
-import type { Readable } from "node:stream";
 import { StartError } from "./errors.js";
+import { type Child, requestStop, spawnDetached } from "./platform.js";
 import { areReportsEnabled } from "./report.js";
 import { schedule, sleep } from "./timer.js";
 
@@ -37,7 +36,7 @@ export class KlammProcess {
 
   private constructor(
     readonly ready: Ready,
-    private readonly child: ChildProcessByStdio<null, Readable, Readable>,
+    private readonly child: Child,
     private readonly writes: boolean,
     /** Whether the process records the data for a failure report. */
     readonly reports: boolean,
@@ -60,8 +59,7 @@ export class KlammProcess {
 
   static async #start(binary: string, settings: string[], writes: boolean): Promise<KlammProcess> {
     const args = [...settings, "--json", "--http", "0", "--exit-with-parent"];
-    // Detach, because Ctrl-C signals the terminal's whole process group, even in a debugger.
-    const child = spawn(binary, args, { stdio: ["ignore", "pipe", "pipe"], detached: true });
+    const child = spawnDetached(binary, args);
     // Do not keep the test process alive if the cluster is never closed. The child exits with it.
     child.unref();
     const serve = new KlammProcess({ bootstrap: "", http: "", pid: 0 }, child, writes, args.includes(REPORT));
@@ -123,7 +121,8 @@ export class KlammProcess {
     const gone = once(this.child, "exit");
     this.child.ref();
     // In a graceful shutdown, a broker waits for the sessions of crashed brokers to expire.
-    this.child.kill(this.writes ? "SIGTERM" : "SIGKILL");
+    if (this.writes) requestStop(this.child);
+    else this.child.kill("SIGKILL");
     const cancelKill = schedule(END_MS, () => this.child.kill("SIGKILL"));
     await gone;
     cancelKill();

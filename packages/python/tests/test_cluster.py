@@ -192,7 +192,7 @@ def test_failed_start_reports_the_cause(monkeypatch, tmp_path):
         Cluster().start()
     monkeypatch.delenv("KLAMM")
     monkeypatch.setenv("PATH", str(tmp_path))
-    monkeypatch.setattr("klamm._binary.INSIDE", tmp_path / "nothing")
+    monkeypatch.setattr("klamm._binary.SITE", tmp_path / "nothing")
     with pytest.raises(package.BinaryNotFoundError, match="cargo build"):
         Cluster().start()
 

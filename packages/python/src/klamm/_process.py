@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 import os
-import selectors
 import subprocess
 import tempfile
+import threading
 import time
 from typing import Any
 
-from klamm import _report
+from klamm import _platform, _report
 from klamm._errors import StartError
 
 # Startup takes milliseconds, but can be much slower on a loaded machine.
@@ -47,14 +47,7 @@ class Process:
         self._errors = tempfile.TemporaryFile()  # noqa: SIM115 - open until the process exits
         command = [binary, *arguments, "--json", "--http", "0", "--exit-with-parent"]
         try:
-            self._process = subprocess.Popen(
-                command,
-                stdin=subprocess.DEVNULL,
-                stdout=subprocess.PIPE,
-                stderr=self._errors,
-                # Ctrl-C signals the terminal's whole process group, even in a debugger.
-                start_new_session=True,
-            )
+            self._process = _platform.spawn(command, self._errors)
         except OSError as error:
             self._errors.close()
             raise StartError(f"{binary} cannot be started: {error}") from error
@@ -67,13 +60,16 @@ class Process:
 
     def _read(self) -> dict[str, Any]:
         """Reads the startup message, which contains the cluster's addresses."""
-        assert self._process.stdout is not None
-        with selectors.DefaultSelector() as selector:
-            selector.register(self._process.stdout, selectors.EVENT_READ)
-            readable = selector.select(START_SECONDS)
-        if not readable:
+        stdout = self._process.stdout
+        assert stdout is not None
+        # Windows cannot poll a pipe. The thread ends at the latest when the process does.
+        lines: list[bytes] = []
+        reader = threading.Thread(target=lambda: lines.append(stdout.readline()), daemon=True)
+        reader.start()
+        reader.join(START_SECONDS)
+        if not lines:
             raise StartError(f"klamm did not start within {START_SECONDS} seconds\n{self.stderr()}")
-        line = self._process.stdout.readline()
+        line = lines[0]
         if not line:
             self._process.wait()
             raise StartError(self.stderr() or f"klamm exited with {self._process.returncode}")
@@ -90,7 +86,7 @@ class Process:
         end = self._stderr_size() if end is None else end
         start = max(start, end - MAX_STDERR_BYTES)
         # Do not seek, because the process writes at the same file offset.
-        return os.pread(self._errors.fileno(), end - start, start).decode(errors="replace").strip()
+        return _platform.read_at(self._errors, end - start, start).decode(errors="replace").strip()
 
     def _stderr_size(self) -> int:
         return os.fstat(self._errors.fileno()).st_size
@@ -107,7 +103,7 @@ class Process:
         """Stops the process: gracefully if it writes files, otherwise with SIGKILL."""
         # In a graceful shutdown, a broker waits for the sessions of crashed brokers to expire.
         if self._writes:
-            self._process.terminate()
+            _platform.request_stop(self._process)
         else:
             self._process.kill()
         try:
@@ -115,9 +111,9 @@ class Process:
         except subprocess.TimeoutExpired:
             self._process.kill()
             self._process.wait()
-        if self._process.stdout is not None:
-            self._process.stdout.close()
-        self._errors.close()
+        for file in (self._process.stdin, self._process.stdout, self._errors):
+            if file is not None:
+                file.close()
 
     def status(self) -> str:
         """Describes the process's status, for error messages."""

@@ -7,10 +7,10 @@ import java.io.UncheckedIOException;
 import java.net.JarURLConnection;
 import java.net.URL;
 import java.net.URLConnection;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -43,35 +43,38 @@ final class Binary {
         return unpackTemporarily(packed, e);
       }
     }
-    return onPath(environment)
-        .orElseThrow(() -> missing("no klamm binary for " + platform() + " was found in this jar or on the PATH"));
+    return onPath(environment).orElseThrow(() -> missing(notFound(Platform.name())));
   }
 
-  /** Returns the platform name used in the jar, such as {@code linux-x86_64}. */
-  static String platform() {
-    String system = System.getProperty("os.name").toLowerCase(Locale.ROOT);
-    String machine = System.getProperty("os.arch").toLowerCase(Locale.ROOT);
-    String name = system.startsWith("mac") ? "macos" : system.replaceAll("[ \\d].*", "");
-    return name + "-" + (machine.equals("amd64") ? "x86_64" : machine);
+  /** Explains why there is no binary for a platform. */
+  static String notFound(String platform) {
+    String problem = "no klamm binary for " + platform + " was found in this jar or on the PATH";
+    return Platform.RELEASED.contains(platform)
+        ? problem + "; use the klamm-junit5 jar with the classifier " + platform + " or without a classifier"
+        : problem + "; releases have binaries only for " + String.join(", ", Platform.RELEASED);
   }
 
   private static URL resource() {
-    return Binary.class.getResource("/klamm/" + platform() + "/klamm");
+    return Binary.class.getResource("/klamm/" + Platform.name() + "/" + Platform.EXECUTABLE);
   }
 
   private static KlammException missing(String what) {
     return new KlammException(
         "BINARY_NOT_FOUND",
         what
-            + "; build it with `cargo build --release -p klamm-cli` in a checkout of klamm,"
+            + "; to build one, run `cargo build --release -p klamm-cli` in a checkout of klamm,"
             + " then set KLAMM to its path or add it to the PATH");
   }
 
   private static Optional<Path> onPath(Map<String, String> environment) {
-    return Stream.of(environment.getOrDefault("PATH", "").split(File.pathSeparator))
+    // Unlike `Path`, `File` accepts the malformed entries that are common on Windows.
+    return environment.entrySet().stream()
+        .filter(variable -> Platform.isPathVariable(variable.getKey()))
+        .flatMap(variable -> Stream.of(variable.getValue().split(File.pathSeparator)))
         .filter(folder -> !folder.isEmpty())
-        .map(folder -> Path.of(folder, "klamm"))
-        .filter(file -> Files.isExecutable(file) && !Files.isDirectory(file))
+        .map(folder -> new File(folder, Platform.EXECUTABLE))
+        .filter(file -> file.isFile() && file.canExecute())
+        .map(File::toPath)
         .findFirst();
   }
 
@@ -118,7 +121,7 @@ final class Binary {
     long stamp =
         connection instanceof JarURLConnection jar ? jar.getJarEntry().getCrc() : connection.getLastModified();
     long length = connection.getContentLengthLong();
-    Path binary = cache.resolve(Client.VERSION + "-" + Long.toHexString(stamp)).resolve("klamm");
+    Path binary = cache.resolve(Client.VERSION + "-" + Long.toHexString(stamp)).resolve(Platform.EXECUTABLE);
     try (InputStream in = connection.getInputStream()) {
       if (Files.isExecutable(binary) && Files.size(binary) == length) {
         return binary;
@@ -133,6 +136,12 @@ final class Binary {
           throw new IOException(whole + " cannot be made executable");
         }
         return Files.move(whole, binary, StandardCopyOption.ATOMIC_MOVE);
+      } catch (AccessDeniedException e) {
+        // On Windows, another process may have extracted the binary and be running it.
+        if (Files.isExecutable(binary) && Files.size(binary) == length) {
+          return binary;
+        }
+        throw e;
       } finally {
         Files.deleteIfExists(whole);
       }

@@ -69,6 +69,7 @@ final class KlammProcess {
   private static KlammProcess start(List<String> arguments, String... verb) {
     List<String> command = new ArrayList<>(Arrays.asList(verb));
     command.addAll(List.of("--json", "--http=0", "--exit-with-parent"));
+    command.addAll(Platform.STOP_ARGUMENTS);
     if (!hasFlag(arguments, "--port=")) {
       command.add("--port=0");
     }
@@ -129,8 +130,7 @@ final class KlammProcess {
   }
 
   void stop() {
-    // Unlike `Process.destroy`, this leaves stderr open for the last lines of the log.
-    process.toHandle().destroy();
+    Platform.requestStop(process);
     try {
       if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();

@@ -77,6 +77,12 @@ class BinaryTest {
   }
 
   @Test
+  void unsupportedPlatformErrorListsThePlatforms() {
+    String message = Binary.notFound("freebsd-x86_64");
+    assertTrue(message.contains("for freebsd-x86_64") && message.contains("only for linux-x86_64, "), message);
+  }
+
+  @Test
   void versionMismatchWarns() {
     assertNull(Client.warning(Client.VERSION));
     String warning = Client.warning("9.8.7");

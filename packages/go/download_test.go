@@ -1,0 +1,119 @@
+package klamm
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+const (
+	linuxName   = "klamm-" + Version + "-x86_64-linux"
+	windowsName = "klamm-" + Version + "-x86_64-windows"
+)
+
+// writeRelease writes a release whose binaries have the given contents. It returns the digest of the checksum file.
+func writeRelease(t *testing.T, directory, contents string) string {
+	t.Helper()
+	var tarball, zipped bytes.Buffer
+	file := &fstest.MapFile{Data: []byte(contents)}
+	compressor := gzip.NewWriter(&tarball)
+	tarWriter, zipWriter := tar.NewWriter(compressor), zip.NewWriter(&zipped)
+	err := errors.Join(
+		tarWriter.AddFS(fstest.MapFS{linuxName + "/CHANGELOG.md": {}, linuxName + "/klamm": file}), tarWriter.Close(), compressor.Close(),
+		zipWriter.AddFS(fstest.MapFS{windowsName + "/klamm.exe": file}), zipWriter.Close(),
+	)
+	sums := ""
+	for name, archive := range map[string][]byte{linuxName + ".tar.gz": tarball.Bytes(), windowsName + ".zip": zipped.Bytes()} {
+		sums += digest(archive) + "  " + name + "\n"
+		err = errors.Join(err, os.WriteFile(filepath.Join(directory, name), archive, 0o600))
+	}
+	if err := errors.Join(err, os.WriteFile(filepath.Join(directory, checksumFile), []byte(sums), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	return digest([]byte(sums))
+}
+
+// useEmptyCache redirects os.UserCacheDir on all platforms.
+func useEmptyCache(t *testing.T) {
+	for _, name := range []string{"XDG_CACHE_HOME", "HOME", "LocalAppData"} {
+		t.Setenv(name, t.TempDir())
+	}
+}
+
+func wantBinary(t *testing.T, from release, platform, want string) {
+	t.Helper()
+	path, err := from.install(platform)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if contents, err := os.ReadFile(path); string(contents) != want {
+		t.Errorf("%s contains %q, %v; want %q", path, contents, err, want)
+	}
+}
+
+func TestBinaryIsDownloadedOnce(t *testing.T) {
+	useEmptyCache(t)
+	directory := t.TempDir()
+	server := httptest.NewServer(http.FileServer(http.Dir(directory)))
+	defer server.Close()
+	from := release{server.URL, writeRelease(t, directory, "one")}
+	wantBinary(t, from, "linux/amd64", "one")
+	wantBinary(t, from, "windows/amd64", "one")
+	server.Close()
+	wantBinary(t, from, "linux/amd64", "one")
+}
+
+func TestRebuiltLocalReleaseReplacesCachedBinary(t *testing.T) {
+	useEmptyCache(t)
+	directory := t.TempDir()
+	for _, contents := range []string{"one", "two"} {
+		writeRelease(t, directory, contents)
+		wantBinary(t, release{location: directory}, "linux/amd64", contents)
+	}
+}
+
+func TestInvalidReleaseIsRejected(t *testing.T) {
+	useEmptyCache(t)
+	directory := t.TempDir()
+	writeRelease(t, directory, "one")
+	server := httptest.NewServer(http.FileServer(http.Dir(directory)))
+	defer server.Close()
+	if err := os.WriteFile(filepath.Join(directory, windowsName+".zip"), []byte("changed"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range []struct {
+		from           release
+		platform, want string
+	}{
+		{release{server.URL, ""}, "windows/amd64", "but SHA256SUMS lists"},
+		{release{server.URL, "abc"}, "linux/amd64", "but KLAMM_RELEASE_SHA256 is abc"},
+		{release{server.URL, ""}, "darwin/arm64", "does not list klamm-" + Version + "-aarch64-macos.tar.gz"},
+		{release{server.URL, ""}, "freebsd/amd64", "no binary for freebsd/amd64, only for linux/amd64"},
+		{release{server.URL + "/missing", ""}, "linux/amd64", "404 Not Found for SHA256SUMS"},
+	} {
+		if _, err := test.from.install(test.platform); err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("got %v; want an error with %q", err, test.want)
+		}
+	}
+}
+
+func TestDownloadErrorOmitsPassword(t *testing.T) {
+	useEmptyCache(t)
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	t.Setenv("KLAMM", "")
+	t.Setenv("KLAMM_RELEASE", strings.Replace(server.URL, "://", "://ci:secret@", 1))
+	_, err := binary()
+	if !errors.Is(err, ErrorName("BINARY_NOT_FOUND")) || !strings.Contains(err.Error(), "ci:xxxxx@") || strings.Contains(err.Error(), "secret") {
+		t.Error(err)
+	}
+}

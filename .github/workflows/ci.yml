@@ -31,6 +31,70 @@ jobs:
       - name: Run all checks and tests
         run: .ci/run
 
+  release:
+    # Pull requests only type-check Windows and macOS, in the test job.
+    if: github.event_name == 'push'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - name: Build the release for all platforms
+        run: cargo xtask release --skip-studio
+      - uses: actions/upload-artifact@v4
+        with:
+          name: dist
+          path: dist
+          retention-days: 3
+
+  platforms:
+    needs: release
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { runner: ubuntu-24.04, archive: x86_64-linux }
+          - { runner: ubuntu-24.04-arm, archive: aarch64-linux }
+          - { runner: macos-15, archive: aarch64-macos }
+          - { runner: macos-15-intel, archive: x86_64-macos }
+          - { runner: windows-2025, archive: x86_64-windows }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          name: dist
+          path: dist
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "20"
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: "17"
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
+      - name: Test the binary and the packages
+        env:
+          ARCHIVE: ${{ matrix.archive }}
+          KLAMM_DIST: dist
+        run: |
+          python -m pip install --requirement tests/platforms/requirements.txt
+          python -c 'import shutil, sys; shutil.unpack_archive(sys.argv[1], "unpacked")' dist/klamm-*-"$ARCHIVE".*
+          KLAMM=$(echo unpacked/*/klamm*) python -m pytest --verbose tests/platforms
+
   dependencies:
     runs-on: ubuntu-24.04
     timeout-minutes: 15

@@ -5,6 +5,7 @@ mod binaries;
 mod clients;
 mod codegen;
 mod conformance;
+mod cross_check;
 mod kafka;
 mod release;
 mod scenarios;

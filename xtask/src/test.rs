@@ -58,6 +58,7 @@ const STEPS: &[Step] = &[
     ("core crates are pure", purity),
     ("WebAssembly build", wasm),
     ("clippy", clippy),
+    ("Windows and macOS", crate::cross_check::run),
     ("fuzz targets", fuzz_targets),
     ("documentation", documentation),
 ];

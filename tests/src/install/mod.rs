@@ -9,7 +9,7 @@ mod python;
 mod recipes;
 mod rust;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,7 @@ use anyhow::{Context as _, Result};
 pub use guide::Guide;
 pub use image::image;
 pub use project::Artifacts;
-pub use python::{pip_git, pip_wheel};
+pub use python::{pip_git, pip_sdist, pip_wheel};
 pub use rust::{cargo_add, cargo_install};
 
 use crate::{process, workspace};
@@ -36,9 +36,10 @@ type Installation<'a> = (&'static str, &'a dyn Fn() -> Result<()>);
 ///
 /// Fails if any installation or its test fails.
 pub fn everything(dist: &Path) -> Result<()> {
-    let all: [Installation<'_>; 5] = [
+    let all: [Installation<'_>; 6] = [
         ("container image files, in a chroot", &|| image(dist)),
         ("pip install of the wheel", &|| pip_wheel(dist)),
+        ("pip install of the source distribution", &|| pip_sdist(dist)),
         ("cargo add --git", &cargo_add),
         ("cargo install --git", &cargo_install),
         ("pip install from the git URL", &|| pip_git(None)),
@@ -54,13 +55,6 @@ fn timed((name, install): Installation<'_>) -> Result<()> {
     install().context(name)?;
     eprintln!("==> {name}: ok after {:.0?}", started.elapsed());
     Ok(())
-}
-
-/// Returns the release file with this extension.
-fn find_artifact(dist: &Path, suffix: &str) -> Result<PathBuf> {
-    let mut files = std::fs::read_dir(dist)?.filter_map(|entry| Some(entry.ok()?.path()));
-    let found = files.find(|path| path.extension().is_some_and(|extension| extension == suffix));
-    found.with_context(|| format!("{} has no .{suffix}", dist.display()))
 }
 
 /// Returns this repository's git URL.

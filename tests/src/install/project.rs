@@ -15,8 +15,8 @@ use crate::{wait_until, workspace};
 /// The placeholder that the pages use for the path of the checkout.
 const CHECKOUT: &str = "/path/to/klamm";
 /// The commands that run this test, so that running them here would recurse. The release that the
-/// second one writes is [`Artifacts::dist`].
-const CALLERS: [&str; 2] = ["cargo xtask test", "cargo xtask release"];
+/// others write is [`Artifacts::dist`].
+const CALLERS: [&str; 3] = ["cargo xtask test", "cargo xtask release", "cargo xtask release --platform host"];
 /// The command that builds and runs the binary in a checkout.
 const CARGO_RUN: &str = "cargo run --release --";
 /// The ports of `klamm serve` without options, which the client commands also use by default.

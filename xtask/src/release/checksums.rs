@@ -1,10 +1,10 @@
 //! The checksums of everything in a release.
 
+use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
-use anyhow::{Context as _, ensure};
+use sha2::{Digest as _, Sha256};
 
 /// The checksum file, in the format of `sha256sum --check`.
 pub(super) const FILE: &str = "SHA256SUMS";
@@ -14,10 +14,15 @@ pub(super) fn write(dist: &Path) -> anyhow::Result<()> {
     let mut files = Vec::new();
     list(dist, dist, &mut files)?;
     files.sort();
-    let output = Command::new("sha256sum").args(&files).current_dir(dist).output().context("sha256sum")?;
-    ensure!(output.status.success(), "sha256sum: {}", String::from_utf8_lossy(&output.stderr).trim());
-    fs::write(dist.join(FILE), output.stdout)?;
-    Ok(())
+    let mut sums = String::new();
+    for file in files {
+        writeln!(sums, "{}  {file}", hex(&Sha256::digest(fs::read(dist.join(&file))?)))?;
+    }
+    Ok(fs::write(dist.join(FILE), sums)?)
+}
+
+pub(super) fn hex(digest: &[u8]) -> String {
+    digest.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn list(dist: &Path, directory: &Path, files: &mut Vec<String>) -> anyhow::Result<()> {

@@ -1,4 +1,4 @@
-//! The JavaScript package, and its platform-specific binary package.
+//! The JavaScript package, and a package with the binary for each platform.
 
 use std::process::Command;
 
@@ -15,21 +15,10 @@ pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
     if !directory.join("node_modules/typescript").exists() {
         call(&mut run("npm", &["ci", "--ignore-scripts", "--no-audit", "--no-fund"]))?;
     }
-    let binary = format!("{}={}", machine(), release.binary.display());
-    call(run("node", &["pack.js"]).arg(&release.dist).arg(binary))?;
+    let binaries = release.binaries.iter().map(|(it, binary)| format!("{}={}", it.npm, binary.display()));
+    call(run("node", &["pack.js"]).arg(&release.dist).args(binaries))?;
     for package in release.files("tgz")? {
         call(run("npm", &["publish", "--dry-run", "--access=public"]).arg(package))?;
     }
     Ok(())
-}
-
-/// Returns Node's name for the host platform.
-fn machine() -> String {
-    let system = if cfg!(target_os = "macos") { "darwin" } else { std::env::consts::OS };
-    let arch = match std::env::consts::ARCH {
-        "x86_64" => "x64",
-        "aarch64" => "arm64",
-        other => other,
-    };
-    format!("{system}-{arch}")
 }

@@ -3,15 +3,21 @@
 //! Each artifact is built with its ecosystem's tools and must pass its registry's checks. Nothing
 //! is published.
 
+mod archive;
 mod binary;
 mod checksums;
 mod crates;
+mod emulation;
+mod format;
 mod image;
 mod java;
 mod javascript;
+mod platform;
 mod python;
+mod tools;
 mod versions;
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -21,19 +27,38 @@ use klamm_tests::{install, workspace};
 
 use crate::studio;
 
+pub(crate) use platform::Platform;
+pub(crate) use tools::add_target;
+
 /// Arguments of `cargo xtask release`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// Package this klamm binary instead of building one
+    /// Build only for these platforms: host, linux-x86_64, linux-aarch64, macos-x86_64,
+    /// macos-aarch64 or windows-x86_64 [default: all]
+    #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = Platform::parse)]
+    platform: Vec<Platform>,
+    /// Package this klamm binary instead of building one; it is for the host, or for --platform
     #[arg(long, value_name = "FILE")]
     binary: Option<PathBuf>,
     /// Output directory; its contents are deleted
     #[arg(long, value_name = "DIR", default_value = "dist")]
     to: PathBuf,
+    /// Do not build the web UI; a page from an earlier build is still embedded
+    #[arg(long)]
+    skip_studio: bool,
+    /// Also test the release
+    #[arg(long, value_name = "PART", num_args = 0..=1, default_missing_value = "all")]
+    check: Option<Check>,
+}
+
+/// The tests that `--check` runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+enum Check {
+    /// Check each binary's format and imports, and test it natively, under qemu-user or under Wine
+    Platforms,
     /// Also test the replication fast path on 1,000 seeds, verify each packaged crate, and install
     /// everything in empty projects, including from source (over an hour on two cores)
-    #[arg(long)]
-    check: bool,
+    All,
 }
 
 /// The inputs shared by all packaging steps.
@@ -43,13 +68,18 @@ struct Release {
     root: PathBuf,
     /// The output directory.
     dist: PathBuf,
-    /// The `klamm` binary.
-    binary: PathBuf,
+    /// The `klamm` binary of each selected platform.
+    binaries: BTreeMap<Platform, PathBuf>,
     /// The version of all artifacts.
     version: &'static str,
 }
 
 impl Release {
+    /// Returns a platform's binary, or `None` if the platform is not selected.
+    fn binary(&self, platform: Platform) -> Option<&Path> {
+        self.binaries.get(&platform).map(PathBuf::as_path)
+    }
+
     /// Lists the artifacts with this extension.
     fn files(&self, suffix: &str) -> anyhow::Result<Vec<PathBuf>> {
         let files = fs::read_dir(&self.dist)?.map(|entry| Ok(entry?.path()));
@@ -64,28 +94,48 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     versions::check_versions(&root, version)?;
     let dist = std::path::absolute(&arguments.to)?;
     empty(&dist)?;
-    let binary = match &arguments.binary {
-        Some(binary) => binary.canonicalize().with_context(|| binary.display().to_string())?,
-        None => {
-            studio::keep()?;
-            binary::build(&root)?
-        }
-    };
-    let release = Release { root, dist, binary, version };
-    binary::pack(&release)?;
+    let binaries = binaries(&root, arguments)?;
+    let release = Release { root, dist, binaries, version };
+    archive::pack(&release)?;
     image::pack(&release)?;
     python::pack(&release)?;
     javascript::pack(&release)?;
     java::pack(&release)?;
     crates::pack(&release)?;
     checksums::write(&release.dist)?;
-    if arguments.check {
+    if arguments.check.is_some() {
+        for (platform, binary) in &release.binaries {
+            format::check(*platform, binary)?;
+            emulation::test(&release, *platform, binary)?;
+        }
+    }
+    if arguments.check == Some(Check::All) {
         test_fast_path(&release.root)?;
         crates::verify(&release)?;
         install::everything(&release.dist)?;
     }
     eprintln!("==> wrote {}", release.dist.display());
+    if arguments.binary.is_none() {
+        release.binaries.values().try_for_each(|binary| binary::check_size(binary))?;
+    }
     Ok(())
+}
+
+/// Builds the binaries of the selected platforms, unless `--binary` provides one.
+fn binaries(root: &Path, arguments: &Arguments) -> anyhow::Result<BTreeMap<Platform, PathBuf>> {
+    if let Some(binary) = &arguments.binary {
+        let platform = match arguments.platform[..] {
+            [] => Platform::parse("host").map_err(anyhow::Error::msg)?,
+            [platform] => platform,
+            _ => bail!("--binary is the binary of one platform; pass at most one --platform"),
+        };
+        return Ok([(platform, binary.canonicalize().with_context(|| binary.display().to_string())?)].into());
+    }
+    if !arguments.skip_studio {
+        studio::keep()?;
+    }
+    let platforms = if arguments.platform.is_empty() { &Platform::ALL[..] } else { &arguments.platform };
+    platforms.iter().map(|platform| Ok((*platform, binary::build(root, *platform)?))).collect()
 }
 
 /// Runs the equivalence test of the replication fast path on more seeds than CI has time for.

@@ -1,23 +1,23 @@
-//! The Python package: a wheel that bundles the binary.
+//! The Python package: a wheel with the binary for each platform, and a source distribution.
 
 use std::process::Command;
 
-use super::{Release, call};
+use super::{Release, call, tools};
 
-/// Writes `klamm-VERSION-py3-none-PLATFORM.whl`.
+/// Writes `klamm-VERSION-py3-none-PLATFORM.whl` and `klamm-VERSION.tar.gz`.
 pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
-    let tools = release.root.join("target/release-tools/python");
-    let python = tools.join("bin/python");
-    if !python.exists() {
-        call(Command::new("python3").args(["-m", "venv"]).arg(&tools))?;
-    }
+    let python = tools::python(&release.root, "python", &["build", "hatchling", "twine"])?;
     let run = |arguments: &[&str]| {
         let mut command = Command::new(&python);
         command.arg("-m").args(arguments).current_dir(release.root.join("packages/python"));
-        command.env("KLAMM", &release.binary);
         command
     };
-    call(&mut run(&["pip", "install", "--quiet", "--disable-pip-version-check", "build", "twine"]))?;
-    call(run(&["build", "--wheel", "--outdir"]).arg(&release.dist))?;
-    call(run(&["twine", "check", "--strict"]).args(release.files("whl")?))
+    let build = |kind| run(&["build", "--no-isolation", kind, "--outdir", &release.dist.to_string_lossy()]);
+    for binary in release.binaries.values() {
+        // The build hook derives the wheel's platform tag from the binary.
+        call(build("--wheel").env("KLAMM", binary))?;
+    }
+    call(&mut build("--sdist"))?;
+    let sdist = release.dist.join(format!("klamm-{}.tar.gz", release.version));
+    call(run(&["twine", "check", "--strict"]).args(release.files("whl")?).arg(sdist))
 }

@@ -1,0 +1,13 @@
+import java.nio.file.Path;
+import klamm.Klamm;
+
+/** Starts and stops a cluster with the Java package. */
+class Launch {
+  public static void main(String[] arguments) {
+    try (Klamm klamm = Klamm.start(options -> options.topic("orders", 1, 3).dataDir(Path.of("data")))) {
+      if (klamm.failOver("orders", 0) != 2) {
+        throw new AssertionError("broker 2 did not take over");
+      }
+    }
+  }
+}

@@ -1,0 +1,6 @@
+"""Starts and stops a cluster with the Python package."""
+
+from klamm import Cluster
+
+with Cluster(topics=["orders:1:3"], data_dir="data") as cluster:
+    assert cluster.fail_over("orders", 0) == 2

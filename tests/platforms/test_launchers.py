@@ -1,0 +1,64 @@
+"""Installs each language's package from the release in `KLAMM_DIST`, and runs a short program.
+
+Each program starts a cluster with the data directory `data`, fails a partition over, and stops it.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+DIST = Path(os.environ["KLAMM_DIST"]).resolve()
+HERE = Path(__file__).parent
+
+
+def run(program: str | Path, *arguments: str | Path) -> str:
+    found = shutil.which(program)
+    assert found, f"{program} is not installed"
+    return subprocess.check_output([found, *arguments], encoding="utf-8", timeout=600)
+
+
+@pytest.fixture(autouse=True)
+def _project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    shutil.copytree(HERE / "launchers", tmp_path / "project")
+    monkeypatch.chdir(tmp_path / "project")
+    monkeypatch.delenv("KLAMM", raising=False)
+    yield
+    assert Path("data/node-2/logs/.kafka_cleanshutdown").exists(), "no graceful shutdown"
+
+
+def test_python() -> None:
+    run(sys.executable, "-m", "venv", "venv")
+    scripts = Path("venv", "Scripts" if os.name == "nt" else "bin").absolute()
+    suffix = ".exe" if os.name == "nt" else ""
+    python = scripts / f"python{suffix}"
+    run(python, "-m", "pip", "install", "--no-index", "--only-binary=klamm", "-f", DIST, "klamm")
+    assert run(scripts / f"klamm{suffix}", "--version").startswith("klamm ")
+    run(python, "launch.py")
+
+
+def test_javascript() -> None:
+    platform = run("node", "--print", "process.platform + '-' + process.arch").strip()
+    packages = [*DIST.glob("klamm-[0-9]*.tgz"), *DIST.glob(f"klamm-{platform}-*.tgz")]
+    Path("package.json").write_text("{}")
+    run("npm", "install", "--offline", "--no-audit", *packages)
+    run("node", "launch.mjs")
+
+
+def test_java() -> None:
+    (directory,) = DIST.glob("maven/klamm/klamm-junit5/[0-9]*")
+    run("java", "-cp", directory / f"klamm-junit5-{directory.name}.jar", "Launch.java")
+
+
+def test_go(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("KLAMM_RELEASE", str(DIST))
+    module = HERE.parents[1] / "packages/go"
+    run("go", "mod", "init", "launch")
+    run("go", "mod", "edit", "-require=klamm@v0.0.0", f"-replace=klamm={module}")
+    run("go", "test", "-count=1")

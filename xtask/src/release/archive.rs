@@ -1,0 +1,69 @@
+//! Packages each binary as a reproducible archive: a zip file for Windows, otherwise a tarball.
+
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::path::Path;
+
+use anyhow::Context as _;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use zip::ZipWriter;
+use zip::write::SimpleFileOptions;
+
+use super::Release;
+
+/// The modification time of the files in a tarball: 2000-01-01.
+const MODIFIED: u64 = 946_684_800;
+
+/// A file in an archive.
+struct Entry {
+    path: String,
+    mode: u32,
+    contents: Vec<u8>,
+}
+
+/// Writes `klamm-VERSION-ARCH-OS.tar.gz` or `.zip` for each platform. The Go module downloads them
+/// by these names.
+pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
+    for (platform, binary) in &release.binaries {
+        let name = format!("klamm-{}-{}-{}", release.version, platform.arch, platform.os);
+        let read = |file: &str, mode, from: &Path| {
+            let contents = fs::read(from).with_context(|| from.display().to_string())?;
+            anyhow::Ok(Entry { path: format!("{name}/{file}"), mode, contents })
+        };
+        let mut entries = vec![read(platform.executable(), 0o755, binary)?];
+        for file in ["CHANGELOG.md", "LICENSE-APACHE", "LICENSE-MIT"] {
+            entries.push(read(file, 0o644, &release.root.join(file))?);
+        }
+        match platform.os {
+            "windows" => write_zip(&release.dist.join(format!("{name}.zip")), &entries)?,
+            _ => write_tarball(&release.dist.join(format!("{name}.tar.gz")), &entries)?,
+        }
+    }
+    Ok(())
+}
+
+fn write_tarball(to: &Path, entries: &[Entry]) -> anyhow::Result<()> {
+    let mut tar = tar::Builder::new(GzEncoder::new(File::create(to)?, Compression::default()));
+    for entry in entries {
+        let mut header = tar::Header::new_ustar();
+        header.set_size(entry.contents.len() as u64);
+        header.set_mode(entry.mode);
+        header.set_mtime(MODIFIED);
+        header.set_uid(0);
+        header.set_gid(0);
+        tar.append_data(&mut header, &entry.path, &*entry.contents)?;
+    }
+    tar.into_inner()?.finish()?;
+    Ok(())
+}
+
+fn write_zip(to: &Path, entries: &[Entry]) -> anyhow::Result<()> {
+    let mut zip = ZipWriter::new(File::create(to)?);
+    for entry in entries {
+        zip.start_file(&entry.path, SimpleFileOptions::default().unix_permissions(entry.mode))?;
+        zip.write_all(&entry.contents)?;
+    }
+    zip.finish()?;
+    Ok(())
+}

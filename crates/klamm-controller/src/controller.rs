@@ -322,7 +322,7 @@ impl Controller {
         let interval = if expired.is_some() { IMMEDIATE_PERIOD } else { self.fence_interval() };
         self.timers.set(Timer::FenceStaleBroker, ctx.now + interval);
         let Some(((id, epoch), cause)) = expired else { return Ok(()) };
-        ctx.set_cause(cause);
+        ctx.set_cause(ctx.trace.outage(id).or(cause));
         match self.state.image.cluster.broker(id) {
             None => self.state.heartbeats.remove(id),
             Some(broker) if broker.epoch == epoch => {

@@ -80,6 +80,9 @@ impl Controller {
         let (epoch, fenced) = (registration.epoch, registration.fenced);
         self.state.heartbeats.end_session(broker, epoch);
         if !fenced {
+            if let Some(outage) = ctx.trace.outage(broker) {
+                ctx.set_cause(Some(outage));
+            }
             let mut records = Vec::new();
             replication_control::broker_fenced(&self.state, broker, &mut records);
             self.state.heartbeats.fence(broker);

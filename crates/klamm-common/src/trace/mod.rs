@@ -61,6 +61,8 @@ pub struct Trace {
     /// The events buffered for subscribers since they were last taken, or `None` if there are no
     /// subscribers.
     subscriber_events: Option<Vec<Arc<TraceEvent>>>,
+    /// The `NodeStopped` event of each node that has not registered as a broker since.
+    outages: Vec<(NodeId, EventId)>,
 }
 
 impl Trace {
@@ -77,6 +79,7 @@ impl Trace {
             last: None,
             cause_switches: Vec::new(),
             subscriber_events: None,
+            outages: Vec::new(),
         }
     }
 
@@ -104,6 +107,15 @@ impl Trace {
         let id = EventId(self.recorded);
         let at = self.clock.unwrap_or(at);
         self.last = Some(id);
+        match (&kind, node) {
+            (TraceKind::NodeStopped { .. }, Some(node)) if self.outage(node).is_none() => {
+                self.outages.push((node, id));
+            }
+            (TraceKind::BrokerRegistered { broker, .. }, _) => {
+                self.outages.retain(|(node, _)| node != broker)
+            }
+            _ => {}
+        }
         if let Some(digest) = &mut self.digest {
             digest.add(at, node, &kind);
         }
@@ -124,6 +136,12 @@ impl Trace {
             self.events.pop_front();
         }
         self.events.push_back(event);
+    }
+
+    /// Returns the event in which a broker stopped, unless it has registered again since. This is
+    /// the cause of its session's expiry, although no message connects the two.
+    pub fn outage(&self, broker: NodeId) -> Option<EventId> {
+        self.outages.iter().find(|(node, _)| *node == broker).map(|(_, event)| *event)
     }
 
     /// Sets the cause of the following events.

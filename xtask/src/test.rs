@@ -24,6 +24,7 @@ pub(crate) const CORE: &[&str] = &[
     "klamm-world",
     "klamm-scenario",
     "klamm-sim",
+    "klamm-findings",
     "klamm-json",
     "klamm-wasm",
 ];

@@ -6,6 +6,7 @@ mod consume;
 mod doctor;
 mod duration;
 mod errors;
+mod findings;
 mod groups;
 mod lag;
 mod lines;
@@ -50,6 +51,7 @@ enum Command {
     Lag(lag::Arguments),
     Doctor(doctor::Arguments),
     Replay(replay::Arguments),
+    Findings(findings::Arguments),
     Trace(trace::Arguments),
     View(view::Arguments),
     Scenario(scenario::Arguments),
@@ -72,6 +74,9 @@ fn main() -> ExitCode {
             return doctor::run(&arguments).unwrap_or_else(|error| errors::report(Err(error)));
         }
         Command::Replay(arguments) => replay::run(&arguments),
+        Command::Findings(arguments) => {
+            return findings::run(&arguments).unwrap_or_else(|error| errors::report(Err(error)));
+        }
         Command::Trace(arguments) => trace::run(&arguments),
         Command::View(arguments) => {
             return view::run(&arguments).unwrap_or_else(|error| errors::report(Err(error)));

@@ -3,9 +3,11 @@
 use std::fs::File;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use hyper::StatusCode;
+use klamm_common::EventId;
 use klamm_scenario::Session;
 use klamm_scenario_live::AttachedBackend;
 use klamm_server::{Server, ServerSettings, block_on};
@@ -115,6 +117,24 @@ impl HostedCluster {
                 Err(ApiError::invalid("the steps were cancelled because the client disconnected"))
             }
         }
+    }
+
+    /// Ends the shared session, which starts the next one.
+    pub(crate) fn end_session<T>(
+        &self,
+        request: &ApiRequest,
+        end: impl FnOnce(&mut Session<AttachedBackend>) -> T,
+    ) -> Result<T, ApiError> {
+        let result = self.run_steps(request, end)?;
+        let instance = self.instance.read().clone();
+        let recorded = instance.server.inspect(|world| world.trace().recorded());
+        instance.session_start.store(recorded, Ordering::Relaxed);
+        Ok(result)
+    }
+
+    /// Returns the last trace event before the current session.
+    pub(crate) fn session_start(&self) -> EventId {
+        EventId(self.instance.read().session_start.load(Ordering::Relaxed))
     }
 
     /// Replaces the cluster with a new one that has the same settings and addresses. All topics,

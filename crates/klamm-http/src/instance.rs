@@ -1,7 +1,7 @@
 //! One instance of a cluster, from its start to the next reset, with its step session.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use klamm_scenario_live::AttachedBackend;
 use klamm_server::Server;
@@ -11,6 +11,8 @@ use crate::step_queue::{CancellableBackend, StepQueue};
 pub(crate) struct Instance {
     pub(crate) server: Arc<Server>,
     pub(crate) step_queue: StepQueue<AttachedBackend>,
+    /// The number of trace events when the step session last ended, which is the end of a test.
+    pub(crate) session_start: AtomicU64,
 }
 
 impl Instance {
@@ -18,7 +20,7 @@ impl Instance {
         let watched = server.clone();
         let step_queue =
             StepQueue::new(AttachedBackend::new(server.clone()), move || watched.stop_reason().is_some());
-        Arc::new(Self { server, step_queue })
+        Arc::new(Self { server, step_queue, session_start: AtomicU64::new(0) })
     }
 }
 

@@ -178,6 +178,9 @@ impl Builder {
     /// If the test panics while it owns this cluster, klamm writes the cluster's history up to the
     /// panic to `klamm-report/NAME.html`, where `NAME` is the test's name.
     ///
+    /// For the report and for [`Cluster::findings`], the cluster keeps up to 32 MiB of client
+    /// requests in memory. `report(false)` and `KLAMM_REPORT=0` disable that too.
+    ///
     /// If this method is not called, the environment variable `KLAMM_REPORT` (`1` or `0`) decides.
     /// If that is unset, reports are enabled when `CI` is set. `KLAMM_REPORT_DIR` changes the
     /// output directory.
@@ -247,8 +250,7 @@ impl Builder {
     /// the configuration is invalid, a port is in use, or the cluster does not become ready.
     pub async fn start(self) -> Result<Cluster, Error> {
         let (report, faults_must_fire) = (self.report_for_current_test(), self.faults_must_fire);
-        let report_enabled = report.is_some();
-        let (api, ready) = spawn_blocking(move || self.spawn(report_enabled)).await?;
+        let (api, ready) = spawn_blocking(move || self.spawn()).await?;
         Ok(Cluster::new(ClusterHandle::new(api, ready, report, faults_must_fire)))
     }
 
@@ -259,7 +261,7 @@ impl Builder {
     /// See [`Builder::start`].
     pub fn start_blocking(self) -> Result<blocking::Cluster, Error> {
         let (report, faults_must_fire) = (self.report_for_current_test(), self.faults_must_fire);
-        let (api, ready) = self.spawn(report.is_some())?;
+        let (api, ready) = self.spawn()?;
         Ok(blocking::Cluster::new(Cluster::new(ClusterHandle::new(api, ready, report, faults_must_fire))))
     }
 
@@ -281,7 +283,7 @@ impl Builder {
     }
 
     /// Starts the klamm process and creates the remaining topics.
-    fn spawn(mut self, report_enabled: bool) -> Result<(Api, JsonValue), Error> {
+    fn spawn(mut self) -> Result<(Api, JsonValue), Error> {
         let (program, call_timeout) = (binary::find()?, timeout::from_environment()?);
         let (plain, with_configs): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.topics).into_iter().partition(TopicSpec::fits_cli_argument);
@@ -291,7 +293,7 @@ impl Builder {
         if !self.has_port {
             self = self.with_flag("port", 0);
         }
-        if report_enabled {
+        if !self.is_proxy && klamm_test_report::is_recorded(self.report) {
             self.arguments.push("--report".into());
         }
         self.arguments.insert(0, if self.is_proxy { "proxy" } else { "serve" }.into());

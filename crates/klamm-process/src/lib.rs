@@ -52,6 +52,7 @@ mod cluster_handle;
 mod error;
 mod fail_over;
 mod fault;
+mod findings;
 mod ids;
 mod inspect;
 mod json;
@@ -75,6 +76,7 @@ pub use fault::{
     ApiKey, ArmedBreakpoint, BreakpointBuilder, ErrorCode, FaultHandle, FaultId, FaultStatus, Faults,
     Network, Node, RequestRule, WrongCertificate,
 };
+pub use findings::{Analysis, Finding, FindingKind, FiredFault, Guarantee, Severity};
 pub use ids::{BrokerId, NodeId, Peer, TopicPartition};
 pub use node::{Broker, Controller};
 pub use status::{

@@ -12,10 +12,11 @@ use crate::json::object;
 /// The maximum length of the failure message, in characters. Some assertions print whole data sets.
 const MAX_MESSAGE_CHARS: usize = 20_000;
 
-/// Writes the report and prints its path. Errors are only printed, so that they do not hide the
-/// test's own failure. `failure_message` is the reason for the failure if the test has not panicked
-/// yet.
+/// Prints the findings, writes the report and prints its path. Errors are only printed, so that
+/// they do not hide the test's own failure. `failure_message` is the reason for the failure if the
+/// test has not panicked yet.
 pub(crate) fn write(api: &Api, report: Option<&Report>, failure_message: Option<String>) {
+    crate::findings::print_summary(api, report.is_some());
     let Some(report) = report else { return };
     let failure_message = failure_message.or_else(klamm_test_report::last_panic);
     // A second panic that unwinds out of a destructor aborts the process.

@@ -32,6 +32,23 @@ pub fn is_enabled(explicit: Option<bool>) -> bool {
     decide(explicit, variable(REPORT_VAR).as_deref(), variable(CI).as_deref())
 }
 
+/// Returns `true` if a cluster should keep a recording, which findings and reports need. That is
+/// the case unless reports are explicitly disabled.
+pub fn is_recorded(explicit: Option<bool>) -> bool {
+    let report_var = env::var_os(REPORT_VAR).map(|value| value.to_string_lossy().into_owned());
+    decide(explicit, report_var.as_deref(), Some("true"))
+}
+
+/// Prints a failed test's summary of findings and faults, unless it is empty.
+pub fn print_findings(summary: &str, has_report: bool) {
+    for line in summary.lines() {
+        eprintln!("klamm: {line}");
+    }
+    if !summary.is_empty() && !has_report {
+        eprintln!("klamm: set {REPORT_VAR}=1 for an HTML report");
+    }
+}
+
 fn decide(explicit: Option<bool>, report_var: Option<&str>, ci: Option<&str>) -> bool {
     let is_on = |value: &str| !matches!(value, "0" | "false");
     let set = |value: Option<&str>| value.filter(|value| !value.is_empty()).map(is_on);

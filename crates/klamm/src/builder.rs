@@ -201,8 +201,10 @@ impl Builder {
     /// Enables or disables the failure report.
     ///
     /// If the test panics while it owns this cluster, klamm writes the cluster's history up to the
-    /// panic to `klamm-report/NAME.html`, where `NAME` is the test's name. To do so, the cluster
-    /// keeps up to 32 MiB of client requests in memory.
+    /// panic to `klamm-report/NAME.html`, where `NAME` is the test's name.
+    ///
+    /// For the report and for [`Cluster::findings`], the cluster keeps up to 32 MiB of client
+    /// requests in memory. `report(false)` and `KLAMM_REPORT=0` disable that too.
     ///
     /// If this method is not called, the environment variable `KLAMM_REPORT` (`1` or `0`) decides.
     /// If that is unset, reports are enabled when `CI` is set. `KLAMM_REPORT_DIR` changes the
@@ -321,8 +323,9 @@ impl Builder {
     fn prepare(self) -> Result<(ServerSettings, impl FnOnce(Server) -> ServerHandle), StartError> {
         let faults_must_fire = self.faults_must_fire;
         let report_enabled = klamm_test_report::is_enabled(self.report);
+        let is_recorded = klamm_test_report::is_recorded(self.report);
         let (mut settings, clients) = self.settings()?;
-        settings.keep_recording = report_enabled;
+        settings.keep_recording = is_recorded;
         let report = report_enabled.then(Report::for_current_test);
         Ok((settings, move |server| ServerHandle::new(server, clients, report, faults_must_fire)))
     }

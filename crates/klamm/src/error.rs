@@ -17,7 +17,7 @@ pub enum Error {
     /// The cluster cannot be forked.
     #[error(transparent)]
     CannotFork(#[from] CannotFork),
-    /// A trace assertion failed. The message shows what happened instead.
+    /// A trace assertion failed, or the findings are unavailable. The message has the details.
     #[error("{0}")]
     Trace(String),
     /// The fault is invalid and was not injected.

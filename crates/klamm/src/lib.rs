@@ -59,6 +59,7 @@ mod cluster;
 mod error;
 mod fail_over;
 pub mod fault;
+mod findings;
 mod report;
 mod security;
 mod server_handle;
@@ -77,6 +78,7 @@ pub use klamm_common::{
     PausePoint as BreakpointKind, ShareEvent, Timestamp, TopicPartition, Trace, TraceEvent, TraceKind,
     TracePattern, TransactionEvent,
 };
+pub use klamm_findings::{Analysis, Finding, FindingKind, FiredFault, Guarantee, Severity};
 pub use klamm_metadata::{Acl, AclOperation, AclPermission, LeaderRecoveryState, PatternType, ResourceType};
 pub use klamm_server::{NodeError, SecurityProtocol, StartError, TopicSpec, TraceStream};
 pub use klamm_wire::{ApiKey, ErrorCode, StrBytes};

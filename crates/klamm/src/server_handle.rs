@@ -60,6 +60,7 @@ impl ServerHandle {
     }
 
     fn report(&self, failure_message: Option<String>) {
+        crate::findings::print_summary(&self.server, self.report.is_some());
         if let Some(report) = &self.report {
             report.write(&self.server, failure_message);
         }

@@ -50,6 +50,7 @@ pub(crate) fn run(Arguments { export, cluster, command }: Arguments) -> anyhow::
     match (&outcome.exit, outcome.recording) {
         (Exit::NotStarted(_), _) => note(&failure),
         (_, Some(recording)) => {
+            crate::findings::summary(&recording).lines().for_each(note);
             note(&format!("{failure}; {}", report::write(&job.name(), &failure, recording)))
         }
         (_, None) => {}

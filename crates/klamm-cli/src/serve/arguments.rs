@@ -113,8 +113,8 @@ pub(crate) struct Arguments {
     #[cfg(feature = "http")]
     #[command(flatten)]
     pub(super) allowed_hosts: super::AllowedHosts,
-    /// Keep a recording of up to 32 MiB in memory, from which `POST /v1/report` builds a
-    /// self-contained HTML report
+    /// Keep a recording of up to 32 MiB in memory, for `GET /v1/findings` and for the HTML report
+    /// of `POST /v1/report`
     #[cfg(feature = "http")]
     #[arg(long, requires = "http")]
     pub(super) report: bool,

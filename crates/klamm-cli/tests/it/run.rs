@@ -129,6 +129,36 @@ fn invalid_options_do_not_run_the_command() {
 }
 
 #[test]
+fn failure_prints_findings_and_recording_has_them() {
+    let script = r#"echo "$KLAMM_HTTP_URL"; read -r _
+        echo tea | "$KLAMM" produce --bootstrap-server "$KLAMM_BOOTSTRAP_SERVERS" t --acks 1; exit 3"#;
+    let mut run = Run::script(&["--http", "0", "--record", "run.rec"], script);
+    let mut api = TcpStream::connect(run.line().strip_prefix("http://").unwrap()).unwrap();
+    let fault = "fault Produce nth=1 do=close-after";
+    write!(
+        api,
+        "POST /v1/faults HTTP/1.0\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n{fault}",
+        fault.len()
+    )
+    .unwrap();
+    api.read_to_end(&mut Vec::new()).unwrap();
+    run.input("\n");
+    let Finished { code, stderr, dir, .. } = run.finish();
+    assert_eq!(code, Some(3));
+    assert!(stderr.contains("klamm: warning[record-duplicated]: "), "{stderr}");
+    for (arguments, code, expected) in [
+        (&["run.rec"][..], 1, "record: value=tea"),
+        (&["run.rec", "--allow", "record-duplicated", "--json"], 0, r#""offsets":[0,1]"#),
+        (&["studio.html"], 2, "not a klamm recording"),
+    ] {
+        let output =
+            Command::new(KLAMM).arg("findings").args(arguments).current_dir(dir.path()).output().unwrap();
+        let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(output.status.code() == Some(code) && printed.contains(expected), "{printed}");
+    }
+}
+
+#[test]
 fn failure_writes_a_report_unless_disabled() {
     let finished = Run::script(&[], "exit 1").finish();
     let report = finished.dir.path().canonicalize().unwrap().join("klamm-report/run-sh.html");

@@ -4,6 +4,7 @@ mod clock;
 mod cluster;
 mod explain;
 mod faults;
+mod findings;
 mod groups;
 mod metrics;
 mod nodes;
@@ -35,6 +36,7 @@ pub(crate) fn routes() -> Vec<Route> {
         trace::routes(),
         timeline::routes(),
         explain::routes(),
+        findings::routes(),
         recording::routes(),
         report::routes(),
     ];

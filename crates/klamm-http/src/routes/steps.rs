@@ -258,7 +258,7 @@ pub(super) fn routes() -> Vec<Route> {
             "endSteps",
             "Ends the step session: heals the faults and closes the clients that steps created, and \
              frees their names. Reports the faults that never fired.",
-            |hosted, request| hosted.run_steps(request, Session::end).map(SessionResult::from),
+            |hosted, request| hosted.end_session(request, Session::end).map(SessionResult::from),
         ),
     ]
 }

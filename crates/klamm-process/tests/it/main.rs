@@ -5,6 +5,7 @@ mod async_api;
 mod basics;
 mod errors;
 mod faults;
+mod findings;
 mod inspect;
 mod install;
 mod local_binary;

@@ -10,6 +10,7 @@ mod data_dirs;
 mod disks;
 mod fail_over;
 mod faults;
+mod findings;
 mod many;
 mod oauth;
 mod old_names;

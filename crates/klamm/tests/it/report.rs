@@ -115,6 +115,21 @@ fn no_report_is_written_when_disabled() {
 }
 
 #[test]
+fn duplicate_order() {
+    let cluster = crate::findings::with_duplicate();
+    assert!(!should_fail() || cluster.partition("t", 0).unwrap().log_end() == Some(1));
+}
+
+#[test]
+fn failure_prints_findings_without_a_report() {
+    let (work_dir, printed) = run_failing_test("duplicate_order", &[]);
+    assert_eq!(files(work_dir.path()), [""; 0]);
+    for expected in ["klamm: warning[record-duplicated]: ", "klamm: fault #0 at ", "KLAMM_REPORT=1"] {
+        assert!(printed.contains(expected), "{printed}");
+    }
+}
+
+#[test]
 fn a_fault_for_nothing() {
     let cluster = Cluster::builder().brokers(1).report(true).faults_must_fire().start_blocking().unwrap();
     if should_fail() {

@@ -1,0 +1,46 @@
+//! `klamm findings`: prints the findings of a recording.
+
+use std::fs::File;
+use std::io::BufReader;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use klamm_findings::{FindingKind, analyze};
+use klamm_world::recording::RecordingError;
+
+use crate::errors::UsageError;
+use crate::output;
+
+/// Print what happened to the records in a recording: losses, duplicates, redeliveries and more
+///
+/// Exits with 0 if there is nothing above a note, 1 if there is a warning or an error or the
+/// findings are incomplete, and 2 if the file cannot be read.
+#[derive(clap::Args)]
+pub(crate) struct Arguments {
+    /// Recording file, from `klamm serve --record FILE` or `klamm run --record FILE`
+    file: PathBuf,
+    /// Do not exit with 1 for findings of this kind, such as records-redelivered; can be repeated
+    #[arg(long, value_name = "KIND")]
+    allow: Vec<FindingKind>,
+    /// Print the findings as one line of JSON
+    #[arg(long)]
+    json: bool,
+}
+
+pub(crate) fn run(Arguments { file, allow, json }: &Arguments) -> anyhow::Result<ExitCode> {
+    let analysis = File::open(file)
+        .map_err(RecordingError::from)
+        .and_then(|file| analyze(BufReader::new(file)))
+        .map_err(|error| UsageError(format!("cannot analyze the recording {}: {error}", file.display())))?;
+    output::line(&if *json { serde_json::to_string(&analysis)? } else { analysis.to_string() })?;
+    Ok(if analysis.violations(allow).is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+}
+
+/// Returns the summary of a failed command's findings, or the reason why there are none.
+pub(crate) fn summary(recording: &anyhow::Result<Vec<u8>>) -> String {
+    match recording.as_deref().map(analyze) {
+        Ok(Ok(analysis)) => analysis.summary(),
+        Ok(Err(error)) => format!("findings are unavailable: {error}"),
+        Err(error) => format!("findings are unavailable: {error:#}"),
+    }
+}

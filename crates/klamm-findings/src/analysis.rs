@@ -1,0 +1,98 @@
+//! The result of an analysis, and its text forms.
+
+use std::cmp::Reverse;
+use std::fmt;
+
+use crate::faults::FiredFault;
+use crate::finding::{Finding, FindingKind, Guarantee, Severity};
+use crate::text::count;
+
+/// The maximum number of findings in a summary.
+const SUMMARY_FINDINGS: usize = 3;
+/// The maximum number of faults in a summary.
+const SUMMARY_FAULTS: usize = 3;
+
+/// The findings of a run, and the faults that fired in it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[cfg_attr(feature = "json", derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema))]
+#[non_exhaustive]
+pub struct Analysis {
+    /// The findings, ordered by descending severity and then by time.
+    pub findings: Vec<Finding>,
+    /// The faults that fired, including crashes and shutdowns of nodes, ordered by time.
+    pub faults: Vec<FiredFault>,
+    /// The reason why findings may be missing, if there is one.
+    pub incomplete: Option<String>,
+}
+
+impl Analysis {
+    pub(crate) fn new(
+        mut findings: Vec<Finding>,
+        faults: Vec<FiredFault>,
+        incomplete: Option<String>,
+    ) -> Self {
+        findings.sort_by_key(|it| (Reverse(it.severity), it.kind.is_configuration(), it.at_ms, it.event));
+        Self { findings, faults, incomplete }
+    }
+
+    /// Iterates over the findings with this severity or a higher one.
+    pub fn at_least(&self, severity: Severity) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(move |finding| finding.severity >= severity)
+    }
+
+    /// Iterates over the findings that break the claimed guarantee or a weaker one.
+    pub fn breaking(&self, claimed: Guarantee) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(move |finding| finding.breaks.is_some_and(|broken| broken <= claimed))
+    }
+
+    /// Returns the text of a failed assertion if the analysis is incomplete, or has findings above
+    /// a note that are not `allowed`.
+    pub fn violations(&self, allowed: &[FindingKind]) -> Option<String> {
+        let unexpected = self.at_least(Severity::Warning).filter(|finding| !allowed.contains(&finding.kind));
+        let unexpected = Self { findings: unexpected.cloned().collect(), ..self.clone() };
+        (!unexpected.findings.is_empty() || self.incomplete.is_some()).then(|| unexpected.summary())
+    }
+
+    /// Returns about ten lines for a failure message: the first finding in full, the headlines of
+    /// the next ones, and the faults. Notes about configuration are omitted. The result is empty if
+    /// there is nothing to report.
+    pub fn summary(&self) -> String {
+        let findings: Vec<_> = self.findings.iter().filter(|it| !it.kind.is_configuration()).collect();
+        let mut lines = Vec::new();
+        for (index, finding) in findings.iter().take(SUMMARY_FINDINGS).enumerate() {
+            lines.push(if index == 0 { finding.to_string() } else { finding.headline() });
+        }
+        if findings.len() > SUMMARY_FINDINGS {
+            lines.push(format!("and {} more; see findings()", findings.len() - SUMMARY_FINDINGS));
+        }
+        lines.extend(self.incomplete_line());
+        // The fault that caused the first finding is listed even if many others fired before it.
+        let cause = findings.first().and_then(|finding| finding.fault.as_ref());
+        let mut faults: Vec<_> = self.faults.iter().collect();
+        faults.sort_by_key(|fault| Some(*fault) != cause);
+        faults.truncate(SUMMARY_FAULTS);
+        faults.sort_by_key(|fault| fault.event);
+        lines.extend(faults.iter().map(ToString::to_string));
+        if self.faults.len() > SUMMARY_FAULTS {
+            lines.push(format!("and {}", count(self.faults.len() - SUMMARY_FAULTS, "more fault")));
+        }
+        lines.join("\n")
+    }
+
+    fn incomplete_line(&self) -> Option<String> {
+        self.incomplete.as_ref().map(|reason| format!("the findings are incomplete: {reason}"))
+    }
+}
+
+/// Formats all findings and faults.
+impl fmt::Display for Analysis {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut lines: Vec<_> = self.findings.iter().map(ToString::to_string).collect();
+        lines.extend(self.incomplete_line());
+        if lines.is_empty() {
+            lines.push("no findings".to_owned());
+        }
+        lines.extend(self.faults.iter().map(ToString::to_string));
+        f.write_str(&lines.join("\n"))
+    }
+}

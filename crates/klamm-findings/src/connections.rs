@@ -1,0 +1,99 @@
+//! The connections of external clients, and their requests that have no response yet.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use klamm_common::{ConnectionId, NodeId};
+use klamm_wire::api::api_of;
+use klamm_wire::{Request, StrBytes};
+
+use crate::faults::FaultRef;
+use crate::observer::Moment;
+
+/// The `client.id` of klamm's own requests.
+pub(crate) const KLAMM_CLIENT: &str = "klamm";
+
+/// A request of a client.
+#[derive(Debug, Clone)]
+pub(crate) struct Sent {
+    pub(crate) connection: ConnectionId,
+    pub(crate) broker: NodeId,
+    pub(crate) correlation_id: i32,
+    pub(crate) client: StrBytes,
+    pub(crate) request: Request,
+    pub(crate) at: Moment,
+    /// The fault that affected the request or its response.
+    pub(crate) fault: Option<FaultRef>,
+}
+
+/// The side that closed a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ClosedBy {
+    Client,
+    Broker,
+}
+
+#[derive(Debug)]
+struct Connection {
+    broker: NodeId,
+    client: Option<StrBytes>,
+    closed: Option<(ClosedBy, Moment)>,
+    pending: VecDeque<Sent>,
+}
+
+/// All connections, including closed ones.
+#[derive(Debug, Default)]
+pub(crate) struct Connections(BTreeMap<ConnectionId, Connection>);
+
+impl Connections {
+    pub(crate) fn open(&mut self, id: ConnectionId, broker: NodeId) {
+        self.0.insert(id, Connection { broker, client: None, closed: None, pending: VecDeque::new() });
+    }
+
+    /// Marks a connection as closed, and returns the requests that will get no response.
+    pub(crate) fn close(&mut self, id: ConnectionId, by: ClosedBy, at: Moment) -> VecDeque<Sent> {
+        let Some(connection) = self.0.get_mut(&id) else { return VecDeque::new() };
+        connection.closed.get_or_insert((by, at));
+        std::mem::take(&mut connection.pending)
+    }
+
+    pub(crate) fn broker(&self, id: ConnectionId) -> Option<NodeId> {
+        self.0.get(&id).map(|connection| connection.broker)
+    }
+
+    /// Returns the side that closed a connection, or `None` if it is open.
+    pub(crate) fn closed_by(&self, id: ConnectionId) -> Option<ClosedBy> {
+        Some(self.0.get(&id)?.closed?.0)
+    }
+
+    /// Returns `true` if no connection with this `client.id` is open, and the client closed the
+    /// last one. A client that was disconnected by a broker may be about to reconnect.
+    pub(crate) fn has_exited(&self, client: &StrBytes) -> bool {
+        let own = self.0.values().filter(|connection| connection.client.as_ref() == Some(client));
+        let closes: Option<Vec<_>> = own.map(|connection| connection.closed).collect();
+        let last = closes.and_then(|closes| closes.into_iter().max_by_key(|(_, at)| *at));
+        matches!(last, Some((ClosedBy::Client, _)))
+    }
+
+    pub(crate) fn push(&mut self, sent: Sent) {
+        if let Some(connection) = self.0.get_mut(&sent.connection) {
+            connection.client = Some(sent.client.clone());
+            connection.pending.push_back(sent);
+        }
+    }
+
+    /// Removes and returns the request that a response belongs to.
+    pub(crate) fn complete(&mut self, id: ConnectionId, correlation_id: i32) -> Option<Sent> {
+        let pending = &mut self.0.get_mut(&id)?.pending;
+        pending.remove(pending.iter().position(|sent| sent.correlation_id == correlation_id)?)
+    }
+
+    /// Attributes a request fault to its request. `text` is that of the `FaultFired` event, such as
+    /// `Produce over connection 7: close after`. Recordings hash it, so its format is fixed.
+    pub(crate) fn attribute(&mut self, text: &str, fault: FaultRef) -> Option<&Sent> {
+        let (api, rest) = text.split_once(" over connection ")?;
+        let id = ConnectionId(rest.split_once(':')?.0.parse().ok()?);
+        let sent = self.0.get_mut(&id)?.pending.iter_mut().find(|sent| api_of(&sent.request).name == api)?;
+        sent.fault = Some(fault);
+        Some(sent)
+    }
+}

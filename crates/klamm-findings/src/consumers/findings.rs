@@ -1,0 +1,381 @@
+//! Findings about the progress of consumers.
+
+use std::collections::BTreeMap;
+
+use klamm_wire::{ErrorCode, StrBytes};
+
+use super::commits::{Commit, is_rebalance_error};
+use super::progress::{GapCause, Progress, RedeliveryCause};
+use super::{Consumers, Owner};
+use crate::connections::KLAMM_CLIENT;
+use crate::faults::FaultRef;
+use crate::finding::{Finding, FindingKind, Severity};
+use crate::logs::{Entry, EntryId, LogId};
+use crate::observer::{Model, Moment};
+use crate::text::{count, offsets};
+
+/// The number of times that a record must be fetched again for its consumer to count as stuck.
+const STUCK_REPETITIONS: usize = 4;
+
+/// The progress of one owner in one partition, with its context.
+struct Subject<'a> {
+    consumers: &'a Consumers,
+    model: &'a Model,
+    owner: &'a Owner,
+    log: LogId,
+    progress: &'a Progress,
+}
+
+/// Occurrences that are reported as one finding.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Explanation<'a> {
+    client: &'a StrBytes,
+    severity: Severity,
+    cause: String,
+    fault: Option<FaultRef>,
+    fix: &'static str,
+}
+
+impl Consumers {
+    pub(crate) fn findings(&self, model: &Model) -> Vec<Finding> {
+        let mut findings = self.members.findings(model);
+        for ((owner, log), progress) in &self.progress {
+            let subject = Subject { consumers: self, model, owner, log: *log, progress };
+            if let Some(group) = owner.group() {
+                findings.extend(subject.rejected_commits(group));
+                findings.extend(subject.redelivered(group));
+                findings.extend(subject.skipped(group));
+                findings.extend(subject.lag_left(group));
+            }
+            findings.extend(subject.stuck());
+            findings.extend(subject.aborted_reads());
+        }
+        findings
+    }
+}
+
+/// Returns `severity` if the evidence is conclusive, and otherwise a note.
+const fn severity_if(is_conclusive: bool, severity: Severity) -> Severity {
+    if is_conclusive { severity } else { Severity::Note }
+}
+
+/// Describes a commit that was not accepted.
+fn failed_commit(commit: &Commit) -> String {
+    let outcome =
+        commit.error.map_or_else(|| "got no response".to_owned(), |it| format!("failed with {}", it.name()));
+    format!("the commit of offset {} by {} {outcome}", commit.offset, commit.client)
+}
+
+impl<'a> Subject<'a> {
+    fn committed(&self) -> Option<i64> {
+        self.progress.committed.as_ref().map(|commit| commit.offset)
+    }
+
+    /// Formats records as `2 records of orders-0 at offsets 1 and 2`.
+    fn describe(&self, records: &[&Entry]) -> String {
+        format!(
+            "{} of {} at {}",
+            count(records.len(), "record"),
+            self.model.logs[self.log].partition,
+            offsets(records)
+        )
+    }
+
+    fn finding(
+        &self,
+        kind: FindingKind,
+        at: Moment,
+        message: &str,
+        explanation: &Explanation<'_>,
+    ) -> Finding {
+        let Explanation { client, severity, cause, fault, fix } = explanation;
+        Finding::new(kind, *severity, at, message, fix)
+            .with_client(client)
+            .with_group(self.owner.group().map(|group| &**group))
+            .with_partition(&self.model.logs[self.log].partition)
+            .with_cause(cause, self.model.faults.get(*fault))
+    }
+
+    /// Returns one finding for the records of each distinct explanation.
+    fn merge(
+        &self,
+        kind: FindingKind,
+        records: Vec<(Explanation<'a>, Moment, Vec<EntryId>)>,
+        message: impl Fn(&str, String) -> String,
+    ) -> Vec<Finding> {
+        let mut merged = BTreeMap::new();
+        for (explanation, at, entries) in records.into_iter().filter(|(_, _, entries)| !entries.is_empty()) {
+            merged.entry(explanation).or_insert((at, Vec::new())).1.extend(entries);
+        }
+        let finding = |(explanation, (at, entries)): (Explanation<'_>, (Moment, Vec<EntryId>))| {
+            let records = self.model.logs.sorted(entries);
+            let message = message(explanation.client, self.describe(&records));
+            self.finding(kind, at, &message, &explanation).with_records(&records)
+        };
+        merged.into_iter().map(finding).collect()
+    }
+
+    fn rejected_commits(&self, group: &StrBytes) -> Vec<Finding> {
+        let mut merged: BTreeMap<(&StrBytes, ErrorCode, bool), Vec<&Commit>> = BTreeMap::new();
+        for commit in &self.progress.rejected {
+            let Some(error) = commit.error else { continue };
+            let is_covered = self.committed().unwrap_or(0) >= commit.offset;
+            // Clients find the coordinator by trial and error.
+            if !(is_covered && error.is_retriable() && commit.fault.is_none()) {
+                merged.entry((&commit.client, error, is_covered)).or_default().push(commit);
+            }
+        }
+        let finding = |((client, error, is_covered), same): ((&StrBytes, ErrorCode, bool), Vec<&Commit>)| {
+            let Commit { offset, at, fault, by_member, .. } = same[0];
+            let (reason, fix) = if is_rebalance_error(error) && *by_member {
+                (
+                    "the group was rebalancing",
+                    "commit when partitions are revoked, and continue to poll after a failed commit",
+                )
+            } else {
+                (
+                    "the coordinator rejected it",
+                    "check the result of every commit, and retry it or continue to poll",
+                )
+            };
+            let effect = if is_covered { "another commit covers it" } else { "no later commit covers it" };
+            let severity = severity_if(!is_covered && (*by_member || fault.is_some()), Severity::Warning);
+            let explanation = Explanation {
+                client,
+                severity,
+                cause: format!("{reason}, and {effect}"),
+                fault: *fault,
+                fix,
+            };
+            let partition = &self.model.logs[self.log].partition;
+            let message = format!(
+                "{client} failed to commit offset {offset} of {partition} for group {group}: {}",
+                error.name()
+            );
+            let finding = self.finding(FindingKind::CommitRejected, *at, &message, &explanation);
+            Finding { offsets: vec![*offset], ..finding.with_count(same.len()) }
+        };
+        merged.into_iter().map(finding).collect()
+    }
+
+    fn redelivered(&self, group: &StrBytes) -> Vec<Finding> {
+        let is_transactional = self.consumers.transactional.contains(group);
+        let mut records = Vec::new();
+        for redelivery in &self.progress.redeliveries {
+            // `end` excludes the records that the previous consumer may only have prefetched.
+            let (is_conclusive, cause, fault, end) = match &redelivery.cause {
+                RedeliveryCause::CommitFailed(commit) => {
+                    (true, failed_commit(commit), commit.fault, commit.offset)
+                }
+                RedeliveryCause::CommitLost(commit) if is_transactional => (
+                    false,
+                    format!("the transaction with offset {} was not committed", commit.offset),
+                    None,
+                    commit.offset,
+                ),
+                RedeliveryCause::CommitLost(commit) => {
+                    let cause =
+                        format!("the committed offset {} was deleted, expired or lost", commit.offset);
+                    (false, cause, None, commit.offset)
+                }
+                RedeliveryCause::Rewound(Commit { client, offset, .. }) => {
+                    let cause = format!("{client} moved the committed offset back to {offset}");
+                    (&**client == KLAMM_CLIENT, cause, None, i64::MAX)
+                }
+                RedeliveryCause::Evicted(client, fault) => {
+                    (true, format!("{client} was evicted between its fetch and its commit"), *fault, i64::MAX)
+                }
+                RedeliveryCause::Uncommitted(fault) => {
+                    let cause = "the previous fetch was not committed; it may have been only a prefetch";
+                    (false, cause.to_owned(), *fault, i64::MAX)
+                }
+            };
+            let explanation = Explanation {
+                client: &redelivery.client,
+                // The results of a transactional consumer are discarded together with its offsets.
+                severity: severity_if(is_conclusive && !is_transactional, Severity::Warning),
+                cause,
+                fault,
+                fix: "make processing idempotent, or commit offsets in the transaction that writes the results",
+            };
+            let logs = &self.model.logs;
+            let entries =
+                redelivery.entries.iter().copied().filter(|id| logs[*id].offset < end && !logs[*id].aborted);
+            records.push((explanation, redelivery.at, entries.collect()));
+        }
+        let message = |client: &str, records| format!("{client} in group {group} fetched {records} again");
+        self.merge(FindingKind::RecordsRedelivered, records, message)
+    }
+
+    /// Returns the time at which the group first fetched from any partition of the topic.
+    fn subscribed(&self) -> Option<Moment> {
+        let topic = |log: LogId| &self.model.logs[log].partition.topic;
+        let own = self
+            .consumers
+            .progress
+            .iter()
+            .filter(|((owner, log), _)| owner == self.owner && topic(*log) == topic(self.log));
+        own.filter_map(|(_, progress)| progress.started).min()
+    }
+
+    fn skipped(&self, group: &StrBytes) -> Vec<Finding> {
+        let mut records = Vec::new();
+        for gap in &self.progress.gaps {
+            // The group of a fetch can be unknown, for example after a seek on assignment.
+            let unattributed = self.consumers.progress.get(&(Owner::Client(gap.client.clone()), self.log));
+            let was_fetched = |id: &EntryId| {
+                [Some(self.progress), unattributed].iter().flatten().any(|it| it.delivered.contains(id))
+            };
+            let mut entries: Vec<_> = self
+                .model
+                .logs
+                .surviving(self.log, gap.offsets.clone())
+                .filter(|id| !was_fetched(id))
+                .collect();
+            if entries.is_empty() {
+                continue;
+            }
+            let explain = |severity, cause: &str, fault, fix| Explanation {
+                client: &gap.client,
+                severity,
+                cause: cause.to_owned(),
+                fault,
+                fix,
+            };
+            let end = gap.offsets.end;
+            let explanation = match gap.cause {
+                GapCause::NoCommit => {
+                    let cause = format!(
+                        "the group had no committed offset, and the consumer started at offset {end}"
+                    );
+                    let fix = "set auto.offset.reset=earliest";
+                    // A new group is not expected to read the records from before its time.
+                    let subscribed = self.subscribed();
+                    let older = entries
+                        .extract_if(.., |id| Some(self.model.logs[*id].appended) < subscribed)
+                        .collect();
+                    records.push((explain(Severity::Note, &cause, None, fix), gap.at, older));
+                    explain(Severity::Error, &cause, None, fix)
+                }
+                GapCause::Commit { by_consumer } => explain(
+                    severity_if(by_consumer, Severity::Error),
+                    &format!("offset {end} was committed before the records were fetched"),
+                    None,
+                    "commit the offset of the last processed record plus one",
+                ),
+                GapCause::Deleted => explain(
+                    // Without a position in the log, the group started after the deletion.
+                    severity_if(
+                        self.progress.committed.is_some() || !self.progress.delivered.is_empty(),
+                        Severity::Error,
+                    ),
+                    &format!(
+                        "the position was deleted from the log, and the consumer reset it to offset {end}"
+                    ),
+                    None,
+                    "keep the retention time above the consumer's lag, and set auto.offset.reset=earliest",
+                ),
+                GapCause::Truncated(fault) => explain(
+                    Severity::Error,
+                    "the log was truncated below the consumer's position, and new records reused the offsets",
+                    fault,
+                    "set unclean.leader.election.enable=false, and use a client that detects truncation (KIP-320)",
+                ),
+                GapCause::Seek => explain(
+                    Severity::Note,
+                    &format!("the consumer moved its position to offset {end}"),
+                    None,
+                    "check the offset that is passed to seek",
+                ),
+            };
+            records.push((explanation, gap.at, entries));
+        }
+        let message = |client: &str, records| format!("{client} in group {group} skipped {records}");
+        self.merge(FindingKind::RecordsSkipped, records, message)
+    }
+
+    fn lag_left(&self, group: &StrBytes) -> Option<Finding> {
+        let (client, stopped) = self.progress.last_fetch.as_ref()?;
+        let members = self.consumers.members.group(group);
+        let has_stopped = members.map_or_else(
+            || self.consumers.readers.have_stopped(self.model, self.owner, self.log),
+            |members| members.has_stopped(self.model),
+        );
+        let failed = self.progress.unconfirmed.as_ref().filter(|commit| commit.error.is_some());
+        let logs = &self.model.logs;
+        let start = self
+            .committed()
+            .or_else(|| Some(logs[*self.progress.delivered.first().filter(|_| failed.is_some())?].offset))?;
+        let records = logs.sorted(
+            logs.surviving(self.log, start..i64::MAX)
+                .filter(|id| logs[*id].appended < *stopped || self.progress.delivered.contains(id)),
+        );
+        if !has_stopped || records.is_empty() {
+            return None;
+        }
+        let keep_polling = "continue to poll after an error, or restart the consumer";
+        let (severity, cause, fault, fix) = match (failed, self.progress.eviction(members)) {
+            (Some(commit), _) => (Severity::Warning, failed_commit(commit), commit.fault, keep_polling),
+            (None, Some(eviction)) => (
+                Severity::Warning,
+                format!("{client} was evicted and has not rejoined"),
+                eviction.fault,
+                keep_polling,
+            ),
+            (None, None) => (
+                Severity::Note,
+                format!("its last commit was offset {start}"),
+                None,
+                "before closing, commit the offset of the last processed record plus one",
+            ),
+        };
+        let message = format!("group {group} stopped without committing {}", self.describe(&records));
+        let explanation = Explanation { client, severity, cause, fault, fix };
+        Some(self.finding(FindingKind::LagLeft, *stopped, &message, &explanation).with_records(&records))
+    }
+
+    fn stuck(&self) -> Option<Finding> {
+        let logs = &self.model.logs;
+        let (id, repetition) = self.progress.repetitions.iter().rfind(|(id, repetition)| {
+            repetition.count >= STUCK_REPETITIONS && self.committed() <= Some(logs[**id].offset)
+        })?;
+        let (client, record) = (&repetition.client, &logs[*id]);
+        let explanation = Explanation {
+            client,
+            // Without a group, no commit can show that the consumer moved on.
+            severity: severity_if(self.owner.group().is_some(), Severity::Warning),
+            cause: "the consumer keeps returning to this record, and no commit moves past it".to_owned(),
+            fault: None,
+            fix: "limit the retries of a record, and then skip it or send it to a dead-letter topic",
+        };
+        let times = repetition.count + 1;
+        let message = format!(
+            "{client} fetched offset {} of {} {times} times",
+            record.offset, logs[self.log].partition
+        );
+        let finding = self.finding(FindingKind::ConsumerStuck, repetition.since, &message, &explanation);
+        Some(finding.with_records(&[record]).with_count(times))
+    }
+
+    fn aborted_reads(&self) -> Vec<Finding> {
+        let Some((client, _)) = &self.progress.last_fetch else { return Vec::new() };
+        let aborted = self.progress.read_uncommitted.iter().filter(|(id, _)| self.model.logs[**id].aborted);
+        let records = aborted.map(|(id, at)| {
+            let explanation = Explanation {
+                client,
+                // A commit past the record shows that it was processed, and not only inspected.
+                severity: severity_if(
+                    self.committed() > Some(self.model.logs[*id].offset),
+                    Severity::Warning,
+                ),
+                cause: "the consumer uses isolation.level=read_uncommitted".to_owned(),
+                fault: None,
+                fix: "set isolation.level=read_committed",
+            };
+            (explanation, *at, vec![*id])
+        });
+        let message =
+            |client: &str, records| format!("{client} fetched {records} from an aborted transaction");
+        self.merge(FindingKind::AbortedRecordsRead, records.collect(), message)
+    }
+}

@@ -1,0 +1,200 @@
+//! Tracks the members of groups, and reports their evictions.
+
+use std::collections::BTreeMap;
+
+use klamm_common::{ConnectionId, GroupEvent};
+use klamm_wire::messages::ResponseKind;
+use klamm_wire::{Request, StrBytes};
+
+use crate::connections::{ClosedBy, Sent};
+use crate::faults::FaultRef;
+use crate::finding::{Finding, FindingKind, Severity};
+use crate::observer::{Model, Moment};
+
+#[derive(Debug)]
+struct Member {
+    client: StrBytes,
+    /// The latest connection to the coordinator.
+    connection: ConnectionId,
+    /// Whether the member leaves its group when it is closed. Static members and Kafka Streams
+    /// clients let their sessions expire instead.
+    leaves: bool,
+    /// Whether the member announced that it exceeded `max.poll.interval.ms`.
+    poll_timed_out: bool,
+}
+
+/// The reason for an eviction.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Timeout {
+    Session,
+    Rebalance,
+    Poll,
+    /// The session expired after the client had disconnected.
+    Disconnected,
+}
+
+/// The removal of a member because of a timeout.
+#[derive(Debug)]
+pub(super) struct Eviction {
+    pub(super) client: StrBytes,
+    pub(super) at: Moment,
+    pub(super) fault: Option<FaultRef>,
+    /// Whether the eviction is part of the member's normal shutdown.
+    pub(super) is_expected: bool,
+    timeout: Timeout,
+}
+
+/// The membership of one group.
+#[derive(Debug, Default)]
+pub(super) struct Group {
+    members: BTreeMap<StrBytes, Member>,
+    pub(super) evictions: Vec<Eviction>,
+    /// The fault that started the latest rebalance.
+    pub(super) rebalance_fault: Option<FaultRef>,
+}
+
+impl Group {
+    /// Returns `true` if every member has left or disconnected.
+    pub(super) fn has_stopped(&self, model: &Model) -> bool {
+        self.members
+            .values()
+            .all(|member| model.connections.closed_by(member.connection) == Some(ClosedBy::Client))
+    }
+}
+
+/// The membership of all groups that have had members.
+#[derive(Debug, Default)]
+pub(super) struct Members(BTreeMap<StrBytes, Group>);
+
+impl Members {
+    pub(super) fn group(&self, id: &StrBytes) -> Option<&Group> {
+        self.0.get(id)
+    }
+
+    fn find(&mut self, group: &StrBytes, member: &StrBytes) -> Option<&mut Member> {
+        self.0.get_mut(group)?.members.get_mut(member)
+    }
+
+    pub(super) fn on_request(&mut self, sent: &Sent) {
+        let (group, member) = match &sent.request {
+            Request::Heartbeat(request) => (&request.group_id, &request.member_id),
+            Request::JoinGroup(request) => (&request.group_id, &request.member_id),
+            Request::ConsumerGroupHeartbeat(request) => (&request.group_id, &request.member_id),
+            Request::StreamsGroupHeartbeat(request) => (&request.group_id, &request.member_id),
+            Request::LeaveGroup(request) => {
+                for leaving in &request.members {
+                    // The reason that the Java client sends (`AbstractCoordinator`).
+                    let timed_out =
+                        leaving.reason.as_ref().is_some_and(|it| it.contains("poll timeout has expired"));
+                    if let Some(member) = self.find(&request.group_id, &leaving.member_id) {
+                        member.poll_timed_out = timed_out;
+                    }
+                }
+                return;
+            }
+            _ => return,
+        };
+        if let Some(member) = self.find(group, member) {
+            member.connection = sent.connection;
+        }
+    }
+
+    pub(super) fn on_response(&mut self, sent: &Sent, response: &ResponseKind) {
+        let (group, member, leaves) = match (&sent.request, response) {
+            (Request::JoinGroup(request), ResponseKind::JoinGroup(response)) if response.error_code == 0 => {
+                let is_streams = request.protocols.iter().any(|protocol| &*protocol.name == "stream");
+                (&request.group_id, &response.member_id, request.group_instance_id.is_none() && !is_streams)
+            }
+            (Request::ConsumerGroupHeartbeat(request), ResponseKind::ConsumerGroupHeartbeat(response))
+                if request.member_epoch == 0 && response.error_code == 0 =>
+            {
+                let member = response.member_id.as_ref().unwrap_or(&request.member_id);
+                (&request.group_id, member, request.instance_id.is_none())
+            }
+            (Request::StreamsGroupHeartbeat(request), ResponseKind::StreamsGroupHeartbeat(response))
+                if request.member_epoch == 0 && response.error_code == 0 =>
+            {
+                (&request.group_id, &request.member_id, false)
+            }
+            _ => return,
+        };
+        let joined = Member {
+            client: sent.client.clone(),
+            connection: sent.connection,
+            leaves,
+            poll_timed_out: false,
+        };
+        self.0.entry(group.0.clone()).or_default().members.insert(member.clone(), joined);
+    }
+
+    pub(super) fn on_event(&mut self, model: &Model, event: &GroupEvent, fault: Option<FaultRef>) {
+        match event {
+            GroupEvent::GroupState { group, to: "PreparingRebalance", .. }
+            | GroupEvent::GroupEpochBumped { group, .. } => {
+                if let Some(group) = self.0.get_mut(group) {
+                    group.rebalance_fault = fault;
+                }
+            }
+            GroupEvent::MemberReplaced { group, from, .. } => {
+                self.0.get_mut(group).and_then(|group| group.members.remove(from));
+            }
+            GroupEvent::MemberRemoved { group, member, cause } => {
+                let Some(group) = self.0.get_mut(group) else { return };
+                let Some(member) = group.members.remove(member) else { return };
+                let timeout = match *cause {
+                    _ if member.poll_timed_out => Timeout::Poll,
+                    "session expired" | "session ended by a fault" => Timeout::Session,
+                    "did not join in time" | "did not sync in time" | "did not revoke partitions in time" => {
+                        Timeout::Rebalance
+                    }
+                    _ => return,
+                };
+                let is_gone = model.connections.closed_by(member.connection) == Some(ClosedBy::Client);
+                group.evictions.push(Eviction {
+                    client: member.client,
+                    at: model.now,
+                    fault,
+                    is_expected: is_gone && !member.leaves,
+                    timeout: if is_gone { Timeout::Disconnected } else { timeout },
+                });
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn findings(&self, model: &Model) -> Vec<Finding> {
+        let mut merged: BTreeMap<_, Vec<&Eviction>> = BTreeMap::new();
+        for (id, group) in &self.0 {
+            for eviction in group.evictions.iter().filter(|eviction| !eviction.is_expected) {
+                merged.entry((id, &eviction.client, eviction.timeout)).or_default().push(eviction);
+            }
+        }
+        let finding =
+            |((group, client, timeout), same): ((&StrBytes, &StrBytes, Timeout), Vec<&Eviction>)| {
+                let poll_sooner = "process fewer records per poll, or increase max.poll.interval.ms";
+                let (severity, cause, fix) = match timeout {
+                    Timeout::Session => (
+                        Severity::Warning,
+                        "its session expired while it was still running",
+                        "handle lost partitions, and keep pauses and clock advances below session.timeout.ms",
+                    ),
+                    Timeout::Rebalance => {
+                        (Severity::Warning, "it did not complete a rebalance in time", poll_sooner)
+                    }
+                    Timeout::Poll => (Severity::Warning, "it exceeded max.poll.interval.ms", poll_sooner),
+                    Timeout::Disconnected => (
+                        Severity::Note,
+                        "it disconnected without leaving the group",
+                        "close the consumer on shutdown, so that its partitions are reassigned immediately",
+                    ),
+                };
+                let message = format!("{client} was evicted from group {group}");
+                Finding::new(FindingKind::MemberEvicted, severity, same[0].at, &message, fix)
+                    .with_client(client)
+                    .with_group(Some(group))
+                    .with_count(same.len())
+                    .with_cause(cause, model.faults.get(same[0].fault))
+            };
+        merged.into_iter().map(finding).collect()
+    }
+}

@@ -1,0 +1,252 @@
+//! The progress of one group or standalone consumer in one partition.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use klamm_wire::StrBytes;
+
+use super::commits::Commit;
+use super::members::{Eviction, Group};
+use crate::connections::Sent;
+use crate::faults::FaultRef;
+use crate::logs::EntryId;
+use crate::observer::{Model, Moment};
+
+/// The way in which a consumer arrived at a fetch offset.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Move {
+    /// It continues after the records of its previous fetch.
+    Continue,
+    /// It fetches some of the records of its previous fetch again.
+    Retry,
+    /// It starts on the partition, at the committed offset if there is one.
+    Resume {
+        has_commit: bool,
+    },
+    /// It applied `auto.offset.reset`, because its position was below the log start offset.
+    Reset,
+    Seek,
+}
+
+/// The records of one partition in a Fetch response.
+pub(super) struct Delivery<'a> {
+    pub(super) client: &'a StrBytes,
+    pub(super) entries: Vec<EntryId>,
+    /// The offset after the last batch.
+    pub(super) next: i64,
+    /// Whether the isolation level is `read_uncommitted`.
+    pub(super) is_uncommitted: bool,
+}
+
+/// A forward jump of the position. It skips the records in it unless they are fetched later.
+#[derive(Debug)]
+pub(super) struct Gap {
+    pub(super) client: StrBytes,
+    pub(super) at: Moment,
+    pub(super) offsets: Range<i64>,
+    pub(super) cause: GapCause,
+}
+
+#[derive(Debug)]
+pub(super) enum GapCause {
+    /// The group had no committed offset.
+    NoCommit,
+    /// The committed offset is past the records. `by_consumer` is set if a member that had been
+    /// reading the partition committed it.
+    Commit {
+        by_consumer: bool,
+    },
+    Deleted,
+    /// The log was truncated below the position, and new records reused the offsets.
+    Truncated(Option<FaultRef>),
+    Seek,
+}
+
+/// A restart at an offset that the group had already fetched.
+#[derive(Debug)]
+pub(super) struct Redelivery {
+    pub(super) client: StrBytes,
+    pub(super) at: Moment,
+    pub(super) cause: RedeliveryCause,
+    /// The records that were returned again.
+    pub(super) entries: Vec<EntryId>,
+}
+
+#[derive(Debug)]
+pub(super) enum RedeliveryCause {
+    CommitFailed(Commit),
+    /// This commit lowered the committed offset.
+    Rewound(Commit),
+    /// This commit was accepted, but the coordinator no longer has it.
+    CommitLost(Commit),
+    /// The previous consumer was evicted.
+    Evicted(StrBytes, Option<FaultRef>),
+    /// The previous consumer gave up the partition without committing all that it had fetched.
+    Uncommitted(Option<FaultRef>),
+}
+
+/// A record at which several fetches restarted.
+#[derive(Debug)]
+pub(super) struct Repetition {
+    pub(super) client: StrBytes,
+    pub(super) since: Moment,
+    pub(super) count: usize,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Progress {
+    /// The time of the first fetch.
+    pub(super) started: Option<Moment>,
+    /// The client and time of the latest fetch.
+    pub(super) last_fetch: Option<(StrBytes, Moment)>,
+    /// The time at which a consumer last started on the partition.
+    pub(super) resumed: Moment,
+    /// The highest offset that a consumer has reached.
+    frontier: Option<i64>,
+    /// Set if a truncation lowered `frontier`, with the fault that caused it.
+    truncation: Option<Option<FaultRef>>,
+    pub(super) delivered: BTreeSet<EntryId>,
+    /// The records that were returned with `read_uncommitted`, with the time of the first delivery.
+    pub(super) read_uncommitted: BTreeMap<EntryId, Moment>,
+    /// The latest accepted commit.
+    pub(super) committed: Option<Commit>,
+    /// Whether `committed` is lower than the commit before it.
+    is_rewound: bool,
+    /// The latest commit, unless it was accepted.
+    pub(super) unconfirmed: Option<Commit>,
+    pub(super) rejected: Vec<Commit>,
+    pub(super) gaps: Vec<Gap>,
+    pub(super) redeliveries: Vec<Redelivery>,
+    /// Whether the current consumer's records count towards the last of `redeliveries`.
+    is_redelivering: bool,
+    /// Whether the next delivery counts towards `repetitions`.
+    may_repeat: bool,
+    pub(super) repetitions: BTreeMap<EntryId, Repetition>,
+}
+
+impl Progress {
+    pub(super) fn on_commit_sent(&mut self, commit: Commit) {
+        // An admin client's commit does not show that records were processed.
+        if commit.by_member || self.last_fetch.as_ref().is_some_and(|(client, _)| *client == commit.client) {
+            self.unconfirmed = Some(commit);
+        }
+    }
+
+    pub(super) fn on_commit_accepted(&mut self, commit: Commit) {
+        self.unconfirmed.take_if(|unconfirmed| unconfirmed.at <= commit.at);
+        self.is_rewound = self.committed.as_ref().is_some_and(|previous| commit.offset < previous.offset);
+        self.committed = Some(commit);
+    }
+
+    /// Observes a commit that was rejected, or that got no response if it has no error.
+    pub(super) fn on_commit_failed(&mut self, commit: Commit) {
+        if let Some(unconfirmed) = self.unconfirmed.as_mut().filter(|unconfirmed| unconfirmed.at == commit.at)
+        {
+            *unconfirmed = commit.clone();
+        }
+        if commit.error.is_some() {
+            self.rejected.push(commit);
+        }
+    }
+
+    pub(super) fn truncate(&mut self, offset: i64, fault: Option<FaultRef>) {
+        if self.frontier.is_some_and(|frontier| frontier > offset) {
+            (self.frontier, self.truncation) = (Some(offset), Some(fault));
+        }
+    }
+
+    /// Observes a fetch at `offset`. `is_in_log` is `false` if that is past the log end offset.
+    pub(super) fn on_fetch(
+        &mut self,
+        sent: &Sent,
+        (offset, is_in_log): (i64, bool),
+        kind: Move,
+        group: Option<&Group>,
+    ) {
+        match kind {
+            Move::Resume { has_commit } => {
+                let cause = self.redelivery_cause(offset, group);
+                // Consumers that never commit, such as a test's own, start from the beginning.
+                self.may_repeat = has_commit || !matches!(cause, RedeliveryCause::Uncommitted(_));
+                self.is_redelivering = self.frontier.is_some_and(|frontier| offset < frontier);
+                if self.is_redelivering {
+                    let (client, entries) = (sent.client.clone(), Vec::new());
+                    self.redeliveries.push(Redelivery { client, at: sent.at, cause, entries });
+                }
+                self.resumed = sent.at;
+            }
+            Move::Seek => (self.may_repeat, self.is_redelivering) = (true, false),
+            Move::Retry => self.may_repeat = true,
+            Move::Continue | Move::Reset => {}
+        }
+        if is_in_log {
+            let from = self.frontier.unwrap_or(0);
+            if from < offset {
+                let cause = self.gap_cause(kind);
+                self.gaps.push(Gap {
+                    client: sent.client.clone(),
+                    at: sent.at,
+                    offsets: from..offset,
+                    cause,
+                });
+            }
+            (self.frontier, self.truncation) = (Some(from.max(offset)), None);
+        }
+        self.started.get_or_insert(sent.at);
+        self.last_fetch = Some((sent.client.clone(), sent.at));
+    }
+
+    fn gap_cause(&self, kind: Move) -> GapCause {
+        match (self.truncation, kind) {
+            (Some(fault), _) => GapCause::Truncated(fault),
+            (None, Move::Resume { has_commit: false }) => GapCause::NoCommit,
+            (None, Move::Resume { has_commit: true }) => {
+                let by_member = self.committed.as_ref().is_some_and(|commit| commit.by_member);
+                GapCause::Commit { by_consumer: by_member && self.frontier.is_some() }
+            }
+            (None, Move::Reset) => GapCause::Deleted,
+            (None, Move::Seek | Move::Continue | Move::Retry) => GapCause::Seek,
+        }
+    }
+
+    fn redelivery_cause(&self, offset: i64, group: Option<&Group>) -> RedeliveryCause {
+        match (&self.unconfirmed, &self.committed) {
+            (Some(commit), _) if commit.offset > offset => RedeliveryCause::CommitFailed(commit.clone()),
+            (_, Some(commit)) if commit.offset > offset => RedeliveryCause::CommitLost(commit.clone()),
+            (_, Some(commit)) if self.is_rewound && commit.at > self.resumed => {
+                RedeliveryCause::Rewound(commit.clone())
+            }
+            _ => match self.eviction(group) {
+                Some(eviction) => RedeliveryCause::Evicted(eviction.client.clone(), eviction.fault),
+                None => RedeliveryCause::Uncommitted(group.and_then(|group| group.rebalance_fault)),
+            },
+        }
+    }
+
+    /// Returns the unexpected eviction of the partition's latest consumer, if there was one.
+    pub(super) fn eviction<'a>(&self, group: Option<&'a Group>) -> Option<&'a Eviction> {
+        let (client, _) = self.last_fetch.as_ref()?;
+        let mut recent = group?.evictions.iter().rev().take_while(|eviction| eviction.at > self.resumed);
+        recent.find(|eviction| eviction.client == *client && !eviction.is_expected)
+    }
+
+    pub(super) fn on_delivery(&mut self, model: &Model, delivery: Delivery<'_>) {
+        let Some(first) = delivery.entries.first() else { return };
+        self.frontier = self.frontier.max(Some(delivery.next));
+        if std::mem::take(&mut self.may_repeat) && self.delivered.contains(first) {
+            let repetition = Repetition { client: delivery.client.clone(), since: model.now, count: 0 };
+            self.repetitions.entry(*first).or_insert(repetition).count += 1;
+        }
+        let mut redelivery = self.redeliveries.last_mut().filter(|_| self.is_redelivering);
+        for id in delivery.entries {
+            if !self.delivered.insert(id)
+                && let Some(redelivery) = &mut redelivery
+            {
+                redelivery.entries.push(id);
+            }
+            if delivery.is_uncommitted && model.logs[id].producer_id >= 0 {
+                self.read_uncommitted.entry(id).or_insert(model.now);
+            }
+        }
+    }
+}

@@ -1,0 +1,204 @@
+//! Attributes Fetch requests to groups.
+//!
+//! A Fetch request does not name a group, and consumers can share a `client.id`. But a group's
+//! consumer looks up the committed offset before it starts on a partition. A fetch therefore
+//! belongs to a group if the same client id looked up the partition for that group, and the fetch
+//! starts at the committed offset, or at any offset if there is none.
+
+use std::collections::BTreeMap;
+
+use klamm_common::{ConnectionId, TopicPartition};
+use klamm_wire::messages::{FetchRequest, OffsetFetchRequest, OffsetFetchResponse};
+use klamm_wire::{BatchIter, ErrorCode, FetchResponse, Request, StrBytes, Uuid};
+use klamm_world::World;
+
+use super::progress::{Delivery, Move};
+use super::{Consumers, Owner};
+use crate::connections::{ClosedBy, Sent};
+use crate::logs::LogId;
+use crate::observer::{Model, partition_of};
+
+/// An OffsetFetch result that no fetch has followed yet.
+#[derive(Debug)]
+struct Lookup {
+    client: StrBytes,
+    connection: ConnectionId,
+    group: StrBytes,
+    /// The committed offset, or -1.
+    committed: i64,
+}
+
+/// A consumer's position in one partition.
+#[derive(Debug)]
+struct Reader {
+    client: StrBytes,
+    owner: Owner,
+    /// The latest fetch offset. Incremental fetch requests omit it while it does not change.
+    position: i64,
+    /// The offset after the records that were returned for `position`.
+    next: i64,
+    /// Whether `position` is below the log start offset.
+    is_below_start: bool,
+}
+
+impl Reader {
+    const fn continues_at(&self, offset: i64) -> bool {
+        self.position <= offset && offset <= self.next
+    }
+}
+
+/// The readers and pending lookups of all partitions.
+#[derive(Debug, Default)]
+pub(super) struct Readers {
+    readers: BTreeMap<LogId, BTreeMap<ConnectionId, Reader>>,
+    lookups: BTreeMap<LogId, Vec<Lookup>>,
+}
+
+impl Readers {
+    pub(super) fn on_offset_fetch(
+        &mut self,
+        model: &Model,
+        world: &World,
+        sent: &Sent,
+        (request, response): (&OffsetFetchRequest, &OffsetFetchResponse),
+    ) {
+        let mut add = |group: &StrBytes, partition: TopicPartition, committed: i64| {
+            let Some(log) = model.logs.find(&partition) else { return };
+            let lookups = self.lookups.entry(log).or_default();
+            lookups.retain(|other| (&other.client, &other.group) != (&sent.client, group));
+            let (client, connection) = (sent.client.clone(), sent.connection);
+            lookups.push(Lookup { client, connection, group: group.clone(), committed });
+        };
+        // Only admin clients request the offsets of all topics.
+        if request.topics.is_some() {
+            for topic in &response.topics {
+                for data in topic.partitions.iter().filter(|data| data.error_code == 0) {
+                    let partition = partition_of(world, &topic.name, Uuid::nil(), data.partition_index);
+                    add(&request.group_id, partition, data.committed_offset);
+                }
+            }
+        }
+        for (_, group) in request.groups.iter().zip(&response.groups).filter(|(of, _)| of.topics.is_some()) {
+            for topic in &group.topics {
+                for data in topic.partitions.iter().filter(|data| data.error_code == 0) {
+                    let partition = partition_of(world, &topic.name, topic.topic_id, data.partition_index);
+                    add(&group.group_id, partition, data.committed_offset);
+                }
+            }
+        }
+    }
+
+    /// Discards the lookups that a new commit has made stale.
+    pub(super) fn forget_lookups(&mut self, group: &StrBytes, log: LogId) {
+        self.lookups.entry(log).or_default().retain(|lookup| lookup.group != *group);
+    }
+
+    /// Returns `true` if the clients have closed all connections on which `owner` read a partition.
+    pub(super) fn have_stopped(&self, model: &Model, owner: &Owner, log: LogId) -> bool {
+        let mut own =
+            self.readers.get(&log).into_iter().flatten().filter(|(_, reader)| reader.owner == *owner);
+        own.all(|(connection, _)| model.connections.closed_by(*connection) == Some(ClosedBy::Client))
+    }
+
+    /// Moves a connection's reader to `offset`. Returns its owner and the kind of the move.
+    fn move_to(&mut self, model: &Model, sent: &Sent, log: LogId, offset: i64) -> (Owner, Move) {
+        let readers = self.readers.entry(log).or_default();
+        let mut previous = readers.remove(&sent.connection);
+        let lookups = self.lookups.entry(log).or_default();
+        lookups.retain(|lookup| model.connections.closed_by(lookup.connection) != Some(ClosedBy::Client));
+        let applies = |lookup: &Lookup| {
+            let is_other_consumer =
+                |reader: &Reader| reader.continues_at(offset) && reader.owner.group() != Some(&lookup.group);
+            lookup.client == sent.client && !previous.as_ref().is_some_and(is_other_consumer)
+        };
+        let exact = lookups.iter().position(|lookup| applies(lookup) && lookup.committed == offset);
+        let found =
+            exact.or_else(|| lookups.iter().position(|lookup| applies(lookup) && lookup.committed < 0));
+        let lookup = found.map(|index| lookups.remove(index));
+        if lookup.is_none() && previous.is_none() {
+            // The consumer may have reconnected, or followed the partition to another broker.
+            let moved = readers.iter().rfind(|(connection, reader)| {
+                let is_elsewhere = model.connections.closed_by(**connection).is_some()
+                    || model.connections.broker(**connection) != Some(sent.broker);
+                reader.client == sent.client && reader.next == offset && is_elsewhere
+            });
+            previous =
+                moved.map(|(connection, _)| *connection).and_then(|connection| readers.remove(&connection));
+        }
+        let (owner, kind) = match (lookup, previous) {
+            (Some(lookup), _) => {
+                (Owner::Group(lookup.group), Move::Resume { has_commit: lookup.committed >= 0 })
+            }
+            (None, Some(reader)) if reader.next == offset => (reader.owner, Move::Continue),
+            (None, Some(reader)) if reader.continues_at(offset) => (reader.owner, Move::Retry),
+            (None, Some(reader)) if reader.is_below_start => (reader.owner, Move::Reset),
+            (None, Some(reader)) => (reader.owner, Move::Seek),
+            (None, None) => (Owner::Client(sent.client.clone()), Move::Resume { has_commit: false }),
+        };
+        let client = sent.client.clone();
+        let reader =
+            Reader { client, owner: owner.clone(), position: offset, next: offset, is_below_start: false };
+        readers.insert(sent.connection, reader);
+        (owner, kind)
+    }
+}
+
+impl Consumers {
+    pub(super) fn on_fetch_request(
+        &mut self,
+        model: &Model,
+        world: &World,
+        sent: &Sent,
+        request: &FetchRequest,
+    ) {
+        for topic in &request.topics {
+            for data in &topic.partitions {
+                let partition = partition_of(world, &topic.topic, topic.topic_id, data.partition);
+                let Some(log) = model.logs.find(&partition) else { continue };
+                let (owner, kind) = self.readers.move_to(model, sent, log, data.fetch_offset);
+                let group = owner.group().and_then(|group| self.members.group(group));
+                let is_in_log = data.fetch_offset <= model.logs[log].end;
+                self.progress.entry((owner, log)).or_default().on_fetch(
+                    sent,
+                    (data.fetch_offset, is_in_log),
+                    kind,
+                    group,
+                );
+            }
+        }
+    }
+
+    pub(super) fn on_fetch_response(
+        &mut self,
+        model: &Model,
+        world: &World,
+        sent: &Sent,
+        response: &FetchResponse,
+    ) {
+        let Request::Fetch(request) = &sent.request else { return };
+        for topic in &response.topics {
+            for data in &topic.partitions {
+                let partition = partition_of(world, &topic.topic, topic.topic_id, data.partition);
+                let Some(log) = model.logs.find(&partition) else { continue };
+                let reader = self.readers.readers.get_mut(&log).and_then(|of| of.get_mut(&sent.connection));
+                let Some(reader) = reader else { continue };
+                reader.is_below_start =
+                    data.error_code == ErrorCode::OffsetOutOfRange && reader.position < model.logs[log].end;
+                let mut entries = Vec::new();
+                for batch in BatchIter::new(data.records.concat().into()).map_while(Result::ok) {
+                    // The first batch can start before the fetch offset.
+                    let offsets = batch.header.base_offset.max(reader.position)..batch.header.next_offset();
+                    reader.next = reader.next.max(offsets.end);
+                    entries.extend(model.logs.in_epoch(log, offsets, batch.header.partition_leader_epoch));
+                }
+                let delivery = Delivery {
+                    client: &sent.client,
+                    entries,
+                    next: reader.next,
+                    is_uncommitted: request.isolation_level == 0,
+                };
+                self.progress.entry((reader.owner.clone(), log)).or_default().on_delivery(model, delivery);
+            }
+        }
+    }
+}

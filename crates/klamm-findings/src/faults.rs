@@ -1,0 +1,134 @@
+//! The faults that fired, and the trace events that they caused.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+use klamm_common::trace::phrases::seconds;
+use klamm_common::{EventId, TraceEvent, TraceKind};
+use klamm_world::fault::NodeFault;
+use klamm_world::{Fault, FaultId, World};
+
+use crate::text::printable;
+
+/// An injected fault that fired, or a crash, power loss or shutdown of a node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[cfg_attr(feature = "json", derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema))]
+#[non_exhaustive]
+pub struct FiredFault {
+    /// The id of an injected fault. A crash, power loss or shutdown has none.
+    pub id: Option<u32>,
+    /// A description of the fault.
+    pub description: String,
+    /// The number of times that it fired.
+    pub fired: u64,
+    /// The cluster time at which it first fired, in milliseconds.
+    pub at_ms: i64,
+    /// The id of the trace event of its first firing.
+    pub event: u64,
+}
+
+impl FiredFault {
+    /// Returns a short reference to the fault.
+    pub(crate) fn label(&self) -> String {
+        self.id.map_or_else(|| self.description.clone(), |id| format!("fault {}", FaultId(id)))
+    }
+}
+
+impl fmt::Display for FiredFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let id = self.id.map(|id| format!(" {}", FaultId(id))).unwrap_or_default();
+        let at = seconds(Duration::from_millis(self.at_ms.unsigned_abs()));
+        write!(f, "fault{id} at {at}: {}", self.description)?;
+        if self.fired > 1 { write!(f, " (fired {} times)", self.fired) } else { Ok(()) }
+    }
+}
+
+/// A reference to a fault in [`Faults`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct FaultRef(usize);
+
+/// All faults of a run.
+#[derive(Debug, Default)]
+pub(crate) struct Faults {
+    all: Vec<FiredFault>,
+    injected: BTreeMap<u32, FaultRef>,
+    /// The nearest fault in the causal chain of each event that has one.
+    roots: BTreeMap<EventId, FaultRef>,
+}
+
+impl Faults {
+    /// Observes an event. Returns the nearest fault in its causal chain, which includes the event.
+    pub(crate) fn on_event(&mut self, world: &World, event: &TraceEvent) -> Option<FaultRef> {
+        let root = match &event.kind {
+            // These faults are listed through their `NodeStopped` event, if they have one.
+            TraceKind::FaultArmed { fault, .. } | TraceKind::FaultFired { fault, .. }
+                if starts_or_stops(world, *fault) =>
+            {
+                return None;
+            }
+            TraceKind::FaultArmed { fault, .. } => self.injected(world, *fault),
+            TraceKind::FaultFired { fault, .. } => {
+                let fault = self.injected(world, *fault);
+                self.fire(fault, event)
+            }
+            TraceKind::NodeStopped { cause } => {
+                let node = event.node?;
+                let role = if world.settings().controllers.contains(&node) { "controller" } else { "broker" };
+                let verb = match *cause {
+                    "crash" => "crashed",
+                    "power loss" => "lost power",
+                    _ => "shut down",
+                };
+                let fault = self.add(None, &format!("{role} {node} {verb}"));
+                self.fire(fault, event)
+            }
+            _ => *self.roots.get(&event.cause?)?,
+        };
+        self.roots.insert(event.id, root);
+        Some(root)
+    }
+
+    fn injected(&mut self, world: &World, id: u32) -> FaultRef {
+        if let Some(known) = self.injected.get(&id) {
+            return *known;
+        }
+        let description = world.fault(FaultId(id)).map(|status| status.fault.describe());
+        let added = self.add(Some(id), &description.unwrap_or_default());
+        self.injected.insert(id, added);
+        added
+    }
+
+    fn add(&mut self, id: Option<u32>, description: &str) -> FaultRef {
+        self.all.push(FiredFault { id, description: printable(description), fired: 0, at_ms: 0, event: 0 });
+        FaultRef(self.all.len() - 1)
+    }
+
+    fn fire(&mut self, fault: FaultRef, event: &TraceEvent) -> FaultRef {
+        let entry = &mut self.all[fault.0];
+        if entry.fired == 0 {
+            (entry.at_ms, entry.event) = (event.at.as_millis(), event.id.0);
+        }
+        entry.fired += 1;
+        fault
+    }
+
+    /// Returns a fault if it has fired.
+    pub(crate) fn get(&self, fault: Option<FaultRef>) -> Option<FiredFault> {
+        Some(&self.all[fault?.0]).filter(|fault| fault.fired > 0).cloned()
+    }
+
+    /// Returns the faults that have fired, in order.
+    pub(crate) fn fired(&self) -> Vec<FiredFault> {
+        let mut fired: Vec<_> = self.all.iter().filter(|fault| fault.fired > 0).cloned().collect();
+        fired.sort_by_key(|fault| fault.event);
+        fired
+    }
+}
+
+/// Returns `true` if an injected fault starts, resumes or stops a node.
+fn starts_or_stops(world: &World, id: u32) -> bool {
+    use NodeFault::{Crash, PowerLoss, Restart, Resume, Start, Stop};
+    let fault = world.fault(FaultId(id)).map(|status| status.fault);
+    matches!(fault, Some(Fault::Node { fault: Start | Resume | Stop | Restart | Crash | PowerLoss, .. }))
+}

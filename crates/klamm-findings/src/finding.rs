@@ -1,0 +1,260 @@
+//! A finding, and the enums that classify it.
+
+use std::fmt;
+use std::str::FromStr;
+
+use klamm_common::TopicPartition;
+
+use crate::faults::FiredFault;
+use crate::logs::Entry;
+use crate::observer::Moment;
+use crate::text::printable;
+
+/// The maximum number of offsets that a finding lists.
+const MAX_OFFSETS: usize = 100;
+
+/// The error for a string that is not the name of a [`FindingKind`], [`Severity`] or [`Guarantee`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UnknownName(String);
+
+impl fmt::Display for UnknownName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for UnknownName {}
+
+/// Defines an enum whose variants have stable names, which are also their text and JSON forms.
+macro_rules! named_enum {
+    ($(#[$meta:meta])* $type:ident, $noun:literal { $($(#[$doc:meta])* $variant:ident $name:literal,)* }) => {
+        $(#[$meta])*
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[cfg_attr(feature = "json", derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema))]
+        pub enum $type {
+            $($(#[$doc])* #[cfg_attr(feature = "json", serde(rename = $name))] $variant,)*
+        }
+
+        impl $type {
+            /// All values.
+            pub const ALL: &'static [Self] = &[$(Self::$variant,)*];
+
+            /// Returns the stable name.
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $name,)*
+                }
+            }
+        }
+
+        impl fmt::Display for $type {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(self.name())
+            }
+        }
+
+        impl FromStr for $type {
+            type Err = UnknownName;
+
+            fn from_str(name: &str) -> Result<Self, UnknownName> {
+                Self::ALL.iter().copied().find(|value| value.name() == name).ok_or_else(|| {
+                    UnknownName(format!("unknown {} {name:?}; use one of: {}", $noun, [$($name),*].join(", ")))
+                })
+            }
+        }
+    };
+}
+
+named_enum! {
+    /// The severity of a finding, in ascending order.
+    Severity, "severity" {
+        /// Behaviour that a healthy application may have.
+        Note "note",
+        /// Behaviour that is harmless only if the application handles it.
+        Warning "warning",
+        /// Data loss.
+        Error "error",
+    }
+}
+
+named_enum! {
+    /// A delivery guarantee, from the weakest to the strongest.
+    Guarantee, "guarantee" {
+        /// No record is lost or skipped.
+        AtLeastOnce "at-least-once",
+        /// In addition, no record is duplicated, reordered, or read although it was aborted.
+        ExactlyOnce "exactly-once",
+    }
+}
+
+named_enum! {
+    /// The kind of a finding. Later releases may add kinds.
+    #[non_exhaustive]
+    FindingKind, "finding kind" {
+        /// A record that the producer considers written is not in the log.
+        RecordLost "record-lost",
+        /// A retry wrote a record again.
+        RecordDuplicated "record-duplicated",
+        /// A retry wrote a record after one that was sent later.
+        RecordsReordered "records-reordered",
+        /// A record was not written, and the producer did not send it again.
+        RecordNotRetried "record-not-retried",
+        /// A group fetched records that it had fetched before.
+        RecordsRedelivered "records-redelivered",
+        /// A group moved past records that it never fetched.
+        RecordsSkipped "records-skipped",
+        /// An offset commit was rejected.
+        CommitRejected "commit-rejected",
+        /// A member was removed from its group because of a timeout.
+        MemberEvicted "member-evicted",
+        /// A group stopped before it had committed the records that were available.
+        LagLeft "lag-left",
+        /// A consumer keeps fetching the same record.
+        ConsumerStuck "consumer-stuck",
+        /// A producer neither committed nor aborted its transaction.
+        TransactionLeftOpen "transaction-left-open",
+        /// A transactional producer was fenced and did not recover.
+        ProducerFenced "producer-fenced",
+        /// A consumer fetched records of an aborted transaction with `read_uncommitted`.
+        AbortedRecordsRead "aborted-records-read",
+        /// A producer uses `acks=0` or `acks=1`.
+        WeakAcks "weak-acks",
+        /// A producer is not idempotent.
+        NoIdempotence "no-idempotence",
+    }
+}
+
+impl FindingKind {
+    /// Returns the weakest guarantee that a finding of this kind breaks, unless it is a note.
+    const fn breaks(self) -> Option<Guarantee> {
+        match self {
+            Self::RecordLost | Self::RecordNotRetried | Self::RecordsSkipped => Some(Guarantee::AtLeastOnce),
+            Self::RecordDuplicated
+            | Self::RecordsReordered
+            | Self::RecordsRedelivered
+            | Self::AbortedRecordsRead => Some(Guarantee::ExactlyOnce),
+            _ => None,
+        }
+    }
+
+    /// Returns `true` if this kind describes a client's configuration instead of an event.
+    pub(crate) const fn is_configuration(self) -> bool {
+        matches!(self, Self::WeakAcks | Self::NoIdempotence)
+    }
+}
+
+/// Something that happened to an application's records, consumers or transactions.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[cfg_attr(feature = "json", derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema))]
+#[non_exhaustive]
+pub struct Finding {
+    /// The kind of the finding.
+    pub kind: FindingKind,
+    /// The severity. It can differ between findings of the same kind.
+    pub severity: Severity,
+    /// The weakest guarantee that is broken, if any. A note breaks none.
+    pub breaks: Option<Guarantee>,
+    /// The `client.id` of the affected client.
+    pub client: Option<String>,
+    /// The consumer group.
+    pub group: Option<String>,
+    /// The transactional id.
+    pub transactional_id: Option<String>,
+    /// The topic.
+    pub topic: Option<String>,
+    /// The partition index.
+    pub partition: Option<i32>,
+    /// The affected offsets in ascending order, limited to the first 100.
+    pub offsets: Vec<i64>,
+    /// The number of records or occurrences that the finding covers.
+    pub count: u64,
+    /// The cluster time of the first occurrence, in milliseconds.
+    pub at_ms: i64,
+    /// The id of the latest trace event at the first occurrence.
+    pub event: u64,
+    /// An excerpt of the first affected record.
+    pub record: Option<String>,
+    /// A description of what happened.
+    pub message: String,
+    /// A description of why it happened.
+    pub cause: Option<String>,
+    /// The fault that caused it, if one is known.
+    pub fault: Option<FiredFault>,
+    /// The usual fix.
+    pub fix: String,
+}
+
+impl Finding {
+    pub(crate) fn new(kind: FindingKind, severity: Severity, at: Moment, message: &str, fix: &str) -> Self {
+        Self {
+            kind,
+            severity,
+            breaks: kind.breaks().filter(|_| severity > Severity::Note),
+            client: None,
+            group: None,
+            transactional_id: None,
+            topic: None,
+            partition: None,
+            offsets: Vec::new(),
+            count: 1,
+            at_ms: at.time.as_millis(),
+            event: at.event,
+            record: None,
+            message: printable(message),
+            cause: None,
+            fault: None,
+            fix: fix.to_owned(),
+        }
+    }
+
+    pub(crate) fn with_client(self, client: &str) -> Self {
+        Self { client: Some(client.to_owned()), ..self }
+    }
+
+    pub(crate) fn with_group(self, group: Option<&str>) -> Self {
+        Self { group: group.map(str::to_owned), ..self }
+    }
+
+    pub(crate) fn with_partition(self, partition: &TopicPartition) -> Self {
+        Self { topic: Some(partition.topic.to_string()), partition: Some(partition.partition), ..self }
+    }
+
+    pub(crate) fn with_count(self, count: usize) -> Self {
+        Self { count: count as u64, ..self }
+    }
+
+    /// Sets the offsets, the count and the excerpt from records that are sorted by offset.
+    pub(crate) fn with_records(self, records: &[&Entry]) -> Self {
+        Self {
+            offsets: records.iter().map(|record| record.offset).take(MAX_OFFSETS).collect(),
+            record: records.first().map(|record| record.content.excerpt.clone()),
+            ..self.with_count(records.len())
+        }
+    }
+
+    pub(crate) fn with_cause(self, cause: &str, fault: Option<FiredFault>) -> Self {
+        Self { cause: Some(printable(cause)), fault, ..self }
+    }
+
+    /// Returns the first line of the finding's text.
+    pub(crate) fn headline(&self) -> String {
+        format!("{}[{}]: {}", self.severity, self.kind, self.message)
+    }
+}
+
+/// Formats the finding as a headline and indented lines for the record, the cause and the fix.
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.headline())?;
+        if let Some(record) = &self.record {
+            write!(f, "\n  record: {record}")?;
+        }
+        if let Some(cause) = &self.cause {
+            write!(f, "\n  cause: {cause}")?;
+            if let Some(fault) = &self.fault {
+                write!(f, " ({})", fault.label())?;
+            }
+        }
+        write!(f, "\n  fix: {}", self.fix)
+    }
+}

@@ -1,0 +1,84 @@
+//! Findings: what happened to an application's records, derived from a cluster's recording.
+//!
+//! [`analyze`] replays a recording and observes the requests of external clients, the responses
+//! that reached them, and the trace. Nothing is tracked while the cluster runs. Simulated clients
+//! are not analyzed, but the records that they write are.
+//!
+//! - `observer.rs` runs the replay, and passes what it observes to the modules below.
+//! - `connections.rs`, `faults.rs` and `logs.rs` model the cluster.
+//! - `producers/`, `consumers/` and `transactions.rs` derive the findings.
+
+mod analysis;
+mod connections;
+mod consumers;
+mod faults;
+mod finding;
+mod logs;
+mod observer;
+mod producers;
+mod text;
+mod transactions;
+
+use std::io::Read;
+
+use klamm_common::EventId;
+use klamm_world::recording::{Fidelity, RecordingError, RecordingReader, Replay};
+
+use crate::observer::Observer;
+
+pub use analysis::Analysis;
+pub use faults::FiredFault;
+pub use finding::{Finding, FindingKind, Guarantee, Severity, UnknownName};
+
+/// Replays a recording and returns its findings.
+///
+/// If the recording is truncated or the replay diverges from the recorded run, the findings cover
+/// the run up to that point, and [`Analysis::incomplete`] has the reason.
+///
+/// # Errors
+///
+/// Returns an error if the source cannot be read, is not a recording, or is corrupt.
+pub fn analyze(recording: impl Read) -> Result<Analysis, RecordingError> {
+    run(recording, |_| {})
+}
+
+/// Like [`analyze`], but omits the findings and faults that were already there at the trace event
+/// `since`, and have not changed. They belong to earlier tests on a shared cluster.
+///
+/// # Errors
+///
+/// See [`analyze`].
+pub fn analyze_since(recording: impl Read, since: EventId) -> Result<Analysis, RecordingError> {
+    let mut earlier = None;
+    let mut analysis = run(recording, |observer| {
+        if earlier.is_none() && observer.event() >= since {
+            earlier = Some(observer.analysis(None));
+        }
+    })?;
+    if let Some(earlier) = earlier {
+        analysis.findings.retain(|finding| finding.event > since.0 || !earlier.findings.contains(finding));
+        analysis.faults.retain(|fault| fault.event > since.0 || !earlier.faults.contains(fault));
+    }
+    Ok(analysis)
+}
+
+/// Analyzes a recording, and calls `inspect` before each instant.
+fn run(recording: impl Read, mut inspect: impl FnMut(&Observer)) -> Result<Analysis, RecordingError> {
+    let mut replay = Replay::start(RecordingReader::start(recording)?);
+    replay.world_mut().listen_to_trace(true);
+    let mut observer = Observer::default();
+    let incomplete = loop {
+        inspect(&observer);
+        match observer.step(&mut replay) {
+            Ok(_) if matches!(replay.fidelity(), Fidelity::Departed { .. }) => {
+                break Some(replay.fidelity().to_string());
+            }
+            Ok(true) => {}
+            Ok(false) if *replay.fidelity() == Fidelity::Same => break None,
+            Ok(false) => break Some(replay.fidelity().to_string()),
+            Err(error @ RecordingError::CutShort { .. }) => break Some(error.to_string()),
+            Err(error) => return Err(error),
+        }
+    };
+    Ok(observer.analysis(incomplete))
+}

@@ -1,0 +1,235 @@
+//! Every record that a leader appended to a topic, and whether it survived.
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::ops::{Index, Range};
+
+use klamm_common::{NodeId, TopicPartition};
+use klamm_world::World;
+
+use crate::faults::FaultRef;
+use crate::observer::Moment;
+use crate::text::excerpt;
+
+/// The topics that coordinators write.
+const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+
+/// The key and value of a record. Timestamps and headers are ignored, because some clients change
+/// them when they retry.
+#[derive(Debug, Clone)]
+pub(crate) struct Content {
+    pub(crate) hash: u64,
+    pub(crate) excerpt: String,
+}
+
+impl Content {
+    pub(crate) fn new(key: Option<&[u8]>, value: Option<&[u8]>) -> Self {
+        let mut hasher = DefaultHasher::new();
+        (key, value).hash(&mut hasher);
+        Self { hash: hasher.finish(), excerpt: excerpt(key, value) }
+    }
+}
+
+/// A record in a log. Control records have no entry.
+#[derive(Debug)]
+pub(crate) struct Entry {
+    pub(crate) offset: i64,
+    pub(crate) producer_id: i64,
+    pub(crate) content: Content,
+    pub(crate) appended: Moment,
+    /// Whether the record's transaction was aborted.
+    pub(crate) aborted: bool,
+    /// The election of a leader that does not have the record.
+    pub(crate) lost: Option<Election>,
+}
+
+impl Entry {
+    /// Returns `true` if the record is neither lost nor aborted.
+    pub(crate) const fn survives(&self) -> bool {
+        !self.aborted && self.lost.is_none()
+    }
+}
+
+/// The start of a leader epoch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Election {
+    pub(crate) at: Moment,
+    pub(crate) leader: NodeId,
+    pub(crate) epoch: i32,
+    pub(crate) fault: Option<FaultRef>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct EntryId(usize);
+
+/// The id of a log. A topic that is deleted and created again has new logs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct LogId(usize);
+
+/// The history of one partition.
+#[derive(Debug)]
+pub(crate) struct Log {
+    pub(crate) partition: TopicPartition,
+    /// The log end offset of the latest leader.
+    pub(crate) end: i64,
+    pub(crate) election: Election,
+    /// The brokers that consider themselves the leader.
+    leaders: Vec<NodeId>,
+    /// The records by offset and leader epoch.
+    entries: BTreeMap<(i64, i32), EntryId>,
+    /// The records since each producer's last transaction marker.
+    undecided: BTreeMap<i64, Vec<EntryId>>,
+}
+
+/// The histories of all partitions.
+#[derive(Debug, Default)]
+pub(crate) struct Logs {
+    logs: Vec<Log>,
+    entries: Vec<Entry>,
+    current: BTreeMap<TopicPartition, LogId>,
+}
+
+impl Logs {
+    pub(crate) fn find(&self, partition: &TopicPartition) -> Option<LogId> {
+        self.current.get(partition).copied()
+    }
+
+    /// Iterates over the records at these offsets that are neither lost nor aborted.
+    pub(crate) fn surviving(&self, log: LogId, offsets: Range<i64>) -> impl Iterator<Item = EntryId> {
+        let range = (offsets.start, i32::MIN)..(offsets.end.max(offsets.start), i32::MIN);
+        self[log].entries.range(range).map(|(_, id)| *id).filter(|id| self[*id].survives())
+    }
+
+    /// Iterates over the records at these offsets that were appended in a leader epoch.
+    pub(crate) fn in_epoch(
+        &self,
+        log: LogId,
+        offsets: Range<i64>,
+        epoch: i32,
+    ) -> impl Iterator<Item = EntryId> {
+        let range = (offsets.start, i32::MIN)..(offsets.end.max(offsets.start), i32::MIN);
+        self[log].entries.range(range).filter(move |((_, of), _)| *of == epoch).map(|(_, id)| *id)
+    }
+
+    /// Returns the given records, sorted by offset and without repetitions.
+    pub(crate) fn sorted(&self, ids: impl IntoIterator<Item = EntryId>) -> Vec<&Entry> {
+        let mut ids: Vec<_> = ids.into_iter().collect();
+        ids.sort_by_key(|id| (self[*id].offset, *id));
+        ids.dedup();
+        ids.into_iter().map(|id| &self[id]).collect()
+    }
+
+    pub(crate) fn on_topic_deleted(&mut self, topic: &str) {
+        self.current.retain(|partition, _| &*partition.topic != topic);
+    }
+
+    pub(crate) fn on_follower(&mut self, partition: &TopicPartition, broker: NodeId) {
+        if let Some(log) = self.find(partition) {
+            self.logs[log.0].leaders.retain(|leader| *leader != broker);
+        }
+    }
+
+    /// Compares the known records with the log of a new leader, which ends at `end`. Returns the
+    /// first offset that is lost, if any.
+    pub(crate) fn on_leader(
+        &mut self,
+        world: &World,
+        partition: &TopicPartition,
+        election: Election,
+        end: i64,
+    ) -> Option<(LogId, i64)> {
+        if INTERNAL_TOPICS.contains(&&*partition.topic) {
+            return None;
+        }
+        let id = *self.current.entry(partition.clone()).or_insert_with(|| {
+            let (leaders, entries, undecided) = Default::default();
+            self.logs.push(Log { partition: partition.clone(), end, election, leaders, entries, undecided });
+            LogId(self.logs.len() - 1)
+        });
+        let log = &mut self.logs[id.0];
+        if !log.leaders.contains(&election.leader) {
+            log.leaders.push(election.leader);
+        }
+        if election.epoch < log.election.epoch {
+            return None;
+        }
+        (log.election, log.end) = (election, end);
+        let epochs =
+            world.stored_log_from(election.leader, &partition.topic, partition.partition, i64::MAX)?.epochs;
+        let mut first_lost = None;
+        for (&(offset, epoch), entry) in &log.entries {
+            let entry = &mut self.entries[entry.0];
+            let epoch_at_leader = epochs.iter().rfind(|of| of.start_offset <= offset).map(|of| of.epoch);
+            if offset < end && epoch_at_leader == Some(epoch) {
+                // An unclean election can restore records that an earlier leader did not have.
+                entry.lost = None;
+            } else if (offset >= end || epoch_at_leader.is_some()) && entry.lost.is_none() {
+                entry.lost = Some(election);
+                first_lost.get_or_insert((id, offset));
+            }
+        }
+        first_lost
+    }
+
+    /// Reads and returns the records that a broker appended, unless it is a follower.
+    pub(crate) fn on_append(
+        &mut self,
+        world: &World,
+        (partition, broker): (&TopicPartition, NodeId),
+        offsets: Range<i64>,
+        at: Moment,
+    ) -> Vec<EntryId> {
+        let log = self.find(partition).map(|log| &mut self.logs[log.0]);
+        let Some(log) = log.filter(|log| log.leaders.contains(&broker)) else { return Vec::new() };
+        if broker == log.election.leader {
+            log.end = offsets.end;
+        }
+        let stored = world.stored_log_from(broker, &partition.topic, partition.partition, offsets.start);
+        let mut appended = Vec::new();
+        for record in stored.unwrap_or_default().records {
+            if record.control || record.offset >= offsets.end {
+                continue;
+            }
+            let id = EntryId(self.entries.len());
+            self.entries.push(Entry {
+                offset: record.offset,
+                producer_id: record.producer_id,
+                content: Content::new(record.key.as_deref(), record.value.as_deref()),
+                appended: at,
+                aborted: false,
+                // A deposed leader accepts records until it receives the new metadata.
+                lost: (broker != log.election.leader).then_some(log.election),
+            });
+            log.entries.insert((record.offset, record.leader_epoch), id);
+            if record.producer_id >= 0 {
+                log.undecided.entry(record.producer_id).or_default().push(id);
+            }
+            appended.push(id);
+        }
+        appended
+    }
+
+    /// Applies a transaction marker to the producer's records.
+    pub(crate) fn on_marker(&mut self, partition: &TopicPartition, producer_id: i64, committed: bool) {
+        let Some(log) = self.find(partition) else { return };
+        for id in self.logs[log.0].undecided.remove(&producer_id).unwrap_or_default() {
+            self.entries[id.0].aborted = !committed;
+        }
+    }
+}
+
+impl Index<EntryId> for Logs {
+    type Output = Entry;
+
+    fn index(&self, id: EntryId) -> &Entry {
+        &self.entries[id.0]
+    }
+}
+
+impl Index<LogId> for Logs {
+    type Output = Log;
+
+    fn index(&self, id: LogId) -> &Log {
+        &self.logs[id.0]
+    }
+}

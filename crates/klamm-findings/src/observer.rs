@@ -1,0 +1,205 @@
+//! Steps through a replay, and passes requests, trace events and responses to the analyses.
+
+use std::io::Read;
+
+use klamm_common::{
+    ConnectionId, EventId, Timestamp, TopicPartition, TraceEvent, TraceKind, TransactionEvent,
+};
+use klamm_wire::{ErrorCode, Response, StrBytes, Uuid};
+use klamm_world::recording::{RecordingError, Replay};
+use klamm_world::{Input, Output, World};
+
+use crate::analysis::Analysis;
+use crate::connections::{ClosedBy, Connections, Sent};
+use crate::consumers::Consumers;
+use crate::faults::{FaultRef, Faults};
+use crate::logs::{Election, Logs};
+use crate::producers::Producers;
+use crate::transactions::Transactions;
+
+/// A point in a run.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Moment {
+    /// The position among all observations. It is unique, unlike the time.
+    pub(crate) order: u64,
+    pub(crate) time: Timestamp,
+    /// The id of the latest trace event.
+    pub(crate) event: u64,
+}
+
+/// The model of the cluster that all analyses share.
+#[derive(Debug, Default)]
+pub(crate) struct Model {
+    pub(crate) now: Moment,
+    pub(crate) connections: Connections,
+    pub(crate) faults: Faults,
+    pub(crate) logs: Logs,
+}
+
+/// Returns the partition that a message identifies by topic name or by topic id.
+pub(crate) fn partition_of(world: &World, name: &StrBytes, id: Uuid, index: i32) -> TopicPartition {
+    let by_id = || Some(world.metadata()?.topics.by_id(id)?.name.clone());
+    let name = if name.is_empty() { by_id().unwrap_or_default() } else { name.clone() };
+    TopicPartition::new(name, index)
+}
+
+/// Returns the error for an error code, or `None` for success.
+pub(crate) fn error_of(code: i16) -> Option<ErrorCode> {
+    (code != 0).then(|| ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError))
+}
+
+/// The state of an analysis.
+#[derive(Debug, Default)]
+pub(crate) struct Observer {
+    model: Model,
+    producers: Producers,
+    consumers: Consumers,
+    transactions: Transactions,
+}
+
+impl Observer {
+    /// Replays and observes one instant. Returns `false` at the end of the recording.
+    pub(crate) fn step(&mut self, replay: &mut Replay<impl Read>) -> Result<bool, RecordingError> {
+        let mut input = None;
+        let has_more = replay.step_instant(|applied| input = Some(applied.clone()))?;
+        let events = replay.world_mut().take_heard();
+        let world = replay.world();
+        if let Some(input) = input {
+            self.advance(world.now());
+            self.on_input(world, input);
+        }
+        let mut fired = None;
+        for event in events {
+            self.model.now.event = event.id.0;
+            self.advance(event.at);
+            let fault = self.model.faults.on_event(world, &event);
+            if matches!(event.kind, TraceKind::FaultFired { .. } | TraceKind::NodeStopped { .. }) {
+                fired = fault;
+            }
+            self.on_event(world, &event, fault);
+        }
+        for output in replay.outputs() {
+            self.advance(world.now());
+            self.on_output(world, output, fired);
+        }
+        Ok(has_more)
+    }
+
+    const fn advance(&mut self, time: Timestamp) {
+        self.model.now.order += 1;
+        self.model.now.time = time;
+    }
+
+    fn on_input(&mut self, world: &World, input: Input) {
+        match input {
+            Input::Connect { connection, broker, .. } => self.model.connections.open(connection, broker),
+            Input::Disconnect { connection } => self.on_close(world, connection, ClosedBy::Client, None),
+            Input::Request(request) => {
+                let Some(broker) = self.model.connections.broker(request.connection) else { return };
+                let client = request.client_id.filter(|id| !id.is_empty());
+                let sent = Sent {
+                    connection: request.connection,
+                    broker,
+                    correlation_id: request.correlation_id,
+                    client: client.unwrap_or_else(|| StrBytes::from_static_str("(no client.id)")),
+                    request: request.request,
+                    at: self.model.now,
+                    fault: None,
+                };
+                self.producers.on_request(world, &sent);
+                self.consumers.on_request(&self.model, world, &sent);
+                self.transactions.on_request(&sent);
+                self.model.connections.push(sent);
+                // The request raced with a close by the broker, and is dropped.
+                if let Some(by) = self.model.connections.closed_by(request.connection) {
+                    self.on_close(world, request.connection, by, None);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Observes a trace event. `fault` is the nearest fault in its causal chain.
+    fn on_event(&mut self, world: &World, event: &TraceEvent, fault: Option<FaultRef>) {
+        let model = &mut self.model;
+        match (&event.kind, event.node, fault) {
+            (TraceKind::FaultFired { text, .. }, _, Some(fault)) => {
+                if let Some(sent) = model.connections.attribute(text, fault) {
+                    self.producers.on_fault(sent);
+                }
+            }
+            (TraceKind::TopicDeleted { topic }, ..) => model.logs.on_topic_deleted(topic),
+            (TraceKind::BecameLeader { partition, epoch, start_offset }, Some(leader), _) => {
+                let election = Election { at: model.now, leader, epoch: *epoch, fault };
+                if let Some((log, offset)) = model.logs.on_leader(world, partition, election, *start_offset) {
+                    self.consumers.on_truncation(log, offset, fault);
+                }
+            }
+            (TraceKind::BecameFollower { partition, .. }, Some(broker), _) => {
+                model.logs.on_follower(partition, broker);
+            }
+            (TraceKind::Appended { partition, from, to }, Some(broker), _) => {
+                let appended = model.logs.on_append(world, (partition, broker), *from..*to, model.now);
+                self.producers.on_append(&model.logs, (partition, broker), &appended);
+            }
+            (
+                TraceKind::Transaction(TransactionEvent::MarkerAppended {
+                    partition,
+                    producer_id,
+                    committed,
+                    ..
+                }),
+                ..,
+            ) => model.logs.on_marker(partition, *producer_id, *committed),
+            (TraceKind::Transaction(event), ..) => self.transactions.on_event(model, event, fault),
+            (TraceKind::Group(event), ..) => self.consumers.on_event(model, event, fault),
+            _ => {}
+        }
+    }
+
+    /// Observes an output. `fired` is the last fault that fired at this instant.
+    fn on_output(&mut self, world: &World, output: &Output, fired: Option<FaultRef>) {
+        let (connection, correlation_id, response) = match output {
+            Output::Response { connection, correlation_id, response, .. } => {
+                (connection, correlation_id, Some(response))
+            }
+            // A client cannot be assumed to have understood a damaged response.
+            Output::NoResponse { connection, correlation_id }
+            | Output::Damaged { connection, correlation_id, .. } => (connection, correlation_id, None),
+            Output::Close { connection } => {
+                return self.on_close(world, *connection, ClosedBy::Broker, fired);
+            }
+            _ => return,
+        };
+        if let Some(sent) = self.model.connections.complete(*connection, *correlation_id) {
+            self.on_outcome(world, &sent, response);
+        }
+    }
+
+    fn on_close(&mut self, world: &World, connection: ConnectionId, by: ClosedBy, fired: Option<FaultRef>) {
+        for mut sent in self.model.connections.close(connection, by, self.model.now) {
+            sent.fault = sent.fault.or(fired);
+            self.on_outcome(world, &sent, None);
+        }
+    }
+
+    /// Observes the end of a request, with the response that the client received, if any.
+    fn on_outcome(&mut self, world: &World, sent: &Sent, response: Option<&Response>) {
+        self.producers.on_outcome(&self.model, world, sent, response);
+        self.consumers.on_outcome(&self.model, world, sent, response);
+        self.transactions.on_outcome(&self.model, sent, response);
+    }
+
+    /// Returns the id of the latest trace event.
+    pub(crate) const fn event(&self) -> EventId {
+        EventId(self.model.now.event)
+    }
+
+    /// Returns the analysis of the run so far.
+    pub(crate) fn analysis(&self, incomplete: Option<String>) -> Analysis {
+        let mut findings = self.producers.findings(&self.model);
+        findings.extend(self.consumers.findings(&self.model));
+        findings.extend(self.transactions.findings(&self.model));
+        Analysis::new(findings, self.model.faults.fired(), incomplete.or_else(|| self.producers.incomplete()))
+    }
+}

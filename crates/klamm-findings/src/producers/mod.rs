@@ -1,0 +1,193 @@
+//! Tracks each batch that a producer sends: whether it was appended, and what the producer
+//! received.
+
+mod findings;
+mod retries;
+
+use std::collections::BTreeMap;
+
+use klamm_common::{ConnectionId, NodeId, TopicPartition};
+use klamm_wire::messages::ResponseKind;
+use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
+use klamm_wire::{BatchHeader, BatchIter, ErrorCode, Request, Response, StrBytes};
+use klamm_world::World;
+
+use crate::connections::Sent;
+use crate::faults::FaultRef;
+use crate::logs::{Content, EntryId, Logs};
+use crate::observer::{Model, Moment, error_of, partition_of};
+use crate::text::printable;
+
+/// What a producer received for a batch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Outcome {
+    Pending,
+    Acknowledged,
+    Rejected(ErrorCode),
+    /// The request ended without a response. With `acks=0`, that is the normal outcome.
+    NoResponse,
+}
+
+/// The records for one partition in one Produce request.
+#[derive(Debug)]
+struct Attempt {
+    client: StrBytes,
+    connection: ConnectionId,
+    broker: NodeId,
+    partition: TopicPartition,
+    acks: i16,
+    /// The header of the first batch, or `None` if the records cannot be decoded.
+    header: Option<BatchHeader>,
+    records: Vec<Content>,
+    sent: Moment,
+    outcome: Outcome,
+    ended: Moment,
+    fault: Option<FaultRef>,
+    /// The log entry of each record. Empty if nothing was appended.
+    appended: Vec<EntryId>,
+}
+
+impl Attempt {
+    fn producer_id(&self) -> i64 {
+        self.header.as_ref().map_or(-1, |header| header.producer_id)
+    }
+
+    /// Returns `true` if the producer has no reason to send the records again.
+    fn has_succeeded(&self) -> bool {
+        self.outcome == Outcome::Acknowledged || self.acks == 0
+    }
+
+    /// Returns `true` if `entries` starts with this attempt's records.
+    fn matches(&self, logs: &Logs, entries: &[EntryId]) -> bool {
+        let is_same = |(record, id): (&Content, &EntryId)| {
+            logs[*id].content.hash == record.hash && logs[*id].producer_id == self.producer_id()
+        };
+        (1..=entries.len()).contains(&self.records.len()) && self.records.iter().zip(entries).all(is_same)
+    }
+}
+
+/// The attempts of all producers.
+#[derive(Debug, Default)]
+pub(crate) struct Producers {
+    /// The attempts in the order in which they were sent.
+    attempts: Vec<Attempt>,
+    /// The indexes of the attempts that a broker may still append.
+    unappended: BTreeMap<(TopicPartition, NodeId), Vec<usize>>,
+}
+
+impl Producers {
+    pub(crate) fn on_request(&mut self, world: &World, sent: &Sent) {
+        let Request::Produce(request) = &sent.request else { return };
+        for topic in &request.topic_data {
+            for data in &topic.partition_data {
+                let (mut header, mut records) = (None, Vec::new());
+                for batch in BatchIter::new(data.records.clone().unwrap_or_default()).map_while(Result::ok) {
+                    let Ok(decoded) = batch.records(DECOMPRESSED_LIMIT) else { break };
+                    records.extend(
+                        decoded.iter().map_while(Result::ok).map(|it| Content::new(it.key, it.value)),
+                    );
+                    header.get_or_insert(batch.header);
+                }
+                let partition = partition_of(world, &topic.name, topic.topic_id, data.index);
+                self.unappended
+                    .entry((partition.clone(), sent.broker))
+                    .or_default()
+                    .push(self.attempts.len());
+                self.attempts.push(Attempt {
+                    client: sent.client.clone(),
+                    connection: sent.connection,
+                    broker: sent.broker,
+                    partition,
+                    acks: request.acks,
+                    header,
+                    records,
+                    sent: sent.at,
+                    outcome: Outcome::Pending,
+                    ended: sent.at,
+                    fault: None,
+                    appended: Vec::new(),
+                });
+            }
+        }
+    }
+
+    /// Returns the indexes of a request's attempts.
+    fn attempts_of(&self, sent: &Sent) -> std::ops::Range<usize> {
+        let start = self.attempts.partition_point(|attempt| attempt.sent < sent.at);
+        start..self.attempts.partition_point(|attempt| attempt.sent <= sent.at)
+    }
+
+    pub(crate) fn on_fault(&mut self, sent: &Sent) {
+        for index in self.attempts_of(sent) {
+            self.attempts[index].fault = sent.fault;
+        }
+    }
+
+    /// Matches the records that a leader appended with the attempts that carried them.
+    pub(crate) fn on_append(&mut self, logs: &Logs, at: (&TopicPartition, NodeId), mut entries: &[EntryId]) {
+        let Some(candidates) = self.unappended.get_mut(&(at.0.clone(), at.1)) else { return };
+        while !entries.is_empty() {
+            // A delayed request can be appended after its connection has closed, but that is rare.
+            let matching =
+                candidates.iter().copied().filter(|index| self.attempts[*index].matches(logs, entries));
+            let Some(index) = matching.min_by_key(|index| self.attempts[*index].outcome != Outcome::Pending)
+            else {
+                entries = &entries[1..];
+                continue;
+            };
+            candidates.retain(|other| *other != index);
+            let attempt = &mut self.attempts[index];
+            let (own, rest) = entries.split_at(attempt.records.len());
+            (attempt.appended, entries) = (own.to_vec(), rest);
+        }
+    }
+
+    pub(crate) fn on_outcome(
+        &mut self,
+        model: &Model,
+        world: &World,
+        sent: &Sent,
+        response: Option<&Response>,
+    ) {
+        let mut errors = BTreeMap::new();
+        if let Some(Response::Other(response)) = response
+            && let ResponseKind::Produce(response) = &**response
+        {
+            for topic in &response.responses {
+                for result in &topic.partition_responses {
+                    let partition = partition_of(world, &topic.name, topic.topic_id, result.index);
+                    errors.insert(partition, error_of(result.error_code));
+                }
+            }
+        }
+        for index in self.attempts_of(sent) {
+            let attempt = &mut self.attempts[index];
+            attempt.outcome = match errors.get(&attempt.partition) {
+                Some(Some(error)) => Outcome::Rejected(*error),
+                Some(None) => Outcome::Acknowledged,
+                None => Outcome::NoResponse,
+            };
+            (attempt.ended, attempt.fault) = (model.now, sent.fault);
+            if attempt.outcome == Outcome::Rejected(ErrorCode::NotLeaderOrFollower) {
+                let log = model.logs.find(&attempt.partition);
+                attempt.fault = sent.fault.or_else(|| model.logs[log?].election.fault);
+            }
+            if response.is_some()
+                && let Some(candidates) =
+                    self.unappended.get_mut(&(attempt.partition.clone(), attempt.broker))
+            {
+                candidates.retain(|other| *other != index);
+            }
+        }
+    }
+
+    /// Returns the reason why findings about producers may be missing, if there is one.
+    pub(crate) fn incomplete(&self) -> Option<String> {
+        let unread =
+            self.attempts.iter().find(|it| it.outcome == Outcome::Acknowledged && it.header.is_none())?;
+        Some(printable(&format!(
+            "the records that {} sent to {} cannot be decoded",
+            unread.client, unread.partition
+        )))
+    }
+}

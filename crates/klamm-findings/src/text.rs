@@ -1,0 +1,88 @@
+//! Formatting of records, offsets and counts.
+
+use klamm_common::trace::phrases::List;
+
+use crate::logs::Entry;
+
+/// The maximum number of characters of a key or value in an excerpt.
+const MAX_CHARS: usize = 80;
+/// The maximum number of bytes of a binary key or value in an excerpt. They fit in a `u128`.
+const MAX_BYTES: usize = 16;
+/// The maximum number of offset ranges in a message.
+const MAX_RANGES: usize = 4;
+
+/// Escapes control characters, so that user text cannot add lines or terminal commands.
+pub(crate) fn printable(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for character in text.chars() {
+        if character.is_control() || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
+            escaped.extend(character.escape_default());
+        } else {
+            escaped.push(character);
+        }
+    }
+    escaped
+}
+
+/// Formats a record on one line, such as `key=customer-2 value={"order": 2}`.
+pub(crate) fn excerpt(key: Option<&[u8]>, value: Option<&[u8]>) -> String {
+    let value = value.map_or_else(|| "null".to_owned(), field);
+    match key {
+        Some(key) => format!("key={} value={value}", field(key)),
+        None => format!("value={value}"),
+    }
+}
+
+/// Formats the start of a key or value as text, or as hexadecimal digits if it is binary.
+fn field(bytes: &[u8]) -> String {
+    let text = str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
+    let (start, len) = match text {
+        Some(text) => {
+            let len = text.char_indices().nth(MAX_CHARS).map_or(text.len(), |(at, _)| at);
+            (printable(&text[..len]), len)
+        }
+        None => {
+            let start = &bytes[..bytes.len().min(MAX_BYTES)];
+            let number = start.iter().fold(0, |number, byte| number << 8 | u128::from(*byte));
+            (format!("0x{number:0digits$x}", digits = 2 * start.len()), MAX_BYTES)
+        }
+    };
+    if len < bytes.len() { format!("{start}... ({} bytes)", bytes.len()) } else { start }
+}
+
+/// Formats a count with its noun, such as `1 record` or `2 records`.
+pub(crate) fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// Formats the offsets of sorted records, such as `offset 1` or `offsets 1, 2 and 5-9`.
+pub(crate) fn offsets(records: &[&Entry]) -> String {
+    let offsets: Vec<_> = records.iter().map(|record| record.offset).collect();
+    let mut ranges = Vec::new();
+    for run in offsets.chunk_by(|a, b| b - a <= 1) {
+        match run {
+            [first, _, .., last] => ranges.push(format!("{first}-{last}")),
+            _ => ranges.extend(run.iter().map(ToString::to_string)),
+        }
+    }
+    if ranges.len() > MAX_RANGES {
+        ranges.truncate(MAX_RANGES);
+        ranges.push("others".to_owned());
+    }
+    format!("offset{} {}", if offsets.len() == 1 { "" } else { "s" }, List(&ranges))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn excerpt_is_one_short_line() {
+        assert_eq!(excerpt(Some(b"k"), None), "key=k value=null");
+        assert_eq!(excerpt(None, Some(b"a\n\x1b[2J")), "value=a\\n\\u{1b}[2J");
+        assert_eq!(excerpt(None, Some(&[0, 0, 0, 0, 7])), "value=0x0000000007");
+        assert_eq!(excerpt(None, Some(&[0xff; 17])), format!("value=0x{}... (17 bytes)", "ff".repeat(16)));
+        let long = "ö".repeat(81);
+        assert_eq!(excerpt(None, Some(long.as_bytes())), format!("value={}... (162 bytes)", "ö".repeat(80)));
+    }
+}

@@ -1,0 +1,226 @@
+//! Findings about consumers.
+
+use klamm_common::{NodeId, TopicPartition};
+use klamm_findings::FindingKind::{
+    CommitRejected, ConsumerStuck, LagLeft, MemberEvicted, RecordLost, RecordsRedelivered, RecordsSkipped,
+};
+use klamm_findings::Severity::{Error, Note, Warning};
+use klamm_wire::messages::DeleteRecordsRequest;
+use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
+use klamm_wire::{ApiKey, ErrorCode, Request};
+use klamm_world::fault::{ClusterFault, RequestAction};
+
+use crate::harness::{Harness, Member, TOPIC, topic};
+use crate::producers::hold_replication;
+
+/// Returns a cluster with three records, and a member of `billing` that has fetched them.
+fn fetched() -> (Harness, Member) {
+    let mut cluster = Harness::new();
+    cluster.fill(&["a", "b", "c"]);
+    let member = cluster.join("billing-1", "billing");
+    cluster.resume(&member, 0);
+    (cluster, member)
+}
+
+#[test]
+fn rejected_commit_redelivers_only_the_records_that_it_covered() {
+    let (mut cluster, first) = fetched();
+    cluster.commit(&first, 1);
+    cluster.on_next(ApiKey::OffsetCommit, RequestAction::Error(ErrorCode::RebalanceInProgress));
+    cluster.commit(&first, 2);
+    cluster.expect([(CommitRejected, Warning)]);
+    cluster.leave(&first);
+    let [lag, _] = cluster.expect([(LagLeft, Warning), (CommitRejected, Warning)]);
+    assert_eq!(
+        lag.message,
+        "group billing stopped without committing 2 records of orders-0 at offsets 1 and 2"
+    );
+
+    let second = cluster.join("billing-2", "billing");
+    cluster.resume(&second, 0);
+    cluster.commit(&second, 3);
+    let [finding, _] = cluster.expect([(RecordsRedelivered, Warning), (CommitRejected, Note)]);
+    assert_eq!(finding.message, "billing-2 in group billing fetched 1 record of orders-0 at offset 1 again");
+    assert_eq!(
+        finding.cause.unwrap(),
+        "the commit of offset 2 by billing-1 failed with REBALANCE_IN_PROGRESS"
+    );
+    assert_eq!((finding.group.as_deref(), finding.fault.unwrap().id), (Some("billing"), Some(0)));
+}
+
+#[test]
+fn prefetched_records_and_normal_shutdown_are_notes() {
+    let (mut cluster, first) = fetched();
+    cluster.commit(&first, 1);
+    cluster.expect([]);
+    cluster.leave(&first);
+    cluster.expect([(LagLeft, Note)]);
+    let second = cluster.join("billing-1", "billing");
+    cluster.resume(&second, 0);
+    cluster.commit(&second, 3);
+    cluster.leave(&second);
+    cluster.fill(&["after the shutdown"]);
+    let [finding] = cluster.expect([(RecordsRedelivered, Note)]);
+    assert_eq!(finding.breaks, None);
+}
+
+#[test]
+fn verification_consumers_with_the_same_client_id_are_no_findings() {
+    let (mut cluster, member) = fetched();
+    cluster.commit(&member, 3);
+    for _ in 0..6 {
+        let standalone = cluster.connect("billing-1", 1);
+        cluster.fetch(standalone, 0);
+        cluster.disconnect(standalone);
+    }
+    let other = cluster.join("billing-1", "verify");
+    cluster.resume(&other, 0);
+    cluster.leave(&other);
+    cluster.expect([]);
+    for _ in 0..6 {
+        let again = cluster.join("billing-1", "verify");
+        cluster.resume(&again, 0);
+        cluster.leave(&again);
+    }
+    cluster.expect([(RecordsRedelivered, Note)]);
+}
+
+#[test]
+fn eviction_is_linked_to_its_fault_and_explains_the_redelivery() {
+    let (mut cluster, _) = fetched();
+    cluster.inject(ClusterFault::ExpireMember { group: "billing".into(), member: "billing-1".into() });
+    let second = cluster.join("billing-2", "billing");
+    cluster.resume(&second, 0);
+    let [evicted, redelivered] = cluster.expect([(MemberEvicted, Warning), (RecordsRedelivered, Warning)]);
+    assert_eq!(evicted.message, "billing-1 was evicted from group billing");
+    assert_eq!((evicted.fault.unwrap().id, redelivered.fault.unwrap().id), (Some(0), Some(0)));
+    assert_eq!(redelivered.offsets, [0, 1, 2]);
+}
+
+#[test]
+fn session_expiry_after_the_client_exited_is_a_note() {
+    let (mut cluster, member) = fetched();
+    cluster.commit(&member, 3);
+    cluster.disconnect(member.client);
+    cluster.advance(61_000);
+    cluster.expect([(MemberEvicted, Note)]);
+}
+
+#[test]
+fn reset_to_latest_is_an_error_only_for_records_since_the_subscription() {
+    let mut cluster = Harness::new();
+    cluster.fill(&["old"]);
+    let first = cluster.join("billing-1", "billing");
+    cluster.resume(&first, 1);
+    cluster.leave(&first);
+    cluster.expect([(RecordsSkipped, Note)]);
+    cluster.fill(&["new"]);
+    let second = cluster.join("billing-1", "billing");
+    cluster.resume(&second, 2);
+    let [finding, _] = cluster.expect([(RecordsSkipped, Error), (RecordsSkipped, Note)]);
+    assert_eq!((finding.offsets, finding.record.as_deref()), (vec![1], Some("value=new")));
+}
+
+#[test]
+fn commit_past_the_fetched_records_skips_one() {
+    let (mut cluster, first) = fetched();
+    cluster.commit(&first, 4);
+    cluster.leave(&first);
+    cluster.fill(&["d", "e"]);
+    let second = cluster.join("billing-1", "billing");
+    cluster.resume(&second, 0);
+    let [finding] = cluster.expect([(RecordsSkipped, Error)]);
+    assert_eq!(finding.message, "billing-1 in group billing skipped 1 record of orders-0 at offset 3");
+}
+
+#[test]
+fn records_deleted_before_they_were_fetched_are_skipped() {
+    let (mut cluster, first) = fetched();
+    cluster.commit(&first, 3);
+    cluster.leave(&first);
+    cluster.fill(&["d", "e"]);
+    let partitions = vec![DeleteRecordsPartition::default().with_offset(4)];
+    let topics = vec![DeleteRecordsTopic::default().with_name(topic()).with_partitions(partitions)];
+    let admin = cluster.connect("admin", 1);
+    cluster.call(admin, 1, Request::DeleteRecords(DeleteRecordsRequest::default().with_topics(topics)));
+    let second = cluster.join("billing-1", "billing");
+    let reader = cluster.resume(&second, 0);
+    cluster.fetch(reader, 4);
+    let [finding] = cluster.expect([(RecordsSkipped, Error)]);
+    assert_eq!((finding.offsets, finding.record.as_deref()), (vec![3], Some("value=d")));
+}
+
+#[test]
+fn consumer_that_follows_a_failover_is_no_finding() {
+    let (mut cluster, member) = fetched();
+    cluster.crash_leader();
+    cluster.fill(&["d"]);
+    let reader = cluster.connect("billing-1", 2);
+    cluster.fetch(reader, 3);
+    cluster.commit(&member, 4);
+    cluster.leave(&member);
+    cluster.expect([]);
+}
+
+#[test]
+fn consumer_is_stuck_until_it_commits_past_the_record() {
+    let (mut cluster, member) = fetched();
+    cluster.commit(&member, 1);
+    let reader = cluster.resume(&member, 0);
+    for _ in 0..3 {
+        cluster.fetch(reader, 3);
+        cluster.fetch(reader, 1);
+    }
+    let [finding, _] = cluster.expect([(ConsumerStuck, Warning), (RecordsRedelivered, Note)]);
+    assert_eq!(finding.message, "billing-1 fetched offset 1 of orders-0 5 times");
+    cluster.commit(&member, 3);
+    cluster.expect([(RecordsRedelivered, Note)]);
+}
+
+#[test]
+fn polling_at_the_log_end_is_not_stuck() {
+    let (mut cluster, member) = fetched();
+    cluster.commit(&member, 3);
+    let reader = cluster.resume(&member, 0);
+    for _ in 0..6 {
+        cluster.fetch(reader, 3);
+    }
+    cluster.expect([]);
+}
+
+#[test]
+fn consumer_that_ignores_a_truncation_skips_the_new_records() {
+    for (position, expected) in [(2, &[RecordLost, RecordsSkipped][..]), (1, &[RecordLost])] {
+        let mut cluster = Harness::new();
+        cluster.fill(&["a"]);
+        hold_replication(&mut cluster);
+        let partition = TopicPartition::new(TOPIC, 0);
+        cluster.inject(ClusterFault::SetIsr { partition: partition.clone(), isr: vec![NodeId(1)] });
+        cluster.fill(&["b"]);
+        let member = cluster.join("billing-1", "billing");
+        cluster.resume(&member, 0);
+        cluster.inject(ClusterFault::SetIsr { partition, isr: vec![NodeId(1), NodeId(2)] });
+        cluster.crash_leader();
+        cluster.fill(&["c"]);
+        let reader = cluster.connect("billing-1", 2);
+        cluster.fetch(reader, 2);
+        cluster.fetch(reader, position);
+        let analysis = cluster.analyze();
+        assert_eq!(analysis.at_least(Warning).map(|it| it.kind).collect::<Vec<_>>(), expected, "{analysis}");
+    }
+}
+
+#[test]
+fn rewind_is_a_warning_only_if_klamm_did_it() {
+    for (admin, severity) in [("klamm", Warning), ("admin", Note)] {
+        let (mut cluster, first) = fetched();
+        cluster.commit(&first, 3);
+        cluster.leave(&first);
+        let client = cluster.connect(admin, 3);
+        cluster.commit(&Member { client, group: "billing", id: "".into(), generation: -1 }, 2);
+        let second = cluster.join("billing-1", "billing");
+        cluster.resume(&second, 0);
+        let [finding] = cluster.expect([(RecordsRedelivered, severity)]);
+        assert_eq!(finding.offsets, [2]);
+    }
+}

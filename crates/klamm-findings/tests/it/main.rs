@@ -1,0 +1,7 @@
+//! Tests each kind of finding with clients that send exact requests to a cluster in virtual time.
+
+mod analysis;
+mod consumers;
+mod harness;
+mod producers;
+mod transactions;

@@ -1,0 +1,175 @@
+//! Findings about producers.
+
+use klamm_common::NodeId;
+use klamm_findings::FindingKind::{
+    NoIdempotence, RecordDuplicated, RecordLost, RecordNotRetried, RecordsReordered, WeakAcks,
+};
+use klamm_findings::Guarantee;
+use klamm_findings::Severity::{Error, Note, Warning};
+use klamm_wire::messages::ProduceRequest;
+use klamm_wire::{ApiKey, BatchBuilder, ErrorCode};
+use klamm_world::Command;
+use klamm_world::fault::{RequestAction, RequestFault, RequestMatch};
+
+use crate::harness::{Harness, TOPIC};
+
+/// Stops broker 2 from replicating.
+pub(crate) fn hold_replication(cluster: &mut Harness) {
+    let on = RequestMatch::api(ApiKey::Fetch).from_node(NodeId(2)).to(NodeId(1));
+    cluster.inject(RequestFault { on, action: RequestAction::Hold });
+    cluster.advance(1_000);
+}
+
+#[test]
+fn retry_after_lost_response_is_a_duplicate() {
+    let mut cluster = Harness::new();
+    let shop = cluster.connect("shop", 1);
+    cluster.produce(shop, -1, &["a"]);
+    cluster.on_next(ApiKey::Produce, RequestAction::CloseAfter);
+    assert!(cluster.produce(shop, -1, &["b"]).is_none());
+    let shop = cluster.connect("shop", 1);
+    cluster.produce(shop, -1, &["b", "c"]);
+    let [finding] = cluster.expect([(RecordDuplicated, Warning)]);
+    assert_eq!(finding.message, "shop wrote 1 record twice to orders-0 at offsets 1 and 2");
+    assert_eq!(
+        (finding.client.as_deref(), finding.topic.as_deref(), finding.partition),
+        (Some("shop"), Some(TOPIC), Some(0))
+    );
+    assert_eq!((finding.offsets, finding.record.as_deref()), (vec![1, 2], Some("value=b")));
+    assert_eq!((finding.breaks, finding.fault.unwrap().id), (Some(Guarantee::ExactlyOnce), Some(0)));
+    let event = cluster.world.trace().event(klamm_common::EventId(finding.event)).unwrap();
+    assert_eq!(event.at.as_millis(), finding.at_ms);
+    assert!(matches!(event.kind, klamm_common::TraceKind::Appended { from: 2, .. }), "{event:?}");
+}
+
+#[test]
+fn retry_that_idempotence_deduplicates_is_no_finding() {
+    let mut cluster = Harness::new();
+    let shop = cluster.connect("shop", 1);
+    let (id, epoch) = cluster.init_producer(shop, None);
+    cluster.on_next(ApiKey::Produce, RequestAction::CloseAfter);
+    for _ in 0..2 {
+        let shop = cluster.connect("shop", 1);
+        let batch = BatchBuilder::new().producer(id, epoch, 0);
+        cluster.produce_batch(shop, ProduceRequest::default().with_acks(-1), batch, &["a"]);
+    }
+    let analysis = cluster.analyze();
+    assert_eq!((analysis.findings, analysis.faults.len()), (vec![], 1));
+}
+
+#[test]
+fn identical_records_and_retries_of_unwritten_records_are_no_duplicates() {
+    let mut cluster = Harness::new();
+    let shop = cluster.connect("shop", 1);
+    cluster.produce(shop, -1, &["a", "a"]);
+    cluster.on_next(ApiKey::Produce, RequestAction::CloseBefore);
+    cluster.produce(shop, -1, &["a"]);
+    let shop = cluster.connect("shop", 1);
+    cluster.produce(shop, -1, &["a"]);
+    cluster.produce(shop, -1, &["a"]);
+    cluster.expect([]);
+}
+
+#[test]
+fn record_that_only_the_leader_had_is_lost_in_its_crash() {
+    let mut cluster = Harness::new();
+    let shop = cluster.connect("shop", 1);
+    cluster.produce(shop, 1, &["a"]);
+    hold_replication(&mut cluster);
+    cluster.produce(shop, 1, &["b"]);
+    cluster.expect([]);
+    cluster.crash_leader();
+    cluster.fill(&["reuses the offset"]);
+    let [finding] = cluster.expect([(RecordLost, Error)]);
+    assert_eq!(finding.message, "shop lost 1 acknowledged record in orders-0 at offset 1");
+    assert_eq!((finding.record.as_deref(), finding.breaks), (Some("value=b"), Some(Guarantee::AtLeastOnce)));
+    assert_eq!(finding.fault.unwrap().description, "broker 1 crashed");
+}
+
+#[test]
+fn unacknowledged_record_that_is_truncated_and_retried_is_no_finding() {
+    let mut cluster = Harness::new();
+    let shop = cluster.connect("shop", 1);
+    cluster.produce(shop, -1, &["a"]);
+    hold_replication(&mut cluster);
+    assert!(cluster.produce(shop, -1, &["b"]).is_none());
+    cluster.crash_leader();
+    cluster.expect([(RecordNotRetried, Note)]);
+    let shop = cluster.connect("shop", 2);
+    cluster.produce(shop, -1, &["b"]);
+    cluster.command(Command::Start(NodeId(1)));
+    cluster.advance(2_000);
+    cluster.expect([]);
+}
+
+#[test]
+fn record_that_the_broker_drops_is_lost_with_acks_0() {
+    let mut cluster = Harness::new();
+    let shop = cluster.connect("shop", 1);
+    cluster.produce(shop, 0, &["a"]);
+    cluster.expect([]);
+    cluster.on_next(ApiKey::Produce, RequestAction::CloseBefore);
+    cluster.produce(shop, 0, &["b"]);
+    let [finding] = cluster.expect([(RecordLost, Error)]);
+    assert_eq!((finding.record.as_deref(), finding.fault.unwrap().id), (Some("value=b"), Some(0)));
+}
+
+#[test]
+fn retry_after_a_later_record_is_reordered() {
+    for (order, is_reordered) in [(["b", "a"], true), (["a", "b"], false)] {
+        let mut cluster = Harness::new();
+        let shop = cluster.connect("shop", 1);
+        cluster.on_next(ApiKey::Produce, RequestAction::Error(ErrorCode::NotEnoughReplicas));
+        for value in ["a", order[0], order[1]] {
+            cluster.produce(shop, -1, &[value]);
+        }
+        if is_reordered {
+            let [finding] = cluster.expect([(RecordsReordered, Warning)]);
+            assert_eq!((finding.offsets, finding.record.as_deref()), (vec![1], Some("value=a")));
+        } else {
+            cluster.expect([]);
+        }
+    }
+}
+
+#[test]
+fn rejected_record_is_a_warning_once_the_producer_has_moved_on() {
+    let mut cluster = Harness::new();
+    let shop = cluster.connect("shop", 1);
+    cluster.on_next(ApiKey::Produce, RequestAction::Error(ErrorCode::NotEnoughReplicas));
+    cluster.produce(shop, -1, &["a"]);
+    cluster.expect([(RecordNotRetried, Note)]);
+    cluster.disconnect(shop);
+    let [finding] = cluster.expect([(RecordNotRetried, Warning)]);
+    assert_eq!(finding.cause.as_deref(), Some("broker 1 responded with NOT_ENOUGH_REPLICAS"));
+}
+
+#[test]
+fn invalid_record_is_a_note() {
+    let mut cluster = Harness::new();
+    let shop = cluster.connect("shop", 1);
+    cluster.produce(shop, -1, &[&"x".repeat(1_100_000)]);
+    cluster.disconnect(shop);
+    let [finding] = cluster.expect([(RecordNotRetried, Note)]);
+    assert_eq!(
+        (finding.cause.as_deref(), finding.breaks),
+        (Some("broker 1 responded with MESSAGE_TOO_LARGE"), None)
+    );
+}
+
+#[test]
+fn weak_settings_are_one_note_per_client() {
+    let mut cluster = Harness::new();
+    for (name, acks) in [("fast", 1), ("fast", 1), ("safe", -1)] {
+        let client = cluster.connect(name, 1);
+        cluster.produce(client, acks, &["a"]);
+    }
+    let analysis = cluster.analyze();
+    let notes: Vec<_> =
+        analysis.findings.iter().map(|it| (it.kind, it.severity, it.client.as_deref().unwrap())).collect();
+    assert_eq!(
+        notes,
+        [(WeakAcks, Note, "fast"), (NoIdempotence, Note, "fast"), (NoIdempotence, Note, "safe")]
+    );
+    assert_eq!((analysis.summary(), analysis.violations(&[])), (String::new(), None));
+}

@@ -1,0 +1,66 @@
+//! The endpoint that analyzes the cluster's run.
+
+use klamm_findings::{Analysis, FindingKind, analyze, analyze_since};
+use klamm_server::NoRecording;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::error::ApiError;
+use crate::route::{ResponseFormat, Route, json, query};
+
+/// The selection of findings.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct FindingsQuery {
+    /// The kinds of findings that are not violations, separated by commas.
+    allow: Option<String>,
+    /// Whether to omit what happened before the last `POST /v1/steps/end`, in earlier tests.
+    current_test: Option<bool>,
+}
+
+/// The findings of the run so far.
+#[derive(Debug, Serialize, JsonSchema)]
+struct Findings {
+    #[serde(flatten)]
+    analysis: Analysis,
+    /// All findings and faults as text.
+    text: String,
+    /// About ten lines for a failure message. Empty if there is nothing to report.
+    summary: String,
+    /// The message of a failed assertion, if the findings are incomplete, or include a warning or
+    /// an error that is not allowed.
+    violations: Option<String>,
+}
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![query(
+        ("GET", "/v1/findings"),
+        "findings",
+        "Returns what happened to the clients' records, such as lost, duplicated, skipped and \
+         redelivered ones, and the faults that fired. Requires `klamm serve --report`.",
+        ResponseFormat::Json(|generator| generator.subschema_for::<Findings>()),
+        |hosted, _, FindingsQuery { allow, current_test }| {
+            let allowed = allow.iter().flat_map(|kinds| kinds.split(',')).filter(|kind| !kind.is_empty());
+            let allowed: Result<Vec<FindingKind>, _> = allowed.map(str::parse).collect();
+            let allowed = allowed.map_err(|error| ApiError::invalid(error.to_string()))?;
+            let recording = hosted.server().recording().map_err(unavailable)?;
+            let analysis = match current_test {
+                Some(true) => analyze_since(&recording[..], hosted.session_start()),
+                _ => analyze(&recording[..]),
+            };
+            let analysis =
+                analysis.map_err(|error| ApiError::conflict("RECORDING_FAILED", error.to_string()))?;
+            let (text, summary) = (analysis.to_string(), analysis.summary());
+            json(Findings { text, summary, violations: analysis.violations(&allowed), analysis })
+        },
+    )]
+}
+
+fn unavailable(reason: NoRecording) -> ApiError {
+    let (name, advice) = match reason {
+        NoRecording::Off => ("REPORT_OFF", "; unset KLAMM_REPORT, or pass --report to klamm serve"),
+        NoRecording::OldData => ("FINDINGS_UNAVAILABLE", ""),
+        NoRecording::TooLarge => ("FINDINGS_UNAVAILABLE", "; record to a file, and run klamm findings FILE"),
+    };
+    ApiError::conflict(name, format!("findings are unavailable: {reason}{advice}"))
+}

@@ -1,0 +1,267 @@
+//! The findings of a cluster's run, and assertions about them.
+
+use std::fmt;
+
+use tinyjson::JsonValue;
+
+use crate::api::Api;
+use crate::cluster::Cluster;
+use crate::error::Error;
+use crate::json::Json as _;
+use crate::or_panic;
+
+/// Defines an enum whose variants have the names that the control API uses.
+macro_rules! named_enum {
+    ($(#[$meta:meta])* $type:ident { $($variant:ident $name:literal,)* }) => {
+        $(#[$meta])*
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        pub enum $type {
+            $(#[doc = concat!("`", $name, "`")] $variant,)*
+        }
+
+        impl $type {
+            /// All values.
+            pub const ALL: &'static [Self] = &[$(Self::$variant,)*];
+
+            /// Returns the stable name.
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $name,)*
+                }
+            }
+
+            fn read(value: &JsonValue) -> Result<Self, Error> {
+                let name = value.string_or_empty();
+                let found = Self::ALL.iter().copied().find(|known| known.name() == name);
+                found.ok_or_else(|| Error::Failed(format!("a finding has the unknown value {name:?}; update klamm-process")))
+            }
+        }
+
+        impl fmt::Display for $type {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(self.name())
+            }
+        }
+    };
+}
+
+named_enum! {
+    /// The severity of a finding, in ascending order.
+    Severity { Note "note", Warning "warning", Error "error", }
+}
+
+named_enum! {
+    /// A delivery guarantee, from the weakest to the strongest.
+    Guarantee { AtLeastOnce "at-least-once", ExactlyOnce "exactly-once", }
+}
+
+named_enum! {
+    /// The kind of a finding. Later releases may add kinds.
+    #[non_exhaustive]
+    FindingKind {
+        RecordLost "record-lost",
+        RecordDuplicated "record-duplicated",
+        RecordsReordered "records-reordered",
+        RecordNotRetried "record-not-retried",
+        RecordsRedelivered "records-redelivered",
+        RecordsSkipped "records-skipped",
+        CommitRejected "commit-rejected",
+        MemberEvicted "member-evicted",
+        LagLeft "lag-left",
+        ConsumerStuck "consumer-stuck",
+        TransactionLeftOpen "transaction-left-open",
+        ProducerFenced "producer-fenced",
+        AbortedRecordsRead "aborted-records-read",
+        WeakAcks "weak-acks",
+        NoIdempotence "no-idempotence",
+    }
+}
+
+/// The findings of a run, and the faults that fired in it. `Display` formats all of them.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Analysis {
+    /// The findings, ordered by descending severity and then by time.
+    pub findings: Vec<Finding>,
+    /// The faults that fired, including crashes and shutdowns of nodes, ordered by time.
+    pub faults: Vec<FiredFault>,
+    /// The reason why findings may be missing, if there is one.
+    pub incomplete: Option<String>,
+    text: String,
+}
+
+impl Analysis {
+    /// Iterates over the findings with this severity or a higher one.
+    pub fn at_least(&self, severity: Severity) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(move |finding| finding.severity >= severity)
+    }
+
+    /// Iterates over the findings that break the claimed guarantee or a weaker one.
+    pub fn breaking(&self, claimed: Guarantee) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(move |finding| finding.breaks.is_some_and(|broken| broken <= claimed))
+    }
+}
+
+impl fmt::Display for Analysis {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+/// Something that happened to an application's records, consumers or transactions.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Finding {
+    /// The kind of the finding.
+    pub kind: FindingKind,
+    /// The severity. It can differ between findings of the same kind.
+    pub severity: Severity,
+    /// The weakest guarantee that is broken, if any. A note breaks none.
+    pub breaks: Option<Guarantee>,
+    /// The `client.id` of the affected client.
+    pub client: Option<String>,
+    /// The consumer group.
+    pub group: Option<String>,
+    /// The transactional id.
+    pub transactional_id: Option<String>,
+    /// The topic.
+    pub topic: Option<String>,
+    /// The partition index.
+    pub partition: Option<i32>,
+    /// The affected offsets in ascending order, limited to the first 100.
+    pub offsets: Vec<i64>,
+    /// The number of records or occurrences that the finding covers.
+    pub count: u64,
+    /// The cluster time of the first occurrence, in milliseconds.
+    pub at_ms: i64,
+    /// The id of the latest trace event at the first occurrence.
+    pub event: u64,
+    /// An excerpt of the first affected record.
+    pub record: Option<String>,
+    /// A description of what happened.
+    pub message: String,
+    /// A description of why it happened.
+    pub cause: Option<String>,
+    /// The fault that caused it, if one is known.
+    pub fault: Option<FiredFault>,
+    /// The usual fix.
+    pub fix: String,
+}
+
+/// An injected fault that fired, or a crash, power loss or shutdown of a node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FiredFault {
+    /// The id of an injected fault. A crash, power loss or shutdown has none.
+    pub id: Option<u32>,
+    /// A description of the fault.
+    pub description: String,
+    /// The number of times that it fired.
+    pub fired: u64,
+    /// The cluster time at which it first fired, in milliseconds.
+    pub at_ms: i64,
+    /// The id of the trace event of its first firing.
+    pub event: u64,
+}
+
+fn text(value: &JsonValue, field: &str) -> Option<String> {
+    value.at(field).as_text().map(str::to_owned)
+}
+
+fn number<T: TryFrom<i64>>(value: &JsonValue, field: &str) -> Option<T> {
+    value.at(field).number()?.try_into().ok()
+}
+
+impl Finding {
+    fn read(value: &JsonValue) -> Result<Self, Error> {
+        let optional = |field| Some(value.at(field)).filter(|value| !value.is_null());
+        Ok(Self {
+            kind: FindingKind::read(value.at("kind"))?,
+            severity: Severity::read(value.at("severity"))?,
+            breaks: optional("breaks").map(Guarantee::read).transpose()?,
+            client: text(value, "client"),
+            group: text(value, "group"),
+            transactional_id: text(value, "transactional_id"),
+            topic: text(value, "topic"),
+            partition: number(value, "partition"),
+            offsets: value.at("offsets").elements().iter().filter_map(|offset| offset.number()).collect(),
+            count: number(value, "count").unwrap_or_default(),
+            at_ms: number(value, "at_ms").unwrap_or_default(),
+            event: number(value, "event").unwrap_or_default(),
+            record: text(value, "record"),
+            message: value.at("message").string_or_empty(),
+            cause: text(value, "cause"),
+            fault: optional("fault").map(FiredFault::read),
+            fix: value.at("fix").string_or_empty(),
+        })
+    }
+}
+
+impl FiredFault {
+    fn read(value: &JsonValue) -> Self {
+        Self {
+            id: number(value, "id"),
+            description: value.at("description").string_or_empty(),
+            fired: number(value, "fired").unwrap_or_default(),
+            at_ms: number(value, "at_ms").unwrap_or_default(),
+            event: number(value, "event").unwrap_or_default(),
+        }
+    }
+}
+
+impl Cluster {
+    /// Returns what has happened to the clients' records since the cluster started, such as lost,
+    /// duplicated, skipped and redelivered ones, and the faults that fired.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if there is no recording, because reports are explicitly
+    /// disabled, the clients sent more than 32 MiB, or the data directory was not empty.
+    pub fn findings(&self) -> Result<Analysis, Error> {
+        let response = self.handle().api.get("/v1/findings")?;
+        Ok(Analysis {
+            findings: response
+                .at("findings")
+                .elements()
+                .iter()
+                .map(Finding::read)
+                .collect::<Result<_, _>>()?,
+            faults: response.at("faults").elements().iter().map(FiredFault::read).collect(),
+            incomplete: text(&response, "incomplete"),
+            text: response.at("text").string_or_empty(),
+        })
+    }
+
+    /// Asserts that no finding is a warning or an error.
+    ///
+    /// # Panics
+    ///
+    /// Panics if there is such a finding, or if the findings are incomplete or unavailable.
+    #[track_caller]
+    pub fn assert_no_findings(&self) {
+        self.assert_no_findings_except(&[]);
+    }
+
+    /// Like [`Cluster::assert_no_findings`], but ignores the `allowed` kinds.
+    #[track_caller]
+    pub fn assert_no_findings_except(&self, allowed: &[FindingKind]) {
+        let allowed: Vec<_> = allowed.iter().map(|kind| kind.name()).collect();
+        let response = or_panic(self.handle().api.get(&format!("/v1/findings?allow={}", allowed.join(","))));
+        if let Some(violations) = response.at("violations").as_text() {
+            panic!("unexpected findings:\n{violations}");
+        }
+    }
+}
+
+/// Prints the summary of the findings for a failed test.
+pub(crate) fn print_summary(api: &Api, has_report: bool) {
+    match api.get("/v1/findings") {
+        Ok(response) => {
+            klamm_test_report::print_findings(&response.at("summary").string_or_empty(), has_report)
+        }
+        Err(Error::Refused { name, message }) if name == "FINDINGS_UNAVAILABLE" => {
+            eprintln!("klamm: {message}")
+        }
+        // The recording is disabled, the cluster is a proxy, or the process has exited.
+        Err(_) => {}
+    }
+}

@@ -1,0 +1,78 @@
+//! The findings of a cluster's run, and assertions about them.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use klamm_findings::{Analysis, FindingKind, analyze};
+use klamm_server::{NoRecording, Server};
+
+use crate::cluster::Cluster;
+use crate::error::Error;
+
+impl Cluster {
+    /// Returns what has happened to the clients' records since the cluster started, such as lost,
+    /// duplicated, skipped and redelivered ones, and the faults that fired.
+    ///
+    /// This replays the cluster's recording, and blocks until that is done.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Trace`] if there is no recording, because reports are explicitly disabled,
+    /// the clients sent more than 32 MiB, or the data directory was not empty.
+    pub fn findings(&self) -> Result<Analysis, Error> {
+        analysis(self.server().recording())
+    }
+
+    /// Asserts that no finding is a warning or an error.
+    ///
+    /// ```
+    /// # fn main() -> Result<(), klamm::Error> {
+    /// let cluster = klamm::Cluster::builder().topic("orders", 1, 3).start_blocking()?;
+    /// // Run the code under test.
+    /// cluster.assert_no_findings();
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Panics
+    ///
+    /// Panics if there is such a finding, or if the findings are incomplete or unavailable.
+    #[track_caller]
+    pub fn assert_no_findings(&self) {
+        self.assert_no_findings_except(&[]);
+    }
+
+    /// Like [`Cluster::assert_no_findings`], but ignores the `allowed` kinds.
+    #[track_caller]
+    pub fn assert_no_findings_except(&self, allowed: &[FindingKind]) {
+        match self.findings().map(|analysis| analysis.violations(allowed)) {
+            Ok(None) => {}
+            Ok(Some(violations)) => panic!("unexpected findings:\n{violations}"),
+            Err(error) => panic!("{error}"),
+        }
+    }
+}
+
+fn analysis(recording: Result<Vec<u8>, NoRecording>) -> Result<Analysis, Error> {
+    let reason = match recording.as_deref().map(analyze) {
+        Ok(Ok(analysis)) => return Ok(analysis),
+        Ok(Err(error)) => error.to_string(),
+        Err(reason @ NoRecording::Off) => format!("{reason}; remove report(false), and unset KLAMM_REPORT"),
+        Err(reason @ NoRecording::TooLarge) => {
+            format!("{reason}; use record(FILE), and run klamm findings FILE")
+        }
+        Err(reason) => reason.to_string(),
+    };
+    Err(Error::Trace(format!("findings are unavailable: {reason}")))
+}
+
+/// Prints the summary of the findings for a failed test.
+pub(crate) fn print_summary(server: &Server, has_report: bool) {
+    // A second panic that unwinds out of a destructor aborts the process.
+    let _ = catch_unwind(AssertUnwindSafe(|| match server.recording() {
+        Err(NoRecording::Off) => {}
+        recording => match analysis(recording) {
+            Ok(analysis) => klamm_test_report::print_findings(&analysis.summary(), has_report),
+            Err(error) => eprintln!("klamm: {error}"),
+        },
+    }));
+}

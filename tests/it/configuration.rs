@@ -219,9 +219,9 @@ fn command_line_configuration_reaches_tools_and_rack_aware_consumer() {
     let mut brokers = BTreeMap::new();
     let mut fetched = Vec::new();
     while let Some((_, input)) = inputs.next_input().unwrap() {
-        match input {
-            Input::Connect { connection, broker, .. } => drop(brokers.insert(connection, broker.0)),
-            Input::Request(request) if request.api_key == ApiKey::Fetch => {
+        match input.as_basic() {
+            Some(Input::Connect { connection, broker, .. }) => drop(brokers.insert(*connection, broker.0)),
+            Some(Input::Request(request)) if request.api_key == ApiKey::Fetch => {
                 fetched.push(brokers[&request.connection]);
             }
             _ => {}

@@ -80,14 +80,11 @@ impl Cluster {
     /// Returns [`Error::NoBroker`] if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         let BrokerId(id) = id.into();
-        let brokers = self.handle.startup_info.at("brokers").elements();
-        let Some(broker) = brokers.iter().find(|broker| broker.at("id").int_or_minus_one() == id) else {
-            let all = brokers.iter().map(|broker| broker.at("id").int_or_minus_one()).collect();
-            return Err(Error::NoBroker { broker: id, all });
-        };
-        let (host, port) = (broker.at("host").string_or_empty(), broker.at("port").int_or_minus_one());
-        let address = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
-        Ok(Broker { handle: &self.handle, id, address })
+        let brokers = self.handle.brokers();
+        match brokers.iter().find(|(broker, _)| *broker == id) {
+            Some((_, address)) => Ok(Broker { handle: &self.handle, id, address: address.clone() }),
+            None => Err(Error::NoBroker { broker: id, all: brokers.into_iter().map(|(id, _)| id).collect() }),
+        }
     }
 
     /// Returns the controller with this id. Controller ids are 100, 101 and 102 by default.

@@ -61,6 +61,24 @@ impl ClusterHandle {
         ids.first().copied().ok_or_else(|| Error::Failed(format!("the step `{line}` did not inject a fault")))
     }
 
+    /// Returns each broker's id and current address, or those at startup if the process has exited.
+    pub(crate) fn brokers(&self) -> Vec<(i32, String)> {
+        let id = |node: &JsonValue| node.at("id").int_or_minus_one();
+        if let Ok(nodes) = self.api.get("/v1/nodes") {
+            let brokers =
+                nodes.elements().iter().filter(|node| node.at("role").string_or_empty() == "broker");
+            return brokers.map(|node| (id(node), node.at("address").string_or_empty())).collect();
+        }
+        let addresses = self.startup_info.at("bootstrap").string_or_empty();
+        self.startup_info
+            .at("brokers")
+            .elements()
+            .iter()
+            .map(id)
+            .zip(addresses.split(',').map(str::to_owned))
+            .collect()
+    }
+
     /// Heals a fault.
     pub(crate) fn heal(&self, id: u32) -> Result<(), Error> {
         self.api.delete(&format!("/v1/faults/{id}")).map(drop)

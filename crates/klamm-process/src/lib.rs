@@ -60,6 +60,7 @@ mod line;
 mod node;
 mod platform;
 mod process;
+mod recipes;
 mod report;
 mod spawn_blocking;
 mod status;

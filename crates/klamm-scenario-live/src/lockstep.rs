@@ -15,7 +15,9 @@ use klamm_scenario::RunSetup;
 use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
 use klamm_server::{Mirror, MirrorMessage, RemoteControlClient, Server, ServerSettings};
 use klamm_wire::{ApiKey, Request, StrBytes};
-use klamm_world::{BrokerSpec, Command, Input, LinkSettings, World, WorldSettings};
+use klamm_world::{
+    BrokerSpec, Command, DriverInput, FaultId, FaultSpec, Input, LinkSettings, World, WorldSettings,
+};
 
 use crate::observed::Observed;
 use crate::sockets::{Sockets, correlation_id};
@@ -177,7 +179,8 @@ impl LockstepBackend {
         match message {
             MirrorMessage::Inputs(bytes) => {
                 let observed = &mut self.observed;
-                if let Err(error) = self.mirror.feed(bytes, |input, outputs| observed.observe(input, outputs))
+                if let Err(error) =
+                    self.mirror.feed(bytes, |input, outputs| observed.observe(input.as_basic(), outputs))
                 {
                     self.fail(error.to_string());
                 }
@@ -207,7 +210,8 @@ impl LockstepBackend {
     }
 
     /// Advances the cluster to `at`, applies `input`, and waits for the mirror to catch up.
-    fn advance_to(&mut self, at: Timestamp, input: Input) {
+    fn advance_to(&mut self, at: Timestamp, input: impl Into<DriverInput>) {
+        let input = input.into();
         match &mut self.control {
             ClusterControl::InProcess { server, .. } => server.play(at, input),
             ClusterControl::Remote(client) => {
@@ -422,6 +426,11 @@ impl Backend for LockstepBackend {
     fn command(&mut self, command: Command) {
         let now = self.now();
         self.advance_to(now, Input::Command(command));
+    }
+
+    fn inject_spec(&mut self, id: FaultId, spec: FaultSpec) {
+        let now = self.now();
+        self.advance_to(now, DriverInput::inject(id, spec));
     }
 
     fn use_sasl_listener(&mut self, client: u32) -> bool {

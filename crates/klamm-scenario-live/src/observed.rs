@@ -29,15 +29,15 @@ pub(super) struct Observed {
 }
 
 impl Observed {
-    pub(super) fn observe(&mut self, input: &Input, outputs: &[Output]) {
+    pub(super) fn observe(&mut self, input: Option<&Input>, outputs: &[Output]) {
         match input {
-            Input::Request(request) => {
+            Some(Input::Request(request)) => {
                 if self.expected.take_if(|expected| *expected == request.correlation_id).is_some() {
                     self.last_connection = Some(request.connection);
                 }
                 self.received.insert(request.correlation_id, request.connection);
             }
-            Input::Disconnect { connection } => {
+            Some(Input::Disconnect { connection }) => {
                 self.disconnected.insert(*connection);
             }
             _ => {}

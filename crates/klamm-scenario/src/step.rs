@@ -6,7 +6,7 @@ use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::KafkaVersion;
 
 use klamm_metadata::Acl;
-use klamm_world::Fault;
+use klamm_world::FaultSpec;
 use klamm_world::login::Credentials;
 use klamm_world::scripted::{ConsumerOp, GroupSettings, OffsetReset};
 
@@ -56,6 +56,10 @@ pub(crate) enum Step {
     Stop(Vec<NodeId>),
     /// Crashes a partition's leader, has it fenced, and waits for the new leader.
     FailOver(TopicPartition),
+    /// Moves a group's coordinator to another broker.
+    MoveGroupCoordinator(String),
+    /// Moves a transactional id's coordinator to another broker.
+    MoveTransactionCoordinator(String),
     /// Heals the named faults, or all faults if the list is empty.
     Heal(Vec<String>),
     /// Advances time until a fault has fired this many times.
@@ -76,7 +80,7 @@ pub(crate) enum Step {
 pub(crate) struct Inject {
     /// The name that `heal` and `fired` refer to.
     pub(crate) name: Option<String>,
-    pub(crate) fault: Fault,
+    pub(crate) fault: FaultSpec,
     /// Whether the fault is allowed to never fire.
     pub(crate) may_not_fire: bool,
 }

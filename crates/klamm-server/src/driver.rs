@@ -15,7 +15,7 @@ use std::time::Duration;
 use klamm_common::{ConnectionId, NodeId, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_world::fault::NodeFault;
-use klamm_world::{Command, Fault, FaultError, FaultId, Input, Output, World};
+use klamm_world::{Command, DriverInput, Fault, FaultError, FaultId, FaultSpec, Input, Output, World};
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 use tokio::sync::{Notify, broadcast, watch};
@@ -233,7 +233,7 @@ impl Driver {
                 let idle = state.world.idle_until(from + remaining).since(from);
                 let step = remaining.min(idle.max(ADVANCE_STEP));
                 state.clock.advance(step);
-                state.input_at(state.clock.now(), Input::Pass { from });
+                state.input_at(state.clock.now(), Input::Pass { from }.into());
                 step
             });
         }
@@ -241,12 +241,12 @@ impl Driver {
     }
 
     /// Advances the clock to `at`, applies `input`, and sends a checkpoint to the mirror.
-    pub(crate) fn play(&self, at: Timestamp, input: Input) {
+    pub(crate) fn play(&self, at: Timestamp, input: DriverInput) {
         let mut input = Some(input);
         while input.is_some() {
             self.with("play", |state| {
                 let remaining = at.since(state.clock.now());
-                let is_jump = matches!(input, Some(Input::Pass { .. }));
+                let is_jump = matches!(input, Some(DriverInput::Basic(Input::Pass { .. })));
                 state.clock.advance(if is_jump { remaining } else { remaining.min(ADVANCE_STEP) });
                 if remaining > ADVANCE_STEP && !is_jump {
                     return state.input(Input::Tick);
@@ -370,9 +370,9 @@ impl State {
     }
 
     /// Applies `input` at the current time and routes its outputs.
-    pub(crate) fn input(&mut self, input: Input) {
+    pub(crate) fn input(&mut self, input: impl Into<DriverInput>) {
         let now = self.current_time();
-        self.input_at(now, input);
+        self.input_at(now, input.into());
     }
 
     /// Returns the current cluster time.
@@ -386,12 +386,12 @@ impl State {
             return now;
         }
         let now = now.min(self.world.idle_until(now).max(from + ADVANCE_STEP));
-        self.input_at(now, Input::Pass { from });
+        self.input_at(now, Input::Pass { from }.into());
         self.clock.set(now);
         now
     }
 
-    fn input_at(&mut self, now: Timestamp, input: Input) {
+    fn input_at(&mut self, now: Timestamp, input: DriverInput) {
         if self.dead.is_some() {
             return;
         }
@@ -399,12 +399,12 @@ impl State {
         if let Some(publisher) = &mut self.publisher {
             publisher.input(now, &input);
         }
-        let is_command = matches!(input, Input::Command(_));
-        if let Input::Command(Command::Inject { fault, .. }) = &input {
+        let is_command = matches!(input.as_basic(), Some(Input::Command(_)));
+        if let Some(Input::Command(Command::Inject { fault, .. })) = input.as_basic() {
             self.mark_reset_connections(fault);
         }
         let mut outputs = std::mem::take(&mut self.outputs);
-        self.world.handle(now, input, &mut outputs);
+        self.world.drive(now, input, &mut outputs);
         self.record_handled();
         // Submit disk jobs first, because responses wait for the writes submitted before them.
         if self.disks.is_some() {
@@ -423,20 +423,20 @@ impl State {
     }
 
     /// Injects a fault.
-    pub(crate) fn inject(&mut self, fault: Fault) -> Result<FaultId, FaultError> {
+    pub(crate) fn inject(&mut self, fault: impl Into<FaultSpec>) -> Result<FaultId, FaultError> {
         let id = self.world.next_fault_id();
-        self.fault_command(Command::Inject { id, fault: Box::new(fault) })?;
-        Ok(id)
+        self.fault_error = None;
+        match DriverInput::inject(id, fault.into()) {
+            DriverInput::Basic(Input::Command(command)) => self.command(command),
+            input => self.input(input),
+        }
+        self.fault_error.take().map_or(Ok(id), Err)
     }
 
     /// Heals a fault.
     pub(crate) fn heal(&mut self, id: FaultId) -> Result<(), FaultError> {
-        self.fault_command(Command::Heal(id))
-    }
-
-    fn fault_command(&mut self, command: Command) -> Result<(), FaultError> {
         self.fault_error = None;
-        self.command(command);
+        self.command(Command::Heal(id));
         self.fault_error.take().map_or(Ok(()), Err)
     }
 

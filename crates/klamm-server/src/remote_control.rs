@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 use klamm_common::Timestamp;
 use klamm_world::recording::{RecordingReader, RecordingWriter};
-use klamm_world::{Input, WorldSettings};
+use klamm_world::{DriverInput, Input, WorldSettings};
 use parking_lot::Mutex;
 
 use crate::config::sasl_config::SASL_PLAINTEXT;
@@ -222,7 +222,7 @@ fn restore(state: &Mutex<State>) -> Result<(), String> {
 /// Applies the client's inputs until its recording ends.
 fn apply_inputs(reader: &mut RecordingReader<impl Read>, state: &Mutex<State>) -> Result<(), String> {
     while let Ok(Some((at, input))) = reader.next_input() {
-        if !matches!(input, Input::Tick | Input::Pass { .. } | Input::Command(_)) {
+        if !matches!(input.as_basic(), None | Some(Input::Tick | Input::Pass { .. } | Input::Command(_))) {
             return Err(
                 "the scenario port accepts only commands and clock inputs; send Kafka requests to the \
                  brokers' listeners"
@@ -371,8 +371,8 @@ impl RemoteControlClient {
     /// # Errors
     ///
     /// Returns an error if the connection is closed.
-    pub fn play(&mut self, at: Timestamp, input: &Input) -> io::Result<()> {
-        self.writer.input(at, input)?;
+    pub fn play(&mut self, at: Timestamp, input: &DriverInput) -> io::Result<()> {
+        self.writer.driver_input(at, input)?;
         self.writer.flush()
     }
 

@@ -5,6 +5,7 @@ mod admin;
 mod clock;
 pub(crate) mod fail_over;
 mod faults;
+mod new_address;
 mod nodes;
 mod recording;
 mod shutdown;
@@ -22,6 +23,7 @@ use socket2::Socket;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
+use self::new_address::Endpoints;
 pub use self::nodes::NodeError;
 #[cfg(doc)]
 use crate::ServerSettings;
@@ -30,6 +32,7 @@ use crate::config::secure_mode::ClientCertificates;
 use crate::driver::Driver;
 use crate::net::added_controller::ControllerListenerFactory;
 use crate::net::endpoint::{BrokerEndpoint, Listener, to_bootstrap_servers};
+use crate::net::listener::ListenerConfig;
 use crate::recording::trace::TraceStream;
 use crate::runtime::enter;
 
@@ -48,7 +51,9 @@ pub struct Server {
 #[derive(Debug)]
 struct Core {
     driver: Arc<Driver>,
-    endpoints: Vec<BrokerEndpoint>,
+    endpoints: Endpoints,
+    /// The settings of the brokers' first listener.
+    first_listener: ListenerConfig,
     listeners: Vec<Listener>,
     /// The security protocol of the first listener.
     protocol: &'static str,
@@ -60,7 +65,7 @@ struct Core {
     certificates: Option<ClientCertificates>,
     /// For each listener, its node and whether it is accepting connections.
     is_listening: Mutex<Vec<(NodeId, watch::Receiver<bool>)>>,
-    /// Opens the listeners of controllers that are added later.
+    /// Opens the listeners of nodes that are added later, or get a new address.
     controller_listeners: ControllerListenerFactory,
     /// Stops the background tasks.
     stop: watch::Sender<bool>,
@@ -74,12 +79,12 @@ struct Core {
 impl Server {
     /// Returns the brokers' endpoints, sorted by id.
     pub fn brokers(&self) -> &[BrokerEndpoint] {
-        &self.core.endpoints
+        self.core.endpoints.current()
     }
 
     /// Returns the brokers' endpoints as a `bootstrap.servers` value.
     pub fn bootstrap_servers(&self) -> String {
-        to_bootstrap_servers(&self.core.endpoints)
+        to_bootstrap_servers(self.brokers())
     }
 
     /// Returns the `security.protocol` of the brokers' first listener, such as `SASL_PLAINTEXT`.

@@ -7,7 +7,7 @@ use klamm_sim_client::{ClientId, ClientSpec};
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
-use crate::fault::{Fault, FaultError, FaultId};
+use crate::fault::{Fault, FaultError, FaultId, FaultSpec};
 use crate::livelock::Stall;
 use crate::settings::LinkSettings;
 
@@ -66,6 +66,50 @@ pub enum Input {
         /// The result of the fsync.
         outcome: FlushOutcome,
     },
+}
+
+/// Any input of a world: an [`Input`], or one of the inputs that were added after that enum was
+/// released.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+#[expect(clippy::large_enum_variant, reason = "nearly every input is a request")]
+pub enum DriverInput {
+    /// An input that [`Input`] can express.
+    Basic(Input),
+    /// Like [`Command::Inject`], for a fault that is not [`FaultSpec::Basic`]. Create it with
+    /// [`DriverInput::inject`].
+    #[non_exhaustive]
+    Inject {
+        /// The fault's id. It must not have been used before.
+        id: FaultId,
+        /// The fault.
+        spec: Box<FaultSpec>,
+    },
+}
+
+impl DriverInput {
+    /// Returns the input that injects a fault. That is a [`Command::Inject`] where possible, so
+    /// that earlier releases can replay it.
+    pub fn inject(id: FaultId, spec: FaultSpec) -> Self {
+        match spec {
+            FaultSpec::Basic(fault) => Input::Command(Command::Inject { id, fault: Box::new(fault) }).into(),
+            spec => Self::Inject { id, spec: Box::new(spec) },
+        }
+    }
+
+    /// Returns the input if [`Input`] can express it.
+    pub const fn as_basic(&self) -> Option<&Input> {
+        match self {
+            Self::Basic(input) => Some(input),
+            Self::Inject { .. } => None,
+        }
+    }
+}
+
+impl From<Input> for DriverInput {
+    fn from(input: Input) -> Self {
+        Self::Basic(input)
+    }
 }
 
 /// A request from a client.

@@ -15,8 +15,9 @@ use crate::capture::MessageCapture;
 use crate::clocks::Clocks;
 use crate::connection::Connections;
 use crate::event::Event;
+use crate::fault::FaultSpec;
 use crate::fault::armed::{Faults, FaultyDisk};
-use crate::input::{Command, Input, Output};
+use crate::input::{Command, DriverInput, Input, Output};
 use crate::livelock::{Stall, StepBudget};
 use crate::network::Network;
 use crate::node::{ExitKind, Slot};
@@ -139,9 +140,15 @@ impl World {
     /// is used.
     #[doc(hidden)]
     pub fn handle(&mut self, now: Timestamp, input: Input, out: &mut Vec<Output>) {
+        self.drive(now, DriverInput::Basic(input), out);
+    }
+
+    /// Like [`World::handle`], for any input.
+    #[doc(hidden)]
+    pub fn drive(&mut self, now: Timestamp, input: DriverInput, out: &mut Vec<Output>) {
         self.budget.reset();
         self.fast_path.runs_to_completion = true;
-        if let Input::Pass { from } = input {
+        if let DriverInput::Basic(Input::Pass { from }) = input {
             self.advance(from.min(now), out);
             self.advance_skipping_idle(now, out);
         }
@@ -149,7 +156,10 @@ impl World {
         if self.stall.is_none() {
             self.trace.begin(None);
             self.schedule.set_cause(None);
-            self.handle_input(input, out);
+            match input {
+                DriverInput::Basic(input) => self.handle_input(input, out),
+                DriverInput::Inject { id, spec } => self.inject_fault(id, *spec, out),
+            }
             self.run_due(out);
         }
         self.fast_path.runs_to_completion = false;
@@ -376,7 +386,7 @@ impl World {
             Command::AddClient(spec) => self.add_client(spec),
             Command::Client { client, op } => self.start_client_op(client, op),
             Command::StopClient(id) => self.stop_client(id),
-            Command::Inject { id, fault } => self.inject_fault(id, *fault, out),
+            Command::Inject { id, fault } => self.inject_fault(id, FaultSpec::Basic(*fault), out),
             Command::Heal(id) => self.heal_fault(id, out),
             Command::HealAll => self.heal_all_faults(out),
         }

@@ -26,6 +26,7 @@
 //! | Manage users and ACLs | [`Builder::user`], [`Cluster::alter_user`], [`Cluster::create_acl`] |
 //! | Stop, crash or restart a broker | [`Cluster::broker`] |
 //! | Crash a partition's leader and elect a new one | [`Cluster::fail_over`] |
+//! | Inject another common failure | [`Cluster::lose_ack`], [`Cluster::rebalance_mid_batch`] and more |
 //! | Inject request, disk and clock faults | [`Cluster::faults`], [`Cluster::node`] |
 //! | Inject network faults | [`Cluster::network`] |
 //! | Hold a broker at a breakpoint | [`Cluster::breakpoint`] |
@@ -60,6 +61,7 @@ mod error;
 mod fail_over;
 pub mod fault;
 mod findings;
+mod recipes;
 mod report;
 mod security;
 mod server_handle;
@@ -93,7 +95,7 @@ pub use klamm_world::{
     ProducerSpec, QuorumView, ReplicaStatus, ReplicaView, Snapshot, SnapshotChange, SnapshotDiff,
     Stall as Livelock, StoredLog, StoredRecord, TransactionalReport, TransactionalSpec, WatcherSpec, World,
 };
-pub use klamm_world::{Fault, FaultError, FaultId, FaultStatus};
+pub use klamm_world::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus};
 pub use klamm_world::{login as sasl, scripted};
 
 // Old names, which keep working. See `docs/reference/compatibility.md`.

@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::panic::Location;
 
 use klamm_server::{ClientSettings, Server};
-use klamm_world::{Fault, FaultError, FaultId, World};
+use klamm_world::{FaultError, FaultId, FaultSpec, World};
 use parking_lot::Mutex;
 
 use crate::report::Report;
@@ -33,8 +33,8 @@ impl ServerHandle {
     }
 
     #[track_caller]
-    pub(crate) fn inject(&self, fault: Fault) -> Result<FaultId, FaultError> {
-        let id = self.server.inject(fault)?;
+    pub(crate) fn inject(&self, fault: impl Into<FaultSpec>) -> Result<FaultId, FaultError> {
+        let id = self.server.inject_spec(fault)?;
         self.injected_at.lock().insert(id, Location::caller());
         Ok(id)
     }
@@ -49,7 +49,8 @@ impl ServerHandle {
 
     /// Returns a message that lists the faults that never fired, or `None` if all have fired.
     fn unfired_faults_message(&self) -> Option<String> {
-        let unfired = self.server.inspect(World::unfired_faults);
+        let mut unfired = self.server.inspect(World::fault_infos);
+        unfired.retain(|fault| fault.fired == 0);
         let injected_at = self.injected_at.lock();
         let location = |id| {
             injected_at.get(&id).map_or_else(String::new, |location| format!(", injected at {location}"))

@@ -1984,6 +1984,386 @@ func (l *ShareLeaveStep) Error(value string) *ShareLeaveStep {
 	return l
 }
 
+// LoseAck: Handles the next Produce request for a topic, then closes the connection instead of responding. The producer retries,
+// which writes a duplicate unless it is idempotent.
+//
+//   - topic: a name
+func LoseAck(topic string) *LoseAckStep {
+	return &LoseAckStep{line.New("lose-ack", topic)}
+}
+
+// LoseAckStep is the line that [LoseAck] returns.
+type LoseAckStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *LoseAckStep) Step() *line.Line {
+	return l.line
+}
+
+// Client: count only requests with this client.id.
+func (l *LoseAckStep) Client(value string) *LoseAckStep {
+	l.line.Props["client"] = value
+	return l
+}
+
+// Nth: fire on the nth such request (default: 1).
+func (l *LoseAckStep) Nth(value int) *LoseAckStep {
+	l.line.Props["nth"] = value
+	return l
+}
+
+// As: a name for the fault, for use with heal and fired.
+func (l *LoseAckStep) As(value string) *LoseAckStep {
+	l.line.Props["as"] = value
+	return l
+}
+
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
+func (l *LoseAckStep) MayNotFire(value bool) *LoseAckStep {
+	l.line.Props["may-not-fire"] = value
+	return l
+}
+
+// RejectProduce: Responds to the next Produce request for a topic with an error, and writes none of its records.
+//
+//   - topic: a name
+func RejectProduce(topic string) *RejectProduceStep {
+	return &RejectProduceStep{line.New("reject-produce", topic)}
+}
+
+// RejectProduceStep is the line that [RejectProduce] returns.
+type RejectProduceStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *RejectProduceStep) Step() *line.Line {
+	return l.line
+}
+
+// Error: the error (default: INVALID_RECORD, which is not retriable): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
+func (l *RejectProduceStep) Error(value string) *RejectProduceStep {
+	l.line.Props["error"] = value
+	return l
+}
+
+// Client: count only requests with this client.id.
+func (l *RejectProduceStep) Client(value string) *RejectProduceStep {
+	l.line.Props["client"] = value
+	return l
+}
+
+// Nth: fire on the nth such request (default: 1).
+func (l *RejectProduceStep) Nth(value int) *RejectProduceStep {
+	l.line.Props["nth"] = value
+	return l
+}
+
+// As: a name for the fault, for use with heal and fired.
+func (l *RejectProduceStep) As(value string) *RejectProduceStep {
+	l.line.Props["as"] = value
+	return l
+}
+
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
+func (l *RejectProduceStep) MayNotFire(value bool) *RejectProduceStep {
+	l.line.Props["may-not-fire"] = value
+	return l
+}
+
+// LoseUnreplicatedRecords: Crashes a partition's leader after it has handled the next Produce request and before any follower has
+// the records, and makes the controller fence it immediately. Records that were acknowledged with acks=1 are lost. Fails if no
+// running replica can take over.
+//
+//   - partition: a partition, such as t-0
+func LoseUnreplicatedRecords(partition string) *LoseUnreplicatedRecordsStep {
+	return &LoseUnreplicatedRecordsStep{line.New("lose-unreplicated-records", partition)}
+}
+
+// LoseUnreplicatedRecordsStep is the line that [LoseUnreplicatedRecords] returns.
+type LoseUnreplicatedRecordsStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *LoseUnreplicatedRecordsStep) Step() *line.Line {
+	return l.line
+}
+
+// Client: count only requests with this client.id.
+func (l *LoseUnreplicatedRecordsStep) Client(value string) *LoseUnreplicatedRecordsStep {
+	l.line.Props["client"] = value
+	return l
+}
+
+// Nth: fire on the nth such request (default: 1).
+func (l *LoseUnreplicatedRecordsStep) Nth(value int) *LoseUnreplicatedRecordsStep {
+	l.line.Props["nth"] = value
+	return l
+}
+
+// As: a name for the fault, for use with heal and fired.
+func (l *LoseUnreplicatedRecordsStep) As(value string) *LoseUnreplicatedRecordsStep {
+	l.line.Props["as"] = value
+	return l
+}
+
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
+func (l *LoseUnreplicatedRecordsStep) MayNotFire(value bool) *LoseUnreplicatedRecordsStep {
+	l.line.Props["may-not-fire"] = value
+	return l
+}
+
+// RebalanceMidBatch: Evicts the member of a group that next commits a higher offset, just before the coordinator handles that
+// commit. The commit is rejected and the group rebalances, so the records since the previous commit are delivered again.
+//
+//   - group: a string
+func RebalanceMidBatch(group string) *RebalanceMidBatchStep {
+	return &RebalanceMidBatchStep{line.New("rebalance-mid-batch", group)}
+}
+
+// RebalanceMidBatchStep is the line that [RebalanceMidBatch] returns.
+type RebalanceMidBatchStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *RebalanceMidBatchStep) Step() *line.Line {
+	return l.line
+}
+
+// Client: count only requests with this client.id.
+func (l *RebalanceMidBatchStep) Client(value string) *RebalanceMidBatchStep {
+	l.line.Props["client"] = value
+	return l
+}
+
+// Nth: fire on the nth such request (default: 1).
+func (l *RebalanceMidBatchStep) Nth(value int) *RebalanceMidBatchStep {
+	l.line.Props["nth"] = value
+	return l
+}
+
+// As: a name for the fault, for use with heal and fired.
+func (l *RebalanceMidBatchStep) As(value string) *RebalanceMidBatchStep {
+	l.line.Props["as"] = value
+	return l
+}
+
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
+func (l *RebalanceMidBatchStep) MayNotFire(value bool) *RebalanceMidBatchStep {
+	l.line.Props["may-not-fire"] = value
+	return l
+}
+
+// Redeliver: Evicts the members of a group and rewinds each of its committed offsets, so that it receives its last records again.
+// A member notices at its next heartbeat or commit.
+//
+//   - group: a string
+func Redeliver(group string) *RedeliverStep {
+	return &RedeliverStep{line.New("redeliver", group)}
+}
+
+// RedeliverStep is the line that [Redeliver] returns.
+type RedeliverStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *RedeliverStep) Step() *line.Line {
+	return l.line
+}
+
+// Records: the number of records in each partition (default: 1).
+func (l *RedeliverStep) Records(value int) *RedeliverStep {
+	l.line.Props["records"] = value
+	return l
+}
+
+// TimeOutTransaction: Aborts a producer's open transaction and bumps its epoch, as its coordinator does after
+// transaction.timeout.ms. Fails if the producer has no open transaction.
+//
+//   - transactionalId: a string
+func TimeOutTransaction(transactionalId string) *TimeOutTransactionStep {
+	return &TimeOutTransactionStep{line.New("time-out-transaction", transactionalId)}
+}
+
+// TimeOutTransactionStep is the line that [TimeOutTransaction] returns.
+type TimeOutTransactionStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *TimeOutTransactionStep) Step() *line.Line {
+	return l.line
+}
+
+// TimeOutNextTransaction: Times out the next transaction that a producer commits, just before the coordinator handles the commit.
+//
+//   - transactionalId: a string
+func TimeOutNextTransaction(transactionalId string) *TimeOutNextTransactionStep {
+	return &TimeOutNextTransactionStep{line.New("time-out-next-transaction", transactionalId)}
+}
+
+// TimeOutNextTransactionStep is the line that [TimeOutNextTransaction] returns.
+type TimeOutNextTransactionStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *TimeOutNextTransactionStep) Step() *line.Line {
+	return l.line
+}
+
+// Client: count only requests with this client.id.
+func (l *TimeOutNextTransactionStep) Client(value string) *TimeOutNextTransactionStep {
+	l.line.Props["client"] = value
+	return l
+}
+
+// Nth: fire on the nth such request (default: 1).
+func (l *TimeOutNextTransactionStep) Nth(value int) *TimeOutNextTransactionStep {
+	l.line.Props["nth"] = value
+	return l
+}
+
+// As: a name for the fault, for use with heal and fired.
+func (l *TimeOutNextTransactionStep) As(value string) *TimeOutNextTransactionStep {
+	l.line.Props["as"] = value
+	return l
+}
+
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
+func (l *TimeOutNextTransactionStep) MayNotFire(value bool) *TimeOutNextTransactionStep {
+	l.line.Props["may-not-fire"] = value
+	return l
+}
+
+// MoveGroupCoordinator: Moves a group's coordinator to another broker that has an in-sync replica of its state. To choose the
+// broker, use move-coordinator.
+//
+//   - group: a string
+func MoveGroupCoordinator(group string) *MoveGroupCoordinatorStep {
+	return &MoveGroupCoordinatorStep{line.New("move-group-coordinator", group)}
+}
+
+// MoveGroupCoordinatorStep is the line that [MoveGroupCoordinator] returns.
+type MoveGroupCoordinatorStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *MoveGroupCoordinatorStep) Step() *line.Line {
+	return l.line
+}
+
+// MoveTransactionCoordinator: Moves a transactional id's coordinator to another broker that has an in-sync replica of its state.
+//
+//   - transactionalId: a string
+func MoveTransactionCoordinator(transactionalId string) *MoveTransactionCoordinatorStep {
+	return &MoveTransactionCoordinatorStep{line.New("move-transaction-coordinator", transactionalId)}
+}
+
+// MoveTransactionCoordinatorStep is the line that [MoveTransactionCoordinator] returns.
+type MoveTransactionCoordinatorStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *MoveTransactionCoordinatorStep) Step() *line.Line {
+	return l.line
+}
+
+// InsertTombstone: Appends a record with a null value to a partition.
+//
+//   - partition: a partition, such as t-0
+func InsertTombstone(partition string) *InsertTombstoneStep {
+	return &InsertTombstoneStep{line.New("insert-tombstone", partition)}
+}
+
+// InsertTombstoneStep is the line that [InsertTombstone] returns.
+type InsertTombstoneStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *InsertTombstoneStep) Step() *line.Line {
+	return l.line
+}
+
+// Key: the record's key (default: the key of the partition's latest record).
+func (l *InsertTombstoneStep) Key(value string) *InsertTombstoneStep {
+	l.line.Props["key"] = value
+	return l
+}
+
+// InsertPoisonPill: Appends an undecodable record to a partition. Its value is not valid UTF-8, JSON or Protobuf, and is not in a
+// schema registry's format.
+//
+//   - partition: a partition, such as t-0
+func InsertPoisonPill(partition string) *InsertPoisonPillStep {
+	return &InsertPoisonPillStep{line.New("insert-poison-pill", partition)}
+}
+
+// InsertPoisonPillStep is the line that [InsertPoisonPill] returns.
+type InsertPoisonPillStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *InsertPoisonPillStep) Step() *line.Line {
+	return l.line
+}
+
+// Key: the record's key (default: the key of the partition's latest record).
+func (l *InsertPoisonPillStep) Key(value string) *InsertPoisonPillStep {
+	l.line.Props["key"] = value
+	return l
+}
+
+// RestartAtNewAddress: Crashes a broker if it is running, makes the controller fence it immediately, and starts it with its first
+// listener on a new port. The old port rejects connections.
+//
+//   - broker: a node id
+func RestartAtNewAddress(broker int) *RestartAtNewAddressStep {
+	return &RestartAtNewAddressStep{line.New("restart-at-new-address", broker)}
+}
+
+// RestartAtNewAddressStep is the line that [RestartAtNewAddress] returns.
+type RestartAtNewAddressStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *RestartAtNewAddressStep) Step() *line.Line {
+	return l.line
+}
+
+// AddBroker: Starts a new broker with an empty disk. As in Kafka, no existing partition moves to it.
+//
+//   - broker: a node id
+func AddBroker(broker int) *AddBrokerStep {
+	return &AddBrokerStep{line.New("add-broker", broker)}
+}
+
+// AddBrokerStep is the line that [AddBroker] returns.
+type AddBrokerStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *AddBrokerStep) Step() *line.Line {
+	return l.line
+}
+
+// Rack: the broker's rack (default: none).
+func (l *AddBrokerStep) Rack(value string) *AddBrokerStep {
+	l.line.Props["rack"] = value
+	return l
+}
+
 // Start: Starts nodes that are down, with the data left on their disks.
 //
 //   - node: a node id

@@ -19,6 +19,7 @@ import { Faults, Requests } from "./faults.js";
 import { Line, type Many, milliseconds, type Scalar, type Time } from "./line.js";
 import { Node } from "./node.js";
 import { KlammProcess } from "./process.js";
+import { Recipes } from "./recipes.js";
 import { saveReport } from "./report.js";
 import { type TestContext, testOf } from "./runner.js";
 import { type Settings, settingsOf } from "./settings.js";
@@ -42,13 +43,14 @@ interface Outcome {
 }
 
 /** A Kafka-compatible cluster for a test. It stops at the latest when this process exits. */
-export class Cluster implements AsyncDisposable {
+export class Cluster extends Recipes implements AsyncDisposable {
   #api: Api | undefined;
 
   private constructor(
     private readonly serve: KlammProcess,
     timeoutSeconds: number,
   ) {
+    super();
     this.#api = new Api(serve.ready.http, () => serve.status(), timeoutSeconds);
   }
 

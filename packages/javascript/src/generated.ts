@@ -523,6 +523,92 @@ export interface StepsShareLeave {
   error?: string;
 }
 
+/** The options of `lose-ack`. */
+export interface StepsLoseAck {
+  /** Count only requests with this client.id. */
+  client?: string;
+  /** Fire on the nth such request (default: 1). */
+  nth?: number;
+  /** A name for the fault, for use with `heal` and `fired`. */
+  as?: string;
+  /** Do not fail the scenario if the fault never fires (default: false). */
+  mayNotFire?: boolean;
+}
+
+/** The options of `reject-produce`. */
+export interface StepsRejectProduce {
+  /** The error (default: INVALID_RECORD, which is not retriable). */
+  error?: string;
+  /** Count only requests with this client.id. */
+  client?: string;
+  /** Fire on the nth such request (default: 1). */
+  nth?: number;
+  /** A name for the fault, for use with `heal` and `fired`. */
+  as?: string;
+  /** Do not fail the scenario if the fault never fires (default: false). */
+  mayNotFire?: boolean;
+}
+
+/** The options of `lose-unreplicated-records`. */
+export interface StepsLoseUnreplicatedRecords {
+  /** Count only requests with this client.id. */
+  client?: string;
+  /** Fire on the nth such request (default: 1). */
+  nth?: number;
+  /** A name for the fault, for use with `heal` and `fired`. */
+  as?: string;
+  /** Do not fail the scenario if the fault never fires (default: false). */
+  mayNotFire?: boolean;
+}
+
+/** The options of `rebalance-mid-batch`. */
+export interface StepsRebalanceMidBatch {
+  /** Count only requests with this client.id. */
+  client?: string;
+  /** Fire on the nth such request (default: 1). */
+  nth?: number;
+  /** A name for the fault, for use with `heal` and `fired`. */
+  as?: string;
+  /** Do not fail the scenario if the fault never fires (default: false). */
+  mayNotFire?: boolean;
+}
+
+/** The options of `redeliver`. */
+export interface StepsRedeliver {
+  /** The number of records in each partition (default: 1). */
+  records?: number;
+}
+
+/** The options of `time-out-next-transaction`. */
+export interface StepsTimeOutNextTransaction {
+  /** Count only requests with this client.id. */
+  client?: string;
+  /** Fire on the nth such request (default: 1). */
+  nth?: number;
+  /** A name for the fault, for use with `heal` and `fired`. */
+  as?: string;
+  /** Do not fail the scenario if the fault never fires (default: false). */
+  mayNotFire?: boolean;
+}
+
+/** The options of `insert-tombstone`. */
+export interface StepsInsertTombstone {
+  /** The record's key (default: the key of the partition's latest record). */
+  key?: string;
+}
+
+/** The options of `insert-poison-pill`. */
+export interface StepsInsertPoisonPill {
+  /** The record's key (default: the key of the partition's latest record). */
+  key?: string;
+}
+
+/** The options of `add-broker`. */
+export interface StepsAddBroker {
+  /** The broker's rack (default: none). */
+  rack?: string;
+}
+
 /** The options of `power-loss`. */
 export interface StepsPowerLoss {
   /**
@@ -1209,6 +1295,120 @@ export abstract class Steps<T> {
   /** Leaves the share group gracefully. */
   shareLeave(shareConsumer: string, options?: StepsShareLeave): T {
     return this.line("share-leave", [shareConsumer, options]);
+  }
+
+  /**
+   * Handles the next Produce request for a topic, then closes the connection instead of
+   * responding. The producer retries, which writes a duplicate unless it is idempotent.
+   */
+  loseAck(topic: string, options?: StepsLoseAck): T {
+    return this.line("lose-ack", [topic, options]);
+  }
+
+  /**
+   * Responds to the next Produce request for a topic with an error, and writes none of its
+   * records.
+   */
+  rejectProduce(topic: string, options?: StepsRejectProduce): T {
+    return this.line("reject-produce", [topic, options]);
+  }
+
+  /**
+   * Crashes a partition's leader after it has handled the next Produce request and before any
+   * follower has the records, and makes the controller fence it immediately. Records that were
+   * acknowledged with acks=1 are lost. Fails if no running replica can take over.
+   *
+   * @param partition a partition, such as t-0
+   */
+  loseUnreplicatedRecords(partition: string, options?: StepsLoseUnreplicatedRecords): T {
+    return this.line("lose-unreplicated-records", [partition, options]);
+  }
+
+  /**
+   * Evicts the member of a group that next commits a higher offset, just before the coordinator
+   * handles that commit. The commit is rejected and the group rebalances, so the records since
+   * the previous commit are delivered again.
+   */
+  rebalanceMidBatch(group: string, options?: StepsRebalanceMidBatch): T {
+    return this.line("rebalance-mid-batch", [group, options]);
+  }
+
+  /**
+   * Evicts the members of a group and rewinds each of its committed offsets, so that it receives
+   * its last records again. A member notices at its next heartbeat or commit.
+   */
+  redeliver(group: string, options?: StepsRedeliver): T {
+    return this.line("redeliver", [group, options]);
+  }
+
+  /**
+   * Aborts a producer's open transaction and bumps its epoch, as its coordinator does after
+   * transaction.timeout.ms. Fails if the producer has no open transaction.
+   */
+  timeOutTransaction(transactionalId: string): T {
+    return this.line("time-out-transaction", [transactionalId]);
+  }
+
+  /**
+   * Times out the next transaction that a producer commits, just before the coordinator handles
+   * the commit.
+   */
+  timeOutNextTransaction(transactionalId: string, options?: StepsTimeOutNextTransaction): T {
+    return this.line("time-out-next-transaction", [transactionalId, options]);
+  }
+
+  /**
+   * Moves a group's coordinator to another broker that has an in-sync replica of its state. To
+   * choose the broker, use `move-coordinator`.
+   */
+  moveGroupCoordinator(group: string): T {
+    return this.line("move-group-coordinator", [group]);
+  }
+
+  /**
+   * Moves a transactional id's coordinator to another broker that has an in-sync replica of its
+   * state.
+   */
+  moveTransactionCoordinator(transactionalId: string): T {
+    return this.line("move-transaction-coordinator", [transactionalId]);
+  }
+
+  /**
+   * Appends a record with a null value to a partition.
+   *
+   * @param partition a partition, such as t-0
+   */
+  insertTombstone(partition: string, options?: StepsInsertTombstone): T {
+    return this.line("insert-tombstone", [partition, options]);
+  }
+
+  /**
+   * Appends an undecodable record to a partition. Its value is not valid UTF-8, JSON or
+   * Protobuf, and is not in a schema registry's format.
+   *
+   * @param partition a partition, such as t-0
+   */
+  insertPoisonPill(partition: string, options?: StepsInsertPoisonPill): T {
+    return this.line("insert-poison-pill", [partition, options]);
+  }
+
+  /**
+   * Crashes a broker if it is running, makes the controller fence it immediately, and starts it
+   * with its first listener on a new port. The old port rejects connections.
+   *
+   * @param broker a node id
+   */
+  restartAtNewAddress(broker: number): T {
+    return this.line("restart-at-new-address", [broker]);
+  }
+
+  /**
+   * Starts a new broker with an empty disk. As in Kafka, no existing partition moves to it.
+   *
+   * @param broker a node id
+   */
+  addBroker(broker: number, options?: StepsAddBroker): T {
+    return this.line("add-broker", [broker, options]);
   }
 
   /**

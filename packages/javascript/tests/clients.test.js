@@ -19,13 +19,23 @@ test("produced records are consumed", async (t) => {
 
 test("a lost acknowledgement does not duplicate the record", async (t) => {
   const { cluster, producer } = await start(t, SETTINGS);
-  // KafkaJS keeps using a connection after a dropped response, so close the connection instead.
-  const lost = await cluster.on("Produce").topic("orders").nth(1).closeAfter();
+  const lost = await cluster.loseAck("orders");
   assert.deepEqual([await lost.fired, await lost.armed], [0, true]);
   const send = await producer();
   await send("orders", "a");
   assert.equal(await lost.fired, 1);
   assert.deepEqual(await values(cluster), ["a"]);
+});
+
+test("a consumer receives its last record again", async (t) => {
+  const { cluster, producer, consumer } = await start(t, SETTINGS);
+  await assert.rejects(cluster.redeliver("g"), /unknown group g/);
+  await (await producer())("orders", "a", "b");
+  const read = await consumer("orders", "g");
+  await cluster.expect("committed g orders-0 2", { within: "30s" });
+  await cluster.redeliver("g");
+  await cluster.waitUntil(() => read.length === 3);
+  assert.deepEqual(read, ["a", "b", "b"]);
 });
 
 test("a record survives its leader", async (t) => {

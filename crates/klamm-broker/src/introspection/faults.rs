@@ -64,6 +64,13 @@ impl Broker {
         self.drain_actions(ctx);
     }
 
+    /// Aborts an open transaction that this broker coordinates, as if it had timed out.
+    pub fn time_out_transaction(&mut self, ctx: &mut Ctx<'_>, transactional_id: &StrBytes) {
+        let (transactions, host) = &mut self.components.transactions();
+        transactions.time_out(host, ctx, transactional_id);
+        self.drain_actions(ctx);
+    }
+
     /// Returns the partitions of a fetch session, or an empty list if the session does not exist.
     pub fn fetch_session_partitions(&self, session: i32) -> Vec<TopicPartition> {
         let Some(session) = self.components.replica_manager.sessions.get(session) else { return Vec::new() };

@@ -189,6 +189,7 @@ fn diverging_replay_reports_the_time_interval() {
     while let Some((now, recorded)) = reader.next_recorded().unwrap() {
         match recorded {
             Recorded::Input(input) => writer.input(now, &input).unwrap(),
+            Recorded::Inject { .. } => unreachable!("the run has no faults"),
             Recorded::Digest(digest) => writer.digest(now, digest).unwrap(),
         }
     }

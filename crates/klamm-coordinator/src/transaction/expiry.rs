@@ -68,17 +68,38 @@ impl TransactionCoordinator {
             }
         }
         for (transactional_id, transit) in timed_out {
-            let end = EndTransaction {
-                transactional_id,
-                producer_id: transit.producer_id,
-                producer_epoch: transit.producer_epoch,
-                commit: false,
-                reply: EndReply::TimedOut,
-            };
-            let version = server_version(host);
-            self.end_transaction(host, ctx, end, version);
+            self.abort_fenced(host, ctx, transactional_id, &transit);
         }
         self.schedule_periodic_tasks(host, ctx);
+    }
+
+    /// Aborts an open transaction as if it had exceeded its timeout. Only faults use this.
+    pub fn time_out(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, transactional_id: &StrBytes) {
+        if let Ok((_, Some(metadata))) = self.transaction(transactional_id)
+            && has_timed_out(metadata, i64::MAX)
+            && let Ok(transit) = metadata.prepare_fence()
+        {
+            self.abort_fenced(host, ctx, transactional_id.clone(), &transit);
+        }
+    }
+
+    /// Aborts a timed-out transaction, given the transition that fences its producer.
+    fn abort_fenced(
+        &mut self,
+        host: &mut dyn Host,
+        ctx: &mut Ctx<'_>,
+        transactional_id: StrBytes,
+        fence: &TxnTransitMetadata,
+    ) {
+        let end = EndTransaction {
+            transactional_id,
+            producer_id: fence.producer_id,
+            producer_epoch: fence.producer_epoch,
+            commit: false,
+            reply: EndReply::TimedOut,
+        };
+        let version = server_version(host);
+        self.end_transaction(host, ctx, end, version);
     }
 
     /// Removes every id that has no open transaction and has not changed for

@@ -1,7 +1,7 @@
 //! Endpoints to inject, inspect and heal faults.
 
 use klamm_server::Server;
-use klamm_world::{Command, FaultId, FaultStatus, World};
+use klamm_world::{Command, FaultId, FaultInfo, FaultStatus, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -34,9 +34,15 @@ pub(super) struct Fault {
 
 impl From<FaultStatus> for Fault {
     fn from(status: FaultStatus) -> Self {
+        FaultInfo::from(status).into()
+    }
+}
+
+impl From<FaultInfo> for Fault {
+    fn from(status: FaultInfo) -> Self {
         Self {
             id: status.id.0,
-            text: status.fault.describe(),
+            text: status.spec.describe(),
             armed: status.armed,
             fired: status.fired,
             held: status.held,
@@ -45,7 +51,7 @@ impl From<FaultStatus> for Fault {
 }
 
 fn faults(server: &Server) -> Vec<Fault> {
-    server.inspect(World::faults).into_iter().map(Fault::from).collect()
+    server.inspect(World::fault_infos).into_iter().map(Fault::from).collect()
 }
 
 fn fault(hosted: &HostedCluster, request: &ApiRequest) -> Result<Fault, ApiError> {
@@ -65,8 +71,8 @@ pub(super) fn routes() -> Vec<Route> {
         post(
             ("POST", "/v1/faults"),
             "injectFault",
-            "Injects a fault, given as a step such as `fault`, `cut` or `disk`. Returns the resulting \
-             faults.",
+            "Injects a fault, given as a step such as `lose-ack`, `redeliver`, `fault` or `cut`. \
+             Returns the resulting faults.",
             Some("step"),
             |hosted, request, NewFault { step }: NewFault| {
                 let text = step.text();
@@ -75,8 +81,9 @@ pub(super) fn routes() -> Vec<Route> {
                 if let Some(message) = message(&entries) {
                     return Err(ApiError::conflict("IMPOSSIBLE", message));
                 }
-                let status =
-                    |world: &World| ids.iter().filter_map(|id| world.fault(*id)).map(Fault::from).collect();
+                let status = |world: &World| {
+                    ids.iter().filter_map(|id| world.fault_info(*id)).map(Fault::from).collect()
+                };
                 Ok::<Vec<Fault>, _>(hosted.server().inspect(status))
             },
         ),

@@ -48,22 +48,36 @@ impl Planner<'_> {
 
     /// Resolves the id of a controller that the line adds, and declares it for later lines.
     pub(super) fn new_controller(&mut self, line: &Line) -> Option<NodeId> {
+        let next = self.names.controllers.iter().map(|node| node.0 + 1).max().unwrap_or(100);
+        let node = self.new_node(line, "controller", next)?;
+        self.names.controllers.insert(node);
+        Some(node)
+    }
+
+    /// Resolves the id of a broker that the line adds, and declares it for later lines.
+    pub(super) fn new_broker(&mut self, line: &Line) -> Option<NodeId> {
+        let next = self.names.brokers.iter().map(|node| node.0.saturating_add(1)).max().unwrap_or(1);
+        let node = self.new_node(line, "broker", next)?;
+        self.names.brokers.insert(node);
+        Some(node)
+    }
+
+    /// Returns the unused node id in the first argument. An error suggests `next` instead.
+    fn new_node(&mut self, line: &Line, role: &str, next: i32) -> Option<NodeId> {
         let arg = line.args.first()?;
         let Value::Int(id) = arg.value else { return None };
         let node = i32::try_from(id).ok().filter(|id| *id >= 0).map(NodeId);
         let is_free =
             |node: &NodeId| !self.names.brokers.contains(node) && !self.names.controllers.contains(node);
         let Some(node) = node.filter(is_free) else {
-            let next = self.names.controllers.iter().map(|node| node.0 + 1).max().unwrap_or(100);
             let diagnostic = ScenarioError::new(
-                format!("cannot use {id} as the id of a new controller"),
+                format!("cannot use {id} as the id of a new {role}"),
                 arg.span,
                 "already in use, or negative",
             );
             self.diagnostics.push(diagnostic.help(format!("{next} is available")));
             return None;
         };
-        self.names.controllers.insert(node);
         Some(node)
     }
 

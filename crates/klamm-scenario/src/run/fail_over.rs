@@ -22,8 +22,11 @@ impl<T: Backend> Runner<T> {
             Ok(leader) => leader,
             Err(reason) => return failure(reason),
         };
-        let inject =
-            |fault| Inject { name: None, fault: Fault::Node { node: old, fault }, may_not_fire: false };
+        let inject = |fault| Inject {
+            name: None,
+            fault: Fault::Node { node: old, fault }.into(),
+            may_not_fire: false,
+        };
         let failures = self.inject(&[NodeFault::Crash, NodeFault::ExpireSession].map(inject));
         if !failures.is_empty() {
             return failures;

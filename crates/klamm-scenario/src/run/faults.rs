@@ -3,7 +3,7 @@
 use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
 use klamm_world::fault::{ClusterFault, NetworkFault, NodeFault};
-use klamm_world::{Command, Fault, FaultId, FaultStatus};
+use klamm_world::{Command, Fault, FaultId, FaultInfo, FaultSpec};
 
 use super::Runner;
 use crate::backend::Backend;
@@ -41,17 +41,25 @@ impl<T: Backend> Runner<T> {
         }
         for inject in all {
             let Some(id) = self.backend.next_fault_id() else { break };
-            if let Err(error) = self.backend.check_fault(&inject.fault) {
+            let basic = inject.fault.as_basic();
+            let checked = match basic {
+                Some(fault) => self.backend.check_fault(fault),
+                None => self.check_spec(&inject.fault),
+            };
+            if let Err(error) = checked {
                 return vec![Failure::new(inject.fault.describe(), "a valid fault", error)];
             }
-            if let Fault::Node { node, fault: NodeFault::Start | NodeFault::Restart } = inject.fault {
+            if let Some(&Fault::Node { node, fault: NodeFault::Start | NodeFault::Restart }) = basic {
                 self.end_silence(node);
             }
-            if let Some(command) = lifecycle_command(&inject.fault) {
+            if let Some(command) = basic.and_then(lifecycle_command) {
                 self.backend.command(command);
                 continue;
             }
-            self.backend.command(Command::Inject { id, fault: Box::new(inject.fault.clone()) });
+            match basic {
+                Some(fault) => self.backend.command(Command::Inject { id, fault: Box::new(fault.clone()) }),
+                None => self.backend.inject_spec(id, inject.fault.clone()),
+            }
             if let Some(rejection) = self.backend.take_rejected_faults().pop() {
                 return vec![Failure::new(inject.fault.describe(), "a valid fault", rejection)];
             }
@@ -65,10 +73,16 @@ impl<T: Backend> Runner<T> {
         Vec::new()
     }
 
+    fn check_spec(&self, spec: &FaultSpec) -> Result<(), String> {
+        let checked =
+            self.backend.with_world(|world| world.check_spec(spec).map_err(|error| error.to_string()));
+        checked.unwrap_or_else(|| Err("this fault requires a klamm cluster".to_owned()))
+    }
+
     /// Reconnects a node to the network after a silent power loss.
     fn end_silence(&mut self, node: NodeId) {
-        let silence = Fault::Network(NetworkFault::silence(node));
-        let is_silence = |id: &FaultId| self.status(*id).is_some_and(|it| it.armed && it.fault == silence);
+        let silence = FaultSpec::from(NetworkFault::silence(node));
+        let is_silence = |id: &FaultId| self.status(*id).is_some_and(|it| it.armed && it.spec == silence);
         if let Some(id) = self.faults.iter().map(|fault| fault.id).find(is_silence) {
             self.backend.command(Command::Heal(id));
         }
@@ -131,7 +145,7 @@ impl<T: Backend> Runner<T> {
         }
     }
 
-    fn status(&self, id: FaultId) -> Option<FaultStatus> {
+    fn status(&self, id: FaultId) -> Option<FaultInfo> {
         self.backend.fault(id)
     }
 
@@ -151,20 +165,22 @@ impl<T: Backend> Runner<T> {
             // An immediate fault always takes effect. In a file, a lasting node or cluster fault
             // that was healed before it fired is not reported either.
             let is_lasting = matches!(
-                status.fault,
-                Fault::Cluster(ClusterFault::HoldIsr { .. })
-                    | Fault::Node { fault: NodeFault::Slow { .. } | NodeFault::Certificate { .. }, .. }
+                status.spec.as_basic(),
+                Some(
+                    Fault::Cluster(ClusterFault::HoldIsr { .. })
+                        | Fault::Node { fault: NodeFault::Slow { .. } | NodeFault::Certificate { .. }, .. }
+                )
             );
             if !(is_lasting && self.is_live)
-                && matches!(status.fault, Fault::Node { .. } | Fault::Cluster(_))
+                && matches!(status.spec.as_basic(), Some(Fault::Node { .. } | Fault::Cluster(_)))
                 && status.fired == 0
                 && !status.armed
             {
                 continue;
             }
             let subject = match &fault.name {
-                Some(name) => format!("fault `{name}` ({}) of line {}", status.fault.describe(), fault.line),
-                None => format!("fault ({}) of line {}", status.fault.describe(), fault.line),
+                Some(name) => format!("fault `{name}` ({}) of line {}", status.spec.describe(), fault.line),
+                None => format!("fault ({}) of line {}", status.spec.describe(), fault.line),
             };
             if fault.name.is_none()
                 || failures.iter().all(|failure| {
@@ -176,7 +192,7 @@ impl<T: Backend> Runner<T> {
                 failures.push(Failure::new(
                     subject,
                     "it fires at least once, or has `may-not-fire=#true`",
-                    format!("it never fired{}", self.missing_topic_hint(&status.fault).unwrap_or_default()),
+                    format!("it never fired{}", self.missing_topic_hint(&status.spec).unwrap_or_default()),
                 ));
             }
         }
@@ -184,8 +200,8 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Returns a hint if a request fault names a topic that does not exist, as after a typo.
-    fn missing_topic_hint(&self, fault: &Fault) -> Option<String> {
-        let Fault::Request(fault) = fault else { return None };
+    fn missing_topic_hint(&self, spec: &FaultSpec) -> Option<String> {
+        let Fault::Request(fault) = spec.as_basic()? else { return None };
         let (topic, topics) = (fault.on.topic.as_ref()?, self.backend.topics());
         // Without a running controller, the topics are unknown.
         if topics.contains_key(topic) || self.backend.metadata(|_| ()).is_none() {

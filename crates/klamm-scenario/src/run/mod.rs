@@ -2,6 +2,7 @@
 
 mod check;
 mod consumer;
+mod coordinators;
 mod epochs;
 mod fail_over;
 mod faults;
@@ -104,7 +105,9 @@ pub enum Requirement<'a> {
 /// Returns what a step requires beyond client requests.
 fn requirements_of(step: &Step) -> Vec<Requirement<'_>> {
     match step {
-        Step::Inject(all) => all.iter().map(|inject| Requirement::Fault(&inject.fault)).collect(),
+        Step::Inject(all) => {
+            all.iter().filter_map(|inject| inject.fault.as_basic()).map(Requirement::Fault).collect()
+        }
         Step::Link { .. } => vec![Requirement::Link],
         Step::Advance(time)
         | Step::Expect { when: When::Always(time), .. }
@@ -443,6 +446,21 @@ impl<T: Backend> Runner<T> {
             }
             Step::FailOver(partition) => {
                 let failures = self.fail_over(partition);
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::MoveGroupCoordinator(group) => {
+                let failures = self
+                    .move_coordinator(&format!("group {group}"), |world| world.group_coordinator_move(group));
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::MoveTransactionCoordinator(id) => {
+                let subject = format!("transactional id {id}");
+                let failures =
+                    self.move_coordinator(&subject, |world| world.transaction_coordinator_move(id));
                 if !failures.is_empty() {
                     return failures;
                 }

@@ -105,7 +105,13 @@ impl<T: Backend> Session<T> {
         let non_faults = fragment.steps.iter().flatten().filter(|planned| {
             !matches!(
                 planned.step,
-                Step::Inject(_) | Step::Link { .. } | Step::Stop(_) | Step::FailOver(_) | Step::Note(_)
+                Step::Inject(_)
+                    | Step::Link { .. }
+                    | Step::Stop(_)
+                    | Step::FailOver(_)
+                    | Step::MoveGroupCoordinator(_)
+                    | Step::MoveTransactionCoordinator(_)
+                    | Step::Note(_)
             )
         });
         let diagnostic = |planned: &crate::plan::PlannedStep| {
@@ -187,7 +193,7 @@ impl<T: Backend> Session<T> {
                 .map(|(name, status)| (name.to_string(), !status.group.members.is_empty()))
                 .collect(),
             has_active_faults: match backend
-                .with_world(|world| world.faults().iter().any(|fault| fault.armed))
+                .with_world(|world| world.fault_infos().iter().any(|fault| fault.armed))
             {
                 Some(has_active_faults) => has_active_faults,
                 None => self.runner.has_armed(),

@@ -7,7 +7,8 @@ use klamm_common::{ConnectionId, NodeId, Timestamp, WallTime};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{
-    BrokerSpec, CapturedMessage, ClientRequest, Command, Input, LinkSettings, Output, World, WorldSettings,
+    BrokerSpec, CapturedMessage, ClientRequest, Command, DriverInput, FaultId, FaultSpec, Input,
+    LinkSettings, Output, World, WorldSettings,
 };
 
 use crate::backend::{Backend, RequestOutcome, Ticket, Transport};
@@ -105,9 +106,9 @@ impl SimulatedBackend {
         self.handle_outputs(out);
     }
 
-    fn input(&mut self, input: Input) {
+    fn input(&mut self, input: impl Into<DriverInput>) {
         let mut out = Vec::new();
-        self.world.handle(self.world.now(), input, &mut out);
+        self.world.drive(self.world.now(), input.into(), &mut out);
         self.flush(&mut out);
         self.handle_outputs(out);
     }
@@ -273,6 +274,10 @@ impl Backend for SimulatedBackend {
 
     fn command(&mut self, command: Command) {
         self.input(Input::Command(command));
+    }
+
+    fn inject_spec(&mut self, id: FaultId, spec: FaultSpec) {
+        self.input(DriverInput::inject(id, spec));
     }
 
     fn step(&mut self, end: Timestamp) -> bool {

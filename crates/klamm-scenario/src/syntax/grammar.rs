@@ -8,6 +8,7 @@ mod expectations;
 mod faults;
 mod load;
 mod members;
+mod recipes;
 mod reference;
 mod setup;
 mod share;
@@ -216,6 +217,7 @@ pub fn keywords() -> impl Iterator<Item = &'static Keyword> {
         .chain(load::KEYWORDS)
         .chain(members::KEYWORDS)
         .chain(share::KEYWORDS)
+        .chain(recipes::KEYWORDS)
         .chain(faults::KEYWORDS)
         .chain(expectations::KEYWORDS)
 }

@@ -16,6 +16,20 @@ impl State {
         self.listening.push((node, desired));
     }
 
+    /// Ends the task of a node's first listener.
+    pub(crate) fn remove_first_listener(&mut self, node: NodeId) {
+        if let Some(at) = self.listening.iter().position(|(other, _)| *other == node) {
+            self.listening.remove(at);
+        }
+    }
+
+    /// Makes a node's most recently added listener its first one.
+    pub(crate) fn make_last_listener_first(&mut self, node: NodeId) {
+        if let Some(at) = self.listening.iter().rposition(|(other, _)| *other == node) {
+            self.listening[..=at].rotate_right(1);
+        }
+    }
+
     pub(super) fn set_listeners(&self, node: NodeId, state: ListenerState) {
         for (_, desired) in self.listening.iter().filter(|(other, _)| *other == node) {
             desired.send_replace(state);

@@ -28,7 +28,7 @@ impl AdvanceProgress {
         self.reported_at = Instant::now();
         let (total, done) = (self.total.as_secs_f64(), self.total.saturating_sub(remaining).as_secs_f64());
         let left = self.started_at.elapsed().as_secs_f64() * remaining.as_secs_f64() / done.max(1.0);
-        let armed = world.faults().into_iter().filter(|status| status.armed);
+        let armed = world.fault_infos().into_iter().filter(|status| status.armed);
         let armed: Vec<String> = armed.map(|status| status.id.0.to_string()).collect();
         let hint = match armed.is_empty() {
             true => "clients are active, or nodes keep retrying one that is down".to_owned(),

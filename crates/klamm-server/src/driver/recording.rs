@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_common::{Timestamp, TraceEvent};
-use klamm_world::Input;
+use klamm_world::{DriverInput, Input};
 
 use super::{Driver, State};
 use crate::recording::recorder::NoRecording;
@@ -11,7 +11,7 @@ use crate::recording::trace::TraceStream;
 
 impl State {
     /// Records an input before the world handles it.
-    pub(super) fn record_input(&mut self, now: Timestamp, input: &Input) {
+    pub(super) fn record_input(&mut self, now: Timestamp, input: &DriverInput) {
         if let Some(recorder) = &mut self.recorder {
             recorder.input(now, input);
         }

@@ -1,4 +1,4 @@
-//! Listeners for controllers that are added after startup.
+//! Listeners for nodes that are added after startup, or get a new address.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use crate::net::connection::Limits;
 use crate::net::listener::{ListenerConfig, Listening, Port};
 
-/// The settings that a server keeps for opening the listeners of added controllers.
+/// The settings that a server keeps for opening the listeners of added nodes.
 #[derive(Debug)]
 pub(crate) struct ControllerListenerFactory {
     /// The address on which controllers listen.
@@ -26,7 +26,7 @@ pub(crate) struct ControllerListenerFactory {
     pub(crate) alive: mpsc::WeakSender<()>,
 }
 
-/// An open listener that is not assigned to a controller yet.
+/// An open listener that is not assigned to a node yet.
 pub(crate) struct UnassignedListener {
     pub(crate) address: Address,
     pub(crate) socket: Listening,
@@ -35,10 +35,10 @@ pub(crate) struct UnassignedListener {
 
 impl ControllerListenerFactory {
     /// Listens on a free port. From now on the kernel completes incoming connections.
-    pub(crate) fn open(&self) -> io::Result<UnassignedListener> {
+    pub(crate) fn open(&self, config: ListenerConfig) -> io::Result<UnassignedListener> {
         let port = Port::bind(SocketAddr::new(self.ip, 0))?;
         let address = Address { host: self.host.clone(), port: port.address.port() };
         let reservation = port.reservation();
-        Ok(UnassignedListener { address, socket: port.open(ListenerConfig::default())?, reservation })
+        Ok(UnassignedListener { address, socket: port.open(config)?, reservation })
     }
 }

@@ -1,12 +1,13 @@
 //! Injects and heals faults.
 
-use klamm_common::NodeId;
+use klamm_common::{NodeId, TopicPartition};
 use klamm_world::fault::{ClusterFault, NodeFault};
-use klamm_world::{Command, Fault, FaultError, FaultId};
+use klamm_world::{Command, Fault, FaultError, FaultId, FaultSpec, World};
 
 use super::tasks::listen;
 use super::{Core, Server};
 use crate::net::added_controller::UnassignedListener;
+use crate::net::listener::ListenerConfig;
 use crate::runtime::block_on;
 
 impl Server {
@@ -31,6 +32,39 @@ impl Server {
         }
     }
 
+    /// Like [`Server::inject`], for any kind of fault.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the fault is invalid or cannot apply.
+    pub fn inject_spec(&self, spec: impl Into<FaultSpec>) -> Result<FaultId, FaultError> {
+        let spec = spec.into();
+        let inject = |spec| self.core.driver.with("fault", |state| state.inject(spec));
+        match (spec.broker_with_new_address(), spec) {
+            (Some(node), spec) => self.core.inject_at_new_address(node, spec, inject),
+            (None, FaultSpec::Basic(fault)) => self.inject(fault),
+            (None, spec) => inject(spec),
+        }
+    }
+
+    /// Moves a group's coordinator to another broker, and returns that broker.
+    ///
+    /// # Errors
+    ///
+    /// See [`World::group_coordinator_move`].
+    pub fn move_group_coordinator(&self, group: &str) -> Result<NodeId, FaultError> {
+        self.core.move_coordinator(|world| world.group_coordinator_move(group))
+    }
+
+    /// Moves a transactional id's coordinator to another broker, and returns that broker.
+    ///
+    /// # Errors
+    ///
+    /// See [`World::transaction_coordinator_move`].
+    pub fn move_transaction_coordinator(&self, transactional_id: &str) -> Result<NodeId, FaultError> {
+        self.core.move_coordinator(|world| world.transaction_coordinator_move(transactional_id))
+    }
+
     /// Heals a fault.
     ///
     /// # Errors
@@ -42,6 +76,17 @@ impl Server {
 }
 
 impl Core {
+    /// Applies the leader change that `plan` chooses.
+    fn move_coordinator(
+        &self,
+        plan: impl FnOnce(&World) -> Result<(TopicPartition, NodeId), FaultError>,
+    ) -> Result<NodeId, FaultError> {
+        self.driver.with("fault", |state| {
+            let (partition, to) = plan(&state.world)?;
+            state.inject(ClusterFault::MoveLeader { partition, to }).map(|_| to)
+        })
+    }
+
     /// Injects a `fault` that starts or restarts a node. If the node was down, blocks until it
     /// accepts connections.
     fn inject_start(&self, node: NodeId, fault: Fault) -> Result<FaultId, FaultError> {
@@ -59,7 +104,7 @@ impl Core {
     fn add_controller(&self, node: NodeId, fault: Fault) -> Result<FaultId, FaultError> {
         let failed = |error| FaultError::Senseless(format!("controller {node} cannot listen: {error}"));
         let UnassignedListener { address, socket, reservation } =
-            self.controller_listeners.open().map_err(failed)?;
+            self.controller_listeners.open(ListenerConfig::default()).map_err(failed)?;
         let id = self.driver.with("fault", |state| {
             state.world.check_fault(&fault)?;
             state.command(Command::SetControllerAddress { node, address });

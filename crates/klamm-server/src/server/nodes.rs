@@ -73,7 +73,7 @@ impl Server {
     pub async fn silent_power_loss(&self, node: i32) -> Result<(), NodeError> {
         let id = self.check_node(node)?;
         self.core.driver.with("command", |state| {
-            if state.world.is_up(id) && state.inject(NetworkFault::silence(id).into()).is_ok() {
+            if state.world.is_up(id) && state.inject(NetworkFault::silence(id)).is_ok() {
                 state.command(Command::PowerLoss(id));
             }
         });
@@ -94,7 +94,7 @@ impl Server {
 
     fn check_node(&self, node: i32) -> Result<NodeId, NodeError> {
         let id = NodeId(node);
-        let known = self.core.endpoints.iter().any(|endpoint| endpoint.id == node)
+        let known = self.brokers().iter().any(|endpoint| endpoint.id == node)
             || self.core.controllers().contains(&id);
         known.then_some(id).ok_or(NodeError::Unknown(node))
     }

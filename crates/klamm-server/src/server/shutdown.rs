@@ -74,12 +74,12 @@ impl Core {
             // Stop all brokers together. One at a time, each would wait for the others to learn the
             // new leaders. Broker 1 goes last and so stays in the ISR, in case the next start has
             // fewer brokers.
-            for endpoint in self.endpoints.iter().rev() {
+            for endpoint in self.endpoints.current().iter().rev() {
                 state.command(Command::Stop(NodeId(endpoint.id)));
             }
         });
         let all = async {
-            for endpoint in &self.endpoints {
+            for endpoint in self.endpoints.current() {
                 // An error means that the cluster has already stopped.
                 let _ = self.stop_node(NodeId(endpoint.id)).await;
             }

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
+use super::new_address::Endpoints;
 use super::tasks::{listen, spawn, unless_stopped};
 use super::{Core, Server};
 use crate::clock::Clock;
@@ -237,7 +238,8 @@ impl Server {
         let limits = Limits { is_controller: true, ..limits };
         let core = Core {
             driver: driver.clone(),
-            endpoints,
+            endpoints: Endpoints::new(endpoints),
+            first_listener: first.clone(),
             listeners,
             protocol,
             users: first.sasl_listener.is_some().then(|| settings.users.clone()),
@@ -259,7 +261,7 @@ impl Server {
         // From here on, an error drops `server`, which releases everything started so far.
         let mut server =
             Self { core, tasks_done: Mutex::new(tasks_done), startup_trace: Mutex::new(startup_trace) };
-        let brokers: Vec<_> = server.core.endpoints.iter().map(|endpoint| NodeId(endpoint.id)).collect();
+        let brokers: Vec<_> = server.brokers().iter().map(|endpoint| NodeId(endpoint.id)).collect();
         boot(&driver, controllers.iter().chain(&brokers))?;
         if settings.paused {
             driver.advance_during_startup(settings.start_timeout, World::is_ready);

@@ -20,6 +20,7 @@ mod error;
 mod network;
 mod node;
 mod request;
+mod spec;
 
 use std::fmt;
 
@@ -41,6 +42,7 @@ pub use node::NodeFault;
 #[doc(hidden)]
 pub use request::Asked;
 pub use request::{Chance, RequestAction, RequestFault, RequestMatch, RequestOrigin};
+pub use spec::{FaultInfo, FaultSpec, Trigger};
 
 #[doc(hidden)]
 pub use crate::network::OUTSIDE;
@@ -127,7 +129,7 @@ impl From<Breakpoint> for Fault {
     }
 }
 
-/// The status of an injected fault.
+/// The status of an injected [`Fault`]. [`FaultInfo`] also covers the other kinds of [`FaultSpec`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FaultStatus {
     /// The fault's id.
@@ -144,11 +146,6 @@ pub struct FaultStatus {
 
 impl fmt::Display for FaultStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let state = if self.armed { "armed" } else { "ended" };
-        write!(f, "fault {} ({}): {state}, fired {} times", self.id, self.fault.describe(), self.fired)?;
-        if self.held > 0 {
-            write!(f, ", holding {}", self.held)?;
-        }
-        Ok(())
+        FaultInfo::from(self.clone()).fmt(f)
     }
 }

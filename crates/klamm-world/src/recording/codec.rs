@@ -12,7 +12,7 @@ use klamm_wire::{ApiKey, Request, StrBytes};
 
 use super::Recorded;
 use super::value::Value;
-use crate::input::{ClientRequest, Command, Input};
+use crate::input::{ClientRequest, Command, DriverInput, Input};
 use crate::settings::{BrokerSpec, LinkSettings, WorldSettings};
 
 /// The disk error kinds, in the order of their tags.
@@ -21,6 +21,10 @@ const DISK_ERRORS: [DiskErrorKind; 4] =
 
 /// The tag that marks an entry as a digest instead of an input.
 const DIGEST: u64 = 7;
+/// The input tag of a command.
+const COMMAND: u64 = 4;
+/// The command tag of [`DriverInput::Inject`].
+const INJECT_SPEC: u64 = 14;
 
 /// An encoder that builds one entry at a time.
 #[derive(Debug, Default)]
@@ -155,6 +159,19 @@ impl Encoder {
         }
     }
 
+    pub(super) fn driver_input(&mut self, input: &DriverInput) -> Result<(), String> {
+        match input {
+            DriverInput::Basic(input) => return self.input(input),
+            DriverInput::Inject { id, spec } => {
+                self.varint(COMMAND);
+                self.varint(INJECT_SPEC);
+                id.put(self);
+                spec.put(self);
+            }
+        }
+        Ok(())
+    }
+
     pub(super) fn input(&mut self, input: &Input) -> Result<(), String> {
         match input {
             Input::Tick => self.varint(0),
@@ -181,7 +198,7 @@ impl Encoder {
                 self.request(request)?;
             }
             Input::Command(command) => {
-                self.varint(4);
+                self.varint(COMMAND);
                 self.command(command)?;
             }
             Input::Flushed { node, outcome } => {
@@ -491,6 +508,12 @@ impl Decoder {
                 Ok(digest) => Ok(Recorded::Digest(digest)),
                 Err(_) => invalid("digest is truncated"),
             },
+            COMMAND => match self.varint()? {
+                INJECT_SPEC => {
+                    Ok(Recorded::Inject { id: Value::take(self)?, spec: Box::new(Value::take(self)?) })
+                }
+                tag => self.command(tag).map(|command| Recorded::Input(Input::Command(command))),
+            },
             tag => self.input(tag).map(Recorded::Input),
         }
     }
@@ -509,7 +532,6 @@ impl Decoder {
             }
             2 => Input::Disconnect { connection: ConnectionId(self.varint()?) },
             3 => Input::Request(self.request()?),
-            4 => Input::Command(self.command()?),
             5 => Input::Flushed { node: self.node()?, outcome: self.flush_outcome()? },
             6 => Input::Pass { from: Timestamp(self.varint()?) },
             8 => Input::Certificate {
@@ -555,8 +577,8 @@ impl Decoder {
         })
     }
 
-    fn command(&mut self) -> Decoded<Command> {
-        Ok(match self.varint()? {
+    fn command(&mut self, tag: u64) -> Decoded<Command> {
+        Ok(match tag {
             0 => Command::Start(self.node()?),
             1 => Command::Stop(self.node()?),
             2 => Command::Crash(self.node()?),

@@ -30,7 +30,8 @@ use klamm_common::Timestamp;
 use klamm_wire::record::crc::crc32c_of_two;
 
 use self::codec::{Decoder, Encoder};
-use crate::input::Input;
+use crate::fault::{FaultId, FaultSpec};
+use crate::input::{DriverInput, Input};
 use crate::settings::WorldSettings;
 
 const MAGIC: &[u8; 8] = b"KLAMMREC";
@@ -149,6 +150,17 @@ impl<W: Write> RecordingWriter<W> {
         self.entry()
     }
 
+    /// Like [`RecordingWriter::input`], for any input.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`RecordingWriter::input`].
+    pub fn driver_input(&mut self, now: Timestamp, input: &DriverInput) -> io::Result<()> {
+        self.encode_elapsed(now);
+        self.encoder.driver_input(input).map_err(io::Error::other)?;
+        self.entry()
+    }
+
     /// Appends the digest of the world's trace after all events due by `now`, computed as the
     /// recording's [`RecordingOrigin`] specifies.
     ///
@@ -200,6 +212,13 @@ impl<W: Write> RecordingWriter<W> {
 pub enum Recorded {
     /// An input that was passed to the world.
     Input(Input),
+    /// A [`DriverInput::Inject`] that was passed to the world.
+    Inject {
+        /// The fault's id.
+        id: FaultId,
+        /// The fault.
+        spec: Box<FaultSpec>,
+    },
     /// The digest of the trace at that time.
     Digest(u64),
 }
@@ -292,10 +311,13 @@ impl<R: Read> RecordingReader<R> {
     /// # Errors
     ///
     /// Returns an error if the source cannot be read, or an entry is truncated or corrupt.
-    pub fn next_input(&mut self) -> Result<Option<(Timestamp, Input)>, RecordingError> {
+    pub fn next_input(&mut self) -> Result<Option<(Timestamp, DriverInput)>, RecordingError> {
         loop {
             match self.next_recorded()? {
-                Some((now, Recorded::Input(input))) => return Ok(Some((now, input))),
+                Some((now, Recorded::Input(input))) => return Ok(Some((now, input.into()))),
+                Some((now, Recorded::Inject { id, spec })) => {
+                    return Ok(Some((now, DriverInput::inject(id, *spec))));
+                }
                 Some((_, Recorded::Digest(_))) => {}
                 None => return Ok(None),
             }

@@ -7,7 +7,7 @@ use klamm_common::Timestamp;
 use klamm_sorted::SortedMap;
 
 use super::{Recorded, RecordingError, RecordingOrigin, RecordingReader};
-use crate::input::{Input, Output};
+use crate::input::{DriverInput, Input, Output};
 use crate::world::{CannotFork, World};
 
 /// The result of comparing a replay with the recorded run.
@@ -100,7 +100,7 @@ impl<R: Read> Replay<R> {
 
     /// Like [`Replay::step`], but also stops at each deadline before the next entry, so that the
     /// caller can inspect the world at every instant at which something happened. `on_input` is
-    /// called with each input before it is applied.
+    /// called with each [`Input`] before it is applied.
     ///
     /// # Errors
     ///
@@ -135,6 +135,9 @@ impl<R: Read> Replay<R> {
     fn apply(&mut self, now: Timestamp, recorded: Recorded) {
         match recorded {
             Recorded::Input(input) => self.world.handle(now, input, &mut self.outputs),
+            Recorded::Inject { id, spec } => {
+                self.world.drive(now, DriverInput::inject(id, *spec), &mut self.outputs)
+            }
             Recorded::Digest(digest) => {
                 self.world.handle(now, Input::Tick, &mut self.outputs);
                 self.compare(now, digest);

@@ -314,10 +314,39 @@ fn settings_and_inputs_round_trip() {
     let file = recorded();
     let mut reader = RecordingReader::start(&file[..]).unwrap();
     assert_eq!(*reader.settings(), settings());
-    for expected in inputs() {
-        assert_eq!(reader.next_input().unwrap(), Some(expected));
+    for (now, expected) in inputs() {
+        assert_eq!(reader.next_input().unwrap(), Some((now, expected.into())));
     }
     assert_eq!(reader.next_input().unwrap(), None);
+}
+
+#[test]
+fn fault_specs_round_trip() {
+    use crate::FaultSpec;
+
+    let partition = || klamm_common::TopicPartition::new("t", 1);
+    let address = klamm_common::Address { host: "new".into(), port: 19092 };
+    let specs = [
+        FaultSpec::lose_ack("t"),
+        FaultSpec::lose_unreplicated_records(partition()).nth(2),
+        FaultSpec::rebalance_mid_batch("g").client_id("c"),
+        FaultSpec::time_out_next_transaction("x"),
+        FaultSpec::time_out_transaction("x"),
+        FaultSpec::redeliver("g", 3),
+        FaultSpec::insert_tombstone(partition(), Some("k".into())),
+        FaultSpec::insert_poison_pill(partition(), None),
+        FaultSpec::restart_at_new_address(NodeId(2)).with_address(address),
+        FaultSpec::add_broker(NodeId(4), Some("b".into())),
+    ];
+    let inputs = specs.map(|spec| DriverInput::inject(FaultId(7), spec));
+    let mut writer = RecordingWriter::start(Vec::new(), &settings()).unwrap();
+    for input in &inputs {
+        writer.driver_input(Timestamp(1), input).unwrap();
+    }
+    let mut reader = RecordingReader::start(&writer.get_ref()[..]).unwrap();
+    for expected in inputs {
+        assert_eq!(reader.next_input().unwrap(), Some((Timestamp(1), expected)));
+    }
 }
 
 #[test]
@@ -387,7 +416,7 @@ fn recording_from_first_release_is_readable() {
     let known: Vec<Input> = inputs().into_iter().map(|(_, input)| without_id(input)).collect();
     let mut count = 0;
     while let Some((_, input)) = reader.next_input().unwrap() {
-        let input = without_id(input);
+        let input = without_id(input.as_basic().unwrap().clone());
         assert!(known.contains(&input), "{input:?}");
         count += 1;
     }

@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_common::breakpoint::PausePoint;
-use klamm_common::{ConnectionId, NodeId, TopicPartition};
+use klamm_common::{Address, ConnectionId, NodeId, TopicPartition};
 use klamm_sim_client::ClientId;
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use super::codec::{Decoded, Decoder, Encoder, invalid};
 use crate::fault::{
-    Breakpoint, Chance, ClusterFault, DiskFault, DiskOperation, DiskScope, Fate, Fault, FaultId, Keep, Link,
-    LogWork, Messages, NetworkFault, NodeFault, Peer, Place, RequestAction, RequestFault, RequestMatch,
-    RequestOrigin, WrongCertificate,
+    Breakpoint, Chance, ClusterFault, DiskFault, DiskOperation, DiskScope, Fate, Fault, FaultId, FaultSpec,
+    Keep, Link, LogWork, Messages, NetworkFault, NodeFault, Peer, Place, RequestAction, RequestFault,
+    RequestMatch, RequestOrigin, Trigger, WrongCertificate,
 };
 
 /// A value that can be stored in a recording.
@@ -60,7 +60,7 @@ macro_rules! signed {
     )*};
 }
 
-unsigned!(u8, u32, u64);
+unsigned!(u8, u16, u32, u64);
 signed!(i16, i32, i64);
 
 impl Value for bool {
@@ -200,6 +200,8 @@ fields! {
     RequestMatch { api, client_id, connection, from, to, topic, partition, skip, count, chance }
     Link { from, to, both_ways }
     Breakpoint { at, node, partition, nth }
+    Trigger { client_id, nth }
+    Address { host, port }
 }
 
 /// Implements `Value` for enums, with a tag per variant. Tuple variants name their fields by
@@ -227,6 +229,17 @@ macro_rules! variants {
 }
 
 variants! {
+    FaultSpec {
+        0 Basic { 0: fault }
+        1 LoseUnreplicatedRecords { partition: partition, on: on }
+        2 RebalanceMidBatch { group: group, on: on }
+        3 TimeOutNextTransaction { transactional_id: transactional_id, on: on }
+        4 TimeOutTransaction { transactional_id: transactional_id }
+        5 Redeliver { group: group, records: records }
+        6 InsertRecord { partition: partition, key: key, value: value }
+        7 RestartAtNewAddress { node: node, address: address }
+        8 AddBroker { node: node, rack: rack, address: address }
+    }
     Fault {
         0 Request { 0: fault }
         1 Node { node: node, fault: fault }

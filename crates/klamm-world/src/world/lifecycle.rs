@@ -73,7 +73,7 @@ impl World {
             format!("invalid node id {id}: it must not be negative")
         } else if self.slot(id).is_some() {
             format!("node {id} already exists; a new controller needs an unused id")
-        } else if self.slots.iter().any(|slot| slot.disk_ref().is_some_and(|disk| disk.is_real())) {
+        } else if self.has_data_dir() {
             "cannot add a controller to a cluster with a data directory; use an in-memory cluster, or \
              start with more controllers"
                 .to_owned()
@@ -83,12 +83,22 @@ impl World {
         Err(FaultError::Senseless(reason))
     }
 
-    /// Adds a slot for a new controller and starts it.
-    pub(crate) fn add_controller(&mut self, id: NodeId, out: &mut Vec<Output>) {
+    /// Returns `true` if any node's disk is backed by files.
+    pub(crate) fn has_data_dir(&self) -> bool {
+        self.slots.iter().any(|slot| slot.disk_ref().is_some_and(|disk| disk.is_real()))
+    }
+
+    /// Adds a slot with an empty disk for a new node.
+    pub(crate) fn add_slot(&mut self, id: NodeId) {
         let Err(at) = self.slots.binary_search_by_key(&id, |slot| slot.id) else { return };
         let disk = Box::new(FaultyDisk::new(empty_disk(&self.settings)));
         let clocks = Clocks::new(self.settings.wall_epoch.millis());
         self.slots.insert(at, Slot::new(id, self.settings.seed, clocks, disk));
+    }
+
+    /// Adds a slot for a new controller and starts it.
+    pub(crate) fn add_controller(&mut self, id: NodeId, out: &mut Vec<Output>) {
+        self.add_slot(id);
         self.settings.controllers.push(id);
         for slot in &mut self.slots {
             if let Some(Node::Controller(controller)) = &mut slot.node {

@@ -128,6 +128,16 @@ impl World {
             self.slots[slot].inbox.enqueue(event, self.trace.effect());
             return;
         }
+        if self.faults.waiting.is_empty() {
+            self.step_with_request(node, incoming, out);
+        } else if let Some(incoming) = self.fire_waiting_faults(node, incoming, out) {
+            self.step_with_request(node, incoming, out);
+        }
+    }
+
+    /// Runs a node's step with a request.
+    pub(super) fn step_with_request(&mut self, node: NodeId, incoming: Incoming, out: &mut Vec<Output>) {
+        let Some(slot) = self.slot(node) else { return };
         let step = || match &incoming.origin {
             Origin::Client { .. } => format!("{} from a client to node {node}", name(&incoming.request)),
             Origin::Node(from) | Origin::Forwarded { by: from, .. } => {

@@ -63,6 +63,25 @@ impl<'a> Faults<'a> {
         inject(self.handle, fault)
     }
 
+    /// Like [`Faults::inject`], for any kind of fault.
+    ///
+    /// ```
+    /// # fn main() -> Result<(), klamm::Error> {
+    /// let cluster = klamm::Cluster::builder().topic("orders", 1, 3).start_blocking()?;
+    /// let spec = klamm::FaultSpec::rebalance_mid_batch("billing").client_id("billing-1").nth(2);
+    /// assert!(cluster.faults().inject_spec(spec)?.is_armed());
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Fault`] if the fault is invalid or cannot apply.
+    #[track_caller]
+    pub fn inject_spec(self, spec: FaultSpec) -> Result<FaultHandle<'a>, Error> {
+        Ok(FaultHandle { handle: self.handle, id: self.handle.inject(spec)? })
+    }
+
     /// Moves a partition's leadership to another in-sync replica immediately.
     ///
     /// # Errors
@@ -172,11 +191,16 @@ impl<'a> Faults<'a> {
     }
 
     /// Returns all injected faults, including those that have ended.
+    pub fn infos(self) -> Vec<FaultInfo> {
+        self.handle.inspect(klamm_world::World::fault_infos)
+    }
+
+    /// Like [`Faults::infos`], but only for the faults that [`Fault`] can express.
     pub fn list(self) -> Vec<FaultStatus> {
         self.handle.inspect(klamm_world::World::faults)
     }
 
-    /// Returns the faults that have not fired.
+    /// Returns the faults of [`Faults::list`] that have not fired.
     pub fn unfired(self) -> Vec<FaultStatus> {
         self.handle.inspect(klamm_world::World::unfired_faults)
     }
@@ -259,17 +283,17 @@ impl FaultHandle<'_> {
 
     /// Returns the number of times the fault has fired.
     pub fn fired(self) -> u64 {
-        self.handle.inspect(|world| world.fault(self.id).map_or(0, |status| status.fired))
+        self.handle.inspect(|world| world.fault_info(self.id).map_or(0, |status| status.fired))
     }
 
     /// Returns the number of messages that the fault is currently holding.
     pub fn held(self) -> usize {
-        self.handle.inspect(|world| world.fault(self.id).map_or(0, |status| status.held))
+        self.handle.inspect(|world| world.fault_info(self.id).map_or(0, |status| status.held))
     }
 
     /// Returns `true` if the fault can still fire.
     pub fn is_armed(self) -> bool {
-        self.handle.inspect(|world| world.fault(self.id).is_some_and(|status| status.armed))
+        self.handle.inspect(|world| world.fault_info(self.id).is_some_and(|status| status.armed))
     }
 
     /// Heals the fault and releases everything that it holds. Does nothing if the fault has already
@@ -282,6 +306,6 @@ impl FaultHandle<'_> {
 
 #[track_caller]
 fn inject(handle: &ServerHandle, fault: impl Into<Fault>) -> Result<FaultHandle<'_>, Error> {
-    let id = handle.inject(fault.into())?;
+    let id = handle.inject(FaultSpec::Basic(fault.into()))?;
     Ok(FaultHandle { handle, id })
 }

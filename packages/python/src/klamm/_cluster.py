@@ -32,6 +32,7 @@ from klamm._generated import Expected, Kept, Placed
 from klamm._line import Line, Scalar, Time, as_time, seconds
 from klamm._node import Node
 from klamm._process import Process
+from klamm._recipes import Recipes
 from klamm._state import Event, Group, Partition, Record, Snapshot, Topic, known
 from klamm._steps import StepRunner
 
@@ -44,7 +45,7 @@ POLL_INTERVAL = 0.01
 NO_FAILURES = ("GeneratorExit", "SkipTest", "Skipped", "SystemExit")
 
 
-class Cluster:
+class Cluster(Recipes):
     """A Kafka-compatible cluster for a test.
 
     It runs for the duration of a `with` block, or from `start()` to `close()`, and stops at the

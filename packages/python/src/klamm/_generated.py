@@ -1365,6 +1365,284 @@ class Steps(ABC, Generic[T]):
             },
         )
 
+    def lose_ack(
+        self,
+        topic: str,
+        *,
+        client: str | None = None,
+        nth: int | None = None,
+        as_: str | None = None,
+        may_not_fire: bool | None = None,
+    ) -> T:
+        """Handles the next Produce request for a topic, then closes the connection instead of
+        responding. The producer retries, which writes a duplicate unless it is idempotent.
+
+        client: count only requests with this client.id
+        nth: fire on the nth such request (default: 1)
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
+        """
+        return self._line(
+            "lose-ack",
+            [topic],
+            {
+                "client": client,
+                "nth": nth,
+                "as": as_,
+                "may-not-fire": may_not_fire,
+            },
+        )
+
+    def reject_produce(
+        self,
+        topic: str,
+        *,
+        error: str | None = None,
+        client: str | None = None,
+        nth: int | None = None,
+        as_: str | None = None,
+        may_not_fire: bool | None = None,
+    ) -> T:
+        """Responds to the next Produce request for a topic with an error, and writes none of its
+        records.
+
+        error: the error (default: INVALID_RECORD, which is not retriable)
+        client: count only requests with this client.id
+        nth: fire on the nth such request (default: 1)
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
+        """
+        return self._line(
+            "reject-produce",
+            [topic],
+            {
+                "error": error,
+                "client": client,
+                "nth": nth,
+                "as": as_,
+                "may-not-fire": may_not_fire,
+            },
+        )
+
+    def lose_unreplicated_records(
+        self,
+        partition: str,
+        *,
+        client: str | None = None,
+        nth: int | None = None,
+        as_: str | None = None,
+        may_not_fire: bool | None = None,
+    ) -> T:
+        """Crashes a partition's leader after it has handled the next Produce request and before
+        any follower has the records, and makes the controller fence it immediately. Records that
+        were acknowledged with acks=1 are lost. Fails if no running replica can take over.
+
+        partition: a partition, such as t-0
+        client: count only requests with this client.id
+        nth: fire on the nth such request (default: 1)
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
+        """
+        return self._line(
+            "lose-unreplicated-records",
+            [partition],
+            {
+                "client": client,
+                "nth": nth,
+                "as": as_,
+                "may-not-fire": may_not_fire,
+            },
+        )
+
+    def rebalance_mid_batch(
+        self,
+        group: str,
+        *,
+        client: str | None = None,
+        nth: int | None = None,
+        as_: str | None = None,
+        may_not_fire: bool | None = None,
+    ) -> T:
+        """Evicts the member of a group that next commits a higher offset, just before the
+        coordinator handles that commit. The commit is rejected and the group rebalances, so the
+        records since the previous commit are delivered again.
+
+        client: count only requests with this client.id
+        nth: fire on the nth such request (default: 1)
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
+        """
+        return self._line(
+            "rebalance-mid-batch",
+            [group],
+            {
+                "client": client,
+                "nth": nth,
+                "as": as_,
+                "may-not-fire": may_not_fire,
+            },
+        )
+
+    def redeliver(
+        self,
+        group: str,
+        *,
+        records: int | None = None,
+    ) -> T:
+        """Evicts the members of a group and rewinds each of its committed offsets, so that it
+        receives its last records again. A member notices at its next heartbeat or commit.
+
+        records: the number of records in each partition (default: 1)
+        """
+        return self._line(
+            "redeliver",
+            [group],
+            {
+                "records": records,
+            },
+        )
+
+    def time_out_transaction(
+        self,
+        transactional_id: str,
+    ) -> T:
+        """Aborts a producer's open transaction and bumps its epoch, as its coordinator does
+        after transaction.timeout.ms. Fails if the producer has no open transaction.
+        """
+        return self._line(
+            "time-out-transaction",
+            [transactional_id],
+            {},
+        )
+
+    def time_out_next_transaction(
+        self,
+        transactional_id: str,
+        *,
+        client: str | None = None,
+        nth: int | None = None,
+        as_: str | None = None,
+        may_not_fire: bool | None = None,
+    ) -> T:
+        """Times out the next transaction that a producer commits, just before the coordinator
+        handles the commit.
+
+        client: count only requests with this client.id
+        nth: fire on the nth such request (default: 1)
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
+        """
+        return self._line(
+            "time-out-next-transaction",
+            [transactional_id],
+            {
+                "client": client,
+                "nth": nth,
+                "as": as_,
+                "may-not-fire": may_not_fire,
+            },
+        )
+
+    def move_group_coordinator(
+        self,
+        group: str,
+    ) -> T:
+        """Moves a group's coordinator to another broker that has an in-sync replica of its
+        state. To choose the broker, use `move-coordinator`.
+        """
+        return self._line(
+            "move-group-coordinator",
+            [group],
+            {},
+        )
+
+    def move_transaction_coordinator(
+        self,
+        transactional_id: str,
+    ) -> T:
+        """Moves a transactional id's coordinator to another broker that has an in-sync replica
+        of its state.
+        """
+        return self._line(
+            "move-transaction-coordinator",
+            [transactional_id],
+            {},
+        )
+
+    def insert_tombstone(
+        self,
+        partition: str,
+        *,
+        key: str | None = None,
+    ) -> T:
+        """Appends a record with a null value to a partition.
+
+        partition: a partition, such as t-0
+        key: the record's key (default: the key of the partition's latest record)
+        """
+        return self._line(
+            "insert-tombstone",
+            [partition],
+            {
+                "key": key,
+            },
+        )
+
+    def insert_poison_pill(
+        self,
+        partition: str,
+        *,
+        key: str | None = None,
+    ) -> T:
+        """Appends an undecodable record to a partition. Its value is not valid UTF-8, JSON or
+        Protobuf, and is not in a schema registry's format.
+
+        partition: a partition, such as t-0
+        key: the record's key (default: the key of the partition's latest record)
+        """
+        return self._line(
+            "insert-poison-pill",
+            [partition],
+            {
+                "key": key,
+            },
+        )
+
+    def restart_at_new_address(
+        self,
+        broker: int,
+    ) -> T:
+        """Crashes a broker if it is running, makes the controller fence it immediately, and
+        starts it with its first listener on a new port. The old port rejects connections.
+
+        broker: a node id
+        """
+        return self._line(
+            "restart-at-new-address",
+            [broker],
+            {},
+        )
+
+    def add_broker(
+        self,
+        broker: int,
+        *,
+        rack: str | None = None,
+    ) -> T:
+        """Starts a new broker with an empty disk. As in Kafka, no existing partition moves to
+        it.
+
+        broker: a node id
+        rack: the broker's rack (default: none)
+        """
+        return self._line(
+            "add-broker",
+            [broker],
+            {
+                "rack": rack,
+            },
+        )
+
     def start(
         self,
         *node: int,

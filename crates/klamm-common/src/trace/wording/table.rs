@@ -268,6 +268,14 @@ pub(super) const WORDING: &[(&str, &str)] = &[
     ("a step takes {} longer", "delayed a step by {}"),
     ("a message {} takes {} longer", "delayed a message {} by {}"),
     ("cut {} for answers{}", "cut {} for responses{}"),
+    ("the next power loss leaves nothing of everything", "the next power loss discards all unflushed data"),
+    (
+        "the next power loss leaves everything of everything",
+        "the next power loss preserves all unflushed data",
+    ),
+    ("the next power loss leaves nothing of {}", "the next power loss discards the unflushed data of {}"),
+    ("the next power loss leaves everything of {}", "the next power loss preserves the unflushed data of {}"),
+    ("the next power loss leaves {} of everything", "the next power loss preserves {} of each file"),
     ("the next power loss leaves {} of {}", "the next power loss preserves {} of {}"),
     ("{} of {} unflushed bytes of {} stay", "{} of {} unflushed bytes of {} survived"),
 ];

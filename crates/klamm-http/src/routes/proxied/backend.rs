@@ -11,7 +11,7 @@ use klamm_proxy::Proxy;
 use klamm_scenario::backend::{Backend, Capability, RequestOutcome, Ticket, Transport};
 use klamm_scenario_live::{RemoteBackend, Sockets};
 use klamm_wire::{ApiKey, Request, StrBytes};
-use klamm_world::{Command, Fault, FaultId, FaultStatus, PartitionStatus, World};
+use klamm_world::{Command, Fault, FaultId, FaultInfo, PartitionStatus, World};
 
 use crate::step_queue::CancellableBackend;
 
@@ -173,8 +173,8 @@ impl Backend for ProxyBackend {
         self.proxy.check_fault(fault).map_err(|error| error.to_string())
     }
 
-    fn fault(&self, id: FaultId) -> Option<FaultStatus> {
-        self.proxy.fault(id)
+    fn fault(&self, id: FaultId) -> Option<FaultInfo> {
+        self.proxy.fault(id).map(FaultInfo::from)
     }
 
     fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {

@@ -16,12 +16,13 @@ impl Planner<'_> {
         self.inject_one(line, ClusterFault::Log { partition, work }.into())
     }
 
-    pub(super) fn fail_over(&mut self, line: &Line) -> Option<Step> {
+    /// Returns the partition in the first argument, and records that its leader may be down.
+    pub(super) fn partition_to_fail_over(&mut self, line: &Line) -> Option<TopicPartition> {
         let partition = self.partition_at(line, 0)?;
         self.require_controller(line);
         let candidates = self.names.replicas.get(&partition).unwrap_or(&self.names.brokers);
         self.names.maybe_down.extend(candidates.iter().copied());
-        Some(Step::FailOver(partition))
+        Some(partition)
     }
 
     pub(super) fn set_isr(&mut self, line: &Line) -> Option<Step> {

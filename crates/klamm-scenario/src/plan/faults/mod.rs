@@ -4,13 +4,14 @@ mod cluster;
 mod disks;
 mod network;
 mod nodes;
+mod recipes;
 mod requests;
 
 use std::time::Duration;
 
 use klamm_common::NodeId;
-use klamm_world::Fault;
 use klamm_world::fault::{ClusterFault, LogWork, NetworkFault, NodeFault};
+use klamm_world::{Fault, FaultSpec};
 
 use crate::error::ScenarioError;
 use crate::line::{Line, Span};
@@ -22,7 +23,10 @@ impl Planner<'_> {
     pub(in crate::plan) fn fault(&mut self, line: &Line) -> Option<Step> {
         let step = self.any_fault(line)?;
         if let Step::Inject(all) = &step {
-            self.names.has_active_faults |= all.iter().any(|inject| validate::is_lasting(&inject.fault));
+            let is_lasting = |spec: &FaultSpec| {
+                spec.trigger().is_some() || spec.as_basic().is_some_and(validate::is_lasting)
+            };
+            self.names.has_active_faults |= all.iter().any(|inject| is_lasting(&inject.fault));
         }
         Some(step)
     }
@@ -32,9 +36,9 @@ impl Planner<'_> {
             "start" => self.each_node(line, NodeFault::Start),
             "restart" => self.each_node(line, NodeFault::Restart),
             "stop" => match self.each_node(line, NodeFault::Stop) {
-                Step::Inject(all) => {
-                    Step::Stop(all.into_iter().filter_map(|inject| node_of(&inject.fault)).collect())
-                }
+                Step::Inject(all) => Step::Stop(
+                    all.into_iter().filter_map(|inject| node_of(inject.fault.as_basic()?)).collect(),
+                ),
                 step => step,
             },
             "begin-stop" => self.each_node(line, NodeFault::Stop),
@@ -70,7 +74,7 @@ impl Planner<'_> {
                 self.check_may_host(to, &partition, line.args.get(1)?.span);
                 self.inject_one(line, ClusterFault::MoveLeader { partition, to }.into())?
             }
-            "fail-over" => self.fail_over(line)?,
+            "fail-over" => Step::FailOver(self.partition_to_fail_over(line)?),
             "hold-isr" => {
                 let partition = self.partition_at(line, 0)?;
                 self.inject_one(line, ClusterFault::HoldIsr { partition }.into())?
@@ -108,13 +112,17 @@ impl Planner<'_> {
                 within: line.prop_time("within").unwrap_or(Duration::from_secs(60)),
             },
             "heal" => self.heal(line),
-            // Header keywords were handled earlier.
-            _ => return None,
+            // This also ignores header keywords, which were handled earlier.
+            _ => self.recipe(line)?,
         })
     }
 
     /// Returns a step that injects one fault, under the name given by `as=`.
     fn inject_one(&mut self, line: &Line, fault: Fault) -> Option<Step> {
+        self.inject_spec(line, fault.into())
+    }
+
+    fn inject_spec(&mut self, line: &Line, fault: FaultSpec) -> Option<Step> {
         let name = line.prop_text("as");
         if let Some(name) = &name {
             self.name_fault(name, line.get("as")?.span);

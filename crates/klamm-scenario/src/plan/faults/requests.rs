@@ -94,7 +94,7 @@ impl Planner<'_> {
 
     /// Checks the topic that a request fault names. It need not exist yet: a file must create it on
     /// some line, and in a running cluster any client may create it.
-    fn check_topic_filter(&mut self, topic: &str, span: Span) {
+    pub(super) fn check_topic_filter(&mut self, topic: &str, span: Span) {
         if !self.names.allows_name_reuse {
             self.check_topic_is_created(topic, span);
         }

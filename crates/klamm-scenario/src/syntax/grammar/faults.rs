@@ -2,8 +2,8 @@
 
 use super::{DEFAULTS, Keyword, Kind, Prop, Scope, any, arg, optional, prop, some};
 
-const AS: Prop = prop("as", Kind::Name, "a name for the fault, for use with `heal` and `fired`");
-const MAY_NOT_FIRE: Prop =
+pub(super) const AS: Prop = prop("as", Kind::Name, "a name for the fault, for use with `heal` and `fired`");
+pub(super) const MAY_NOT_FIRE: Prop =
     prop("may-not-fire", Kind::Flag, "do not fail the scenario if the fault never fires (default: #false)");
 
 pub(super) const KEYWORDS: &[Keyword] = &[

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use klamm_common::Timestamp;
-use klamm_world::{Input, World, WorldSettings};
+use klamm_world::{DriverInput, World, WorldSettings};
 
 use super::Recorder;
 
@@ -35,7 +35,7 @@ impl MemoryRecorder {
     }
 
     /// See [`Recorder::input`].
-    pub(crate) fn input(&mut self, now: Timestamp, input: &Input) {
+    pub(crate) fn input(&mut self, now: Timestamp, input: &DriverInput) {
         self.0.input(now, input);
     }
 

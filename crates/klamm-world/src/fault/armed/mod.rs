@@ -8,7 +8,7 @@ mod registry;
 mod request;
 mod throttled;
 
-use klamm_common::ReplyTo;
+use klamm_common::{NodeId, ReplyTo};
 use klamm_sorted::SortedMap;
 
 pub(crate) use self::faulty_disk::FaultyDisk;
@@ -18,6 +18,7 @@ use self::registry::Registry;
 pub use self::request::Aim;
 pub(crate) use self::request::{ExtraFilter, Held, PendingResponseFault, RequestRule};
 use self::throttled::ThrottledLinks;
+use super::FaultId;
 
 /// All fault state of a world.
 #[derive(Debug, Clone, Default)]
@@ -27,6 +28,12 @@ pub(crate) struct Faults {
     pub(crate) requests: Vec<RequestRule>,
     /// The faults to apply to the responses of requests that are being handled.
     pub(crate) responses: SortedMap<ReplyTo, PendingResponseFault>,
+    /// The armed faults that have a [`Trigger`](super::Trigger), each with the number of requests
+    /// until it fires.
+    pub(crate) waiting: SortedMap<FaultId, u32>,
+    /// The broker whose responses to other nodes are discarded during the current step, because it
+    /// crashes right after it.
+    pub(crate) unreplicated: Option<NodeId>,
     /// The nodes that are backing off after a throttled response.
     pub(crate) throttled: ThrottledLinks,
     /// Whether any fault has ever matched on responses, regardless of their requests.
@@ -44,6 +51,6 @@ pub(crate) struct Faults {
 impl Faults {
     /// Returns `true` if outgoing responses must be checked against faults.
     pub(crate) fn intercepts_responses(&self) -> bool {
-        self.matches_responses || !self.responses.is_empty()
+        self.matches_responses || !self.responses.is_empty() || self.unreplicated.is_some()
     }
 }

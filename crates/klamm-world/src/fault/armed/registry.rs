@@ -3,7 +3,7 @@
 use klamm_common::{NodeId, Timestamp, Trace, TraceKind};
 use klamm_sorted::SortedMap;
 
-use crate::fault::{Fault, FaultId, FaultStatus};
+use crate::fault::{Fault, FaultId, FaultInfo, FaultSpec};
 
 /// Every fault that was ever injected.
 #[derive(Debug, Clone, Default)]
@@ -13,15 +13,15 @@ pub(crate) struct Registry {
 
 #[derive(Debug, Clone)]
 struct Entry {
-    fault: Fault,
+    spec: FaultSpec,
     armed: bool,
     fired: u64,
 }
 
 impl Registry {
     /// Registers a fault as armed.
-    pub(crate) fn arm(&mut self, id: FaultId, fault: Fault) {
-        self.all.insert(id, Entry { fault, armed: true, fired: 0 });
+    pub(crate) fn arm(&mut self, id: FaultId, spec: FaultSpec) {
+        self.all.insert(id, Entry { spec, armed: true, fired: 0 });
     }
 
     /// Disarms a fault. Returns `false` if it was not armed.
@@ -46,16 +46,26 @@ impl Registry {
         }
     }
 
+    pub(crate) fn spec(&self, id: FaultId) -> Option<&FaultSpec> {
+        self.all.get(&id).map(|entry| &entry.spec)
+    }
+
+    /// Returns a fault if it is [`FaultSpec::Basic`].
     pub(crate) fn get(&self, id: FaultId) -> Option<&Fault> {
-        self.all.get(&id).map(|entry| &entry.fault)
+        self.spec(id)?.as_basic()
     }
 
     pub(crate) fn is_armed(&self, id: FaultId) -> bool {
         self.all.get(&id).is_some_and(|entry| entry.armed)
     }
 
+    pub(crate) fn armed_specs(&self) -> impl Iterator<Item = (FaultId, &FaultSpec)> {
+        self.all.iter().filter(|(_, entry)| entry.armed).map(|(id, entry)| (*id, &entry.spec))
+    }
+
+    /// Iterates over the armed faults that are [`FaultSpec::Basic`].
     pub(crate) fn armed(&self) -> impl Iterator<Item = (FaultId, &Fault)> {
-        self.all.iter().filter(|(_, entry)| entry.armed).map(|(id, entry)| (*id, &entry.fault))
+        self.armed_specs().filter_map(|(id, spec)| Some((id, spec.as_basic()?)))
     }
 
     /// Returns `true` if no fault was ever injected.
@@ -67,10 +77,10 @@ impl Registry {
         FaultId(self.all.last_key_value().map_or(0, |(id, _)| id.0.saturating_add(1)))
     }
 
-    pub(crate) fn statuses(&self) -> impl Iterator<Item = FaultStatus> {
-        self.all.iter().map(|(id, Entry { fault, armed, fired })| FaultStatus {
+    pub(crate) fn infos(&self) -> impl Iterator<Item = FaultInfo> {
+        self.all.iter().map(|(id, Entry { spec, armed, fired })| FaultInfo {
             id: *id,
-            fault: fault.clone(),
+            spec: spec.clone(),
             armed: *armed,
             fired: *fired,
             held: 0,

@@ -1,6 +1,6 @@
 //! Applies cluster faults.
 
-use klamm_broker::{Broker, GroupView};
+use klamm_broker::Broker;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_controller::{Controller, ForcedChangeError};
 use klamm_wire::{ApiKey, StrBytes};
@@ -10,6 +10,7 @@ use crate::fault::armed::ExtraFilter;
 use crate::fault::{ClusterFault, FaultError, FaultId, LogWork, RequestAction, RequestMatch};
 use crate::input::Output;
 use crate::node::Node;
+use crate::status::GroupStatus;
 use crate::world::World;
 
 /// The topic that stores groups (`Topic.GROUP_METADATA_TOPIC_NAME`).
@@ -77,7 +78,7 @@ impl World {
                 controller.can_set_isr(partition, isr).map_err(|reason| unfit(partition, reason))
             }
             ClusterFault::ForceRebalance { group } => {
-                let view = self.check_group(group)?;
+                let view = self.check_group(group)?.group;
                 if view.members.is_empty() {
                     let reason = format!("group {group} has no members, so it cannot be rebalanced");
                     return Err(FaultError::Senseless(reason));
@@ -102,10 +103,10 @@ impl World {
         })
     }
 
-    fn check_group(&self, group: &StrBytes) -> Result<GroupView, FaultError> {
+    pub(super) fn check_group(&self, group: &StrBytes) -> Result<GroupStatus, FaultError> {
         let mut groups = self.groups();
         match groups.remove(group) {
-            Some(status) => Ok(status.group),
+            Some(status) => Ok(status),
             None => {
                 Err(FaultError::NoGroup { group: group.clone(), known: list_known("groups", groups.keys()) })
             }
@@ -114,7 +115,7 @@ impl World {
 
     /// Resolves a member id or `client.id` to a member id.
     fn member(&self, group: &StrBytes, member: &StrBytes) -> Result<StrBytes, FaultError> {
-        let members = self.check_group(group)?.members;
+        let members = self.check_group(group)?.group.members;
         let found = members.iter().find(|(id, client)| *id == member || *client == member);
         found.map(|(id, _)| id.clone()).ok_or_else(|| FaultError::NoMember {
             group: group.clone(),
@@ -124,7 +125,7 @@ impl World {
     }
 
     /// Returns the `__consumer_offsets` partition that stores a group.
-    fn partition_of_group(&self, group: &StrBytes) -> Result<TopicPartition, FaultError> {
+    pub(super) fn partition_of_group(&self, group: &StrBytes) -> Result<TopicPartition, FaultError> {
         let topic = StrBytes::from_static_str(GROUP_METADATA_TOPIC);
         self.check_partition(&TopicPartition::new(topic.clone(), 0))?;
         let count = self.topics().get(&topic).copied().unwrap_or(1);
@@ -205,8 +206,18 @@ impl World {
         out: &mut Vec<Output>,
         step: impl FnOnce(&mut klamm_broker::Broker, &mut klamm_common::Ctx<'_>),
     ) {
-        let coordinator = self.groups().get(group).map(|status| status.coordinator);
-        let Some(slot) = coordinator.and_then(|node| self.slot(node)) else { return };
+        if let Some(coordinator) = self.groups().get(group).map(|status| status.coordinator) {
+            self.step_broker(coordinator, out, step);
+        }
+    }
+
+    pub(super) fn step_broker(
+        &mut self,
+        broker: NodeId,
+        out: &mut Vec<Output>,
+        step: impl FnOnce(&mut klamm_broker::Broker, &mut klamm_common::Ctx<'_>),
+    ) {
+        let Some(slot) = self.slot(broker) else { return };
         self.run_step(slot, out, |node, ctx| {
             if let Node::Broker(broker) = node {
                 step(broker, ctx);

@@ -3,8 +3,8 @@
 use klamm_common::{NodeId, Timestamp, TraceKind};
 
 use crate::fault::armed::ExtraFilter;
-use crate::fault::{Fault, FaultError, FaultId, FaultStatus, NodeFault, RequestAction};
-use crate::input::{Command, Input, Output};
+use crate::fault::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus, NodeFault, RequestAction};
+use crate::input::{Command, DriverInput, Input, Output};
 use crate::world::World;
 
 impl World {
@@ -19,8 +19,22 @@ impl World {
         fault: impl Into<Fault>,
         out: &mut Vec<Output>,
     ) -> Result<FaultId, FaultError> {
+        self.inject_spec(now, FaultSpec::Basic(fault.into()), out)
+    }
+
+    /// Like [`World::inject`], for any kind of fault.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the fault is invalid or cannot apply.
+    pub fn inject_spec(
+        &mut self,
+        now: Timestamp,
+        spec: FaultSpec,
+        out: &mut Vec<Output>,
+    ) -> Result<FaultId, FaultError> {
         let id = self.next_fault_id();
-        self.try_command(now, id, Command::Inject { id, fault: Box::new(fault.into()) }, out)?;
+        self.try_input(now, id, DriverInput::inject(id, spec), out)?;
         Ok(id)
     }
 
@@ -30,18 +44,18 @@ impl World {
     ///
     /// Returns an error if the fault does not exist, or is already healed or exhausted.
     pub fn heal(&mut self, now: Timestamp, id: FaultId, out: &mut Vec<Output>) -> Result<(), FaultError> {
-        self.try_command(now, id, Command::Heal(id), out)
+        self.try_input(now, id, Input::Command(Command::Heal(id)).into(), out)
     }
 
-    fn try_command(
+    fn try_input(
         &mut self,
         now: Timestamp,
         of: FaultId,
-        command: Command,
+        input: DriverInput,
         out: &mut Vec<Output>,
     ) -> Result<(), FaultError> {
         let before = out.len();
-        self.handle(now, Input::Command(command), out);
+        self.drive(now, input, out);
         let rejected = out[before..]
             .iter()
             .position(|output| matches!(output, Output::FaultRefused { id, .. } if *id == of));
@@ -52,21 +66,31 @@ impl World {
     }
 
     /// Returns the status of all injected faults by id, including healed and exhausted ones.
-    pub fn faults(&self) -> Vec<FaultStatus> {
-        self.faults.registry.statuses().map(|status| self.with_held(status)).collect()
+    pub fn fault_infos(&self) -> Vec<FaultInfo> {
+        self.faults.registry.infos().map(|info| self.with_held(info)).collect()
     }
 
     /// Returns the status of one fault.
-    pub fn fault(&self, id: FaultId) -> Option<FaultStatus> {
-        let status = self.faults.registry.statuses().find(|status| status.id == id)?;
-        Some(self.with_held(status))
+    pub fn fault_info(&self, id: FaultId) -> Option<FaultInfo> {
+        let info = self.faults.registry.infos().find(|info| info.id == id)?;
+        Some(self.with_held(info))
     }
 
-    fn with_held(&self, mut status: FaultStatus) -> FaultStatus {
-        if status.armed {
-            status.held = self.held_by(status.id, &status.fault);
+    /// Like [`World::fault_infos`], but only for [`FaultSpec::Basic`] faults.
+    pub fn faults(&self) -> Vec<FaultStatus> {
+        self.fault_infos().into_iter().filter_map(FaultInfo::into_status).collect()
+    }
+
+    /// Like [`World::fault_info`], but only for a [`FaultSpec::Basic`] fault.
+    pub fn fault(&self, id: FaultId) -> Option<FaultStatus> {
+        self.fault_info(id)?.into_status()
+    }
+
+    fn with_held(&self, mut info: FaultInfo) -> FaultInfo {
+        if let Some(fault) = info.spec.as_basic().filter(|_| info.armed) {
+            info.held = self.held_by(info.id, fault);
         }
-        status
+        info
     }
 
     fn held_by(&self, id: FaultId, fault: &Fault) -> usize {
@@ -82,10 +106,15 @@ impl World {
         }
     }
 
-    /// Returns the faults that have never fired. A test that passes with such a fault may not have
-    /// tested anything.
+    /// Returns the [`FaultSpec::Basic`] faults that have never fired. A test that passes with such
+    /// a fault may not have tested anything.
     pub fn unfired_faults(&self) -> Vec<FaultStatus> {
-        self.faults.registry.statuses().filter(|status| status.fired == 0).collect()
+        self.faults
+            .registry
+            .infos()
+            .filter(|info| info.fired == 0)
+            .filter_map(FaultInfo::into_status)
+            .collect()
     }
 
     /// The old name of [`Self::unfired_faults`].
@@ -99,11 +128,18 @@ impl World {
         self.faults.registry.next_id()
     }
 
-    pub(crate) fn inject_fault(&mut self, id: FaultId, fault: Fault, out: &mut Vec<Output>) {
-        if let Err(error) = self.can_inject(id, &fault) {
+    pub(crate) fn inject_fault(&mut self, id: FaultId, spec: FaultSpec, out: &mut Vec<Output>) {
+        if let Err(error) = self.can_inject(id, &spec) {
             out.push(Output::FaultRefused { id, error });
             return;
         }
+        let FaultSpec::Basic(fault) = spec else {
+            self.register_armed(id, spec.clone());
+            if let Err(error) = self.arm_spec(id, &spec, out) {
+                out.push(Output::FaultRefused { id, error });
+            }
+            return;
+        };
         if let Fault::Disk { node, fault } = fault {
             if let Err(error) = self.arm_disk(id, node, fault) {
                 out.push(Output::FaultRefused { id, error });
@@ -128,7 +164,8 @@ impl World {
     }
 
     /// Registers a fault as armed and records a `FaultArmed` trace event.
-    pub(crate) fn register_armed(&mut self, id: FaultId, fault: Fault) {
+    pub(crate) fn register_armed(&mut self, id: FaultId, fault: impl Into<FaultSpec>) {
+        let fault = fault.into();
         if self.trace.is_enabled() {
             let kind = TraceKind::FaultArmed { fault: id.0, text: fault.to_string() };
             self.trace.record(self.now(), None, kind);
@@ -138,7 +175,7 @@ impl World {
     }
 
     /// Makes the last trace event the cause of subsequent events.
-    fn set_cause_to_last_event(&mut self) {
+    pub(super) fn set_cause_to_last_event(&mut self) {
         let cause = self.trace.effect();
         self.trace.begin(cause);
         self.schedule.set_cause(cause);
@@ -150,15 +187,15 @@ impl World {
         self.faults.registry.fired(id, now, node, &mut self.trace, text);
     }
 
-    fn can_inject(&self, id: FaultId, fault: &Fault) -> Result<(), FaultError> {
-        if self.faults.registry.get(id).is_some() {
+    fn can_inject(&self, id: FaultId, spec: &FaultSpec) -> Result<(), FaultError> {
+        if self.faults.registry.spec(id).is_some() {
             return Err(FaultError::IdTaken(id));
         }
-        self.check_fault(fault)
+        self.check_spec(spec)
     }
 
     pub(crate) fn heal_fault(&mut self, id: FaultId, out: &mut Vec<Output>) {
-        if self.faults.registry.get(id).is_none() {
+        if self.faults.registry.spec(id).is_none() {
             out.push(Output::FaultRefused { id, error: FaultError::NoFault(id) });
         } else if !self.faults.registry.is_armed(id) {
             out.push(Output::FaultRefused { id, error: FaultError::Over(id) });
@@ -168,7 +205,7 @@ impl World {
     }
 
     pub(crate) fn heal_all_faults(&mut self, out: &mut Vec<Output>) {
-        let armed: Vec<_> = self.faults.registry.armed().map(|(id, _)| id).collect();
+        let armed: Vec<_> = self.faults.registry.armed_specs().map(|(id, _)| id).collect();
         for id in armed {
             self.end_fault(id, out);
         }
@@ -187,7 +224,7 @@ impl World {
             Some(Fault::Disk { node, .. }) => self.disarm_disk(id, node),
             Some(Fault::Cluster(_)) => self.disarm_request(id),
             Some(Fault::Breakpoint(_)) => self.release_breakpoint(id, out),
-            None => {}
+            None => drop(self.faults.waiting.remove(&id)),
         }
     }
 }

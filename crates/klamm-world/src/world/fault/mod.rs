@@ -3,6 +3,7 @@
 mod breakpoint;
 mod check;
 mod cluster;
+mod coordinator_move;
 mod disk;
 mod fail_over;
 mod idle;
@@ -10,3 +11,4 @@ mod inject;
 mod network;
 mod node;
 mod request;
+mod spec;

@@ -171,6 +171,9 @@ impl World {
         mut response: Response,
         out: &mut Vec<Output>,
     ) -> Option<Response> {
+        if self.faults.unreplicated == Some(node) && matches!(to, ReplyTo::Node { .. }) {
+            return None;
+        }
         let pending =
             self.faults.responses.remove(&to).or_else(|| self.match_fetch_response(node, to, &response));
         let Some(pending) = pending else { return Some(response) };

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
  * {@link AssertionError} with the expected value, the actual value, and the events since the
  * previous step.
  */
-public final class Klamm implements AutoCloseable {
+public final class Klamm implements AutoCloseable, Recipes {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
@@ -155,6 +155,7 @@ public final class Klamm implements AutoCloseable {
    * @param step the step
    * @return the faults that the step created
    */
+  @Override
   public List<Fault> inject(Step step) {
     return Fault.inject(api, step);
   }

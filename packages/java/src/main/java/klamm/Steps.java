@@ -714,6 +714,145 @@ public final class Steps {
   }
 
   /**
+   * Handles the next Produce request for a topic, then closes the connection instead of responding. The producer
+   * retries, which writes a duplicate unless it is idempotent.
+   *
+   * @param topic a name
+   * @return the line
+   */
+  public static LoseAck loseAck(String topic) {
+    return new LoseAck(topic);
+  }
+
+  /**
+   * Responds to the next Produce request for a topic with an error, and writes none of its records.
+   *
+   * @param topic a name
+   * @return the line
+   */
+  public static RejectProduce rejectProduce(String topic) {
+    return new RejectProduce(topic);
+  }
+
+  /**
+   * Crashes a partition's leader after it has handled the next Produce request and before any follower has the
+   * records, and makes the controller fence it immediately. Records that were acknowledged with acks=1 are lost.
+   * Fails if no running replica can take over.
+   *
+   * @param partition a partition, such as t-0
+   * @return the line
+   */
+  public static LoseUnreplicatedRecords loseUnreplicatedRecords(String partition) {
+    return new LoseUnreplicatedRecords(partition);
+  }
+
+  /**
+   * Evicts the member of a group that next commits a higher offset, just before the coordinator handles that commit.
+   * The commit is rejected and the group rebalances, so the records since the previous commit are delivered again.
+   *
+   * @param group a string
+   * @return the line
+   */
+  public static RebalanceMidBatch rebalanceMidBatch(String group) {
+    return new RebalanceMidBatch(group);
+  }
+
+  /**
+   * Evicts the members of a group and rewinds each of its committed offsets, so that it receives its last records
+   * again. A member notices at its next heartbeat or commit.
+   *
+   * @param group a string
+   * @return the line
+   */
+  public static Redeliver redeliver(String group) {
+    return new Redeliver(group);
+  }
+
+  /**
+   * Aborts a producer's open transaction and bumps its epoch, as its coordinator does after transaction.timeout.ms.
+   * Fails if the producer has no open transaction.
+   *
+   * @param transactionalId a string
+   * @return the line
+   */
+  public static Step timeOutTransaction(String transactionalId) {
+    return new Step("time-out-transaction", transactionalId);
+  }
+
+  /**
+   * Times out the next transaction that a producer commits, just before the coordinator handles the commit.
+   *
+   * @param transactionalId a string
+   * @return the line
+   */
+  public static TimeOutNextTransaction timeOutNextTransaction(String transactionalId) {
+    return new TimeOutNextTransaction(transactionalId);
+  }
+
+  /**
+   * Moves a group's coordinator to another broker that has an in-sync replica of its state. To choose the broker, use
+   * {@code move-coordinator}.
+   *
+   * @param group a string
+   * @return the line
+   */
+  public static Step moveGroupCoordinator(String group) {
+    return new Step("move-group-coordinator", group);
+  }
+
+  /**
+   * Moves a transactional id's coordinator to another broker that has an in-sync replica of its state.
+   *
+   * @param transactionalId a string
+   * @return the line
+   */
+  public static Step moveTransactionCoordinator(String transactionalId) {
+    return new Step("move-transaction-coordinator", transactionalId);
+  }
+
+  /**
+   * Appends a record with a null value to a partition.
+   *
+   * @param partition a partition, such as t-0
+   * @return the line
+   */
+  public static InsertTombstone insertTombstone(String partition) {
+    return new InsertTombstone(partition);
+  }
+
+  /**
+   * Appends an undecodable record to a partition. Its value is not valid UTF-8, JSON or Protobuf, and is not in a
+   * schema registry's format.
+   *
+   * @param partition a partition, such as t-0
+   * @return the line
+   */
+  public static InsertPoisonPill insertPoisonPill(String partition) {
+    return new InsertPoisonPill(partition);
+  }
+
+  /**
+   * Crashes a broker if it is running, makes the controller fence it immediately, and starts it with its first
+   * listener on a new port. The old port rejects connections.
+   *
+   * @param broker a node id
+   * @return the line
+   */
+  public static Step restartAtNewAddress(int broker) {
+    return new Step("restart-at-new-address", broker);
+  }
+
+  /**
+   * Starts a new broker with an empty disk. As in Kafka, no existing partition moves to it.
+   *
+   * @param broker a node id
+   * @return the line
+   */
+  public static AddBroker addBroker(int broker) {
+    return new AddBroker(broker);
+  }
+
+  /**
    * Starts nodes that are down, with the data left on their disks.
    *
    * @param node a node id
@@ -3623,6 +3762,344 @@ public final class Steps {
      */
     public ShareLeave error(String value) {
       put("error", value);
+      return this;
+    }
+  }
+
+  /** A {@code lose-ack} line, with methods to set its options. */
+  public static final class LoseAck extends Step {
+    private LoseAck(Object... args) {
+      super("lose-ack", args);
+    }
+
+    /**
+     * Count only requests with this client.id.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public LoseAck client(String value) {
+      put("client", value);
+      return this;
+    }
+
+    /**
+     * Fire on the nth such request (default: 1).
+     *
+     * @param value a non-negative integer
+     * @return this line
+     */
+    public LoseAck nth(long value) {
+      put("nth", value);
+      return this;
+    }
+
+    /**
+     * A name for the fault, for use with {@code heal} and {@code fired}.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public LoseAck as(String value) {
+      put("as", value);
+      return this;
+    }
+
+    /**
+     * Do not fail the scenario if the fault never fires (default: false).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public LoseAck mayNotFire(boolean value) {
+      put("may-not-fire", value);
+      return this;
+    }
+  }
+
+  /** A {@code reject-produce} line, with methods to set its options. */
+  public static final class RejectProduce extends Step {
+    private RejectProduce(Object... args) {
+      super("reject-produce", args);
+    }
+
+    /**
+     * The error (default: INVALID_RECORD, which is not retriable).
+     *
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
+     * @return this line
+     */
+    public RejectProduce error(String value) {
+      put("error", value);
+      return this;
+    }
+
+    /**
+     * Count only requests with this client.id.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public RejectProduce client(String value) {
+      put("client", value);
+      return this;
+    }
+
+    /**
+     * Fire on the nth such request (default: 1).
+     *
+     * @param value a non-negative integer
+     * @return this line
+     */
+    public RejectProduce nth(long value) {
+      put("nth", value);
+      return this;
+    }
+
+    /**
+     * A name for the fault, for use with {@code heal} and {@code fired}.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public RejectProduce as(String value) {
+      put("as", value);
+      return this;
+    }
+
+    /**
+     * Do not fail the scenario if the fault never fires (default: false).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public RejectProduce mayNotFire(boolean value) {
+      put("may-not-fire", value);
+      return this;
+    }
+  }
+
+  /** A {@code lose-unreplicated-records} line, with methods to set its options. */
+  public static final class LoseUnreplicatedRecords extends Step {
+    private LoseUnreplicatedRecords(Object... args) {
+      super("lose-unreplicated-records", args);
+    }
+
+    /**
+     * Count only requests with this client.id.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public LoseUnreplicatedRecords client(String value) {
+      put("client", value);
+      return this;
+    }
+
+    /**
+     * Fire on the nth such request (default: 1).
+     *
+     * @param value a non-negative integer
+     * @return this line
+     */
+    public LoseUnreplicatedRecords nth(long value) {
+      put("nth", value);
+      return this;
+    }
+
+    /**
+     * A name for the fault, for use with {@code heal} and {@code fired}.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public LoseUnreplicatedRecords as(String value) {
+      put("as", value);
+      return this;
+    }
+
+    /**
+     * Do not fail the scenario if the fault never fires (default: false).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public LoseUnreplicatedRecords mayNotFire(boolean value) {
+      put("may-not-fire", value);
+      return this;
+    }
+  }
+
+  /** A {@code rebalance-mid-batch} line, with methods to set its options. */
+  public static final class RebalanceMidBatch extends Step {
+    private RebalanceMidBatch(Object... args) {
+      super("rebalance-mid-batch", args);
+    }
+
+    /**
+     * Count only requests with this client.id.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public RebalanceMidBatch client(String value) {
+      put("client", value);
+      return this;
+    }
+
+    /**
+     * Fire on the nth such request (default: 1).
+     *
+     * @param value a non-negative integer
+     * @return this line
+     */
+    public RebalanceMidBatch nth(long value) {
+      put("nth", value);
+      return this;
+    }
+
+    /**
+     * A name for the fault, for use with {@code heal} and {@code fired}.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public RebalanceMidBatch as(String value) {
+      put("as", value);
+      return this;
+    }
+
+    /**
+     * Do not fail the scenario if the fault never fires (default: false).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public RebalanceMidBatch mayNotFire(boolean value) {
+      put("may-not-fire", value);
+      return this;
+    }
+  }
+
+  /** A {@code redeliver} line, with methods to set its options. */
+  public static final class Redeliver extends Step {
+    private Redeliver(Object... args) {
+      super("redeliver", args);
+    }
+
+    /**
+     * The number of records in each partition (default: 1).
+     *
+     * @param value a non-negative integer
+     * @return this line
+     */
+    public Redeliver records(long value) {
+      put("records", value);
+      return this;
+    }
+  }
+
+  /** A {@code time-out-next-transaction} line, with methods to set its options. */
+  public static final class TimeOutNextTransaction extends Step {
+    private TimeOutNextTransaction(Object... args) {
+      super("time-out-next-transaction", args);
+    }
+
+    /**
+     * Count only requests with this client.id.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public TimeOutNextTransaction client(String value) {
+      put("client", value);
+      return this;
+    }
+
+    /**
+     * Fire on the nth such request (default: 1).
+     *
+     * @param value a non-negative integer
+     * @return this line
+     */
+    public TimeOutNextTransaction nth(long value) {
+      put("nth", value);
+      return this;
+    }
+
+    /**
+     * A name for the fault, for use with {@code heal} and {@code fired}.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public TimeOutNextTransaction as(String value) {
+      put("as", value);
+      return this;
+    }
+
+    /**
+     * Do not fail the scenario if the fault never fires (default: false).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public TimeOutNextTransaction mayNotFire(boolean value) {
+      put("may-not-fire", value);
+      return this;
+    }
+  }
+
+  /** A {@code insert-tombstone} line, with methods to set its options. */
+  public static final class InsertTombstone extends Step {
+    private InsertTombstone(Object... args) {
+      super("insert-tombstone", args);
+    }
+
+    /**
+     * The record's key (default: the key of the partition's latest record).
+     *
+     * @param value a string
+     * @return this line
+     */
+    public InsertTombstone key(String value) {
+      put("key", value);
+      return this;
+    }
+  }
+
+  /** A {@code insert-poison-pill} line, with methods to set its options. */
+  public static final class InsertPoisonPill extends Step {
+    private InsertPoisonPill(Object... args) {
+      super("insert-poison-pill", args);
+    }
+
+    /**
+     * The record's key (default: the key of the partition's latest record).
+     *
+     * @param value a string
+     * @return this line
+     */
+    public InsertPoisonPill key(String value) {
+      put("key", value);
+      return this;
+    }
+  }
+
+  /** A {@code add-broker} line, with methods to set its options. */
+  public static final class AddBroker extends Step {
+    private AddBroker(Object... args) {
+      super("add-broker", args);
+    }
+
+    /**
+     * The broker's rack (default: none).
+     *
+     * @param value a string
+     * @return this line
+     */
+    public AddBroker rack(String value) {
+      put("rack", value);
       return this;
     }
   }

@@ -1,0 +1,129 @@
+//! The keywords that inject a common failure in one step.
+
+use super::faults::{AS, MAY_NOT_FIRE};
+use super::{DEFAULTS, Keyword, Kind, Prop, arg, prop};
+
+const CLIENT: Prop = prop("client", Kind::Name, "count only requests with this client.id");
+const NTH: Prop = prop("nth", Kind::Count, "fire on the nth such request (default: 1)");
+const KEY: Prop =
+    prop("key", Kind::Text, "the record's key (default: the key of the partition's latest record)");
+
+pub(super) const KEYWORDS: &[Keyword] = &[
+    Keyword {
+        name: "lose-ack",
+        args: &[arg("topic", Kind::Name)],
+        props: &[CLIENT, NTH, AS, MAY_NOT_FIRE],
+        doc: "Handles the next Produce request for a topic, then closes the connection instead of \
+             responding. The producer retries, which writes a duplicate unless it is idempotent.",
+        example: "lose-ack t\nproduce p a",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "reject-produce",
+        args: &[arg("topic", Kind::Name)],
+        props: &[
+            prop("error", Kind::Error, "the error (default: INVALID_RECORD, which is not retriable)"),
+            CLIENT,
+            NTH,
+            AS,
+            MAY_NOT_FIRE,
+        ],
+        doc: "Responds to the next Produce request for a topic with an error, and writes none of its records.",
+        example: "reject-produce t\nproduce p a error=INVALID_RECORD",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "lose-unreplicated-records",
+        args: &[arg("partition", Kind::Partition)],
+        props: &[CLIENT, NTH, AS, MAY_NOT_FIRE],
+        doc: "Crashes a partition's leader after it has handled the next Produce request and before any \
+             follower has the records, and makes the controller fence it immediately. Records that were \
+             acknowledged with acks=1 are lost. Fails if no running replica can take over.",
+        example: "lose-unreplicated-records t-0\nproducer q acks=1\nproduce q a",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "rebalance-mid-batch",
+        args: &[arg("group", Kind::Text)],
+        props: &[CLIENT, NTH, AS, MAY_NOT_FIRE],
+        doc: "Evicts the member of a group that next commits a higher offset, just before the coordinator \
+             handles that commit. The commit is rejected and the group rebalances, so the records since \
+             the previous commit are delivered again.",
+        example: "produce p a\nconsumer m group=g\nsubscribe m t\npoll m at-least=1\nrebalance-mid-batch g\ncommit m error=UNKNOWN_MEMBER_ID",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "redeliver",
+        args: &[arg("group", Kind::Text)],
+        props: &[prop("records", Kind::Count, "the number of records in each partition (default: 1)")],
+        doc: "Evicts the members of a group and rewinds each of its committed offsets, so that it receives \
+             its last records again. A member notices at its next heartbeat or commit.",
+        example: "produce p a\nconsumer m group=g\nsubscribe m t\npoll m at-least=1\ncommit m\nredeliver g",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "time-out-transaction",
+        args: &[arg("transactional-id", Kind::Text)],
+        doc: "Aborts a producer's open transaction and bumps its epoch, as its coordinator does after \
+             transaction.timeout.ms. Fails if the producer has no open transaction.",
+        example: "producer tp transactional-id=x\ntransaction tp init\ntransaction tp begin\nproduce tp a\ntime-out-transaction x",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "time-out-next-transaction",
+        args: &[arg("transactional-id", Kind::Text)],
+        props: &[CLIENT, NTH, AS, MAY_NOT_FIRE],
+        doc: "Times out the next transaction that a producer commits, just before the coordinator handles \
+             the commit.",
+        example: "producer tp transactional-id=x\ntransaction tp init\ntransaction tp begin\nproduce tp a\ntime-out-next-transaction x\ntransaction tp commit error=PRODUCER_FENCED",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "move-group-coordinator",
+        args: &[arg("group", Kind::Text)],
+        doc: "Moves a group's coordinator to another broker that has an in-sync replica of its state. To \
+             choose the broker, use `move-coordinator`.",
+        example: "consumer m group=g\nsubscribe m t\npoll m within=10s\nmove-group-coordinator g",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "move-transaction-coordinator",
+        args: &[arg("transactional-id", Kind::Text)],
+        doc: "Moves a transactional id's coordinator to another broker that has an in-sync replica of its state.",
+        example: "producer tp transactional-id=x\ntransaction tp init\ntransaction tp begin\nproduce tp a\nmove-transaction-coordinator x",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "insert-tombstone",
+        args: &[arg("partition", Kind::Partition)],
+        props: &[KEY],
+        doc: "Appends a record with a null value to a partition.",
+        example: "insert-tombstone t-0 key=k",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "insert-poison-pill",
+        args: &[arg("partition", Kind::Partition)],
+        props: &[KEY],
+        doc: "Appends an undecodable record to a partition. Its value is not valid UTF-8, JSON or Protobuf, \
+             and is not in a schema registry's format.",
+        example: "insert-poison-pill t-0",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "restart-at-new-address",
+        args: &[arg("broker", Kind::Node)],
+        doc: "Crashes a broker if it is running, makes the controller fence it immediately, and starts it \
+             with its first listener on a new port. The old port rejects connections.",
+        example: "restart-at-new-address 1\nproduce p a",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "add-broker",
+        args: &[arg("broker", Kind::Node)],
+        props: &[prop("rack", Kind::Text, "the broker's rack (default: none)")],
+        doc: "Starts a new broker with an empty disk. As in Kafka, no existing partition moves to it.",
+        example: "add-broker 4\nreassign t-0 to=\"4,1,2\"",
+        ..DEFAULTS
+    },
+];

@@ -1,0 +1,339 @@
+//! `FaultSpec`, which includes the faults that `Fault` cannot express, and their status.
+
+use std::fmt;
+
+use bytes::Bytes;
+use klamm_common::{Address, NodeId, TopicPartition};
+use klamm_wire::{ApiKey, ErrorCode, StrBytes};
+
+use super::{Fault, FaultId, FaultStatus, RequestAction, RequestFault, RequestMatch};
+
+/// The value of a poison pill. `0xff` is invalid in UTF-8 and is not a schema registry's magic
+/// byte, and 11 of them overflow a varint of Avro or Protobuf.
+const POISON_PILL: &[u8] = b"\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff klamm poison pill";
+
+/// Any fault that can be injected into a cluster: a [`Fault`], or one of the faults that were added
+/// after that enum was released.
+///
+/// A fault that waits for a client's request fires once. The others take effect immediately.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+#[must_use]
+pub enum FaultSpec {
+    /// A fault that [`Fault`] can express.
+    Basic(Fault),
+    /// See [`FaultSpec::lose_unreplicated_records`].
+    #[non_exhaustive]
+    LoseUnreplicatedRecords {
+        /// The partition.
+        partition: TopicPartition,
+        /// Selects the Produce request.
+        on: Trigger,
+    },
+    /// See [`FaultSpec::rebalance_mid_batch`].
+    #[non_exhaustive]
+    RebalanceMidBatch {
+        /// The group id.
+        group: StrBytes,
+        /// Selects the offset commit.
+        on: Trigger,
+    },
+    /// See [`FaultSpec::time_out_next_transaction`].
+    #[non_exhaustive]
+    TimeOutNextTransaction {
+        /// The producer's `transactional.id`.
+        transactional_id: StrBytes,
+        /// Selects the EndTxn request.
+        on: Trigger,
+    },
+    /// See [`FaultSpec::time_out_transaction`].
+    #[non_exhaustive]
+    TimeOutTransaction {
+        /// The producer's `transactional.id`.
+        transactional_id: StrBytes,
+    },
+    /// See [`FaultSpec::redeliver`].
+    #[non_exhaustive]
+    Redeliver {
+        /// The group id.
+        group: StrBytes,
+        /// The number of records to rewind in each partition.
+        records: u32,
+    },
+    /// See [`FaultSpec::insert_tombstone`] and [`FaultSpec::insert_poison_pill`].
+    #[non_exhaustive]
+    InsertRecord {
+        /// The partition.
+        partition: TopicPartition,
+        /// The key, or `None` for the key of the partition's latest record.
+        key: Option<Bytes>,
+        /// The value, or `None` for a tombstone.
+        value: Option<Bytes>,
+    },
+    /// See [`FaultSpec::restart_at_new_address`].
+    #[non_exhaustive]
+    RestartAtNewAddress {
+        /// The broker.
+        node: NodeId,
+        /// The address to advertise, or `None` to let the cluster choose one.
+        address: Option<Address>,
+    },
+    /// See [`FaultSpec::add_broker`].
+    #[non_exhaustive]
+    AddBroker {
+        /// The new broker's id.
+        node: NodeId,
+        /// The new broker's rack.
+        rack: Option<StrBytes>,
+        /// The address to advertise, or `None` to let the cluster choose one.
+        address: Option<Address>,
+    },
+}
+
+/// The choice of the request that makes a fault fire, among those that the fault applies to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Trigger {
+    /// If set, only requests with this `client.id` count.
+    pub client_id: Option<StrBytes>,
+    /// The request to fire on, counted from 1.
+    pub nth: u32,
+}
+
+impl Trigger {
+    const NEXT: Self = Self { client_id: None, nth: 1 };
+}
+
+impl FaultSpec {
+    /// Handles the next Produce request for a topic, then closes the connection instead of
+    /// responding. A producer retries immediately, which writes a duplicate unless it is
+    /// idempotent.
+    pub fn lose_ack(topic: impl Into<StrBytes>) -> Self {
+        Self::on_next_produce(topic.into(), RequestAction::CloseAfter)
+    }
+
+    /// Responds to the next Produce request for a topic with an error, and writes none of its
+    /// records.
+    pub fn reject_produce(topic: impl Into<StrBytes>, error: ErrorCode) -> Self {
+        Self::on_next_produce(topic.into(), RequestAction::Error(error))
+    }
+
+    fn on_next_produce(topic: StrBytes, action: RequestAction) -> Self {
+        RequestMatch::api(ApiKey::Produce).from_clients().topic(topic).nth(1).then(action).into()
+    }
+
+    /// Crashes a partition's leader after it has handled the next Produce request and before any
+    /// follower has the records, and makes the controller fence it immediately. Records that were
+    /// acknowledged with `acks=1` are lost. The broker stays down until it is started.
+    pub const fn lose_unreplicated_records(partition: TopicPartition) -> Self {
+        Self::LoseUnreplicatedRecords { partition, on: Trigger::NEXT }
+    }
+
+    /// Evicts the member of a group that next commits a higher offset, just before the coordinator
+    /// handles that commit. The commit is rejected and the group rebalances, so the records since
+    /// the previous commit are delivered again.
+    pub fn rebalance_mid_batch(group: impl Into<StrBytes>) -> Self {
+        Self::RebalanceMidBatch { group: group.into(), on: Trigger::NEXT }
+    }
+
+    /// Times out the next transaction that a producer commits, just before the coordinator handles
+    /// the commit.
+    pub fn time_out_next_transaction(transactional_id: impl Into<StrBytes>) -> Self {
+        Self::TimeOutNextTransaction { transactional_id: transactional_id.into(), on: Trigger::NEXT }
+    }
+
+    /// Aborts a producer's open transaction and bumps its epoch, as its coordinator does after
+    /// `transaction.timeout.ms`.
+    pub fn time_out_transaction(transactional_id: impl Into<StrBytes>) -> Self {
+        Self::TimeOutTransaction { transactional_id: transactional_id.into() }
+    }
+
+    /// Evicts the members of a group, and rewinds each of its committed offsets by this many
+    /// records, as if its last commits had never been sent.
+    pub fn redeliver(group: impl Into<StrBytes>, records: u32) -> Self {
+        Self::Redeliver { group: group.into(), records }
+    }
+
+    /// Appends a record with a null value. Without a `key`, it has the key of the partition's
+    /// latest record.
+    pub const fn insert_tombstone(partition: TopicPartition, key: Option<Bytes>) -> Self {
+        Self::InsertRecord { partition, key, value: None }
+    }
+
+    /// Appends a record whose value is not valid UTF-8, JSON or Protobuf, and is not in a schema
+    /// registry's format. Without a `key`, it has the key of the partition's latest record.
+    pub const fn insert_poison_pill(partition: TopicPartition, key: Option<Bytes>) -> Self {
+        Self::InsertRecord { partition, key, value: Some(Bytes::from_static(POISON_PILL)) }
+    }
+
+    /// Crashes a broker if it is running, makes the controller fence it immediately, and starts it
+    /// with its first listener on a new port.
+    pub const fn restart_at_new_address(broker: NodeId) -> Self {
+        Self::RestartAtNewAddress { node: broker, address: None }
+    }
+
+    /// Starts a new broker with an empty disk. As in Kafka, no existing partition moves to it.
+    pub const fn add_broker(id: NodeId, rack: Option<StrBytes>) -> Self {
+        Self::AddBroker { node: id, rack, address: None }
+    }
+
+    /// Makes a fault that waits for a request count only requests with this `client.id`. Returns
+    /// other faults unchanged.
+    pub fn client_id(mut self, client_id: impl Into<StrBytes>) -> Self {
+        if let Self::Basic(Fault::Request(RequestFault {
+            on: RequestMatch { client_id: filter, .. }, ..
+        }))
+        | Self::LoseUnreplicatedRecords { on: Trigger { client_id: filter, .. }, .. }
+        | Self::RebalanceMidBatch { on: Trigger { client_id: filter, .. }, .. }
+        | Self::TimeOutNextTransaction { on: Trigger { client_id: filter, .. }, .. } = &mut self
+        {
+            *filter = Some(client_id.into());
+        }
+        self
+    }
+
+    /// Makes a fault that waits for a request fire on the `n`th one, counted from 1. Returns other
+    /// faults unchanged.
+    pub fn nth(mut self, n: u32) -> Self {
+        match &mut self {
+            Self::Basic(Fault::Request(fault)) => fault.on = std::mem::take(&mut fault.on).nth(n),
+            Self::LoseUnreplicatedRecords { on, .. }
+            | Self::RebalanceMidBatch { on, .. }
+            | Self::TimeOutNextTransaction { on, .. } => on.nth = n,
+            _ => {}
+        }
+        self
+    }
+
+    /// Returns the broker that this fault starts at a new address, if it starts one.
+    #[doc(hidden)]
+    pub const fn broker_with_new_address(&self) -> Option<NodeId> {
+        match self {
+            Self::RestartAtNewAddress { node, .. } | Self::AddBroker { node, .. } => Some(*node),
+            _ => None,
+        }
+    }
+
+    /// Sets the address of the broker that this fault starts. A driver with listeners calls this.
+    #[doc(hidden)]
+    pub fn with_address(mut self, new: Address) -> Self {
+        if let Self::RestartAtNewAddress { address, .. } | Self::AddBroker { address, .. } = &mut self {
+            *address = Some(new);
+        }
+        self
+    }
+
+    /// Returns the fault if [`Fault`] can express it.
+    pub const fn as_basic(&self) -> Option<&Fault> {
+        match self {
+            Self::Basic(fault) => Some(fault),
+            _ => None,
+        }
+    }
+
+    /// Returns the trigger of a fault that waits for a request and is not [`FaultSpec::Basic`].
+    pub const fn trigger(&self) -> Option<&Trigger> {
+        match self {
+            Self::LoseUnreplicatedRecords { on, .. }
+            | Self::RebalanceMidBatch { on, .. }
+            | Self::TimeOutNextTransaction { on, .. } => Some(on),
+            _ => None,
+        }
+    }
+
+    /// Describes the fault for messages. `Display` gives the text that traces store instead.
+    pub fn describe(&self) -> String {
+        self.as_basic().map_or_else(|| self.to_string(), Fault::describe)
+    }
+}
+
+impl<T: Into<Fault>> From<T> for FaultSpec {
+    fn from(fault: T) -> Self {
+        Self::Basic(fault.into())
+    }
+}
+
+impl fmt::Display for FaultSpec {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Basic(fault) => fault.fmt(f),
+            Self::LoseUnreplicatedRecords { partition, on } => {
+                write!(f, "crash the leader of {partition} before it replicates ")?;
+                on.write(f, "Produce request")
+            }
+            Self::RebalanceMidBatch { group, on } => {
+                write!(f, "rebalance group {group} just before ")?;
+                on.write(f, "offset commit")
+            }
+            Self::TimeOutNextTransaction { transactional_id, on } => {
+                write!(f, "time out the transaction of {transactional_id} just before ")?;
+                on.write(f, "commit")
+            }
+            Self::TimeOutTransaction { transactional_id } => {
+                write!(f, "time out the open transaction of {transactional_id}")
+            }
+            Self::Redeliver { group, records: 1 } => write!(f, "redeliver the last record to group {group}"),
+            Self::Redeliver { group, records } => {
+                write!(f, "redeliver the last {records} records to group {group}")
+            }
+            Self::InsertRecord { partition, value: None, .. } => {
+                write!(f, "insert a tombstone into {partition}")
+            }
+            Self::InsertRecord { partition, .. } => write!(f, "insert a poison pill into {partition}"),
+            Self::RestartAtNewAddress { node, .. } => write!(f, "restart broker {node} at a new address"),
+            Self::AddBroker { node, .. } => write!(f, "add broker {node}"),
+        }
+    }
+}
+
+impl Trigger {
+    /// Names the selected request, as in `the next commit` or `commit 2 of client "a"`.
+    fn write(&self, f: &mut fmt::Formatter<'_>, request: &str) -> fmt::Result {
+        match self.nth {
+            1 => write!(f, "the next {request}")?,
+            nth => write!(f, "{request} {nth}")?,
+        }
+        self.client_id.as_ref().map_or(Ok(()), |client| write!(f, " of client \"{client}\""))
+    }
+}
+
+/// The status of an injected fault of any kind.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FaultInfo {
+    /// The fault's id.
+    pub id: FaultId,
+    /// The fault's definition.
+    pub spec: FaultSpec,
+    /// Whether the fault can still fire, meaning that it is neither healed nor exhausted.
+    pub armed: bool,
+    /// The number of times the fault has fired.
+    pub fired: u64,
+    /// The number of messages or continuations that the fault is currently holding.
+    pub held: usize,
+}
+
+impl FaultInfo {
+    /// Converts the status of a [`FaultSpec::Basic`] fault.
+    pub(crate) fn into_status(self) -> Option<FaultStatus> {
+        let Self { id, spec: FaultSpec::Basic(fault), armed, fired, held } = self else { return None };
+        Some(FaultStatus { id, fault, armed, fired, held })
+    }
+}
+
+impl From<FaultStatus> for FaultInfo {
+    fn from(FaultStatus { id, fault, armed, fired, held }: FaultStatus) -> Self {
+        Self { id, spec: fault.into(), armed, fired, held }
+    }
+}
+
+impl fmt::Display for FaultInfo {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let state = if self.armed { "armed" } else { "ended" };
+        write!(f, "fault {} ({}): {state}, fired {} times", self.id, self.spec.describe(), self.fired)?;
+        if self.held > 0 {
+            write!(f, ", holding {}", self.held)?;
+        }
+        Ok(())
+    }
+}

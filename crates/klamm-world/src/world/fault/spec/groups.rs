@@ -1,0 +1,142 @@
+//! Faults that make a group receive records again.
+
+use klamm_common::{NodeId, TopicPartition};
+use klamm_sim_client::rules::offsets::offset_commit_topics;
+use klamm_sim_client::rules::response_kind;
+use klamm_wire::messages::{GroupId, OffsetCommitRequest, ResponseKind};
+use klamm_wire::{ErrorCode, Request, StrBytes, Uuid};
+
+use super::cannot;
+use crate::fault::{FaultError, FaultId, FaultSpec};
+use crate::input::Output;
+use crate::status::GroupStatus;
+use crate::world::World;
+
+/// The oldest version of OffsetCommit that every emulated release supports.
+const OFFSET_COMMIT_VERSION: i16 = 2;
+
+impl World {
+    /// Returns the member that sent `request`, if it is a commit for a group that `node`
+    /// coordinates and it advances an offset. Automatic commits also repeat unchanged offsets.
+    pub(super) fn advancing_member(
+        &self,
+        node: NodeId,
+        group: &StrBytes,
+        request: &Request,
+    ) -> Option<StrBytes> {
+        macro_rules! offsets {
+            ($commit:ident) => {
+                $commit.topics.iter().flat_map(|topic| {
+                    let offsets = topic.partitions.iter().map(|at| (at.partition_index, at.committed_offset));
+                    offsets.map(|(index, offset)| (&topic.name.0, topic.topic_id, index, offset))
+                })
+            };
+        }
+        let (member, offsets): (_, Vec<(&StrBytes, Uuid, i32, i64)>) = match request {
+            Request::OffsetCommit(commit) if commit.group_id.0 == *group => {
+                (&commit.member_id, offsets!(commit).collect())
+            }
+            Request::TxnOffsetCommit(commit) if commit.group_id.0 == *group => {
+                (&commit.member_id, offsets!(commit).collect())
+            }
+            _ => return None,
+        };
+        let view = self.broker(node)?.groups().remove(group)?;
+        let advances = offsets.into_iter().any(|(name, id, index, offset)| {
+            let is_topic = |topic: &StrBytes| {
+                topic == name || self.metadata().and_then(|image| image.topics.id(topic)) == Some(id)
+            };
+            let committed = view.offsets.iter().find(|(at, _)| at.partition == index && is_topic(&at.topic));
+            offset > committed.map_or(0, |(_, offset)| *offset)
+        });
+        (advances && view.members.contains_key(member)).then(|| member.clone())
+    }
+
+    /// Evicts a member whose commit the coordinator is about to handle.
+    pub(super) fn evict_before_commit(
+        &mut self,
+        id: FaultId,
+        coordinator: NodeId,
+        group: &StrBytes,
+        member: &StrBytes,
+        out: &mut Vec<Output>,
+    ) {
+        self.fire_once(id, coordinator, || {
+            format!("evicted member {member} of group {group} just before its offset commit")
+        });
+        self.step_broker(coordinator, out, |broker, ctx| broker.expire_member(ctx, group, member));
+    }
+
+    /// Returns a group's status, and the offsets that rewind it by `records` in each partition.
+    pub(super) fn plan_redelivery(
+        &self,
+        spec: &FaultSpec,
+        group: &StrBytes,
+        records: u32,
+    ) -> Result<(GroupStatus, Vec<(TopicPartition, i64)>), FaultError> {
+        if records == 0 {
+            return Err(cannot(spec, "the number of records must be at least 1"));
+        }
+        let status = self.check_group(group)?;
+        let view = &status.group;
+        if view.kind == "share" {
+            return Err(cannot(spec, "it is a share group, which has no committed offsets"));
+        }
+        if !self.is_responsive(status.coordinator) {
+            return Err(cannot(spec, "its coordinator is paused; resume that broker first"));
+        }
+        let rewind = |(partition, offset): (&TopicPartition, &i64)| {
+            Some((partition.clone(), self.records_before(partition, *offset, records).first()?.offset))
+        };
+        let offsets: Vec<_> = view.offsets.iter().filter_map(rewind).collect();
+        // Evicting a member also redelivers what it has read and not committed.
+        let has_records = |partition| !self.records_before(partition, i64::MAX, 1).is_empty();
+        if offsets.is_empty() && !view.assigned.values().flatten().any(has_records) {
+            return Err(cannot(spec, "it has not consumed a record yet; wait until it has"));
+        }
+        Ok((status, offsets))
+    }
+
+    /// Evicts a group's members, so that they cannot commit their positions, and rewinds its
+    /// offsets.
+    pub(super) fn redeliver(
+        &mut self,
+        id: FaultId,
+        spec: &FaultSpec,
+        group: &StrBytes,
+        records: u32,
+        out: &mut Vec<Output>,
+    ) -> Result<(), FaultError> {
+        let (GroupStatus { coordinator, group: view }, offsets) =
+            self.plan_redelivery(spec, group, records)?;
+        self.fire_once(id, coordinator, || {
+            let rewound: Vec<_> =
+                offsets.iter().map(|(at, offset)| format!("{at} to offset {offset}")).collect();
+            match (view.members.is_empty(), rewound.join(", ")) {
+                (true, rewound) => format!("rewound group {group} in {rewound}"),
+                (false, rewound) if rewound.is_empty() => format!("evicted the members of group {group}"),
+                (false, rewound) => format!("evicted the members of group {group} and rewound {rewound}"),
+            }
+        });
+        for member in view.members.keys() {
+            self.step_broker(coordinator, out, |broker, ctx| broker.expire_member(ctx, group, member));
+        }
+        if offsets.is_empty() {
+            return Ok(());
+        }
+        let request = OffsetCommitRequest::default()
+            .with_group_id(GroupId(group.clone()))
+            .with_generation_id_or_member_epoch(-1)
+            .with_topics(offset_commit_topics(offsets.iter().map(|(at, offset)| (at, *offset, -1))));
+        let response =
+            self.send_own_request(coordinator, OFFSET_COMMIT_VERSION, Request::OffsetCommit(request), out);
+        let Some(ResponseKind::OffsetCommit(response)) = response.as_ref().and_then(response_kind) else {
+            return Ok(());
+        };
+        let codes = response.topics.iter().flat_map(|topic| &topic.partitions).map(|at| at.error_code);
+        match codes.filter_map(ErrorCode::from_code).find(|error| *error != ErrorCode::None) {
+            None => Ok(()),
+            Some(error) => Err(cannot(spec, &format!("its coordinator responded with {}", error.name()))),
+        }
+    }
+}

@@ -93,7 +93,7 @@ impl Faults {
         if let Some(known) = self.injected.get(&id) {
             return *known;
         }
-        let description = world.fault(FaultId(id)).map(|status| status.fault.describe());
+        let description = world.fault_info(FaultId(id)).map(|info| info.spec.describe());
         let added = self.add(Some(id), &description.unwrap_or_default());
         self.injected.insert(id, added);
         added

@@ -51,7 +51,7 @@ pub use introspection::faults::partition_for_group;
 pub use introspection::inspect::{FollowerView, LeaderView, ReplicaInspection, ReplicaView};
 pub use introspection::metrics::{MetadataPosition, PurgatoryMetrics, ReplicaState};
 pub use introspection::status::PartitionView;
-pub use introspection::stored_log::{StoredLog, StoredRecord};
+pub use introspection::stored_log::{LogRecord, RecordHeader, StoredLog, StoredRecord};
 pub use klamm_coordinator::group::{
     AssignedPartitions, GroupInspection, GroupMemberInspection, GroupView, assigned_partitions,
 };

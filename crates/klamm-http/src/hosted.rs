@@ -160,7 +160,7 @@ impl HostedCluster {
 
     /// Replaces the cluster. The caller must hold `reset_lock`.
     fn replace(&self, record: Option<&Path>) -> Result<(), ApiError> {
-        if let Some(reason) = reset_blocker(&self.settings) {
+        if let Some(reason) = self.settings.reset_blocker() {
             let message =
                 format!("this cluster cannot be reset: {reason}; start a new klamm serve process instead");
             return Err(ApiError::conflict("IMPOSSIBLE", message));
@@ -227,19 +227,9 @@ fn no_recording_error() -> ApiError {
     ApiError::not_found("RECORDING_NOT_FOUND", message)
 }
 
-fn cluster_dead_error(reason: &str) -> ApiError {
+pub(crate) fn cluster_dead_error(reason: &str) -> ApiError {
     let message = format!(
         "the cluster is no longer running: {reason}; POST /v1/reset starts a new one at the same addresses"
     );
     ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "CLUSTER_DEAD", message)
-}
-
-/// Returns the reason why a cluster with these settings cannot be reset, if there is one.
-fn reset_blocker(settings: &ServerSettings) -> Option<String> {
-    let (files, record) = (&settings.data_dir, &settings.record);
-    let files =
-        files.as_ref().map(|path| format!("its logs are stored in the data directory {}", path.display()));
-    let record = || Some(format!("its whole run is being recorded to {}", record.as_ref()?.display()));
-    let listen = || settings.trace_from_start.then(|| "its whole trace is being written out".to_owned());
-    files.or_else(record).or_else(listen)
 }

@@ -20,5 +20,5 @@ pub use group::{Group, groups};
 pub use message::{Message, messages};
 pub use metric::{Measured, Metric, metrics};
 pub use node::{Node, nodes};
-pub use record::Record;
+pub use record::{FullRecord, Record};
 pub use topic::{Partition, Topic, topics};

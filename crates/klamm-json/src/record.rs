@@ -3,12 +3,13 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use klamm_world::StoredRecord;
+use klamm_world::{LogRecord, RecordHeader, StoredRecord};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 /// A record as stored in a log.
 #[derive(Debug, Serialize, JsonSchema)]
+#[schemars(inline)]
 pub struct Record {
     offset: i64,
     /// The leader epoch of the record's batch.
@@ -25,22 +26,73 @@ pub struct Record {
     control: bool,
 }
 
-impl From<StoredRecord> for Record {
-    fn from(record: StoredRecord) -> Self {
-        let text =
-            |bytes: &Option<Bytes>| bytes.as_ref().map(|bytes| String::from_utf8_lossy(bytes).into_owned());
-        let base64 = |bytes: &Option<Bytes>| {
-            let bytes = bytes.as_ref().filter(|bytes| std::str::from_utf8(bytes).is_err())?;
-            Some(STANDARD.encode(bytes))
-        };
+impl Record {
+    fn new(offset: i64, leader_epoch: i32, key: Option<Bytes>, value: Option<Bytes>, control: bool) -> Self {
         Self {
-            offset: record.offset,
-            leader_epoch: record.leader_epoch,
-            key_base64: base64(&record.key),
-            value_base64: base64(&record.value),
-            key: text(&record.key),
-            value: text(&record.value),
-            control: record.control,
+            offset,
+            leader_epoch,
+            key: key.as_deref().map(text),
+            value: value.as_deref().map(text),
+            key_base64: key.as_deref().and_then(base64),
+            value_base64: value.as_deref().and_then(base64),
+            control,
         }
     }
+}
+
+impl From<StoredRecord> for Record {
+    fn from(record: StoredRecord) -> Self {
+        Self::new(record.offset, record.leader_epoch, record.key, record.value, record.control)
+    }
+}
+
+/// A record as stored in a log, with its timestamp and headers.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "Record")]
+pub struct FullRecord {
+    #[serde(flatten)]
+    record: Record,
+    /// The timestamp in milliseconds since the Unix epoch, or -1 if the record has none.
+    timestamp: i64,
+    /// `CreateTime` if the producer set the timestamp, or `LogAppendTime` if the broker did.
+    timestamp_type: &'static str,
+    /// The headers, in order, including duplicates.
+    headers: Vec<Header>,
+}
+
+impl From<LogRecord> for FullRecord {
+    fn from(record: LogRecord) -> Self {
+        Self {
+            record: Record::new(record.offset, record.leader_epoch, record.key, record.value, record.control),
+            timestamp: record.timestamp,
+            timestamp_type: if record.is_log_append_time { "LogAppendTime" } else { "CreateTime" },
+            headers: record.headers.into_iter().map(Header::from).collect(),
+        }
+    }
+}
+
+/// A header of a record.
+#[derive(Debug, Serialize, JsonSchema)]
+struct Header {
+    key: String,
+    /// The value as a string. Invalid UTF-8 is shown as the replacement character.
+    value: Option<String>,
+    /// The value in base64, if it is not valid UTF-8.
+    value_base64: Option<String>,
+}
+
+impl From<RecordHeader> for Header {
+    fn from(header: RecordHeader) -> Self {
+        let value = header.value.as_deref();
+        Self { key: header.key, value: value.map(text), value_base64: value.and_then(base64) }
+    }
+}
+
+fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
+}
+
+/// Encodes bytes that are not valid UTF-8.
+fn base64(bytes: &[u8]) -> Option<String> {
+    std::str::from_utf8(bytes).is_err().then(|| STANDARD.encode(bytes))
 }

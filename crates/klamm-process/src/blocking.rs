@@ -8,6 +8,7 @@ use crate::error::Error;
 use crate::fail_over::fail_over;
 use crate::ids::{BrokerId, NodeId};
 use crate::node;
+use crate::reset::{reset, restore};
 use crate::status::World;
 use crate::steps::{alter_user_step, delete_user_step, expect_eventually_step, expect_step};
 use crate::topic::TopicSpec;
@@ -193,6 +194,29 @@ impl Cluster {
     /// See [`Cluster::expect`].
     pub fn expect_within(&self, within: Duration, expectations: &str) -> Result<(), Error> {
         self.run(&expect_eventually_step(within, expectations))
+    }
+
+    /// Returns the cluster to its initial state, at the same addresses.
+    ///
+    /// # Errors
+    ///
+    /// See [`cluster::Cluster::reset`].
+    pub fn reset(&mut self) -> Result<(), Error> {
+        let checked = self.handle().check_faults();
+        reset(&self.handle().api, &self.handle().created_topics)?;
+        self.handle().start_next_test(checked)
+    }
+
+    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Topics, groups and
+    /// connections remain.
+    ///
+    /// # Errors
+    ///
+    /// See [`cluster::Cluster::restore`].
+    pub fn restore(&self) -> Result<(), Error> {
+        let checked = self.handle().check_faults();
+        restore(&self.handle().api)?;
+        self.handle().start_next_test(checked)
     }
 
     /// Stops the cluster. This is the same as dropping it.

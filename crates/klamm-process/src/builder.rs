@@ -109,6 +109,34 @@ impl Builder {
         self.with_path_flag("properties", file.into())
     }
 
+    /// Starts the Kafka services of a Docker Compose file, without Docker: their brokers, settings
+    /// and topics. They listen on free ports, unless [`Builder::published_ports`] is set.
+    pub fn compose(self, file: impl Into<PathBuf>) -> Self {
+        self.with_path_flag("compose", file.into())
+    }
+
+    /// Listens on the ports that the compose file or the server properties specify, instead of free
+    /// ports.
+    pub const fn published_ports(mut self) -> Self {
+        self.has_port = true;
+        self
+    }
+
+    /// Adds a listener to every broker: `NAME=HOST:PORT`, optionally followed by `@HOST[:PORT]` to
+    /// advertise another address. Port 0 picks free ports. [`Cluster::listener`] returns its
+    /// addresses.
+    pub fn listener(self, listener: impl Into<String>) -> Self {
+        self.with_flag("listener", listener.into())
+    }
+
+    /// Passes an argument to `klamm serve` as it is, such as `--max-memory=1G`.
+    pub fn arg(mut self, argument: impl Into<OsString>) -> Self {
+        let argument = argument.into();
+        self.has_port |= argument.to_string_lossy().split('=').next() == Some("--port");
+        self.arguments.push(argument);
+        self
+    }
+
     /// Sets a server property on every broker, using Kafka's name for it.
     ///
     /// If Kafka has no such property, startup fails with an error that suggests the closest name.
@@ -250,8 +278,8 @@ impl Builder {
     /// the configuration is invalid, a port is in use, or the cluster does not become ready.
     pub async fn start(self) -> Result<Cluster, Error> {
         let (report, faults_must_fire) = (self.report_for_current_test(), self.faults_must_fire);
-        let (api, ready) = spawn_blocking(move || self.spawn()).await?;
-        Ok(Cluster::new(ClusterHandle::new(api, ready, report, faults_must_fire)))
+        let (api, ready, topics) = spawn_blocking(move || self.spawn()).await?;
+        Ok(Cluster::new(ClusterHandle::new(api, ready, topics, report, faults_must_fire)))
     }
 
     /// Like [`Builder::start`], but blocks and returns a cluster with blocking methods.
@@ -261,8 +289,8 @@ impl Builder {
     /// See [`Builder::start`].
     pub fn start_blocking(self) -> Result<blocking::Cluster, Error> {
         let (report, faults_must_fire) = (self.report_for_current_test(), self.faults_must_fire);
-        let (api, ready) = self.spawn()?;
-        Ok(blocking::Cluster::new(Cluster::new(ClusterHandle::new(api, ready, report, faults_must_fire))))
+        let (api, ready, topics) = self.spawn()?;
+        Ok(blocking::Cluster::new(Cluster::new(ClusterHandle::new(api, ready, topics, report, faults_must_fire))))
     }
 
     fn with_flag(mut self, name: &str, value: impl Display) -> Self {
@@ -282,8 +310,8 @@ impl Builder {
         (!self.is_proxy && klamm_test_report::is_enabled(self.report)).then(Report::for_current_test)
     }
 
-    /// Starts the klamm process and creates the remaining topics.
-    fn spawn(mut self) -> Result<(Api, JsonValue), Error> {
+    /// Starts the klamm process and creates the remaining topics, which it also returns.
+    fn spawn(mut self) -> Result<(Api, JsonValue, Vec<TopicSpec>), Error> {
         let (program, call_timeout) = (binary::find()?, timeout::from_environment()?);
         let (plain, with_configs): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.topics).into_iter().partition(TopicSpec::fits_cli_argument);
@@ -303,6 +331,6 @@ impl Builder {
         let cluster_info = api.get("/v1/cluster")?;
         binary::warn_on_version_mismatch(&cluster_info.at("klamm_version").string_or_empty());
         with_configs.iter().try_for_each(|topic| topic.create(&api))?;
-        Ok((api, ready))
+        Ok((api, ready, with_configs))
     }
 }

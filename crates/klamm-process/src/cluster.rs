@@ -45,6 +45,12 @@ impl Cluster {
         self.handle.startup_info.at("bootstrap_controllers").string_or_empty()
     }
 
+    /// Returns the `bootstrap.servers` of an additional listener, or `None` if there is none with
+    /// this name.
+    pub fn listener(&self, name: &str) -> Option<String> {
+        self.handle.startup_info.at("listeners").at(name).as_text().map(str::to_owned)
+    }
+
     /// Returns the base URL of the HTTP control API, for features that this crate has no method
     /// for. The path `/v1/openapi.json` describes all endpoints.
     pub fn control_address(&self) -> &str {
@@ -71,6 +77,26 @@ impl Cluster {
         let config: JsonValue = text.trim().parse().map_err(|error| unreadable(&error))?;
         let JsonValue::Object(config) = config else { return Err(unreadable(&"expected a JSON object")) };
         Ok(collect_map(config.into_iter().map(|(key, value)| (key, value.string_or_empty()))))
+    }
+
+    /// Returns the client configuration for the first user, like [`Cluster::client_config`]. For a
+    /// plaintext cluster, it has only `bootstrap.servers` and `security.protocol`.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::NoUser`] if the cluster is secured and has no user.
+    pub fn default_client_config(&self) -> Result<BTreeMap<String, String>, Error> {
+        let info = &self.handle.startup_info;
+        if info.at("client").is_null() {
+            let config = [
+                ("bootstrap.servers", self.bootstrap_servers()),
+                ("security.protocol", "PLAINTEXT".to_owned()),
+            ];
+            return Ok(collect_map(config.into_iter().map(|(key, value)| (key.to_owned(), value))));
+        }
+        self.client_config(
+            info.at("users").elements().first().and_then(JsonValue::as_text).unwrap_or("client"),
+        )
     }
 
     /// Returns the broker with this id.

@@ -1,6 +1,7 @@
 //! The running process behind a cluster, and the state kept for the test that owns it.
 
 use std::panic::Location;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
 use klamm_test_report::Report;
@@ -12,6 +13,7 @@ use crate::fault::FaultStatus;
 use crate::json::Json as _;
 use crate::process::lock;
 use crate::report;
+use crate::topic::TopicSpec;
 
 /// The keywords of network faults.
 const NETWORK_KEYWORDS: [&str; 4] = ["cut", "partition-network", "delay-link", "reset"];
@@ -31,19 +33,50 @@ pub(crate) struct ClusterHandle {
     pub(crate) api: Arc<Api>,
     /// The JSON line that the process printed when it became ready.
     pub(crate) startup_info: JsonValue,
+    /// The startup topics that were created through the API.
+    pub(crate) created_topics: Vec<TopicSpec>,
     report: Option<Report>,
     faults_must_fire: bool,
     injected: Mutex<Vec<InjectedFault>>,
+    /// The id of the current test's first fault.
+    first_fault: AtomicU32,
 }
 
 impl ClusterHandle {
     pub(crate) fn new(
         api: Api,
         startup_info: JsonValue,
+        created_topics: Vec<TopicSpec>,
         report: Option<Report>,
         faults_must_fire: bool,
     ) -> Self {
-        Self { api: Arc::new(api), startup_info, report, faults_must_fire, injected: Mutex::default() }
+        Self {
+            api: Arc::new(api),
+            startup_info,
+            created_topics,
+            report,
+            faults_must_fire,
+            injected: Mutex::default(),
+            first_fault: AtomicU32::default(),
+        }
+    }
+
+    /// If faults must fire and one did not, writes the report and returns the failure.
+    pub(crate) fn check_faults(&self) -> Result<(), Error> {
+        let ended = if self.faults_must_fire { self.end_session() } else { Ok(()) };
+        ended.inspect_err(|error| report::write(&self.api, self.report.as_ref(), Some(error.to_string())))
+    }
+
+    /// Forgets the faults injected so far, then panics if `checked` reports an unfired one.
+    pub(crate) fn start_next_test(&self, checked: Result<(), Error>) -> Result<(), Error> {
+        lock(&self.injected).clear();
+        let next = self.faults()?.iter().map(|fault| fault.id.0 + 1).max();
+        self.first_fault.store(next.unwrap_or(0), Ordering::Relaxed);
+        match checked {
+            Err(Error::Failed(unfired)) => panic!("{unfired}"),
+            // Any other error means that the cluster was dead, and it has been replaced since.
+            _ => Ok(()),
+        }
     }
 
     /// Injects a fault given as a line of the scenario language, and returns its id.
@@ -96,9 +129,16 @@ impl ClusterHandle {
         Ok(faults.elements().iter().map(FaultStatus::read).collect())
     }
 
+    /// Returns the current test's faults that never fired.
+    pub(crate) fn unfired(&self) -> Result<Vec<FaultStatus>, Error> {
+        let (mut faults, first) = (self.faults()?, self.first_fault.load(Ordering::Relaxed));
+        faults.retain(|fault| fault.fired == 0 && fault.id.0 >= first);
+        Ok(faults)
+    }
+
     /// Describes each fault that never fired, with the source line that injected it.
     pub(crate) fn unfired_faults(&self) -> Result<Vec<String>, Error> {
-        Ok(self.faults()?.iter().filter(|fault| fault.fired == 0).map(|fault| self.describe(fault)).collect())
+        Ok(self.unfired()?.iter().map(|fault| self.describe(fault)).collect())
     }
 
     fn describe(&self, fault: &FaultStatus) -> String {
@@ -111,14 +151,14 @@ impl ClusterHandle {
     /// Ends the step session. Returns an error if a fault that was required to fire never did.
     fn end_session(&self) -> Result<(), Error> {
         // Read the faults first, because ending the session heals them all.
-        let faults = self.faults()?;
+        let faults = self.unfired()?;
         let ended = self.api.post("/v1/steps/end")?;
         let failures = ended.at("failures").elements();
         if failures.is_empty() {
             return Ok(());
         }
         let what = |failure: &JsonValue| failure.at("what").string_or_empty();
-        let find_fault = |what: &str| faults.iter().find(|it| it.fired == 0 && what.contains(&it.fault));
+        let find_fault = |what: &str| faults.iter().find(|it| what.contains(&it.fault));
         let describe =
             |what: String| find_fault(&what).map_or_else(|| what.clone(), |fault| self.describe(fault));
         let unfired: String =
@@ -144,10 +184,7 @@ impl Drop for ClusterHandle {
             self.api.process.stop_and_print_log();
             return;
         }
-        let ended = if self.faults_must_fire { self.end_session() } else { Ok(()) };
-        if let Err(error) = &ended {
-            report::write(&self.api, self.report.as_ref(), Some(error.to_string()));
-        }
+        let ended = self.check_faults();
         self.api.process.stop_and_print_log();
         if let Err(error) = ended {
             panic!("{error}");

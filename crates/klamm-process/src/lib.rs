@@ -62,6 +62,7 @@ mod platform;
 mod process;
 mod recipes;
 mod report;
+mod reset;
 mod spawn_blocking;
 mod status;
 mod steps;
@@ -81,8 +82,8 @@ pub use findings::{Analysis, Finding, FindingKind, FiredFault, Guarantee, Severi
 pub use ids::{BrokerId, NodeId, Peer, TopicPartition};
 pub use node::{Broker, Controller};
 pub use status::{
-    GroupStatus, GroupView, NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus, StoredRecord,
-    World,
+    GroupStatus, GroupView, NodeRole, NodeState, NodeStatus, PartitionStatus, RecordHeader, ReplicaStatus,
+    StoredRecord, StoredRecord as LogRecord, World,
 };
 pub use topic::TopicSpec;
 

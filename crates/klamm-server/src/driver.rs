@@ -3,6 +3,7 @@
 mod connections;
 mod disks;
 mod listeners;
+mod overrides;
 mod progress;
 mod recording;
 mod routing;
@@ -33,6 +34,7 @@ use crate::storage::disk_errors::DiskErrors;
 use crate::storage::write_barrier::WriteBarrier;
 
 use self::disks::Disks;
+use self::overrides::Overrides;
 use self::progress::AdvanceProgress;
 
 /// Maximum cluster time simulated per lock acquisition when the clock is advanced or runs fast.
@@ -82,6 +84,7 @@ pub(crate) struct State {
     resets: SortedMap<NodeId, u64>,
     /// For each listener, its node and its desired state.
     listening: Vec<(NodeId, watch::Sender<ListenerState>)>,
+    overrides: Overrides,
     outputs: Vec<Output>,
     /// The connections to wake after the lock is released.
     wakes: Vec<Arc<Outbox>>,
@@ -121,6 +124,7 @@ impl Driver {
             connections: FxHashMap::default(),
             resets: SortedMap::new(),
             listening: Vec::new(),
+            overrides: Overrides::default(),
             outputs: Vec::new(),
             wakes: Vec::new(),
             lock_holder: None,
@@ -442,6 +446,7 @@ impl State {
 
     /// Applies a command to the world.
     pub(crate) fn command(&mut self, command: Command) {
+        self.overrides.track(&command);
         if let Some(node) = node_to_start(&command) {
             self.failures.remove(&node);
             self.disk_errors.clear(node);

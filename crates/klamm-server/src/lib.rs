@@ -41,4 +41,5 @@ pub use recording::trace::TraceStream;
 pub use remote_control::{RemoteControlClient, RemoteControlServer};
 pub use runtime::block_on;
 pub use server::fail_over::FailOverError;
+pub use server::restore::RestoreError;
 pub use server::{NodeError, Server};

@@ -8,6 +8,7 @@ mod faults;
 mod new_address;
 mod nodes;
 mod recording;
+pub(crate) mod restore;
 mod shutdown;
 mod start;
 mod tasks;

@@ -52,7 +52,8 @@ pub use klamm_broker::partition_for_group as coordinator_partition;
 #[cfg(feature = "oauth")]
 pub use klamm_broker::signing_keys;
 pub use klamm_broker::{
-    FollowerView, GroupView, LeaderView, ReplicaView, SaslState, StoredLog, StoredRecord,
+    FollowerView, GroupView, LeaderView, LogRecord, RecordHeader, ReplicaView, SaslState, StoredLog,
+    StoredRecord,
 };
 #[doc(inline)]
 pub use klamm_sim_client::login;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use klamm_broker::{Broker, GroupView, StoredLog};
+use klamm_broker::{Broker, GroupView, LogRecord, StoredLog};
 use klamm_common::{NodeId, TopicPartition};
 use klamm_controller::Controller;
 use klamm_metadata::{LeaderRecoveryState, MetadataImage};
@@ -324,6 +324,19 @@ impl World {
         first: i64,
     ) -> Option<StoredLog> {
         self.broker(node)?.stored_log_from(topic, partition, first)
+    }
+
+    /// Returns at most `limit` records of a replica's log from offset `first` on, with their
+    /// timestamps and headers. Returns `None` if the broker is down or has no such replica.
+    pub fn records(
+        &self,
+        node: NodeId,
+        topic: &str,
+        partition: i32,
+        first: i64,
+        limit: usize,
+    ) -> Option<Vec<LogRecord>> {
+        self.broker(node)?.records(topic, partition, first, limit)
     }
 
     /// Returns the number of bytes on a node's disk, including deleted files that have not been

@@ -211,6 +211,25 @@ impl Cluster {
         block_on(self.inner.wait_for_new_leader_for(timeout, topic, partition, old))
     }
 
+    /// Returns the cluster to its initial state, at the same addresses.
+    ///
+    /// # Errors
+    ///
+    /// See [`cluster::Cluster::reset`].
+    pub fn reset(&mut self) -> Result<(), Error> {
+        block_on(self.inner.reset())
+    }
+
+    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Topics, groups and
+    /// connections remain.
+    ///
+    /// # Errors
+    ///
+    /// See [`cluster::Cluster::restore`].
+    pub fn restore(&self) -> Result<(), Error> {
+        block_on(self.inner.restore())
+    }
+
     /// Ends the recording, if there is one, and completes its file. The cluster keeps running.
     pub fn end_recording(&self) {
         block_on(self.inner.end_recording());

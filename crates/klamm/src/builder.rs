@@ -39,6 +39,8 @@ pub struct Builder {
     topology: TopologyOverrides,
     /// The path of a `server.properties` file.
     properties: Option<PathBuf>,
+    /// The additional listeners, which are parsed at startup.
+    listeners: Vec<String>,
     secure: Option<SecurityProtocol>,
     report: Option<bool>,
     faults_must_fire: bool,
@@ -240,6 +242,14 @@ impl Builder {
         self
     }
 
+    /// Adds a listener to every broker: `NAME=HOST:PORT`, optionally followed by `@HOST[:PORT]` to
+    /// advertise another address. Port 0 picks free ports. [`Cluster::listener`] returns its
+    /// addresses.
+    pub fn listener(mut self, listener: impl Into<String>) -> Self {
+        self.listeners.push(listener.into());
+        self
+    }
+
     /// Sets the network latency between nodes. The default is zero.
     pub const fn latency(mut self, latency: Duration) -> Self {
         self.settings.link = LinkSettings { latency, jitter: self.settings.link.jitter };
@@ -327,12 +337,17 @@ impl Builder {
         let (mut settings, clients) = self.settings()?;
         settings.keep_recording = is_recorded;
         let report = report_enabled.then(Report::for_current_test);
-        Ok((settings, move |server| ServerHandle::new(server, clients, report, faults_must_fire)))
+        Ok((settings.clone(), move |server| {
+            ServerHandle::new(server, settings, clients, report, faults_must_fire)
+        }))
     }
 
     /// Resolves the server settings and each user's client configuration.
     fn settings(self) -> Result<(ServerSettings, Vec<ClientSettings>), StartError> {
         let mut settings = self.settings;
+        for listener in &self.listeners {
+            settings.listeners.push(listener.parse().map_err(StartError::Settings)?);
+        }
         let mut properties = match &self.properties {
             Some(file) => Properties::read(file)?,
             None => Properties::default(),

@@ -50,6 +50,10 @@ impl Cluster {
         &self.handle
     }
 
+    pub(crate) const fn handle_mut(&mut self) -> &mut ServerHandle {
+        &mut self.handle
+    }
+
     pub(crate) const fn server(&self) -> &Server {
         &self.handle.server
     }
@@ -80,6 +84,30 @@ impl Cluster {
         let client = self.handle.clients.iter().find(|client| client.user.name == user);
         let client = client.ok_or_else(|| Error::NoUser { user: user.to_owned() })?;
         Ok(client.librdkafka(&self.bootstrap_servers()))
+    }
+
+    /// Returns the client configuration for the first user, like [`Cluster::client_config`]. For a
+    /// plaintext cluster, it has only `bootstrap.servers` and `security.protocol`.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::NoUser`] if the cluster is secured and has no user.
+    pub fn default_client_config(&self) -> Result<BTreeMap<String, String>, Error> {
+        if self.handle.protocol() == "PLAINTEXT" {
+            let config = [
+                ("bootstrap.servers", self.bootstrap_servers()),
+                ("security.protocol", "PLAINTEXT".to_owned()),
+            ];
+            return Ok(BTreeMap::from_iter(config.into_iter().map(|(key, value)| (key.to_owned(), value))));
+        }
+        self.client_config(self.handle.clients.first().map_or("client", |client| &client.user.name))
+    }
+
+    /// Returns the `bootstrap.servers` of an additional listener, or `None` if there is none with
+    /// this name.
+    pub fn listener(&self, name: &str) -> Option<String> {
+        let listener = self.handle.listeners().iter().find(|listener| listener.name == name)?;
+        Some(listener.bootstrap_servers())
     }
 
     /// Returns the broker with this id.

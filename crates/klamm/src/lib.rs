@@ -33,6 +33,8 @@
 //! | Pause, advance or speed up time | [`Cluster::clock`] |
 //! | Wait for a condition | [`Cluster::wait_until`], [`Cluster::wait_for_new_leader`] |
 //! | Inspect partitions and replicas | [`Cluster::partition`], [`Cluster::snapshot`] |
+//! | Read a partition's records | [`Cluster::records`] |
+//! | Reuse a cluster in the next test | [`Cluster::reset`], [`Cluster::restore`] |
 //! | Inspect any other state | [`Cluster::inspect`] |
 //! | Assert on trace events | [`Cluster::happened`], [`Cluster::trace`] |
 //!
@@ -62,7 +64,9 @@ mod fail_over;
 pub mod fault;
 mod findings;
 mod recipes;
+mod records;
 mod report;
+mod reset;
 mod security;
 mod server_handle;
 mod topics;
@@ -91,9 +95,10 @@ pub use klamm_world::fault::{
 pub use klamm_world::{
     BrokerSnapshot, CannotFork as ForkError, ClientId, ClientSpec, ClusterStatus, ConsumerReport,
     ConsumerSpec, Damage as ResponseCorruption, FollowerView, GroupStatus, GroupView, LeaderView,
-    LinkSettings, NodeRole, NodeState, NodeStatus, PartitionSnapshot, PartitionStatus, ProducerReport,
-    ProducerSpec, QuorumView, ReplicaStatus, ReplicaView, Snapshot, SnapshotChange, SnapshotDiff,
-    Stall as Livelock, StoredLog, StoredRecord, TransactionalReport, TransactionalSpec, WatcherSpec, World,
+    LinkSettings, LogRecord, NodeRole, NodeState, NodeStatus, PartitionSnapshot, PartitionStatus,
+    ProducerReport, ProducerSpec, QuorumView, RecordHeader, ReplicaStatus, ReplicaView, Snapshot,
+    SnapshotChange, SnapshotDiff, Stall as Livelock, StoredLog, StoredRecord, TransactionalReport,
+    TransactionalSpec, WatcherSpec, World,
 };
 pub use klamm_world::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus};
 pub use klamm_world::{login as sasl, scripted};

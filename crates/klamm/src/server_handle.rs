@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::panic::Location;
+use std::sync::atomic::{AtomicU32, Ordering};
 
-use klamm_server::{ClientSettings, Server};
-use klamm_world::{FaultError, FaultId, FaultSpec, World};
+use klamm_server::{ClientSettings, Server, ServerSettings, StartError};
+use klamm_world::{FaultError, FaultId, FaultSpec, FaultStatus, World};
 use parking_lot::Mutex;
 
 use crate::report::Report;
@@ -14,22 +15,70 @@ use crate::report::Report;
 #[derive(Debug)]
 pub(crate) struct ServerHandle {
     pub(crate) server: Server,
+    /// The settings with which a reset starts the server again.
+    settings: ServerSettings,
     /// Each user's client configuration.
     pub(crate) clients: Vec<ClientSettings>,
     report: Option<Report>,
     /// Whether a fault that never fired fails the test when the cluster is dropped.
     faults_must_fire: bool,
     injected_at: Mutex<BTreeMap<FaultId, &'static Location<'static>>>,
+    /// The id of the current test's first fault.
+    first_fault: AtomicU32,
 }
 
 impl ServerHandle {
-    pub(crate) const fn new(
+    pub(crate) fn new(
         server: Server,
+        settings: ServerSettings,
         clients: Vec<ClientSettings>,
         report: Option<Report>,
         faults_must_fire: bool,
     ) -> Self {
-        Self { server, clients, report, faults_must_fire, injected_at: Mutex::new(BTreeMap::new()) }
+        Self {
+            settings: settings.with_ports_of(&server),
+            server,
+            clients,
+            report,
+            faults_must_fire,
+            injected_at: Mutex::default(),
+            first_fault: AtomicU32::default(),
+        }
+    }
+
+    /// Replaces the server with a new one that has the same settings and addresses.
+    pub(crate) async fn reset(&mut self) -> Result<(), StartError> {
+        if let Some(reason) = self.settings.reset_blocker() {
+            return Err(StartError::Settings(format!(
+                "this cluster cannot be reset: {reason}; use restore(), or start a new cluster"
+            )));
+        }
+        // The old server keeps its ports reserved until the new one has bound them.
+        self.server.close();
+        self.server = Server::start_async(self.settings.clone()).await?;
+        self.injected_at.get_mut().clear();
+        *self.first_fault.get_mut() = 0;
+        Ok(())
+    }
+
+    /// Ends a test's use of the faults. If faults must fire and one did not, writes the report and
+    /// returns the failure message.
+    pub(crate) fn check_faults(&self) -> Option<String> {
+        let unfired = self.unfired_faults_message().filter(|_| self.faults_must_fire);
+        self.first_fault.store(self.server.inspect(World::next_fault_id).0, Ordering::Relaxed);
+        unfired.inspect(|unfired| self.report(Some(unfired.clone())))
+    }
+
+    /// Returns the current test's faults that never fired.
+    pub(crate) fn unfired_faults(&self) -> Vec<FaultStatus> {
+        let mut unfired = self.server.inspect(World::unfired_faults);
+        unfired.retain(|fault| self.is_unfired(fault.id, fault.fired));
+        unfired
+    }
+
+    /// Returns whether a fault belongs to the current test and has never fired.
+    fn is_unfired(&self, id: FaultId, fired: u64) -> bool {
+        fired == 0 && id.0 >= self.first_fault.load(Ordering::Relaxed)
     }
 
     #[track_caller]
@@ -50,7 +99,7 @@ impl ServerHandle {
     /// Returns a message that lists the faults that never fired, or `None` if all have fired.
     fn unfired_faults_message(&self) -> Option<String> {
         let mut unfired = self.server.inspect(World::fault_infos);
-        unfired.retain(|fault| fault.fired == 0);
+        unfired.retain(|fault| self.is_unfired(fault.id, fault.fired));
         let injected_at = self.injected_at.lock();
         let location = |id| {
             injected_at.get(&id).map_or_else(String::new, |location| format!(", injected at {location}"))
@@ -81,10 +130,7 @@ impl Drop for ServerHandle {
         // A second panic would abort a test that is already failing.
         if std::thread::panicking() {
             self.report(None);
-        } else if self.faults_must_fire
-            && let Some(unfired) = self.unfired_faults_message()
-        {
-            self.report(Some(unfired.clone()));
+        } else if let Some(unfired) = self.check_faults() {
             panic!("{unfired}");
         }
     }

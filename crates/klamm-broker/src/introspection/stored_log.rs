@@ -1,12 +1,15 @@
 //! Reads a replica's log from the broker's disk record by record, for inspection from outside the
 //! cluster.
 
+use std::ops::ControlFlow;
+
 use bytes::Bytes;
 use klamm_common::TopicPartition;
-use klamm_log::{EpochEntry, FetchIsolation};
+use klamm_log::{EpochEntry, FetchIsolation, Log};
 use klamm_wire::StrBytes;
-use klamm_wire::record::batch::BatchIter;
+use klamm_wire::record::batch::{BatchHeader, BatchIter};
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
+use klamm_wire::record::record::{Record, Records};
 
 use crate::broker::Broker;
 
@@ -39,6 +42,38 @@ pub struct StoredRecord {
     pub value: Option<Bytes>,
 }
 
+/// A record in a log, with its timestamp and headers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LogRecord {
+    /// The record's offset.
+    pub offset: i64,
+    /// The leader epoch of the record's batch.
+    pub leader_epoch: i32,
+    /// Whether this is a control record (a transaction marker).
+    pub control: bool,
+    /// The key, if there is one.
+    pub key: Option<Bytes>,
+    /// The value, or `None` for a tombstone.
+    pub value: Option<Bytes>,
+    /// The timestamp that a consumer sees, in milliseconds since the Unix epoch, or -1.
+    pub timestamp: i64,
+    /// Whether the broker set the timestamp (`LogAppendTime`) rather than the producer.
+    pub is_log_append_time: bool,
+    /// The headers, in order, including duplicates.
+    pub headers: Vec<RecordHeader>,
+}
+
+/// A header of a record.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RecordHeader {
+    /// The key. Invalid UTF-8 is replaced, as in the Java client.
+    pub key: String,
+    /// The value, if there is one.
+    pub value: Option<Bytes>,
+}
+
 impl Broker {
     /// Returns a partition's entire log, or `None` if this broker does not host it. This reads and
     /// decodes every record, so it is meant for debugging and checks, not for the request path.
@@ -48,45 +83,87 @@ impl Broker {
 
     /// Like `stored_log`, but returns only the records from offset `first` onwards.
     pub fn stored_log_from(&self, topic: &str, partition: i32, first: i64) -> Option<StoredLog> {
-        let name = TopicPartition::new(StrBytes::from_string(topic.to_owned()), partition);
-        let log = &self.components.replica_manager.replicas.by_name(&name)?.log;
+        let log = self.log_by_name(topic, partition)?;
         let mut stored = StoredLog { records: Vec::new(), epochs: log.leader_epochs().entries().to_vec() };
+        self.visit_records(log, first, |offset, batch, records, record| {
+            stored.records.push(StoredRecord {
+                offset,
+                leader_epoch: batch.partition_leader_epoch,
+                producer_id: batch.producer_id,
+                control: batch.is_control(),
+                key: record.key.map(|key| records.bytes().slice_ref(key)),
+                value: record.value.map(|value| records.bytes().slice_ref(value)),
+            });
+            ControlFlow::Continue(())
+        });
+        Some(stored)
+    }
+
+    /// Returns at most `limit` records of a partition from offset `first` onwards, or `None` if this
+    /// broker does not host it.
+    pub fn records(&self, topic: &str, partition: i32, first: i64, limit: usize) -> Option<Vec<LogRecord>> {
+        let mut found = Vec::new();
+        self.visit_records(self.log_by_name(topic, partition)?, first, |offset, batch, records, record| {
+            if found.len() == limit {
+                return ControlFlow::Break(());
+            }
+            let share = |bytes: Option<&[u8]>| bytes.map(|bytes| records.bytes().slice_ref(bytes));
+            let headers = record.headers.iter().map(|header| RecordHeader {
+                key: String::from_utf8_lossy(header.key).into_owned(),
+                value: share(header.value),
+            });
+            found.push(LogRecord {
+                offset,
+                leader_epoch: batch.partition_leader_epoch,
+                control: batch.is_control(),
+                key: share(record.key),
+                value: share(record.value),
+                timestamp: match batch.is_log_append_time() {
+                    true => batch.max_timestamp,
+                    false => batch.base_timestamp.wrapping_add(record.timestamp_delta),
+                },
+                is_log_append_time: batch.is_log_append_time(),
+                headers: headers.collect(),
+            });
+            ControlFlow::Continue(())
+        });
+        Some(found)
+    }
+
+    fn log_by_name(&self, topic: &str, partition: i32) -> Option<&Log> {
+        let name = TopicPartition::new(StrBytes::from_string(topic.to_owned()), partition);
+        Some(&self.components.replica_manager.replicas.by_name(&name)?.log)
+    }
+
+    /// Calls `visit` with the offset and batch of each record from offset `first` onwards, up to the
+    /// first record that cannot be read.
+    fn visit_records(
+        &self,
+        log: &Log,
+        first: i64,
+        mut visit: impl FnMut(i64, &BatchHeader, &Records, Record<'_>) -> ControlFlow<()>,
+    ) {
         let first = first.max(log.log_start_offset());
         let mut offset = first;
         while offset < log.log_end_offset() {
-            let read = log.read(
-                &*self.components.services.storage.disk,
-                offset,
-                CHUNK,
-                FetchIsolation::LogEnd,
-                true,
-            );
-            let Ok(read) = read else { break };
+            let disk = &*self.components.services.storage.disk;
+            let Ok(read) = log.read(disk, offset, CHUNK, FetchIsolation::LogEnd, true) else { return };
             let from = offset;
             for batch in BatchIter::new(read.records.concat().into()) {
-                let Ok(batch) = batch else { return Some(stored) };
+                let Ok(batch) = batch else { return };
                 offset = batch.header.next_offset();
-                let Ok(records) = batch.records(DECOMPRESSED_LIMIT) else { return Some(stored) };
+                let Ok(records) = batch.records(DECOMPRESSED_LIMIT) else { return };
                 for record in &records {
-                    let Ok(record) = record else { return Some(stored) };
+                    let Ok(record) = record else { return };
                     let at = batch.header.base_offset + i64::from(record.offset_delta);
-                    if at < first {
-                        continue;
+                    if at >= first && visit(at, &batch.header, &records, record).is_break() {
+                        return;
                     }
-                    stored.records.push(StoredRecord {
-                        offset: at,
-                        leader_epoch: batch.header.partition_leader_epoch,
-                        producer_id: batch.header.producer_id,
-                        control: batch.header.is_control(),
-                        key: record.key.map(|key| records.bytes().slice_ref(key)),
-                        value: record.value.map(|value| records.bytes().slice_ref(value)),
-                    });
                 }
             }
             if offset == from {
-                break;
+                return;
             }
         }
-        Some(stored)
     }
 }

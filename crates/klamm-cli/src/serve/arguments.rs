@@ -25,6 +25,10 @@ pub(crate) struct Arguments {
     /// Id of the first broker; further brokers get consecutive ids [default: 1]
     #[arg(long, value_name = "ID", value_parser = clap::value_parser!(i32).range(0..))]
     pub(super) first_broker_id: Option<i32>,
+    /// Cluster id to report to clients [default: random]
+    #[arg(long, value_name = "ID", conflicts_with_all = ["data_dir", "control"])]
+    #[arg(value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub(super) cluster_id: Option<String>,
     /// Comma-separated rack ids, assigned to the brokers in order
     #[arg(long, value_name = "RACK,…", value_delimiter = ',')]
     pub(super) racks: Vec<String>,
@@ -169,6 +173,7 @@ impl Arguments {
             kafka_version: self.kafka_version,
             legacy_behaviors: self.legacy_behavior,
             data_dir: self.data_dir,
+            cluster_id: self.cluster_id,
             record: self.record,
             trace_from_start: self.trace || self.trace_file.is_some(),
             trace_capacity,

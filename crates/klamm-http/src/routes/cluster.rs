@@ -1,15 +1,33 @@
 //! Endpoints for the cluster as a whole.
 
+use std::time::Duration;
+
 use klamm_json::{Cluster, Snapshot};
+use klamm_scenario::Session;
+use klamm_server::{NodeError, RestoreError, block_on};
 
 use super::nodes::addresses;
+use super::steps::SessionResult;
 use crate::error::ApiError;
-use crate::hosted::HostedCluster;
+use crate::hosted::{HostedCluster, cluster_dead_error};
+use crate::request::ApiRequest;
 use crate::route::{Route, get};
+
+/// The real time within which a restored cluster must recover.
+const RESTORE_TIMEOUT: Duration = Duration::from_secs(30);
 
 fn cluster(hosted: &HostedCluster) -> Result<Cluster, ApiError> {
     let server = hosted.server();
     Ok(server.inspect(|world| Cluster::new(world, &addresses(&server))))
+}
+
+fn restore(hosted: &HostedCluster, request: &ApiRequest) -> Result<SessionResult, ApiError> {
+    let unfired = hosted.run_steps(request, Session::end)?;
+    block_on(hosted.running_server()?.restore(RESTORE_TIMEOUT)).map_err(|error| match error {
+        RestoreError::Node(NodeError::Dead(reason)) => cluster_dead_error(&reason),
+        error => ApiError::conflict("IMPOSSIBLE", error.to_string()),
+    })?;
+    Ok(unfired.into())
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -31,11 +49,19 @@ pub(super) fn routes() -> Vec<Route> {
             "reset",
             "Resets the cluster to its startup configuration, at the same addresses. All topics, \
              records, groups, faults and step state are discarded, and the clock runs again. Clients \
-             must reconnect.",
+             must be created again.",
             |hosted, _| {
                 hosted.reset()?;
                 cluster(hosted)
             },
+        ),
+        get(
+            ("POST", "/v1/restore"),
+            "restore",
+            "Ends the step session, heals all faults, starts all nodes and lets the clock run at normal \
+             speed. Topics, groups and connections remain. Responds once all replicas are in sync and \
+             the preferred leaders are elected, and reports the faults that never fired.",
+            restore,
         ),
     ]
 }

@@ -1,7 +1,7 @@
 //! The endpoint that reads a replica's log.
 
 use klamm_common::NodeId;
-use klamm_json::Record;
+use klamm_json::FullRecord;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -29,24 +29,23 @@ pub(super) fn routes() -> Vec<Route> {
         ("GET", "/v1/topics/{topic}/partitions/{partition}/records"),
         "records",
         "Returns the records in a replica's log, including those above the high watermark.",
-        ResponseFormat::Json(|generator| generator.subschema_for::<Vec<Record>>()),
+        ResponseFormat::Json(|generator| generator.subschema_for::<Vec<FullRecord>>()),
         |hosted, request, filter: RecordsQuery| {
             partition(hosted, request)?;
             let (topic, index) = (request.path_param(0), request.int_path_param(1, "the partition index")?);
-            let log = hosted.server().inspect(|world| {
+            let (from, limit) = (filter.from.unwrap_or(i64::MIN), filter.limit.unwrap_or(DEFAULT_LIMIT));
+            let records = hosted.server().inspect(|world| {
                 let leader = || world.partition(topic, index)?.leader;
-                world.stored_log(filter.broker.map(NodeId).or_else(leader)?, topic, index)
+                world.records(filter.broker.map(NodeId).or_else(leader)?, topic, index, from, limit)
             });
-            let Some(log) = log else {
+            let Some(records) = records else {
                 let message = match filter.broker {
                     Some(broker) => format!("broker {broker} is down or has no replica of {topic}-{index}"),
                     None => format!("{topic}-{index} has no leader; select a replica with ?broker=ID"),
                 };
                 return Err(ApiError::conflict("REPLICA_NOT_AVAILABLE", message));
             };
-            let from = filter.from.unwrap_or(i64::MIN);
-            let records = log.records.into_iter().filter(|record| record.offset >= from);
-            json(records.take(filter.limit.unwrap_or(DEFAULT_LIMIT)).map(Record::from).collect::<Vec<_>>())
+            json(records.into_iter().map(FullRecord::from).collect::<Vec<_>>())
         },
     )]
 }

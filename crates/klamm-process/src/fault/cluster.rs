@@ -136,7 +136,7 @@ impl<'a> Faults<'a> {
     /// Returns the faults that have not fired.
     #[track_caller]
     pub fn unfired(self) -> Vec<FaultStatus> {
-        self.list().into_iter().filter(|fault| fault.fired == 0).collect()
+        or_panic(self.handle.unfired())
     }
 
     /// The old name of [`Self::unfired`].

@@ -12,7 +12,7 @@ use tinyjson::JsonValue;
 pub use self::group::{GroupStatus, GroupView};
 pub use self::node::{NodeRole, NodeState, NodeStatus};
 pub use self::partition::{PartitionStatus, ReplicaStatus};
-pub use self::record::StoredRecord;
+pub use self::record::{RecordHeader, StoredRecord};
 pub use self::world::World;
 use crate::ids::{NodeId, TopicPartition};
 use crate::json::Json as _;

@@ -19,6 +19,31 @@ pub struct StoredRecord {
     pub key: Option<Vec<u8>>,
     /// The value, or `None` for a tombstone.
     pub value: Option<Vec<u8>>,
+    /// The timestamp that a consumer sees, in milliseconds since the Unix epoch, or -1.
+    pub timestamp: i64,
+    /// Whether the broker set the timestamp (`LogAppendTime`) rather than the producer.
+    pub is_log_append_time: bool,
+    /// The headers, in order, including duplicates.
+    pub headers: Vec<RecordHeader>,
+}
+
+/// A header of a record.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RecordHeader {
+    /// The key.
+    pub key: String,
+    /// The value, if there is one.
+    pub value: Option<Vec<u8>>,
+}
+
+impl RecordHeader {
+    fn read(value: &JsonValue) -> Self {
+        Self {
+            key: value.at("key").string_or_empty(),
+            value: bytes(value.at("value"), value.at("value_base64")),
+        }
+    }
 }
 
 impl StoredRecord {
@@ -29,6 +54,9 @@ impl StoredRecord {
             control: value.at("control").is_true(),
             key: bytes(value.at("key"), value.at("key_base64")),
             value: bytes(value.at("value"), value.at("value_base64")),
+            timestamp: value.at("timestamp").number().unwrap_or(-1),
+            is_log_append_time: value.at("timestamp_type").as_text() == Some("LogAppendTime"),
+            headers: value.at("headers").elements().iter().map(RecordHeader::read).collect(),
         }
     }
 }

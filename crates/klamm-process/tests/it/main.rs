@@ -11,4 +11,5 @@ mod install;
 mod local_binary;
 mod process;
 mod report;
+mod reset;
 mod security;

@@ -71,6 +71,8 @@ pub struct ServerSettings {
     /// A directory that was written with different settings is reused. A warning is logged for each
     /// setting that has no effect on it, and an incompatible start is rejected.
     pub data_dir: Option<PathBuf>,
+    /// The cluster id, unless the data directory provides it. Defaults to one derived from the seed.
+    pub cluster_id: Option<String>,
     /// A file to record every input to.
     pub record: Option<PathBuf>,
     /// Whether to keep a size-limited recording in memory, for [`Server::recording`]. Not available
@@ -120,6 +122,7 @@ impl Default for ServerSettings {
             legacy_behaviors: Vec::new(),
             racks: Vec::new(),
             data_dir: None,
+            cluster_id: None,
             record: None,
             keep_recording: false,
             seed: None,
@@ -151,6 +154,15 @@ impl ServerSettings {
             }
         }
         self
+    }
+
+    /// Returns the reason why a cluster with these settings cannot be reset, if there is one.
+    pub fn reset_blocker(&self) -> Option<String> {
+        let files = |path: &PathBuf| format!("its logs are stored in the data directory {}", path.display());
+        let record =
+            || Some(format!("its whole run is being recorded to {}", self.record.as_ref()?.display()));
+        let trace = || self.trace_from_start.then(|| "its whole trace is being written out".to_owned());
+        self.data_dir.as_ref().map(files).or_else(record).or_else(trace)
     }
 }
 

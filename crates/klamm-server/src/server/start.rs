@@ -143,7 +143,10 @@ impl Server {
             endpoint::listeners_config(&settings.listener_name, &endpoints, &listeners_config);
         let world_settings = WorldSettings {
             seed,
-            cluster_id: data_dir.as_ref().map(|dir| dir.cluster_id.clone()),
+            cluster_id: match &data_dir {
+                Some(dir) => Some(dir.cluster_id.clone()),
+                None => settings.cluster_id.clone().map(Into::into),
+            },
             brokers: broker_specs(&settings, &endpoints),
             controllers: controllers.clone(),
             listeners: listeners_config,

@@ -202,7 +202,7 @@ impl<'a> Faults<'a> {
 
     /// Returns the faults of [`Faults::list`] that have not fired.
     pub fn unfired(self) -> Vec<FaultStatus> {
-        self.handle.inspect(klamm_world::World::unfired_faults)
+        self.handle.unfired_faults()
     }
 
     /// The old name of [`Self::unfired`].

@@ -67,6 +67,11 @@ const HANDLERS: &[(&str, Handler)] = &[
     ("endSteps", |proxied, api_request| {
         json(SessionResult::from(proxied.run_steps(api_request, Session::end)?))
     }),
+    ("restore", |proxied, api_request| {
+        let unfired = proxied.run_steps(api_request, Session::end)?;
+        proxied.proxy.heal_all();
+        json(SessionResult::from(unfired))
+    }),
     ("faults", |proxied, _| json(proxied.faults())),
     ("fault", |proxied, api_request| json(Fault::from(proxied.fault(api_request)?))),
     ("injectFault", |proxied, api_request| {

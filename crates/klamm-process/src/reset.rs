@@ -1,0 +1,67 @@
+//! Prepares a running cluster for the next test.
+
+use crate::api::Api;
+use crate::cluster::Cluster;
+use crate::error::Error;
+use crate::process::lock;
+use crate::spawn_blocking::spawn_blocking;
+use crate::topic::TopicSpec;
+
+impl Cluster {
+    /// Returns the cluster to its initial state, at the same addresses.
+    ///
+    /// Only what the [`Builder`](crate::Builder) configured remains: all other topics, records,
+    /// groups, transactions, ACLs, config changes and faults are discarded. Clients must be created
+    /// again, because the cluster id changes, and epochs and producer ids start over.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if the cluster has a data directory, is being recorded to a file
+    /// or is behind a proxy.
+    ///
+    /// # Panics
+    ///
+    /// With [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), panics after the reset
+    /// if a fault never fired.
+    pub async fn reset(&mut self) -> Result<(), Error> {
+        let checked = self.handle().check_faults();
+        let (api, topics) = (self.handle().api.clone(), self.handle().created_topics.clone());
+        spawn_blocking(move || reset(&api, &topics)).await?;
+        self.handle().start_next_test(checked)
+    }
+
+    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Returns once every
+    /// replica is in its ISR and every partition has its preferred leader.
+    ///
+    /// Unlike [`Cluster::reset`], this keeps the topics, groups and connections. If the cluster has
+    /// to recover, its clock is advanced, typically by a few seconds. Faults that were injected
+    /// before no longer count as [unfired](crate::Faults::unfired).
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if a node does not start, or if the cluster has not recovered
+    /// after 30 seconds of real time.
+    ///
+    /// # Panics
+    ///
+    /// With [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), panics after restoring
+    /// the cluster if a fault never fired.
+    pub async fn restore(&self) -> Result<(), Error> {
+        let (checked, api) = (self.handle().check_faults(), self.handle().api.clone());
+        spawn_blocking(move || restore(&api)).await?;
+        self.handle().start_next_test(checked)
+    }
+}
+
+/// Resets the cluster, and creates the startup topics that klamm was not given as arguments.
+pub(crate) fn reset(api: &Api, topics: &[TopicSpec]) -> Result<(), Error> {
+    api.post("/v1/reset")?;
+    *lock(&api.paused_at_zero_scale) = None;
+    topics.iter().try_for_each(|topic| topic.create(api))
+}
+
+/// Restores the cluster's faults, nodes and clock.
+pub(crate) fn restore(api: &Api) -> Result<(), Error> {
+    *lock(&api.paused_at_zero_scale) = None;
+    api.post("/v1/restore").map(drop)
+}

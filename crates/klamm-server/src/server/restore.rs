@@ -1,0 +1,176 @@
+//! Undoes what a test has done to a cluster's faults, nodes and clock, and keeps its data.
+
+use std::time::Duration;
+
+use klamm_common::NodeId;
+use klamm_metadata::{MetadataImage, PartitionRegistration};
+use klamm_wire::messages::ElectLeadersRequest;
+use klamm_wire::{ApiKey, Request};
+use klamm_world::fault::NodeFault;
+use klamm_world::{Command, Fault, NodeRole, NodeState, NodeStatus, World};
+use tokio::time::timeout;
+
+use super::{Core, NodeError, Server};
+use crate::driver::State;
+use crate::net::local_request::send_request;
+use crate::runtime::enter;
+use crate::topics::live_broker;
+
+/// The real time for which the cluster may recover by itself before its clock is advanced.
+const CHECK_INTERVAL: Duration = Duration::from_millis(2);
+/// The amount by which the clock is advanced each time, to skip heartbeat intervals and backoffs.
+const FAST_FORWARD_STEP: Duration = Duration::from_millis(100);
+/// The maximum number of such steps.
+const MAX_FAST_FORWARD_STEPS: u32 = 600;
+/// The ElectLeaders version to use.
+const ELECT_LEADERS_VERSION: i16 = 2;
+
+/// An error from [`Server::restore`].
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum RestoreError {
+    /// A node did not start, or the cluster is no longer running.
+    #[error(transparent)]
+    Node(#[from] NodeError),
+    /// The cluster did not recover in time. The message has its state.
+    #[error("{0}")]
+    Timeout(String),
+}
+
+impl Server {
+    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Returns once every
+    /// replica is in its ISR and every partition has its preferred leader.
+    ///
+    /// Topics, groups and connections remain. If the cluster has to recover, its clock is advanced
+    /// by up to a minute, and typically by a few seconds.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if a node does not start, or if the cluster has not recovered within
+    /// `deadline` of real time.
+    pub async fn restore(&self, deadline: Duration) -> Result<(), RestoreError> {
+        enter(self.core.restore(deadline)).await
+    }
+}
+
+impl Core {
+    async fn restore(&self, deadline: Duration) -> Result<(), RestoreError> {
+        self.driver.with("restore", State::heal_everything);
+        self.driver.set_clock(|clock| {
+            clock.set_scale(1.0);
+            clock.resume();
+        });
+        let recovered = async {
+            tokio::select! {
+                biased;
+                result = self.recover() => result,
+                () = self.skip_backoffs() => Ok(()),
+            }
+        };
+        match timeout(deadline, recovered).await {
+            Ok(result) => Ok(result?),
+            Err(_) => Err(RestoreError::Timeout(format!(
+                "all faults are healed, but the cluster has not recovered; reset it, or start a new one\n{}",
+                self.driver.inspect("restore", |state| state.world.status())
+            ))),
+        }
+    }
+
+    async fn recover(&self) -> Result<(), NodeError> {
+        for node in self.nodes(NodeRole::Controller).iter().filter(|node| !node.up) {
+            self.start_node(node.node).await?;
+        }
+        self.until(|world| world.active_controller().is_some()).await?;
+        for broker in self.nodes(NodeRole::Broker) {
+            // Only a restart brings a log directory back online.
+            if self.driver.inspect("restore", |state| has_offline_log_dir(&state.world, broker.node)) {
+                self.take_down(broker.node, Command::Crash(broker.node)).await?;
+            }
+        }
+        let is_absent = |node: &NodeStatus| matches!(node.state, NodeState::Down | NodeState::Waiting);
+        for NodeStatus { node, .. } in self.nodes(NodeRole::Broker).into_iter().filter(is_absent) {
+            // A broker cannot register while its previous incarnation has a session. If this fault
+            // is rejected, the session times out instead.
+            let fault = Fault::Node { node, fault: NodeFault::ExpireSession };
+            let _ = self.driver.with("restore", |state| state.inject(fault));
+        }
+        loop {
+            // A node that was shutting down stops only now.
+            self.until(|world| is_in_sync(world) || first_stopped(world).is_some()).await?;
+            if let Some(node) = self.driver.inspect("restore", |state| first_stopped(&state.world)) {
+                self.start_node(node).await?;
+            } else if self.driver.inspect("restore", |state| is_restored(&state.world)) {
+                return Ok(());
+            } else {
+                self.elect_preferred_leaders().await;
+                tokio::time::sleep(CHECK_INTERVAL).await;
+            }
+        }
+    }
+
+    /// Advances the clock in steps, and never returns.
+    async fn skip_backoffs(&self) {
+        for _ in 0..MAX_FAST_FORWARD_STEPS {
+            tokio::time::sleep(CHECK_INTERVAL).await;
+            self.driver.advance(FAST_FORWARD_STEP, || true);
+        }
+        std::future::pending::<()>().await;
+    }
+
+    /// Requests a preferred leader election for all partitions. The caller checks the result.
+    async fn elect_preferred_leaders(&self) {
+        let Some(broker) = self.driver.inspect("restore", |state| live_broker(&state.world)) else { return };
+        let request = Request::ElectLeaders(ElectLeadersRequest::default().with_topic_partitions(None));
+        send_request(&self.driver, broker, ApiKey::ElectLeaders, ELECT_LEADERS_VERSION, request).await;
+    }
+
+    fn nodes(&self, role: NodeRole) -> Vec<NodeStatus> {
+        let mut nodes = self.driver.inspect("restore", |state| state.world.nodes());
+        nodes.retain(|node| node.role == role);
+        nodes
+    }
+
+    /// Waits for a condition, or fails if the cluster stops first.
+    async fn until(&self, condition: impl Fn(&World) -> bool) -> Result<(), NodeError> {
+        let check = |state: &mut State| match state.dead() {
+            Some(reason) => Some(Err(NodeError::Dead(reason.to_owned()))),
+            None => condition(&state.world).then_some(Ok(())),
+        };
+        self.driver.wait_for("restore", check).await
+    }
+}
+
+fn first_stopped(world: &World) -> Option<NodeId> {
+    world.nodes().iter().find(|node| !node.up).map(|node| node.node)
+}
+
+fn has_offline_log_dir(world: &World, broker: NodeId) -> bool {
+    world.metric("OfflineLogDirectoryCount", Some(broker)).is_ok_and(|metric| metric.value > 0.0)
+}
+
+/// Returns whether all nodes serve requests with the current metadata, and all their replicas are
+/// in the ISR, except those that a reassignment is adding.
+fn is_in_sync(world: &World) -> bool {
+    let Some(metadata) = world.metadata().filter(|_| world.is_ready()) else { return false };
+    let is_unfenced = |node| metadata.cluster.broker(node).is_some_and(|broker| !broker.fenced);
+    let has_full_isr = |partition: &PartitionRegistration| {
+        let is_expected = |node: &&NodeId| world.is_up(**node) && !partition.adding_replicas.contains(node);
+        let mut expected = partition.replicas.iter().filter(is_expected);
+        partition.has_leader() && expected.all(|node| partition.isr.contains(node))
+    };
+    world.metadata_known() >= metadata.provenance.last_contained_offset
+        && world.settings().brokers.iter().all(|broker| is_unfenced(broker.node))
+        && all_partitions(metadata, has_full_isr)
+}
+
+/// Returns whether the cluster is in sync and no preferred leader is waiting to be elected.
+fn is_restored(world: &World) -> bool {
+    let has_preferred_leader = |partition: &PartitionRegistration| {
+        partition.replicas.first().is_none_or(|it| *it == partition.leader || !partition.isr.contains(it))
+    };
+    is_in_sync(world) && world.metadata().is_some_and(|image| all_partitions(image, has_preferred_leader))
+}
+
+fn all_partitions(metadata: &MetadataImage, condition: impl Fn(&PartitionRegistration) -> bool) -> bool {
+    metadata.topics.iter().all(|topic| topic.iter().all(|(_, partition)| condition(partition)))
+}

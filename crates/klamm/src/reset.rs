@@ -1,0 +1,65 @@
+//! Prepares a running cluster for the next test.
+
+use klamm_server::RestoreError;
+
+use crate::cluster::{Cluster, DEFAULT_TIMEOUT};
+use crate::error::Error;
+
+impl Cluster {
+    /// Returns the cluster to its initial state, at the same addresses.
+    ///
+    /// Only what the [`Builder`](crate::Builder) configured remains: all other topics, records,
+    /// groups, transactions, ACLs, config changes and faults are discarded. Clients must be created
+    /// again, because the cluster id changes, and epochs and producer ids start over.
+    ///
+    /// ```
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), klamm::Error> {
+    /// let mut cluster = klamm::Cluster::builder().topic("orders", 1, 3).start().await?;
+    /// cluster.create_topic("payments", 1, 3).await?;
+    /// cluster.reset().await?;
+    /// assert!(cluster.partition("orders", 0).is_ok() && cluster.partition("payments", 0).is_err());
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Start`] if the cluster has a data directory or is being recorded to a file,
+    /// in which case it is left as it is, or if it fails to start again.
+    ///
+    /// # Panics
+    ///
+    /// With [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), panics after the reset
+    /// if a fault never fired.
+    pub async fn reset(&mut self) -> Result<(), Error> {
+        let unfired = self.handle().check_faults();
+        self.handle_mut().reset().await?;
+        unfired.map_or(Ok(()), |unfired| panic!("{unfired}"))
+    }
+
+    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Returns once every
+    /// replica is in its ISR and every partition has its preferred leader.
+    ///
+    /// Unlike [`Cluster::reset`], this keeps the topics, groups and connections. If the cluster has
+    /// to recover, its clock is advanced, typically by a few seconds. Faults that were injected
+    /// before no longer count as [unfired](crate::Faults::unfired).
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Node`] if a node does not start, or [`Error::Timeout`] if the cluster has
+    /// not recovered after 30 seconds of real time.
+    ///
+    /// # Panics
+    ///
+    /// With [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), panics after restoring
+    /// the cluster if a fault never fired.
+    pub async fn restore(&self) -> Result<(), Error> {
+        let unfired = self.handle().check_faults();
+        self.server().restore(DEFAULT_TIMEOUT).await.map_err(|error| match error {
+            RestoreError::Node(error) => error.into(),
+            timeout => Error::Timeout { after: DEFAULT_TIMEOUT, state: timeout.to_string() },
+        })?;
+        unfired.map_or(Ok(()), |unfired| panic!("{unfired}"))
+    }
+}

@@ -17,7 +17,8 @@ type Client struct {
 	TLS *tls.Config
 }
 
-// Client returns the connection settings of a user added with [User], or of the first user if user is empty:
+// Client returns the connection settings of a user added with [User], or of the first user if user is empty.
+// They are empty for a plaintext cluster.
 //
 //	alice := cluster.Client("alice")
 //	kgo.NewClient(
@@ -35,6 +36,13 @@ func (c *Cluster) Client(user string) Client {
 }
 
 func (s *klammProcess) client(user string) (Client, error) {
+	if user == "" && s.ready.Client == nil {
+		return Client{}, nil
+	}
+	if s.ready.Client != nil && s.ready.ClientFiles == nil {
+		message := fmt.Sprintf("the cluster uses %s with your own settings, so klamm has no client settings; combine Addresses with your credentials", s.ready.Client["security.protocol"])
+		return Client{}, &Error{Name: "UNKNOWN_USER", Message: message}
+	}
 	if user == "" && len(s.ready.Users) > 0 {
 		user = s.ready.Users[0]
 	}

@@ -15,6 +15,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -36,11 +37,7 @@ type Cluster struct {
 // unless it was marked with MayNotFire.
 func Start(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
-	arguments := make([]string, len(options))
-	for at, option := range options {
-		arguments[at] = option.argument
-	}
-	process, err := serve(arguments)
+	process, err := serve(arguments(options))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,12 +64,17 @@ func Start(t testing.TB, options ...Option) *Cluster {
 		}
 	})
 	cluster := &Cluster{api{test, process}}
+	cluster.checkVersion()
+	return cluster
+}
+
+func (c *Cluster) checkVersion() {
+	c.api.Helper()
 	var about struct {
 		KlammVersion string `json:"klamm_version"`
 	}
-	cluster.api.get("/v1/cluster", &about)
+	c.api.get("/v1/cluster", &about)
 	checkVersion(about.KlammVersion)
-	return cluster
 }
 
 // BootstrapServers returns the comma-separated broker addresses, for bootstrap.servers.
@@ -83,6 +85,11 @@ func (c *Cluster) BootstrapServers() string {
 // Addresses returns the broker addresses as a slice, for example for kgo.SeedBrokers(cluster.Addresses()...).
 func (c *Cluster) Addresses() []string {
 	return strings.Split(c.BootstrapServers(), ",")
+}
+
+// Listeners returns the comma-separated broker addresses of each additional listener, by name.
+func (c *Cluster) Listeners() map[string]string {
+	return maps.Clone(c.api.process.ready.Listeners)
 }
 
 // ControlAddress returns the base URL of the control API, for operations that this package does not wrap. The

@@ -10,6 +10,17 @@ type Option struct {
 	argument string
 }
 
+// publishedPorts stands for the absence of --port=0. It is not passed to klamm.
+const publishedPorts = "--published-ports"
+
+func arguments(options []Option) []string {
+	all := make([]string, len(options))
+	for at, option := range options {
+		all[at] = option.argument
+	}
+	return all
+}
+
 func option(name string, value any) Option {
 	return Option{fmt.Sprintf("--%s=%v", name, value)}
 }
@@ -67,6 +78,33 @@ func Era(rule string) Option {
 // Properties loads a Kafka server.properties file.
 func Properties(file string) Option {
 	return option("properties", file)
+}
+
+// Compose starts the Kafka services of a Docker Compose file, without Docker. They listen on free ports, unless
+// [PublishedPorts] is set.
+func Compose(file string) Option {
+	return option("compose", file)
+}
+
+// PublishedPorts uses the ports of [Compose] or [Properties] instead of free ports.
+func PublishedPorts() Option {
+	return Option{publishedPorts}
+}
+
+// Listener adds a listener to every broker: NAME=HOST:PORT, optionally followed by @HOST[:PORT] to advertise
+// another address. Port 0 picks free ports. [Cluster.Listeners] returns its addresses.
+func Listener(listener string) Option {
+	return option("listener", listener)
+}
+
+// FirstBrokerID sets the first broker's ID. The others are numbered consecutively. The default is 1.
+func FirstBrokerID(id int) Option {
+	return option("first-broker-id", id)
+}
+
+// Arg passes an argument to `klamm serve` as it is, such as --max-memory=1G.
+func Arg(argument string) Option {
+	return Option{argument}
 }
 
 // Port sets the first broker's port. The other brokers use the following ports. By default, free ports are

@@ -30,11 +30,16 @@ type klammProcess struct {
 	timeout time.Duration
 	// reports is true if the process records the data for a failure report.
 	reports bool
+	sharing sharing
 	ready   struct {
 		Bootstrap string   `json:"bootstrap"`
 		HTTP      string   `json:"http"`
 		PID       int      `json:"pid"`
 		Users     []string `json:"users"`
+		// Listeners maps each additional listener to its addresses.
+		Listeners map[string]string `json:"listeners"`
+		// Client has the security properties of clients, unless the cluster uses PLAINTEXT.
+		Client map[string]string `json:"client"`
 		// ClientFiles maps each user to the path prefix of its client configuration files.
 		ClientFiles map[string]string `json:"client_files"`
 		// Warnings lists the problems that did not prevent the start, such as ignored settings.
@@ -70,7 +75,9 @@ func serve(arguments []string) (*klammProcess, error) {
 	hasFlag := func(name string) bool {
 		return slices.ContainsFunc(arguments, func(argument string) bool { return strings.HasPrefix(argument, name) })
 	}
-	if !hasFlag("--port=") {
+	if slices.Contains(arguments, publishedPorts) {
+		arguments = slices.DeleteFunc(arguments, func(argument string) bool { return argument == publishedPorts })
+	} else if !hasFlag("--port") {
 		arguments = append(arguments, "--port=0")
 	}
 	if hasFlag("--upstream=") {

@@ -282,11 +282,20 @@ func partitionPath(topic string, partition int) string {
 
 func (c *Cluster) records(path string) []Record {
 	c.api.Helper()
+	var all []Record
+	for _, record := range c.fullRecords(path) {
+		all = append(all, record.Record)
+	}
+	return all
+}
+
+func (c *Cluster) fullRecords(path string) []FullRecord {
+	c.api.Helper()
 	// The API's maximum page size.
 	const limit = 1000
-	var all []Record
+	var all []FullRecord
 	for from := int64(0); ; from = all[len(all)-1].Offset + 1 {
-		var page []Record
+		var page []FullRecord
 		c.api.get(fmt.Sprintf("%sfrom=%d&limit=%d", path, from, limit), &page)
 		all = append(all, page...)
 		if len(page) < limit {

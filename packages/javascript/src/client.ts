@@ -1,4 +1,4 @@
-// Client configurations for a secured cluster.
+// Client configurations.
 
 /** The SASL settings of KafkaJS. */
 export type KafkaJsSasl = { username: string; password: string } & (

@@ -20,16 +20,17 @@ import { Line, type Many, milliseconds, type Scalar, type Time } from "./line.js
 import { Node } from "./node.js";
 import { KlammProcess } from "./process.js";
 import { Recipes } from "./recipes.js";
+import { type RecordsOptions, readRecords } from "./records.js";
 import { saveReport } from "./report.js";
 import { type TestContext, testOf } from "./runner.js";
 import { type Settings, settingsOf } from "./settings.js";
 import {
   type ClusterState,
   describe,
+  type FullRecord,
   type Group,
   type Partition,
   type Snapshot,
-  type StoredRecord,
   type Topic,
   type TraceEvent,
 } from "./state.js";
@@ -63,9 +64,9 @@ export class Cluster extends Recipes implements AsyncDisposable {
    *     first
    */
   static async start(settings: Settings = {}, test?: TestContext): Promise<Cluster> {
-    const { dataDir, record, traceFile, users, secure } = settings;
+    const { dataDir, record, traceFile, users, secure, args } = settings;
     // Client configuration files are in a directory that is removed on graceful shutdown.
-    const writes = [dataDir, record, traceFile, users, secure].some((file) => file !== undefined);
+    const writes = [dataDir, record, traceFile, users, secure, args].some((file) => file !== undefined);
     const timeoutSeconds = callTimeout();
     const serve = await KlammProcess.start(findBinary(), settingsOf(settings), writes);
     const cluster = new Cluster(serve, timeoutSeconds);
@@ -97,6 +98,38 @@ export class Cluster extends Recipes implements AsyncDisposable {
     const unfired = new ExpectationError(ended.message);
     await this.report(name, unfired);
     throw unfired;
+  }
+
+  /**
+   * Calls `end`, then starts all nodes and lets the clock run at normal speed, even if `end` throws.
+   * Topics, groups and connections remain. Call this in `afterEach` if tests share the cluster.
+   *
+   * @param test the context passed to `afterEach`; not needed with Jest
+   */
+  async restore(test?: TestContext): Promise<void> {
+    try {
+      await this.end(test);
+    } finally {
+      await this.api.post(["restore"]);
+    }
+  }
+
+  /**
+   * Calls `end`, then returns the cluster to its initial state at the same addresses, even if `end`
+   * throws. Only the topics, users and configuration that it was started with remain. Clients must
+   * be created again.
+   *
+   * @param test the context passed to `afterEach`; not needed with Jest
+   */
+  async reset(test?: TestContext): Promise<void> {
+    try {
+      await this.end(test);
+    } catch (error) {
+      // A reset also replaces a cluster that has died.
+      if (!(error instanceof ClusterDeadError)) throw error;
+    } finally {
+      await this.api.post(["reset"]);
+    }
   }
 
   /** Calls `end`, then stops the cluster, even if `end` throws. */
@@ -140,16 +173,31 @@ export class Cluster extends Recipes implements AsyncDisposable {
     return this.bootstrapServers.split(",");
   }
 
+  /** The `bootstrap.servers` of each additional listener, by name. */
+  get listeners(): Readonly<Record<string, string>> {
+    return this.serve.ready.listeners ?? {};
+  }
+
   /**
    * Returns a user's client configuration: `new Kafka(cluster.clientConfig("alice"))`.
    *
-   * @param user one of `users`; defaults to the first
+   * @param user one of `users`; defaults to the first, if there are any
    * @param client `"librdkafka"` for clients that are built on it
    */
   clientConfig(user?: string, client?: "kafkajs"): KafkaJsConfig;
   clientConfig(user?: string, client?: "kafkajs" | "librdkafka"): Record<string, unknown>;
   clientConfig(user?: string, client: "kafkajs" | "librdkafka" = "kafkajs"): Record<string, unknown> {
-    const { users = [], client_files: files = {} } = this.serve.ready;
+    const { users = [], client: security, client_files: files = {} } = this.serve.ready;
+    if (security === undefined && user === undefined) {
+      if (client === "kafkajs") return { brokers: this.brokers };
+      return { "bootstrap.servers": this.bootstrapServers, "security.protocol": "PLAINTEXT" };
+    }
+    if (security !== undefined && this.serve.ready.client_files === undefined) {
+      throw new KlammError(
+        `the cluster uses ${security["security.protocol"]} with your own settings, so klamm has no client ` +
+          "configuration; combine bootstrapServers with your credentials",
+      );
+    }
     const name = user ?? users[0];
     if (name === undefined || !Object.hasOwn(files, name)) {
       const there = users.join(", ") || "none";
@@ -238,12 +286,8 @@ export class Cluster extends Recipes implements AsyncDisposable {
   }
 
   /** Returns the records in the leader's log, or in the given broker's replica. */
-  records(
-    topic: string,
-    partition: number,
-    options: { broker?: number; from?: number; limit?: number } = {},
-  ): Promise<StoredRecord[]> {
-    return this.api.get(["topics", topic, "partitions", partition, "records"], options);
+  records(topic: string, partition: number, options: RecordsOptions = {}): Promise<FullRecord[]> {
+    return readRecords(this.api, topic, partition, options);
   }
 
   /** Returns the current state of a group. */

@@ -20,6 +20,10 @@ export interface Ready {
   bootstrap: string;
   http: string;
   pid: number;
+  /** The addresses of the additional listeners, by name. */
+  listeners?: Record<string, string>;
+  /** The security properties of clients, unless the cluster uses PLAINTEXT. */
+  client?: Record<string, string>;
   /** The users that can connect to a secured cluster. */
   users?: string[];
   /** The path prefix of each user's client configuration files. */

@@ -26,6 +26,12 @@ export interface Settings {
   racks?: string[];
   /** A Kafka `server.properties` file to load. */
   properties?: string;
+  /** A Docker Compose file whose Kafka services to start, without Docker. */
+  compose?: string;
+  /** Whether to use the ports of `compose` or `properties` instead of free ports. */
+  publishedPorts?: boolean;
+  /** Additional listeners, as `"NAME=HOST:PORT[@HOST[:PORT]]"`. See `Cluster.listeners`. */
+  listeners?: string[];
   /** The first broker's ID. The others are numbered consecutively. Default: 1. */
   firstBrokerId?: number;
   /**
@@ -52,11 +58,16 @@ export interface Settings {
    * of. Can be combined only with `port`, `host` and `advertise`.
    */
   upstream?: string;
+  /** Further arguments for `klamm serve`, such as `["--max-memory=1G"]`. */
+  args?: string[];
 }
 
 /** Converts settings to command-line arguments. */
 export function settingsOf(settings: Settings): string[] {
-  const { topics = [], config = {}, legacyBehavior = [], era = [], users = {}, racks, port = 0, ...others } = settings;
+  const { topics = [], config = {}, legacyBehavior = [], era = [], users = {}, racks, ...rest } = settings;
+  const { listeners = [], args = [], publishedPorts = false, ...others } = rest;
+  const hasPort = publishedPorts || args.some((arg) => arg.split("=")[0] === "--port");
+  const port = others.port ?? (hasPort ? undefined : 0);
   const kebab = (name: string) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   const given = Object.entries({ ...others, port, racks: racks?.join(",") });
   return [
@@ -65,5 +76,7 @@ export function settingsOf(settings: Settings): string[] {
     ...[...era, ...legacyBehavior].map((rule) => `--legacy-behavior=${rule}`),
     ...Object.entries(users).map(([name, password]) => `--user=${name}:${password}`),
     ...Object.entries(config).map(([key, value]) => `--config=${key}=${value}`),
+    ...listeners.map((listener) => `--listener=${listener}`),
+    ...args,
   ];
 }

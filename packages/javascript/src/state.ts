@@ -82,6 +82,21 @@ export interface StoredRecord {
   control: boolean;
 }
 
+/**
+ * A record with its exact bytes, headers and timestamp. These properties are not enumerable, so they
+ * do not take part in deep comparisons.
+ */
+export interface FullRecord extends StoredRecord {
+  readonly keyBytes: Buffer | null;
+  /** The value, or null for a tombstone. */
+  readonly valueBytes: Buffer | null;
+  /** The headers, in order, including duplicates. */
+  readonly headers: { key: string; value: Buffer | null }[];
+  /** The timestamp in milliseconds since the Unix epoch, or -1 if the record has none. */
+  readonly timestamp: number;
+  readonly timestampType: "CreateTime" | "LogAppendTime";
+}
+
 /** A trace event: a decision made by a node. */
 export interface TraceEvent {
   id: number;

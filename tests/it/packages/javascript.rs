@@ -72,8 +72,18 @@ fn declarations_work_in_strict_typescript() {
 
 #[test]
 fn package_tests_pass() {
-    let tests = ["clients", "cluster", "process", "report", "runners", "secured"]
-        .map(|name| format!("tests/{name}.test.js"));
+    let tests = [
+        "clients",
+        "cluster",
+        "options",
+        "process",
+        "report",
+        "runners",
+        "secured",
+        "shared",
+        "testcontainers",
+    ]
+    .map(|name| format!("tests/{name}.test.js"));
     let known = std::fs::read_dir(directory().join("tests")).unwrap();
     let is_test = |entry: &std::fs::DirEntry| entry.path().to_string_lossy().ends_with(".test.js");
     assert_eq!(known.flatten().filter(is_test).count(), tests.len(), "a test file is missing from the list");

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 import inspect
-import json
 import os
 import sys
 import time
@@ -13,10 +14,11 @@ from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 from textwrap import dedent
 from types import TracebackType
-from typing import Any, Literal, TypeVar
+from typing import Any, TypeVar
 
 from klamm import _binary, _report
 from klamm._api import Api, call_timeout
+from klamm._client_config import Client, client_config
 from klamm._clock import Clock
 from klamm._errors import (
     BrokerIdNotRegisteredError,
@@ -41,6 +43,8 @@ T = TypeVar("T")
 __tracebackhide__ = True
 #: The time between two checks in `wait_until`, in seconds.
 POLL_INTERVAL = 0.01
+#: The number of records to fetch per request.
+PAGE_SIZE = 1000
 #: Exceptions that leave a `with` block without being failures, such as a skipped test.
 NO_FAILURES = ("GeneratorExit", "SkipTest", "Skipped", "SystemExit")
 
@@ -48,8 +52,8 @@ NO_FAILURES = ("GeneratorExit", "SkipTest", "Skipped", "SystemExit")
 class Cluster(Recipes):
     """A Kafka-compatible cluster for a test.
 
-    It runs for the duration of a `with` block, or from `start()` to `close()`, and stops at the
-    latest when this process exits.
+    It runs for the duration of a `with` or `async with` block, or from `start()` to `close()`, and
+    stops at the latest when this process exits.
 
     brokers: the number of brokers, which get IDs 1, 2, 3, ...
     controllers: the number of controllers, which get IDs 100, 101, ...; use 3 for a quorum
@@ -59,6 +63,9 @@ class Cluster(Recipes):
     legacy_behavior: behaviors of older Kafka versions: `"NAME"`, `"NAME=on"` or `"NAME=off"`
     racks: the rack of each broker, in order
     properties: a Kafka `server.properties` file to load
+    compose: a Docker Compose file whose Kafka services to start, without Docker
+    published_ports: whether to use the ports of `compose` or `properties` instead of free ports
+    listeners: additional listeners, as `"NAME=HOST:PORT[@HOST[:PORT]]"`; see `listener`
     first_broker_id: the first broker's ID; the others are numbered consecutively
     port: the first broker's port; the others use the following ports. 0 picks free ports
     host, advertise: the address to listen on, and the host advertised to clients
@@ -71,6 +78,8 @@ class Cluster(Recipes):
     trace_file: the file to write a trace to, for `klamm trace`
     upstream: the `bootstrap.servers` of an existing Kafka cluster to run a fault-injection proxy
         in front of. Can be combined only with `port`, `host` and `advertise`
+    args: further arguments for `klamm serve`, such as `["--max-memory=1G"]`
+    shared: whether pytest checks for unfired faults and calls `restore` after each test
     """
 
     # In a pytest test, the `klamm` fixture hides the module that exports these.
@@ -100,9 +109,14 @@ class Cluster(Recipes):
         trace_file: str | os.PathLike[str] | None = None,
         upstream: str | None = None,
         era: Sequence[str] = (),
+        compose: str | os.PathLike[str] | None = None,
+        published_ports: bool = False,
+        listeners: Sequence[str] = (),
+        args: Sequence[str] = (),
+        shared: bool = False,
     ) -> None:
         lists = {"topics": topics, "legacy_behavior": legacy_behavior, "era": era}
-        for name, value in lists.items():
+        for name, value in (lists | {"listeners": listeners, "args": args}).items():
             if isinstance(value, str):
                 raise TypeError(f"{name} must be a list of strings: [{value!r}]")
         settings = {
@@ -120,16 +134,22 @@ class Cluster(Recipes):
             "--record": record,
             "--trace-file": trace_file,
         }
-        if upstream is not None:
-            settings = {"--upstream": upstream, **_of_proxy(settings)}
+        # `--compose` and `klamm proxy` reject some options, and no option may be given twice.
+        defaults: dict[str, object] = {"--brokers": 3, "--controllers": 1}
+        if published_ports or any(arg.partition("=")[0] == "--port" for arg in args):
+            defaults["--port"] = 0
+        settings = {name: value for name, value in settings.items() if defaults.get(name) != value}
+        settings |= {"--compose": compose, "--upstream": upstream}
         given = [f"{name}={value}" for name, value in settings.items() if value is not None]
         given += [f"--topic={topic}" for topic in topics]
         given += [f"--legacy-behavior={switch}" for switch in (*era, *legacy_behavior)]
         given += [f"--user={name}:{password}" for name, password in (users or {}).items()]
         given += [f"--config={key}={_plain(value)}" for key, value in (config or {}).items()]
-        self._arguments = given
+        given += [f"--listener={listener}" for listener in listeners]
+        self._arguments = [*given, *args]
+        self._shared = shared
         # Client configuration files are in a directory that is removed on graceful shutdown.
-        self._writes = any((data_dir, record, trace_file, users, secure))
+        self._writes = any((data_dir, record, trace_file, users, secure, args))
         self._process: Process | None = None
         self._connection: Api | None = None
 
@@ -159,6 +179,29 @@ class Cluster(Recipes):
         ended = self._api.post("steps", "end")
         if not ended["held"]:
             raise ExpectationError(ended["message"])
+
+    def restore(self) -> None:
+        """Heals all faults, starts all nodes and lets the clock run at normal speed.
+
+        Topics, groups and connections remain. Returns once all replicas are in sync. Afterwards,
+        raises ExpectationError if a fault never fired, like `end`.
+        """
+        ended = self._api.post("restore")
+        if not ended["passed"]:
+            raise ExpectationError(ended["message"])
+
+    def reset(self) -> None:
+        """Returns the cluster to its initial state, at the same addresses.
+
+        Only the topics, users and configuration that it was started with remain. Clients must be
+        created again. Afterwards, raises ExpectationError if a fault never fired, like `end`.
+        """
+        try:
+            # A reset also replaces a cluster that has died.
+            with contextlib.suppress(ClusterDeadError):
+                self.end()
+        finally:
+            self._api.post("reset")
 
     def close(self) -> None:
         """Calls `end`, then stops the cluster, even if `end` raises."""
@@ -206,7 +249,27 @@ class Cluster(Recipes):
         error: BaseException | None,
         traceback: TracebackType | None,
     ) -> None:
-        failure = error
+        self._finish(_report.running(), error)
+
+    async def __aenter__(self) -> Cluster:
+        starting = asyncio.ensure_future(asyncio.to_thread(self.__enter__))
+        try:
+            return await asyncio.shield(starting)
+        except asyncio.CancelledError:
+            # The thread cannot be cancelled, and `__aexit__` will not be called.
+            starting.add_done_callback(lambda _: self.abandon())
+            raise
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        await asyncio.to_thread(self._finish, _report.running(), error)
+
+    def _finish(self, test: str, failure: BaseException | None) -> None:
+        """Ends a `with` block: checks for unfired faults, reports a failure and stops."""
         try:
             # Report only the first failure.
             if failure is None and self.started:
@@ -216,7 +279,7 @@ class Cluster(Recipes):
             raise
         finally:
             if failure is not None and type(failure).__name__ not in NO_FAILURES:
-                self.report(_report.running(), _report.text(failure))
+                self.report(test, _report.text(failure))
             self.abandon()
 
     @property
@@ -235,24 +298,30 @@ class Cluster(Recipes):
         """The comma-separated broker addresses, for `bootstrap.servers`."""
         return str(self._api.get("cluster")["bootstrap_servers"])
 
-    def client_config(
-        self, user: str | None = None, client: Literal["librdkafka", "kafka-python"] = "librdkafka"
-    ) -> dict[str, Any]:
-        """Returns the client configuration of a user, by default the first.
+    @property
+    def _ready(self) -> dict[str, Any]:
+        if self._process is None:
+            raise ClusterDeadError("the cluster is not running: use `with` or call start()")
+        return self._process.ready
 
-        `confluent_kafka.Producer(cluster.client_config("alice"))`, or
-        `kafka.KafkaProducer(**cluster.client_config("alice", "kafka-python"))`
+    def listener(self, name: str) -> str:
+        """Returns the `bootstrap.servers` of an additional listener."""
+        listeners: dict[str, str] = self._ready.get("listeners", {})
+        if name not in listeners:
+            there = ", ".join(listeners) or "none"
+            raise KlammError(f"unknown listener {name}; additional listeners: {there}")
+        return listeners[name]
+
+    def client_config(
+        self, user: str | None = None, client: Client = "librdkafka"
+    ) -> dict[str, Any]:
+        """Returns the client configuration of a user, by default the first, if there are any.
+
+        `confluent_kafka.Producer(cluster.client_config("alice"))`,
+        `kafka.KafkaProducer(**cluster.client_config("alice", "kafka-python"))`, or
+        `aiokafka.AIOKafkaProducer(**cluster.client_config(client="aiokafka"))`
         """
-        ready = self._process.ready if self._process is not None else {}
-        users: list[str] = ready.get("users", [])
-        files: dict[str, str] = ready.get("client_files", {})
-        name = user if user is not None else next(iter(users), None)
-        if name is None or name not in files:
-            there = ", ".join(users) or "none"
-            raise KlammError(f"unknown user {name}; known users: {there}; see Cluster(users={{…}})")
-        text = Path(f"{files[name]}-{client}.json").read_text(encoding="utf-8")
-        config: dict[str, Any] = json.loads(text)
-        return config
+        return client_config(self._ready, user, client)
 
     @property
     def http(self) -> str:
@@ -349,8 +418,18 @@ class Cluster(Recipes):
     ) -> list[Record]:
         """Returns the records in the leader's log, or in the given broker's replica."""
         path = ("topics", topic, "partitions", partition, "records")
-        found = self._api.get(*path, **{"broker": broker, "from": from_, "limit": limit})
-        return [known(Record, record) for record in found]
+        records: list[Record] = []
+        while True:
+            query = {
+                "broker": broker,
+                "from": from_,
+                "limit": PAGE_SIZE if limit is None else limit,
+            }
+            page = self._api.get(*path, **query)
+            records += map(Record.of, page)
+            if limit is not None or len(page) < PAGE_SIZE:
+                return records
+            from_ = records[-1].offset + 1
 
     def group(self, group: str) -> Group:
         """Returns the current state of a group."""
@@ -471,12 +550,6 @@ def _evaluate(condition: Callable[[], T]) -> T:
 def _plain(value: Scalar) -> str:
     """Formats a configuration value in Kafka's syntax."""
     return str(value).lower() if isinstance(value, bool) else str(value)
-
-
-def _of_proxy(settings: dict[str, Any]) -> dict[str, Any]:
-    """Removes the cluster defaults, which `klamm proxy` does not accept."""
-    defaults = {"--brokers": 3, "--controllers": 1}
-    return {name: value for name, value in settings.items() if defaults.get(name) != value}
 
 
 def _check_version(of_binary: str) -> None:

@@ -1,4 +1,4 @@
-"""The `klamm` fixture, which gives each test its own cluster.
+"""The `klamm` fixture, which gives each test its own cluster, and the shared `klamm_session`.
 
     @pytest.mark.klamm(brokers=1, topics=["orders"])
     def test_orders(klamm): ...
@@ -8,14 +8,18 @@ A failed test prints the state of every cluster that it uses, and writes a repor
 
 from __future__ import annotations
 
+import contextlib
+import functools
 import os
+import sys
 from collections.abc import Generator, Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
 import klamm._report as _report
+from klamm._errors import KlammError
 
 if TYPE_CHECKING:
     from pluggy import Result
@@ -56,6 +60,25 @@ def klamm(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         cluster.abandon()
 
 
+@pytest.fixture(scope="session")
+def klamm_session_options() -> dict[str, Any]:
+    """The arguments of the `klamm_session` cluster. Override this fixture in `conftest.py`."""
+    return {}
+
+
+@pytest.fixture(scope="session")
+def klamm_session(klamm_session_options: dict[str, Any]) -> Iterator[Cluster]:
+    """A cluster for all tests. Its faults, nodes and clock are restored after each test."""
+    from klamm import Cluster
+
+    options: dict[str, Any] = {**klamm_session_options, "shared": True}
+    cluster = Cluster(**options).start()
+    try:
+        yield cluster
+    finally:
+        cluster.abandon()
+
+
 # pytest loads this plugin in every run. `wrapper=True` would break all of them before pluggy 1.1.
 @pytest.hookimpl(hookwrapper=True)
 def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[None, object, None]:
@@ -72,6 +95,32 @@ def pytest_runtest_call(item: pytest.Item) -> None:
     cluster: Cluster | None = getattr(item, "funcargs", {}).get("klamm")
     if cluster is not None and cluster.started:
         cluster.end()
+    for shared in _shared_clusters():
+        shared.end()
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_teardown(item: pytest.Item) -> None:
+    """Restores the shared clusters first, so that the test's fixtures can close their clients."""
+    for cluster in _shared_clusters():
+        try:
+            # A test that failed has not been checked for unfired faults, and need not be.
+            cluster._api.post("restore")
+        except KlammError as error:
+            # Raising it here would skip the teardown of the fixtures. A skipped test has none, and
+            # pytest rejects a finalizer for it.
+            with contextlib.suppress(AssertionError):
+                item.addfinalizer(functools.partial(_raise, error))
+        if log := cluster._take_log():
+            print(log, file=sys.stderr)
+
+
+def _raise(error: Exception) -> None:
+    raise error
+
+
+def _shared_clusters() -> list[Cluster]:
+    return [cluster for cluster in _report.active_clusters if cluster._shared]
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -103,8 +152,6 @@ def _clusters(item: pytest.Item) -> list[Cluster]:
 
 
 def _state(cluster: Cluster) -> str:
-    from klamm import KlammError
-
     try:
         return str(cluster.snapshot())
     except KlammError as error:

@@ -1,0 +1,1 @@
+export default { test: { include: ["tests/shared/vitest.js"] } };

@@ -290,7 +290,13 @@ impl Builder {
     pub fn start_blocking(self) -> Result<blocking::Cluster, Error> {
         let (report, faults_must_fire) = (self.report_for_current_test(), self.faults_must_fire);
         let (api, ready, topics) = self.spawn()?;
-        Ok(blocking::Cluster::new(Cluster::new(ClusterHandle::new(api, ready, topics, report, faults_must_fire))))
+        Ok(blocking::Cluster::new(Cluster::new(ClusterHandle::new(
+            api,
+            ready,
+            topics,
+            report,
+            faults_must_fire,
+        ))))
     }
 
     fn with_flag(mut self, name: &str, value: impl Display) -> Self {

@@ -27,6 +27,8 @@ fn restore(hosted: &HostedCluster, request: &ApiRequest) -> Result<SessionResult
         RestoreError::Node(NodeError::Dead(reason)) => cluster_dead_error(&reason),
         error => ApiError::conflict("IMPOSSIBLE", error.to_string()),
     })?;
+    // The recovery does not belong to the next session.
+    hosted.end_session(request, Session::end)?;
     Ok(unfired.into())
 }
 

@@ -1,9 +1,10 @@
-//! Tracks the links and wall clocks that commands have changed. They are not faults, so healing
-//! does not undo them.
+//! Tracks the effects of commands that healing all faults does not undo.
 
 use klamm_common::NodeId;
 use klamm_sorted::SortedSet;
-use klamm_world::Command;
+use klamm_wire::ApiKey;
+use klamm_world::fault::{Fate, Link, NetworkFault};
+use klamm_world::{Command, Fault};
 
 use super::State;
 
@@ -12,6 +13,8 @@ use super::State;
 pub(super) struct Overrides {
     links: SortedSet<(NodeId, NodeId)>,
     wall_clocks: SortedSet<NodeId>,
+    /// Whether a node may be waiting for a response that a fault has dropped.
+    may_have_lost_messages: bool,
 }
 
 impl Overrides {
@@ -20,15 +23,34 @@ impl Overrides {
             self.links.insert((from, to));
         } else if let Command::SetWallSkew { node, .. } = *command {
             self.wall_clocks.insert(node);
+        } else if let Command::Inject { fault, .. } = command {
+            self.may_have_lost_messages |= can_stall_replication(fault);
         }
     }
 }
 
+/// Returns whether a fault can drop a follower's request or its response.
+fn can_stall_replication(fault: &Fault) -> bool {
+    if let Fault::Request(request) = fault {
+        return matches!(request.on.api, None | Some(ApiKey::Fetch | ApiKey::OffsetForLeaderEpoch));
+    }
+    matches!(
+        fault,
+        Fault::Network(
+            NetworkFault::Cut { fate: Fate::Lost, .. } | NetworkFault::Partition { fate: Fate::Lost, .. }
+        )
+    )
+}
+
 impl State {
     /// Heals all faults, and returns the links and wall clocks to their startup settings.
-    pub(crate) fn heal_everything(&mut self) {
+    ///
+    /// A follower whose Fetch request was lost stays in the ISR, but replicates nothing until the
+    /// request times out. If that may have happened, this resets the connections between the nodes
+    /// and returns `true`.
+    pub(crate) fn heal_everything(&mut self) -> bool {
         self.command(Command::HealAll);
-        let Overrides { links, wall_clocks } = std::mem::take(&mut self.overrides);
+        let Overrides { links, wall_clocks, may_have_lost_messages } = std::mem::take(&mut self.overrides);
         let link = self.world.settings().link;
         for &(from, to) in links.iter() {
             self.command(Command::SetLink { from, to, link });
@@ -37,5 +59,20 @@ impl State {
             self.command(Command::SetWallSkew { node, millis: 0 });
         }
         self.overrides = Overrides::default();
+        if may_have_lost_messages {
+            self.reset_node_connections();
+        }
+        may_have_lost_messages
+    }
+
+    fn reset_node_connections(&mut self) {
+        let nodes = self.world.nodes();
+        for (at, a) in nodes.iter().enumerate() {
+            for b in &nodes[at + 1..] {
+                // The fault is valid for any two nodes.
+                let _ =
+                    self.inject(Fault::Network(NetworkFault::Reset { link: Link::between(a.node, b.node) }));
+            }
+        }
     }
 }

@@ -22,6 +22,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(2);
 const FAST_FORWARD_STEP: Duration = Duration::from_millis(100);
 /// The maximum number of such steps.
 const MAX_FAST_FORWARD_STEPS: u32 = 600;
+/// The default of `replica.fetch.backoff.ms`, for which a follower waits after a disconnect.
+const FETCH_BACKOFF: Duration = Duration::from_secs(1);
 /// The ElectLeaders version to use.
 const ELECT_LEADERS_VERSION: i16 = 2;
 
@@ -55,7 +57,9 @@ impl Server {
 
 impl Core {
     async fn restore(&self, deadline: Duration) -> Result<(), RestoreError> {
-        self.driver.with("restore", State::heal_everything);
+        if self.driver.with("restore", State::heal_everything) {
+            self.driver.advance(FETCH_BACKOFF, || true);
+        }
         self.driver.set_clock(|clock| {
             clock.set_scale(1.0);
             clock.resume();

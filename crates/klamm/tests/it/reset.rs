@@ -72,7 +72,10 @@ fn restore_recovers_from_each_kind_of_damage_and_keeps_the_records() {
             it.controller(100).unwrap().crash().unwrap();
         }),
         ("shutdown in progress", |it| it.command(Command::Stop(NodeId(2)))),
-        ("silent power loss", |it| it.broker(3).unwrap().silent_power_loss().unwrap()),
+        ("silent power loss", |it| {
+            let leader = it.partition("t", 0).unwrap().leader.unwrap();
+            it.broker(leader).unwrap().silent_power_loss().unwrap();
+        }),
         ("paused broker and clock", |it| {
             let _ = it.broker(1).unwrap().pause().unwrap();
             it.clock().advance(Duration::from_secs(12));

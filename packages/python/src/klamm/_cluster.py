@@ -321,7 +321,7 @@ class Cluster(Recipes):
         `kafka.KafkaProducer(**cluster.client_config("alice", "kafka-python"))`, or
         `aiokafka.AIOKafkaProducer(**cluster.client_config(client="aiokafka"))`
         """
-        return client_config(self._ready, user, client)
+        return client_config(self._ready | {"bootstrap": self.bootstrap_servers}, user, client)
 
     @property
     def http(self) -> str:

@@ -50,6 +50,7 @@ type Container interface {
 	CopyFileToContainer(ctx context.Context, hostPath string, containerPath string, mode int64) error
 	CopyToContainer(ctx context.Context, content []byte, containerPath string, mode int64) error
 	Exec(ctx context.Context, cmd []string, options ...any) (int, io.Reader, error)
+	Inspect(ctx context.Context) (*InspectResponse, error)
 	Logs(ctx context.Context) (io.ReadCloser, error)
 }
 
@@ -58,6 +59,17 @@ type State struct {
 	// Status is "running" or "exited".
 	Status  string
 	Running bool
+}
+
+// InspectResponse has the commonly used fields of Docker's type, so that a package that inspects its container
+// still compiles.
+type InspectResponse struct {
+	ID, Name string
+	State    *State
+	Config   *struct {
+		Hostname, Image string
+		Env             []string
+	}
 }
 
 // Port is a port with its protocol, such as "9093/tcp".
@@ -117,6 +129,14 @@ func CleanupContainer(tb testing.TB, container Container, options ...TerminateOp
 			tb.Error(err)
 		}
 	})
+}
+
+// RequireContainerExec fails the test with [ErrNeedsDocker].
+func RequireContainerExec(ctx context.Context, t *testing.T, container Container, cmd []string) string {
+	t.Helper()
+	_, _, err := container.Exec(ctx, cmd)
+	t.Fatal(err)
+	return ""
 }
 
 // SkipIfProviderIsNotHealthy never skips the test, because klamm needs no Docker.

@@ -161,6 +161,10 @@ func (c *container) Exec(context.Context, []string, ...any) (int, io.Reader, err
 	return 0, nil, needsDocker("Exec", "use an admin client, or container.Cluster().For(t).CreateTopic")
 }
 
+func (c *container) Inspect(context.Context) (*testcontainers.InspectResponse, error) {
+	return nil, needsDocker("Inspect", "use State, Brokers or ClusterID")
+}
+
 func (c *container) Logs(context.Context) (io.ReadCloser, error) {
 	return nil, needsDocker("Logs", "container.Cluster().For(t) adds klamm's log to the output of a test")
 }

@@ -207,8 +207,8 @@ impl Cluster {
         self.handle().start_next_test(checked)
     }
 
-    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Topics, groups and
-    /// connections remain.
+    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Topics, groups
+    /// and connections remain.
     ///
     /// # Errors
     ///

@@ -30,8 +30,8 @@ impl Cluster {
         self.handle().start_next_test(checked)
     }
 
-    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Returns once every
-    /// replica is in its ISR and every partition has its preferred leader.
+    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Returns once
+    /// every replica is in its ISR and every partition has its preferred leader.
     ///
     /// Unlike [`Cluster::reset`], this keeps the topics, groups and connections. If the cluster has
     /// to recover, its clock is advanced, typically by a few seconds. Faults that were injected

@@ -220,8 +220,8 @@ impl Cluster {
         block_on(self.inner.reset())
     }
 
-    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Topics, groups and
-    /// connections remain.
+    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Topics, groups
+    /// and connections remain.
     ///
     /// # Errors
     ///

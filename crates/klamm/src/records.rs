@@ -11,8 +11,8 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoPartition`] if the partition does not exist, or [`Error::Fault`] if it has
-    /// no running leader.
+    /// Returns [`Error::NoPartition`] if the partition does not exist, or [`Error::Fault`] if it
+    /// has no running leader.
     pub fn records(&self, topic: &str, partition: i32) -> Result<Vec<LogRecord>, Error> {
         let leader = self.partition(topic, partition)?.leader;
         let records = self.inspect(|world| world.records(leader?, topic, partition, i64::MIN, usize::MAX));

@@ -18,7 +18,8 @@ impl Cluster {
     /// let mut cluster = klamm::Cluster::builder().topic("orders", 1, 3).start().await?;
     /// cluster.create_topic("payments", 1, 3).await?;
     /// cluster.reset().await?;
-    /// assert!(cluster.partition("orders", 0).is_ok() && cluster.partition("payments", 0).is_err());
+    /// assert!(cluster.partition("orders", 0).is_ok());
+    /// assert!(cluster.partition("payments", 0).is_err());
     /// # Ok(())
     /// # }
     /// ```
@@ -38,8 +39,8 @@ impl Cluster {
         unfired.map_or(Ok(()), |unfired| panic!("{unfired}"))
     }
 
-    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Returns once every
-    /// replica is in its ISR and every partition has its preferred leader.
+    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Returns once
+    /// every replica is in its ISR and every partition has its preferred leader.
     ///
     /// Unlike [`Cluster::reset`], this keeps the topics, groups and connections. If the cluster has
     /// to recover, its clock is advanced, typically by a few seconds. Faults that were injected

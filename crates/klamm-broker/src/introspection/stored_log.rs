@@ -99,8 +99,8 @@ impl Broker {
         Some(stored)
     }
 
-    /// Returns at most `limit` records of a partition from offset `first` onwards, or `None` if this
-    /// broker does not host it.
+    /// Returns at most `limit` records of a partition from offset `first` onwards, or `None` if
+    /// this broker does not host it.
     pub fn records(&self, topic: &str, partition: i32, first: i64, limit: usize) -> Option<Vec<LogRecord>> {
         let mut found = Vec::new();
         self.visit_records(self.log_by_name(topic, partition)?, first, |offset, batch, records, record| {
@@ -135,8 +135,8 @@ impl Broker {
         Some(&self.components.replica_manager.replicas.by_name(&name)?.log)
     }
 
-    /// Calls `visit` with the offset and batch of each record from offset `first` onwards, up to the
-    /// first record that cannot be read.
+    /// Calls `visit` with the offset and batch of each record from offset `first` onwards, up to
+    /// the first record that cannot be read.
     fn visit_records(
         &self,
         log: &Log,

@@ -71,7 +71,8 @@ pub struct ServerSettings {
     /// A directory that was written with different settings is reused. A warning is logged for each
     /// setting that has no effect on it, and an incompatible start is rejected.
     pub data_dir: Option<PathBuf>,
-    /// The cluster id, unless the data directory provides it. Defaults to one derived from the seed.
+    /// The cluster id, unless the data directory provides it. Defaults to one derived from the
+    /// seed.
     pub cluster_id: Option<String>,
     /// A file to record every input to.
     pub record: Option<PathBuf>,

@@ -40,8 +40,8 @@ pub enum RestoreError {
 }
 
 impl Server {
-    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Returns once every
-    /// replica is in its ISR and every partition has its preferred leader.
+    /// Heals all faults, starts all nodes and lets the clock run at normal speed. Returns once
+    /// every replica is in its ISR and every partition has its preferred leader.
     ///
     /// Topics, groups and connections remain. If the cluster has to recover, its clock is advanced
     /// by up to a minute, and typically by a few seconds.

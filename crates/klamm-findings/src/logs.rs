@@ -171,13 +171,16 @@ impl Logs {
         first_lost
     }
 
-    /// Reads and returns the records that a broker appended, unless it is a follower.
+    /// Reads and returns the records that a broker appended, unless it is a follower. If the broker
+    /// has crashed in the same instant, they are taken from `sent`: the producer id and the records
+    /// of the request that it was handling.
     pub(crate) fn on_append(
         &mut self,
         world: &World,
         (partition, broker): (&TopicPartition, NodeId),
         offsets: Range<i64>,
         at: Moment,
+        sent: impl FnOnce() -> Option<(i64, Vec<Content>)>,
     ) -> Vec<EntryId> {
         let log = self.find(partition).map(|log| &mut self.logs[log.0]);
         let Some(log) = log.filter(|log| log.leaders.contains(&broker)) else { return Vec::new() };
@@ -185,24 +188,34 @@ impl Logs {
             log.end = offsets.end;
         }
         let stored = world.stored_log_from(broker, &partition.topic, partition.partition, offsets.start);
-        let mut appended = Vec::new();
-        for record in stored.unwrap_or_default().records {
-            if record.control || record.offset >= offsets.end {
-                continue;
+        let mut records = Vec::new();
+        if let Some(stored) = stored {
+            for record in
+                stored.records.iter().filter(|record| !record.control && record.offset < offsets.end)
+            {
+                let content = Content::new(record.key.as_deref(), record.value.as_deref());
+                records.push((record.offset, record.leader_epoch, record.producer_id, content));
             }
+        } else if let Some((producer_id, contents)) = sent() {
+            let epoch = log.election.epoch;
+            records
+                .extend(offsets.zip(contents).map(|(offset, content)| (offset, epoch, producer_id, content)));
+        }
+        let mut appended = Vec::new();
+        for (offset, leader_epoch, producer_id, content) in records {
             let id = EntryId(self.entries.len());
             self.entries.push(Entry {
-                offset: record.offset,
-                producer_id: record.producer_id,
-                content: Content::new(record.key.as_deref(), record.value.as_deref()),
+                offset,
+                producer_id,
+                content,
                 appended: at,
                 aborted: false,
                 // A deposed leader accepts records until it receives the new metadata.
                 lost: (broker != log.election.leader).then_some(log.election),
             });
-            log.entries.insert((record.offset, record.leader_epoch), id);
-            if record.producer_id >= 0 {
-                log.undecided.entry(record.producer_id).or_default().push(id);
+            log.entries.insert((offset, leader_epoch), id);
+            if producer_id >= 0 {
+                log.undecided.entry(producer_id).or_default().push(id);
             }
             appended.push(id);
         }

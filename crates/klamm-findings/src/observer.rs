@@ -7,7 +7,7 @@ use klamm_common::{
 };
 use klamm_wire::{ErrorCode, Response, StrBytes, Uuid};
 use klamm_world::recording::{RecordingError, Replay};
-use klamm_world::{Input, Output, World};
+use klamm_world::{FaultId, FaultSpec, Input, Output, World};
 
 use crate::analysis::Analysis;
 use crate::connections::{ClosedBy, Connections, Sent};
@@ -123,7 +123,12 @@ impl Observer {
     fn on_event(&mut self, world: &World, event: &TraceEvent, fault: Option<FaultRef>) {
         let model = &mut self.model;
         match (&event.kind, event.node, fault) {
-            (TraceKind::FaultFired { text, .. }, _, Some(fault)) => {
+            (TraceKind::FaultFired { fault: id, text }, _, Some(fault)) => {
+                if let Some(FaultSpec::Redeliver { group, .. }) =
+                    world.fault_info(FaultId(*id)).map(|it| it.spec)
+                {
+                    self.consumers.on_rewind(&group, fault);
+                }
                 if let Some(sent) = model.connections.attribute(text, fault) {
                     self.producers.on_fault(sent);
                 }
@@ -139,7 +144,8 @@ impl Observer {
                 model.logs.on_follower(partition, broker);
             }
             (TraceKind::Appended { partition, from, to }, Some(broker), _) => {
-                let appended = model.logs.on_append(world, (partition, broker), *from..*to, model.now);
+                let sent = || self.producers.pending((partition, broker), to - from);
+                let appended = model.logs.on_append(world, (partition, broker), *from..*to, model.now, sent);
                 self.producers.on_append(&model.logs, (partition, broker), &appended);
             }
             (

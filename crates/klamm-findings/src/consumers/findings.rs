@@ -182,6 +182,9 @@ impl<'a> Subject<'a> {
                     let cause = format!("{client} moved the committed offset back to {offset}");
                     (&**client == KLAMM_CLIENT, cause, None, i64::MAX)
                 }
+                RedeliveryCause::Injected(fault) => {
+                    (true, "the group was rewound to an earlier offset".to_owned(), Some(*fault), i64::MAX)
+                }
                 RedeliveryCause::Evicted(client, fault) => {
                     (true, format!("{client} was evicted between its fetch and its commit"), *fault, i64::MAX)
                 }

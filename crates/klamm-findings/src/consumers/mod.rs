@@ -90,6 +90,13 @@ impl Consumers {
         self.members.on_event(model, event, fault);
     }
 
+    /// Observes a fault that rewinds a group without a client's request.
+    pub(crate) fn on_rewind(&mut self, group: &StrBytes, fault: FaultRef) {
+        for (_, progress) in self.progress.iter_mut().filter(|((owner, _), _)| owner.group() == Some(group)) {
+            progress.rewound_by = Some(fault);
+        }
+    }
+
     /// Observes that a new leader does not have the records from `offset` onwards.
     pub(crate) fn on_truncation(&mut self, log: LogId, offset: i64, fault: Option<FaultRef>) {
         for (_, progress) in self.progress.iter_mut().filter(|((_, of), _)| *of == log) {

@@ -77,6 +77,8 @@ pub(super) enum RedeliveryCause {
     CommitFailed(Commit),
     /// This commit lowered the committed offset.
     Rewound(Commit),
+    /// This fault rewound the group.
+    Injected(FaultRef),
     /// This commit was accepted, but the coordinator no longer has it.
     CommitLost(Commit),
     /// The previous consumer was evicted.
@@ -112,6 +114,8 @@ pub(super) struct Progress {
     pub(super) committed: Option<Commit>,
     /// Whether `committed` is lower than the commit before it.
     is_rewound: bool,
+    /// The fault that has rewound the group since a consumer last started on the partition.
+    pub(super) rewound_by: Option<FaultRef>,
     /// The latest commit, unless it was accepted.
     pub(super) unconfirmed: Option<Commit>,
     pub(super) rejected: Vec<Commit>,
@@ -165,7 +169,8 @@ impl Progress {
     ) {
         match kind {
             Move::Resume { has_commit } => {
-                let cause = self.redelivery_cause(offset, group);
+                let injected = self.rewound_by.take().map(RedeliveryCause::Injected);
+                let cause = injected.unwrap_or_else(|| self.redelivery_cause(offset, group));
                 // Consumers that never commit, such as a test's own, start from the beginning.
                 self.may_repeat = has_commit || !matches!(cause, RedeliveryCause::Uncommitted(_));
                 self.is_redelivering = self.frontier.is_some_and(|frontier| offset < frontier);

@@ -123,6 +123,16 @@ impl Producers {
         }
     }
 
+    /// Returns the producer id and the records of the oldest pending attempt that a broker may have
+    /// appended as this many records.
+    pub(crate) fn pending(&self, at: (&TopicPartition, NodeId), count: i64) -> Option<(i64, Vec<Content>)> {
+        let mut candidates =
+            self.unappended.get(&(at.0.clone(), at.1))?.iter().map(|index| &self.attempts[*index]);
+        let attempt = candidates
+            .find(|it| it.outcome == Outcome::Pending && Ok(it.records.len()) == count.try_into())?;
+        Some((attempt.producer_id(), attempt.records.clone()))
+    }
+
     /// Matches the records that a leader appended with the attempts that carried them.
     pub(crate) fn on_append(&mut self, logs: &Logs, at: (&TopicPartition, NodeId), mut entries: &[EntryId]) {
         let Some(candidates) = self.unappended.get_mut(&(at.0.clone(), at.1)) else { return };

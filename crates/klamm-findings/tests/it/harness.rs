@@ -14,7 +14,9 @@ use klamm_wire::messages::*;
 use klamm_wire::{ApiKey, BatchBuilder, Request, Response, StrBytes};
 use klamm_world::fault::{RequestAction, RequestFault, RequestMatch};
 use klamm_world::recording::RecordingWriter;
-use klamm_world::{BrokerSpec, ClientRequest, Command, Fault, Input, Output, World, WorldSettings};
+use klamm_world::{
+    BrokerSpec, ClientRequest, Command, DriverInput, FaultSpec, Input, Output, World, WorldSettings,
+};
 
 pub(crate) const TOPIC: &str = "orders";
 
@@ -109,10 +111,10 @@ impl Harness {
         self.advance(100);
     }
 
-    fn input(&mut self, after_ms: u64, input: Input) {
-        let now = self.world.now() + Duration::from_millis(after_ms);
-        self.writer.input(now, &input).expect("writes to memory");
-        self.world.handle(now, input, &mut self.outputs);
+    fn input(&mut self, after_ms: u64, input: impl Into<DriverInput>) {
+        let (now, input) = (self.world.now() + Duration::from_millis(after_ms), input.into());
+        self.writer.driver_input(now, &input).expect("writes to memory");
+        self.world.drive(now, input, &mut self.outputs);
     }
 
     pub(crate) fn advance(&mut self, millis: u64) {
@@ -123,10 +125,10 @@ impl Harness {
         self.input(1, Input::Command(command));
     }
 
-    pub(crate) fn inject(&mut self, fault: impl Into<Fault>) {
+    pub(crate) fn inject(&mut self, fault: impl Into<FaultSpec>) {
         let id = self.world.next_fault_id();
-        self.command(Command::Inject { id, fault: Box::new(fault.into()) });
-        assert!(self.world.fault(id).is_some(), "{:?}", self.outputs.last());
+        self.input(1, DriverInput::inject(id, fault.into()));
+        assert!(self.world.fault_info(id).is_some(), "{:?}", self.outputs.last());
     }
 
     /// Applies an action to the next client request of an API.

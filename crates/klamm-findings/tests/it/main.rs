@@ -4,4 +4,5 @@ mod analysis;
 mod consumers;
 mod harness;
 mod producers;
+mod recipes;
 mod transactions;

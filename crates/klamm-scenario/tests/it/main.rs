@@ -7,6 +7,7 @@ mod diagnostics;
 mod docs;
 mod files;
 mod properties;
+mod recipes;
 mod reports;
 mod steps;
 mod users;

@@ -9,14 +9,14 @@ fn reports(lines: &str) -> Vec<Report> {
         .unwrap_or_else(|diagnostics| panic!("{}", diagnostics.render(false)))
 }
 
-fn assert_passes(lines: &str) -> Report {
+pub(crate) fn assert_passes(lines: &str) -> Report {
     let report = reports(lines).remove(0);
     assert!(report.passed(), "{}", render(&report, Style::default()));
     report
 }
 
 /// Returns the failure of the step that fails.
-fn failure_of(lines: &str) -> String {
+pub(crate) fn failure_of(lines: &str) -> String {
     let report = reports(lines).remove(0);
     let failures = &report.entries.last().unwrap().failures;
     assert_eq!(failures.len(), 1, "{}", render(&report, Style::default()));

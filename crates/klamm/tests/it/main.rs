@@ -14,6 +14,7 @@ mod findings;
 mod many;
 mod oauth;
 mod old_names;
+mod recipes;
 mod recording;
 mod records;
 mod report;

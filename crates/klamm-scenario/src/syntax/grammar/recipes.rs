@@ -15,7 +15,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         props: &[CLIENT, NTH, AS, MAY_NOT_FIRE],
         doc: "Handles the next Produce request for a topic, then closes the connection instead of \
              responding. The producer retries, which writes a duplicate unless it is idempotent.",
-        example: "lose-ack t\nproduce p a",
+        example: "producer q retries=1\nlose-ack t\nproduce q a",
         ..DEFAULTS
     },
     Keyword {
@@ -49,7 +49,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         doc: "Evicts the member of a group that next commits a higher offset, just before the coordinator \
              handles that commit. The commit is rejected and the group rebalances, so the records since \
              the previous commit are delivered again.",
-        example: "produce p a\nconsumer m group=g\nsubscribe m t\npoll m at-least=1\nrebalance-mid-batch g\ncommit m error=UNKNOWN_MEMBER_ID",
+        example: "produce p a\nconsumer m group=g reset=earliest\nsubscribe m t\npoll m at-least=1\nrebalance-mid-batch g\ncommit m error=UNKNOWN_MEMBER_ID",
         ..DEFAULTS
     },
     Keyword {
@@ -58,7 +58,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         props: &[prop("records", Kind::Count, "the number of records in each partition (default: 1)")],
         doc: "Evicts the members of a group and rewinds each of its committed offsets, so that it receives \
              its last records again. A member notices at its next heartbeat or commit.",
-        example: "produce p a\nconsumer m group=g\nsubscribe m t\npoll m at-least=1\ncommit m\nredeliver g",
+        example: "produce p a\nconsumer m group=g reset=earliest\nsubscribe m t\npoll m at-least=1\ncommit m\nredeliver g",
         ..DEFAULTS
     },
     Keyword {
@@ -75,7 +75,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         props: &[CLIENT, NTH, AS, MAY_NOT_FIRE],
         doc: "Times out the next transaction that a producer commits, just before the coordinator handles \
              the commit.",
-        example: "producer tp transactional-id=x\ntransaction tp init\ntransaction tp begin\nproduce tp a\ntime-out-next-transaction x\ntransaction tp commit error=PRODUCER_FENCED",
+        example: "producer tp transactional-id=x\ntransaction tp init\ntransaction tp begin\nproduce tp a\ntime-out-next-transaction x\ntransaction tp commit error=INVALID_TXN_STATE",
         ..DEFAULTS
     },
     Keyword {

@@ -1,0 +1,148 @@
+//! The steps that inject a common failure.
+
+use crate::steps::{assert_passes, failure_of};
+
+const TOPIC: &str = "topic t replicas=\"1,2,3\"\nproducer p\n";
+const OPEN_TRANSACTION: &str =
+    "producer tp transactional-id=x\ntransaction tp init\ntransaction tp begin\nproduce tp a\n";
+
+/// Returns steps in which member `m` of group `g` reads the records `a b c`.
+fn group_reads(protocol: &str) -> String {
+    format!(
+        "{TOPIC}consumer m group=g reset=earliest protocol={protocol}\nproduce p a b c\nsubscribe m t\npoll m at-least=3\n"
+    )
+}
+
+#[test]
+fn lost_ack_duplicates_a_record_unless_the_producer_is_idempotent() {
+    for (idempotent, log) in [("#false", "a a"), ("#true", "a")] {
+        assert_passes(&format!(
+            "{TOPIC}producer q retries=5 idempotence={idempotent}\nlose-ack t\nproduce q a within=1s\nexpect {{ log 1 {log}; }}"
+        ));
+    }
+}
+
+#[test]
+fn only_the_selected_produce_is_rejected() {
+    assert_passes(&format!(
+        "{TOPIC}producer q\nreject-produce t client=q nth=2\nproduce p a\nproduce q b\nproduce p c\n\
+         produce q d error=INVALID_RECORD\nexpect {{ log 1 a b c; }}"
+    ));
+}
+
+#[test]
+fn unreplicated_record_is_lost_only_with_acks_1() {
+    for (acks, log) in [("1", "a"), ("all", "a b")] {
+        assert_passes(&format!(
+            "{TOPIC}producer q retries=5 acks={acks}\nproduce p a\nsettle\nlose-unreplicated-records t-0\n\
+             produce q b within=1s\nstart 1\nsettle\nexpect {{ partition leader=2; log 1 2 3 {log}; }}"
+        ));
+    }
+}
+
+#[test]
+fn rebalance_mid_batch_rejects_the_first_commit_that_advances_an_offset() {
+    for protocol in ["classic", "consumer"] {
+        assert_passes(&format!(
+            "{}commit m\nrebalance-mid-batch g\ncommit m\nproduce p d\npoll m at-least=1\n\
+             commit m error=UNKNOWN_MEMBER_ID\npoll m at-least=1 within=10s\nexpect {{ consumed m a b c d d; }}",
+            group_reads(protocol)
+        ));
+    }
+}
+
+#[test]
+fn redeliver_rewinds_a_running_group() {
+    for protocol in ["classic", "consumer"] {
+        assert_passes(&format!(
+            "{}commit m\nredeliver g records=2\npoll m at-least=2 within=10s\nexpect {{ consumed m a b c b c; }}",
+            group_reads(protocol)
+        ));
+    }
+}
+
+#[test]
+fn redeliver_does_not_count_transaction_markers() {
+    assert_passes(&format!(
+        "{TOPIC}consumer m group=g reset=earliest\n{OPEN_TRANSACTION}transaction tp commit\nsubscribe m t\npoll m within=2s\n\
+         commit m t-0 offset=2\nredeliver g\npoll m at-least=1 within=10s\nexpect {{ consumed m a a; }}"
+    ));
+}
+
+#[test]
+fn timed_out_transaction_is_aborted() {
+    for step in ["time-out-transaction", "time-out-next-transaction"] {
+        assert_passes(&format!(
+            "{TOPIC}consumer c isolation=read_committed\n{OPEN_TRANSACTION}{step} x\n\
+             transaction tp commit error=INVALID_TXN_STATE within=1s\nproduce p b\nconsume c\nexpect {{ consumed c b; }}"
+        ));
+    }
+}
+
+#[test]
+fn clients_continue_after_their_coordinator_moves() {
+    let report = assert_passes(&format!(
+        "{}move-group-coordinator g\ncommit m\n{OPEN_TRANSACTION}move-transaction-coordinator x\n\
+         transaction tp commit within=1s",
+        group_reads("classic")
+    ));
+    let events: Vec<_> =
+        report.entries.iter().flat_map(|entry| &entry.trace).map(ToString::to_string).collect();
+    for topic in ["__consumer_offsets", "__transaction_state"] {
+        let is_move = |event: &String| event.contains(topic) && event.contains("moved by a fault");
+        assert!(events.iter().any(is_move), "{events:#?}");
+    }
+}
+
+#[test]
+fn added_broker_can_take_over_a_partition() {
+    assert_passes(&format!(
+        "{TOPIC}produce p a\nadd-broker 4\nreassign t-0 to=\"4,2,3\"\n\
+         expect-eventually within=10s {{ partition leader=4; }}\nproduce p b\nexpect {{ log 4 a b; }}"
+    ));
+}
+
+#[test]
+fn recipe_that_cannot_apply_fails_with_the_reason() {
+    let group = "consumer m group=g\nsubscribe m t\npoll m\n";
+    let cases = [
+        ("topic t replicas=1\nlose-unreplicated-records t-0".to_owned(), "replication factor of at least 2"),
+        (format!("{TOPIC}consumer m group=g\nredeliver g"), "unknown group g; there are no groups"),
+        (format!("{TOPIC}{group}redeliver g"), "it has not consumed a record yet"),
+        (format!("{TOPIC}{OPEN_TRANSACTION}time-out-transaction y"), "known transactional ids: x"),
+        (
+            format!("{TOPIC}{OPEN_TRANSACTION}transaction tp commit\ntime-out-transaction x"),
+            "it has no open transaction",
+        ),
+        (format!("cluster brokers=1\ntopic t\n{group}move-group-coordinator g"), "has one replica"),
+        ("topic t cleanup.policy=compact\ninsert-tombstone t-0".to_owned(), "pass a key"),
+        (
+            "topic t replicas=\"1,2\" min.insync.replicas=2\nstop 2\ninsert-poison-pill t-0".to_owned(),
+            "broker 1 responded with NOT_ENOUGH_REPLICAS",
+        ),
+    ];
+    for (steps, reason) in cases {
+        let failure = failure_of(&steps);
+        assert!(failure.contains(reason), "{failure}");
+    }
+}
+
+#[test]
+fn recipe_that_never_fires_fails_the_scenario() {
+    for step in [
+        "lose-ack t",
+        "lose-unreplicated-records t-0",
+        "rebalance-mid-batch g",
+        "time-out-next-transaction x",
+    ] {
+        let failure = failure_of(&format!("{TOPIC}consumer m group=g\n{step}"));
+        assert!(failure.ends_with("it never fired"), "{failure}");
+    }
+}
+
+#[test]
+fn healed_recipe_does_not_fire() {
+    assert_passes(&format!(
+        "{TOPIC}lose-unreplicated-records t-0 may-not-fire=#true\nheal\nproduce p a\nexpect {{ partition leader=1; }}"
+    ));
+}

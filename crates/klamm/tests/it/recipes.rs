@@ -1,0 +1,92 @@
+//! Tests the methods that inject a common failure, over sockets and in recordings.
+
+use klamm::blocking::Cluster;
+use klamm::{Builder, ErrorCode, NodeId};
+use klamm_server::{Extent, replay_run};
+use klamm_world::recording::Fidelity;
+
+use crate::client::Client;
+use crate::cluster::leader;
+
+fn builder() -> Builder {
+    Cluster::builder().topic("t", 1, 3).faults_must_fire()
+}
+
+fn produce(cluster: &Cluster, value: &str, acks: i16) -> Result<i64, i16> {
+    Client::connect(&leader(cluster, "t", 0)).produce("t", 0, &[value], acks)
+}
+
+#[test]
+fn acknowledged_record_is_lost_and_the_run_replays() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("run");
+    let cluster = builder().record(&path).start_blocking().unwrap();
+    let lost = cluster.lose_unreplicated_records("t", 0).unwrap();
+    assert_eq!(produce(&cluster, "lost", 1), Ok(0));
+    assert_eq!((lost.fired(), lost.is_armed()), (1, false));
+    let _ = cluster.reject_produce("t", ErrorCode::InvalidRecord).unwrap();
+    assert_eq!(produce(&cluster, "rejected", -1), Err(ErrorCode::InvalidRecord.code()));
+    assert_eq!(produce(&cluster, "kept", -1), Ok(0));
+    cluster.insert_tombstone("t", 0, Some("k")).unwrap();
+    cluster.insert_poison_pill("t", 0, None).unwrap();
+    cluster.add_broker(4).unwrap();
+    cluster.restart_at_new_address(4).unwrap();
+    let leader = cluster.partition("t", 0).unwrap().leader.unwrap();
+    drop(cluster);
+
+    let replayed = replay_run(&path, Extent::All).unwrap();
+    assert_eq!(replayed.fidelity, Fidelity::Same);
+    assert!(replayed.world.is_up(NodeId(4)));
+    let [kept, tombstone, pill] = &replayed.world.stored_log(leader, "t", 0).unwrap().records[..] else {
+        panic!("expected three records")
+    };
+    assert_eq!(kept.value.as_deref(), Some(&b"kept"[..]));
+    assert_eq!((tombstone.key.as_deref(), &tombstone.value), (Some(&b"k"[..]), &None));
+    assert_eq!(pill.key, tombstone.key);
+    assert!(str::from_utf8(pill.value.as_ref().unwrap()).is_err());
+}
+
+#[test]
+fn broker_serves_clients_only_at_its_new_address() {
+    let cluster = builder().start_blocking().unwrap();
+    cluster.clock().pause();
+    let mut old = Vec::new();
+    for _ in 0..2 {
+        old.push(cluster.broker(2).unwrap().address().to_owned());
+        cluster.restart_at_new_address(2).unwrap();
+    }
+    // An ordinary restart reopens only the current address.
+    cluster.clock().resume();
+    cluster.broker(2).unwrap().restart().unwrap();
+    cluster.wait_until(klamm::World::is_ready).unwrap();
+
+    let new = cluster.broker(2).unwrap().address().to_owned();
+    Client::connect(&new).api_versions();
+    assert!(old.iter().all(|address| Client::try_connect(address).is_err()), "{old:?}");
+    assert!(cluster.bootstrap_servers().contains(&new));
+    let advertised = cluster.inspect(|world| {
+        let endpoint = &world.metadata().unwrap().cluster.broker(NodeId(2)).unwrap().endpoints[0];
+        format!("{}:{}", endpoint.host, endpoint.port)
+    });
+    assert_eq!(advertised, new);
+}
+
+#[test]
+fn added_broker_hosts_new_topics() {
+    let cluster = builder().start_blocking().unwrap();
+    cluster.add_broker(4).unwrap();
+    let error = cluster.add_broker(4).unwrap_err().to_string();
+    assert_eq!(error, "cannot add broker 4: a node with this id exists; choose an unused id");
+    cluster.create_topic("wide", 4, 1).unwrap();
+    let is_on_new_broker = |index: &i32| cluster.partition("wide", *index).unwrap().leader == Some(NodeId(4));
+    let index = (0..4).find(is_on_new_broker).unwrap();
+    assert_eq!(Client::connect(&leader(&cluster, "wide", index)).produce("wide", index, &["a"], -1), Ok(0));
+}
+
+#[test]
+#[should_panic(
+    expected = "(rebalance group billing just before the next offset commit): armed, fired 0 times"
+)]
+fn recipe_that_never_fires_fails_the_test() {
+    let _ = builder().start_blocking().unwrap().rebalance_mid_batch("billing").unwrap();
+}

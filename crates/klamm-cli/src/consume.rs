@@ -63,45 +63,71 @@ enum OutputFormat {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let mut cluster = arguments.client.connect()?;
     let name = &arguments.topic;
-    let mut partitions = cluster.topic(name, false)?.partitions;
-    if let Some(only) = arguments.partition {
-        partitions.retain(|partition| partition.index == only);
-        if partitions.is_empty() {
-            return Err(UsageError(format!("topic {name} has no partition {only}")).into());
-        }
-    }
-    let mut consumer = Consumer {
-        name: name.clone(),
-        partitions,
-        has_stale_leaders: false,
-        positions: BTreeMap::new(),
-        remaining: arguments.count.unwrap_or(u64::MAX),
-        format: match (arguments.json, arguments.raw) {
-            (true, _) => OutputFormat::Json,
-            (false, true) => OutputFormat::Raw,
-            (false, false) => OutputFormat::Text,
-        },
+    let format = match (arguments.json, arguments.raw) {
+        (true, _) => OutputFormat::Json,
+        (false, true) => OutputFormat::Raw,
+        (false, false) => OutputFormat::Text,
     };
+    let partitions = cluster.topic(name, false)?.partitions;
+    let print = Box::new(move |record: &ConsumerRecord<'_>| format.print(record));
+    let mut consumer = Consumer::new(name, partitions, arguments.partition, print)?;
+    consumer.remaining = arguments.count.unwrap_or(u64::MAX);
     consumer.seek(&mut cluster, if arguments.from_beginning { "earliest" } else { &arguments.from })?;
     let ends = if arguments.exit { Some(consumer.offsets(&mut cluster, OffsetSpec::Latest)?) } else { None };
     while consumer.remaining > 0 && !ends.as_ref().is_some_and(|ends| consumer.has_reached(ends)) {
-        consumer.retry(&mut cluster, Consumer::poll)?;
+        consumer.poll(&mut cluster)?;
     }
     Ok(())
 }
 
-struct Consumer {
+/// A fetched record.
+pub(crate) struct ConsumerRecord<'a> {
+    pub(crate) partition: i32,
+    pub(crate) offset: i64,
+    pub(crate) timestamp: i64,
+    pub(crate) is_log_append_time: bool,
+    pub(crate) record: Record<'a>,
+}
+
+/// A function that prints a record.
+type Printer = Box<dyn Fn(&ConsumerRecord<'_>) -> anyhow::Result<()>>;
+
+/// A consumer of one topic, without a group.
+pub(crate) struct Consumer {
     name: String,
     /// The partitions to read.
     partitions: Vec<Partition>,
     /// Whether a request has failed since the leaders were looked up.
     has_stale_leaders: bool,
     positions: BTreeMap<i32, i64>,
-    remaining: u64,
-    format: OutputFormat,
+    /// The number of records that may still be printed.
+    pub(crate) remaining: u64,
+    print: Printer,
 }
 
 impl Consumer {
+    /// Creates a consumer of all `partitions`, or of the partition `only`.
+    pub(crate) fn new(
+        name: &str,
+        mut partitions: Vec<Partition>,
+        only: Option<i32>,
+        print: Printer,
+    ) -> Result<Self, UsageError> {
+        if let Some(only) = only {
+            partitions.retain(|partition| partition.index == only);
+            if partitions.is_empty() {
+                return Err(UsageError(format!("topic {name} has no partition {only}")));
+            }
+        }
+        let (name, positions) = (name.to_owned(), BTreeMap::new());
+        Ok(Self { name, partitions, has_stale_leaders: false, positions, remaining: u64::MAX, print })
+    }
+
+    /// Prints the records of one fetch from every leader.
+    pub(crate) fn poll(&mut self, cluster: &mut Cluster) -> anyhow::Result<()> {
+        self.retry(cluster, Self::fetch)
+    }
+
     /// Runs an operation, and after a retriable error repeats it with the current leaders.
     fn retry<T>(
         &mut self,
@@ -127,7 +153,8 @@ impl Consumer {
         })
     }
 
-    fn seek(&mut self, cluster: &mut Cluster, from: &str) -> anyhow::Result<()> {
+    /// Moves to `earliest`, `latest` or an offset.
+    pub(crate) fn seek(&mut self, cluster: &mut Cluster, from: &str) -> anyhow::Result<()> {
         self.positions = match from {
             "earliest" => self.offsets(cluster, OffsetSpec::Earliest)?,
             "latest" => self.offsets(cluster, OffsetSpec::Latest)?,
@@ -150,7 +177,7 @@ impl Consumer {
     }
 
     /// Fetches once from every leader.
-    fn poll(&mut self, cluster: &mut Cluster) -> anyhow::Result<()> {
+    fn fetch(&mut self, cluster: &mut Cluster) -> anyhow::Result<()> {
         let mut by_leader: BTreeMap<i32, Vec<FetchPartition>> = BTreeMap::new();
         for partition in &self.partitions {
             let position = self.positions.get(&partition.index).copied().unwrap_or(0);
@@ -205,23 +232,36 @@ impl Consumer {
                 let offset = batch.header.base_offset + i64::from(record.offset_delta);
                 if offset >= start_offset && self.remaining > 0 {
                     self.remaining -= 1;
-                    let timestamp = batch.header.base_timestamp + record.timestamp_delta;
-                    self.print(index, offset, timestamp, &record)?;
+                    let is_log_append_time = batch.header.is_log_append_time();
+                    let timestamp = match is_log_append_time {
+                        true => batch.header.max_timestamp,
+                        false => batch.header.base_timestamp + record.timestamp_delta,
+                    };
+                    (self.print)(&ConsumerRecord {
+                        partition: index,
+                        offset,
+                        timestamp,
+                        is_log_append_time,
+                        record,
+                    })?;
                 }
             }
         }
         Ok(())
     }
+}
 
-    fn print(&self, partition: i32, offset: i64, timestamp: i64, record: &Record<'_>) -> anyhow::Result<()> {
+impl OutputFormat {
+    fn print(self, fetched: &ConsumerRecord<'_>) -> anyhow::Result<()> {
+        let &ConsumerRecord { partition, offset, timestamp, ref record, .. } = fetched;
         let mut stdout = std::io::stdout().lock();
-        match self.format {
-            OutputFormat::Json => writeln!(stdout, "{}", to_json(partition, offset, timestamp, record))?,
-            OutputFormat::Raw => {
+        match self {
+            Self::Json => writeln!(stdout, "{}", to_json(partition, offset, timestamp, record))?,
+            Self::Raw => {
                 stdout.write_all(record.value.unwrap_or_default())?;
                 stdout.write_all(b"\n")?;
             }
-            OutputFormat::Text => {
+            Self::Text => {
                 let key = record.key.map_or_else(|| "-".into(), String::from_utf8_lossy);
                 let value = record.value.map_or_else(|| "(tombstone)".into(), String::from_utf8_lossy);
                 writeln!(stdout, "{partition}:{offset}\t{key}\t{value}")?;

@@ -8,6 +8,7 @@ mod duration;
 mod errors;
 mod findings;
 mod groups;
+mod kafka_tools;
 mod lag;
 mod lines;
 mod output;
@@ -59,6 +60,9 @@ enum Command {
 }
 
 fn main() -> ExitCode {
+    if let Some(code) = kafka_tools::run_by_program_name() {
+        return code;
+    }
     let result = match Arguments::parse().command {
         Command::Serve(arguments) => serve::run(*arguments),
         Command::Run(arguments) => {

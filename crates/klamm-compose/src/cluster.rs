@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::container::Container;
 use crate::files::FileSystem;
 use crate::image::Image;
 use crate::listeners::{self, ADVERTISED, LISTENERS, Listener, PROTOCOL_MAP};
@@ -21,6 +22,8 @@ pub struct Cluster {
     pub properties: StringMap,
     /// The nodes and listeners of a compose file. If `None`, the properties describe one broker.
     pub topology: Option<Topology>,
+    /// The exact addresses of that broker, if it runs in a container itself.
+    pub container: Option<Container>,
     /// The names and passwords of SASL users, apart from those in the properties.
     pub users: Vec<(String, String)>,
     pub topics: Vec<Topic>,
@@ -78,7 +81,7 @@ impl Cluster {
         if !options.variables.keys().any(|name| name.starts_with("KAFKA_")) {
             warnings.push("no KAFKA_* variable is set, so the defaults apply".to_owned());
         }
-        Ok(Self { properties, topology: None, users, topics, warnings })
+        Ok(Self { properties, topology: None, container: None, users, topics, warnings })
     }
 
     /// Combines at least one broker, and the nodes that are only controllers.
@@ -133,7 +136,7 @@ impl Cluster {
             controllers,
             listeners,
         };
-        Ok(Self { properties, topology: Some(topology), users, topics, warnings })
+        Ok(Self { properties, topology: Some(topology), container: None, users, topics, warnings })
     }
 }
 

@@ -6,6 +6,7 @@
 
 mod bitnami;
 mod cluster;
+mod container;
 mod env_file;
 mod files;
 mod image;
@@ -23,6 +24,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 pub use cluster::{Cluster, Topology};
+pub use container::{Container, ContainerListener};
 pub use listeners::Listener;
 pub use topics::Topic;
 
@@ -73,4 +75,15 @@ pub fn from_compose_file(path: &Path, options: &Options) -> Result<Cluster, Erro
 /// Returns an error if a listener is malformed, or a file that a variable names cannot be read.
 pub fn from_environment(options: &Options) -> Result<Cluster, Error> {
     Cluster::from_environment(options).map_err(|reason| Error(format!("environment: {reason}")))
+}
+
+/// Returns the configuration of a container that runs `brokers` brokers: a properties file,
+/// overridden by the `KAFKA_*` and `KAFKA_CFG_*` variables. It has a [`Cluster::container`].
+///
+/// # Errors
+///
+/// Like [`from_environment`]. Also fails if the node expects to form a cluster with other
+/// containers.
+pub fn from_container(file: &Path, brokers: u16, options: &Options) -> Result<Cluster, Error> {
+    container::read(file, brokers, options).map_err(|reason| Error(format!("container: {reason}")))
 }

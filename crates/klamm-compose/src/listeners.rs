@@ -29,8 +29,8 @@ pub struct Listener {
 #[derive(Clone)]
 pub(crate) struct Endpoint {
     pub(crate) name: String,
-    host: String,
-    port: u16,
+    pub(crate) host: String,
+    pub(crate) port: u16,
 }
 
 impl Endpoint {
@@ -39,7 +39,7 @@ impl Endpoint {
     }
 }
 
-fn parse(properties: &StringMap, key: &str) -> Result<Vec<Endpoint>, String> {
+pub(crate) fn parse(properties: &StringMap, key: &str) -> Result<Vec<Endpoint>, String> {
     let endpoint = |entry: &str| {
         let (name, address) = entry.split_once("://")?;
         let (host, port) = address.rsplit_once(':')?;

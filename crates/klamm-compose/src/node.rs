@@ -22,6 +22,8 @@ pub(crate) struct Node {
     pub(crate) users: Vec<(String, String)>,
     pub(crate) topics: Vec<Topic>,
     pub(crate) warnings: Vec<String>,
+    /// The first log directory, as a path in the container.
+    pub(crate) log_dir: Option<String>,
 }
 
 impl Node {
@@ -62,6 +64,9 @@ impl Node {
                 node.add_bitnami_security(variables, files, image == Image::Bitnami && !has_jaas_file)?;
             }
         }
+        let log_dirs = ["log.dirs", "log.dir"].into_iter().filter_map(|key| node.properties.get(key));
+        let mut log_dirs = log_dirs.flat_map(|dirs| dirs.split(',')).map(str::trim);
+        node.log_dir = log_dirs.find(|dir| !dir.is_empty()).map(str::to_owned);
         // These are paths in the container.
         node.properties.retain(|key, _| !matches!(&**key, "log.dir" | "log.dirs" | "metadata.log.dir"));
         node.properties.extend(options.overrides.clone());

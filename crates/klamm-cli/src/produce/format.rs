@@ -5,13 +5,15 @@ use std::borrow::Cow;
 use crate::record::{Header, ProducerRecord, from_json};
 
 /// The input format.
-pub(super) enum Format {
+pub(crate) enum Format {
     /// Each line is a value, or a key and a value.
     Text {
         /// The separator between key and value. Empty if lines have no keys.
         separator: Vec<u8>,
         /// The string that stands for a null key or value.
         null: Option<String>,
+        /// Whether a line without the separator is an error.
+        requires_key: bool,
     },
     /// Each line is a JSON object, as printed by `consume --json`.
     Json,
@@ -24,8 +26,11 @@ impl Format {
     ///
     /// Returns a human-readable message if the line is invalid.
     pub(super) fn parse<'a>(&self, line: &'a [u8]) -> Result<ProducerRecord<'a>, String> {
-        let Self::Text { separator, null } = self else { return from_json(line) };
+        let Self::Text { separator, null, requires_key } = self else { return from_json(line) };
         let (key, value) = split(line, separator);
+        if *requires_key && key.is_none() {
+            return Err(format!("no key separator {:?} found", String::from_utf8_lossy(separator)));
+        }
         let field = |bytes: &'a [u8]| {
             let is_null = null.as_ref().is_some_and(|null| null.as_bytes() == bytes);
             (!is_null).then_some(Cow::Borrowed(bytes))

@@ -12,7 +12,7 @@ use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceDa
 use klamm_wire::messages::{InitProducerIdRequest, ProduceRequest, TopicName};
 use klamm_wire::{BatchBuilder, Compression, ErrorCode};
 
-use self::format::Format;
+pub(crate) use self::format::Format;
 use crate::client::{ClientOptions, Cluster, Topic, check_error};
 use crate::errors::UsageError;
 use crate::lines::Lines;
@@ -76,8 +76,9 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         ))
         .into());
     };
-    let mut cluster = arguments.client.connect()?;
-    let topic = cluster.topic(&arguments.topic, true)?;
+    let waits_for_all = matches!(arguments.acks, Acks::All);
+    let mut producer = Producer::new(arguments.client.connect()?, &arguments.topic, waits_for_all, codec)?;
+    let topic = &producer.topic;
     if let Some(partition) = arguments.partition
         && topic.partition(partition).is_none()
     {
@@ -88,31 +89,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         ))
         .into());
     }
-    // As in the Java producer, idempotence requires acks=all.
-    let (acks, producer_id) = match arguments.acks {
-        Acks::Leader => (1, None),
-        Acks::All => (-1, init_producer_id(&mut cluster)),
-    };
     let format = if arguments.json {
         Format::Json
     } else {
         let separator = arguments.key.clone().unwrap_or_default().into_bytes();
-        Format::Text { separator, null: arguments.null_marker.clone() }
+        Format::Text { separator, null: arguments.null_marker.clone(), requires_key: false }
     };
-    let mut producer = Producer {
-        cluster,
-        name: arguments.topic.clone(),
-        topic,
-        acks,
-        producer_id,
-        sequences: BTreeMap::new(),
-        may_have_duplicates: false,
-        codec,
-        headers: arguments.header.clone(),
-        fixed_partition: arguments.partition,
-        count: 0,
-        batches: BTreeMap::new(),
-    };
+    producer.headers.clone_from(&arguments.header);
+    producer.fixed_partition = arguments.partition;
     producer.produce_lines(&format)?;
     if producer.may_have_duplicates {
         output::warn("records may be duplicated, because a request was retried without idempotence");
@@ -120,7 +104,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     output::line(&format!("produced {} records to {}", producer.count, arguments.topic))
 }
 
-struct Producer {
+/// A producer of the lines of standard input.
+pub(crate) struct Producer {
     cluster: Cluster,
     name: String,
     topic: Topic,
@@ -142,7 +127,35 @@ struct Producer {
 }
 
 impl Producer {
-    fn produce_lines(&mut self, format: &Format) -> anyhow::Result<()> {
+    /// Creates a producer, and the topic if the cluster auto-creates topics. `waits_for_all`
+    /// selects `acks=all` instead of `acks=1`.
+    pub(crate) fn new(
+        mut cluster: Cluster,
+        name: &str,
+        waits_for_all: bool,
+        codec: Compression,
+    ) -> anyhow::Result<Self> {
+        let topic = cluster.topic(name, true)?;
+        // As in the Java producer, idempotence requires acks=all.
+        let (acks, producer_id) =
+            if waits_for_all { (-1, init_producer_id(&mut cluster)) } else { (1, None) };
+        Ok(Self {
+            cluster,
+            name: name.to_owned(),
+            topic,
+            acks,
+            producer_id,
+            sequences: BTreeMap::new(),
+            may_have_duplicates: false,
+            codec,
+            headers: Vec::new(),
+            fixed_partition: None,
+            count: 0,
+            batches: BTreeMap::new(),
+        })
+    }
+
+    pub(crate) fn produce_lines(&mut self, format: &Format) -> anyhow::Result<()> {
         let mut lines = Lines::new(BATCH_BYTES, std::io::stdin());
         let mut line = Vec::new();
         let mut batched = 0;

@@ -132,11 +132,17 @@ pub(crate) struct Arguments {
     /// Print the startup information as one line of JSON
     #[arg(long)]
     pub(crate) json: bool,
+    /// The configuration of the container that klamm runs in.
+    #[arg(skip)]
+    pub(super) container: Option<ContainerConfig>,
 }
 
 impl Arguments {
     /// Reads the configuration that `--compose` or `--from-env` selects.
-    pub(super) fn container_config(&self) -> Result<Option<ContainerConfig>, UsageError> {
+    pub(super) fn container_config(&mut self) -> Result<Option<ContainerConfig>, UsageError> {
+        if self.container.is_some() {
+            return Ok(self.container.take());
+        }
         let is_selected = self.compose.is_some() || self.from_env;
         is_selected.then(|| ContainerConfig::read(self.compose.as_deref(), &self.config)).transpose()
     }

@@ -43,7 +43,7 @@ impl Cluster {
     /// Returns `None` if a signal arrives first. The caller must have entered `runtime`.
     pub(crate) fn start<T>(
         runtime: &Runtime,
-        arguments: Arguments,
+        mut arguments: Arguments,
         defaults: Defaults,
         announce: impl FnOnce(&Banner<'_>, &[String]) -> anyhow::Result<T>,
     ) -> anyhow::Result<Option<(Self, T)>> {

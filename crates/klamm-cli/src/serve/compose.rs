@@ -23,18 +23,17 @@ pub(super) struct ContainerConfig {
 impl ContainerConfig {
     /// Reads a compose file, or else the environment. `overrides` are the values of `--config`.
     pub(super) fn read(file: Option<&Path>, overrides: &[String]) -> Result<Self, UsageError> {
-        let variables = std::env::vars_os().filter_map(|(name, value)| {
-            Some((name.into_string().ok()?, value.to_string_lossy().into_owned()))
-        });
-        let mut options = Options::new(variables.collect(), parse_properties);
-        let overrides = overrides.iter().filter_map(|pair| pair.split_once('='));
-        options.overrides =
-            overrides.map(|(key, value)| (key.trim().to_owned(), value.trim().to_owned())).collect();
+        let options = options(overrides);
         let (source, cluster) = match file {
             Some(file) => (file.display().to_string(), klamm_compose::from_compose_file(file, &options)),
             None => ("environment".to_owned(), klamm_compose::from_environment(&options)),
         };
         Ok(Self { source, cluster: cluster.map_err(|error| UsageError(error.to_string()))? })
+    }
+
+    /// Wraps the configuration of the container that klamm runs in.
+    pub(super) fn in_container(cluster: Cluster) -> Self {
+        Self { source: "container".to_owned(), cluster }
     }
 
     /// Returns the number of brokers, if the configuration determines it.
@@ -78,6 +77,10 @@ impl ContainerConfig {
         warnings: &mut Vec<String>,
     ) -> Result<Option<String>, String> {
         let mut properties = known_properties(&self.cluster.properties, warnings)?;
+        if let Some(container) = &self.cluster.container {
+            let values = &self.cluster.properties;
+            return super::container_listeners::apply(container, values, properties, settings, given);
+        }
         let Some(topology) = &self.cluster.topology else {
             return settings.apply_properties(properties, given).map_err(|error| error.to_string());
         };
@@ -125,6 +128,17 @@ impl ContainerConfig {
         };
         Some(UsageError(format!("{}: {reason}", self.source)))
     }
+}
+
+/// Returns the environment of the process, and the values of `--config`.
+pub(super) fn options(overrides: &[String]) -> Options {
+    let variables = std::env::vars_os()
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.to_string_lossy().into_owned())));
+    let mut options = Options::new(variables.collect(), parse_properties);
+    let overrides = overrides.iter().filter_map(|pair| pair.split_once('='));
+    options.overrides =
+        overrides.map(|(key, value)| (key.trim().to_owned(), value.trim().to_owned())).collect();
+    options
 }
 
 /// Returns the addresses of a listener. Unlike Docker, klamm binds other addresses than loopback

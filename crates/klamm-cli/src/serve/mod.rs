@@ -22,6 +22,8 @@ mod banner;
 mod clients;
 mod cluster;
 mod compose;
+pub(crate) mod container;
+mod container_listeners;
 mod shutdown;
 mod size;
 mod start;

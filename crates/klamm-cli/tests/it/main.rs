@@ -9,6 +9,8 @@ mod doctor;
 mod doctor_authorization;
 mod flags;
 mod help;
+#[cfg(unix)]
+mod kafka_tools;
 mod killed;
 mod listeners;
 mod process;

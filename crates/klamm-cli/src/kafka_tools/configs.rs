@@ -1,0 +1,256 @@
+//! `kafka-configs` (`ConfigCommand`), for the configs of topics and the SCRAM credentials of users.
+
+use std::hash::{BuildHasher as _, RandomState};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, bail, ensure};
+use clap::{ArgGroup, Parser, ValueEnum};
+use klamm_common::scram::{ITERATIONS, ScramMechanism};
+use klamm_net_client::client::error_code;
+use klamm_wire::ErrorCode;
+use klamm_wire::messages::alter_user_scram_credentials_request::{
+    ScramCredentialDeletion, ScramCredentialUpsertion,
+};
+use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use klamm_wire::messages::{AlterUserScramCredentialsRequest, IncrementalAlterConfigsRequest};
+
+use super::admin::{self, TOPIC_RESOURCE, only, string};
+use crate::client::{Cluster, check_error};
+use crate::{output, serve};
+
+/// The properties file of the broker in Confluent's layout.
+const BROKER_PROPERTIES: &str = "/etc/kafka/kafka.properties";
+/// The names of `ConfigSource`, by id.
+const SOURCES: [&str; 6] = [
+    "UNKNOWN",
+    "DYNAMIC_TOPIC_CONFIG",
+    "DYNAMIC_BROKER_CONFIG",
+    "DYNAMIC_DEFAULT_BROKER_CONFIG",
+    "STATIC_BROKER_CONFIG",
+    "DEFAULT_CONFIG",
+];
+const DYNAMIC_TOPIC_CONFIG: i8 = 1;
+/// The ids of `AlterConfigOp.OpType`.
+const SET: i8 = 0;
+const DELETE: i8 = 1;
+/// `ScramMechanism.maxIterations`.
+const MAX_ITERATIONS: i32 = 16_384;
+
+/// Change or show the configs of topics, or change the SCRAM credentials of users
+#[derive(Parser)]
+#[command(group(ArgGroup::new("action").required(true)), group(ArgGroup::new("entity").required(true)))]
+pub(super) struct Arguments {
+    /// Comma-separated list of bootstrap brokers
+    #[arg(long, value_name = "HOST:PORT", required_unless_present = "zookeeper")]
+    bootstrap_server: Option<String>,
+    /// With localhost:PORT, connect to a plaintext listener of the broker in this container
+    #[arg(long, value_name = "HOST:PORT", conflicts_with_all = ["bootstrap_server", "command_config"])]
+    zookeeper: Option<String>,
+    /// Client properties file; the security settings and default.api.timeout.ms apply
+    #[arg(long, value_name = "FILE")]
+    command_config: Option<PathBuf>,
+    /// Change configs
+    #[arg(long, group = "action")]
+    alter: bool,
+    /// Show the configs of topics
+    #[arg(long, group = "action")]
+    describe: bool,
+    /// Also show the configs that the topic inherits
+    #[arg(long, conflicts_with = "alter")]
+    all: bool,
+    /// Type of the entity
+    #[arg(long, group = "entity", value_name = "TYPE")]
+    entity_type: Option<EntityType>,
+    /// Name of the topic or user
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["topic", "user"])]
+    entity_name: Option<String>,
+    /// Same as --entity-type topics --entity-name NAME
+    #[arg(long, group = "entity", value_name = "NAME")]
+    topic: Option<String>,
+    /// Same as --entity-type users --entity-name NAME
+    #[arg(long, group = "entity", value_name = "NAME")]
+    user: Option<String>,
+    #[arg(
+        long,
+        value_name = "CONFIGS",
+        conflicts_with = "describe",
+        help = "Configs to set, such as a=1,b=[2,3]"
+    )]
+    add_config: Option<String>,
+    /// Comma-separated keys to delete
+    #[arg(long, value_name = "KEYS", value_delimiter = ',', conflicts_with = "describe")]
+    delete_config: Vec<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum EntityType {
+    Topics,
+    Users,
+}
+
+pub(super) fn run(arguments: Arguments) -> anyhow::Result<()> {
+    let is_user = arguments.user.is_some() || arguments.entity_type == Some(EntityType::Users);
+    let name = arguments.entity_name.as_deref().or(arguments.topic.as_deref()).or(arguments.user.as_deref());
+    if arguments.describe {
+        ensure!(!is_user, "klamm's version of kafka-configs describes only topics");
+        return describe_topics(&mut arguments.connect()?, name, arguments.all);
+    }
+    let name = name.context("--alter requires --entity-name")?;
+    let added = arguments.add_config.as_deref().map(parse_configs).transpose()?.unwrap_or_default();
+    let deleted: Vec<_> = arguments.delete_config.iter().map(|key| key.trim()).collect();
+    ensure!(added.len() + deleted.len() > 0, "--alter requires --add-config or --delete-config");
+    let alter = if is_user { alter_user } else { alter_topic };
+    alter(&mut arguments.connect()?, name, &added, &deleted)?;
+    output::line(&format!("Completed updating config for {} {name}.", if is_user { "user" } else { "topic" }))
+}
+
+impl Arguments {
+    fn connect(&self) -> anyhow::Result<Cluster> {
+        if let Some(servers) = &self.bootstrap_server {
+            return admin::connect(servers, self.command_config.as_deref());
+        }
+        // Testcontainers for Node.js creates its SCRAM user through the container's own ZooKeeper.
+        const REMEDY: &str = "klamm does not use ZooKeeper; replace --zookeeper with --bootstrap-server";
+        let host = self.zookeeper.as_deref().and_then(|address| address.split(':').next());
+        ensure!(matches!(host, Some("localhost" | "127.0.0.1")), REMEDY);
+        let listeners = serve::container::describe(Path::new(BROKER_PROPERTIES))?.listeners;
+        let listener = listeners.iter().find(|listener| listener.protocol == "PLAINTEXT").context(REMEDY)?;
+        let host = if listener.host == "0.0.0.0" { "127.0.0.1" } else { &listener.host };
+        admin::connect(&klamm_common::host_port(host, listener.port), None)
+    }
+}
+
+/// Parses `a=1,b=[2,3]`.
+fn parse_configs(text: &str) -> anyhow::Result<Vec<(&str, &str)>> {
+    let mut is_bracketed = false;
+    let pairs = text.split(|c| {
+        is_bracketed = c == '[' || is_bracketed && c != ']';
+        c == ',' && !is_bracketed
+    });
+    let pairs = pairs.filter(|pair| !pair.trim().is_empty()).map(|pair| {
+        let (key, value) = pair.split_once('=')?;
+        Some((key.trim(), value.trim().trim_matches(['[', ']']).trim()))
+    });
+    pairs
+        .collect::<Option<_>>()
+        .context("invalid --add-config: expected KEY=VALUE or KEY=[VALUE,VALUE], separated by commas")
+}
+
+fn alter_topic(
+    cluster: &mut Cluster,
+    name: &str,
+    added: &[(&str, &str)],
+    deleted: &[&str],
+) -> anyhow::Result<()> {
+    let change = |key: &str, operation: i8, value: &str| {
+        AlterableConfig::default()
+            .with_name(string(key))
+            .with_config_operation(operation)
+            .with_value(Some(string(value)))
+    };
+    let changes = deleted.iter().map(|key| change(key, DELETE, ""));
+    let changes = changes.chain(added.iter().map(|(key, value)| change(key, SET, value)));
+    let resource = AlterConfigsResource::default()
+        .with_resource_type(TOPIC_RESOURCE)
+        .with_resource_name(string(name))
+        .with_configs(changes.collect());
+    let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
+    // The controller handles the request, so an unknown topic will not appear later.
+    let limit = |error: &anyhow::Error| match error_code(error) {
+        Some(ErrorCode::UnknownTopicOrPartition) => Duration::ZERO,
+        _ => Duration::MAX,
+    };
+    cluster.retry_within(limit, |cluster| {
+        let result = only(cluster.send(1, &request)?.responses)?;
+        check_error(result.error_code, result.error_message.as_deref())
+    })
+}
+
+fn describe_topics(cluster: &mut Cluster, name: Option<&str>, all: bool) -> anyhow::Result<()> {
+    let mut names = admin::list_topics(cluster, true)?;
+    names.retain(|topic| name.is_none_or(|name| name == topic));
+    if let Some(name) = name.filter(|_| names.is_empty()) {
+        return output::line(&format!("The topic '{name}' doesn't exist and doesn't have dynamic config."));
+    }
+    for name in names {
+        let mut configs = admin::describe_configs(cluster, TOPIC_RESOURCE, &name)?;
+        configs.retain(|config| all || config.config_source == DYNAMIC_TOPIC_CONFIG);
+        configs.sort_by(|a, b| a.name.cmp(&b.name));
+        output::line(&format!("{} configs for topic {name} are:", if all { "All" } else { "Dynamic" }))?;
+        for config in configs {
+            let synonyms = config.synonyms.iter().map(|it| {
+                let source =
+                    usize::try_from(it.source).ok().and_then(|id| SOURCES.get(id)).unwrap_or(&SOURCES[0]);
+                format!("{source}:{}={}", it.name, it.value.as_deref().unwrap_or("null"))
+            });
+            output::line(&format!(
+                "  {}={} sensitive={} synonyms={{{}}}",
+                config.name,
+                config.value.as_deref().unwrap_or("null"),
+                config.is_sensitive,
+                synonyms.collect::<Vec<_>>().join(", ")
+            ))?;
+        }
+    }
+    Ok(())
+}
+
+fn alter_user(
+    cluster: &mut Cluster,
+    name: &str,
+    added: &[(&str, &str)],
+    deleted: &[&str],
+) -> anyhow::Result<()> {
+    // A request may list each user only once.
+    let mut requests = Vec::new();
+    for key in deleted {
+        let deletion =
+            ScramCredentialDeletion::default().with_name(string(name)).with_mechanism(mechanism(key)?.id());
+        requests.push(AlterUserScramCredentialsRequest::default().with_deletions(vec![deletion]));
+    }
+    for (key, credential) in added {
+        let upsertion = upsertion(name, mechanism(key)?, credential)?;
+        requests.push(AlterUserScramCredentialsRequest::default().with_upsertions(vec![upsertion]));
+    }
+    requests.iter().try_for_each(|request| {
+        cluster.retry(|cluster| {
+            let result = only(cluster.send(0, request)?.results)?;
+            check_error(result.error_code, result.error_message.as_deref())
+        })
+    })
+}
+
+fn mechanism(key: &str) -> anyhow::Result<ScramMechanism> {
+    ScramMechanism::ALL.into_iter().find(|mechanism| mechanism.name() == key).with_context(|| {
+        format!("klamm's version of kafka-configs cannot change {key}; for users it supports SCRAM-SHA-256 and SCRAM-SHA-512")
+    })
+}
+
+/// Converts `password=PASSWORD` or `iterations=N,password=PASSWORD` to a salted credential.
+fn upsertion(
+    user: &str,
+    mechanism: ScramMechanism,
+    credential: &str,
+) -> anyhow::Result<ScramCredentialUpsertion> {
+    let (iterations, rest) = match credential.strip_prefix("iterations=").and_then(|it| it.split_once(',')) {
+        Some((count, rest)) => (count.parse().ok(), rest),
+        None => (Some(ITERATIONS), credential),
+    };
+    let (Some(iterations @ ITERATIONS..=MAX_ITERATIONS), Some(password)) =
+        (iterations, rest.strip_prefix("password="))
+    else {
+        bail!(
+            "invalid credential for {}: expected [password=PASSWORD] or [iterations=N,password=PASSWORD], with \
+             N from {ITERATIONS} to {MAX_ITERATIONS}",
+            mechanism.name()
+        );
+    };
+    let salt = mechanism.hash(&RandomState::new().hash_one(user).to_be_bytes());
+    Ok(ScramCredentialUpsertion::default()
+        .with_name(string(user))
+        .with_mechanism(mechanism.id())
+        .with_iterations(iterations)
+        .with_salted_password(mechanism.salt(password, &salt, iterations).into())
+        .with_salt(salt.into()))
+}

@@ -1,0 +1,152 @@
+//! `kafka-server-start`: runs the broker of the Kafka-compatible container image.
+
+use std::fmt::Write as _;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use clap::Parser;
+use klamm_compose::Container;
+
+use super::compose::{self, ContainerConfig};
+use super::{Arguments, Banner, Cluster, Defaults};
+use crate::errors::UsageError;
+use crate::kafka_tools::Storage;
+use crate::output;
+
+/// The variable with further options of `klamm serve`.
+const OPTIONS: &str = "KLAMM_OPTS";
+/// The variable that keeps the logs in memory.
+const IN_MEMORY: &str = "KLAMM_IN_MEMORY";
+
+/// Start a broker from a properties file, which the KAFKA_* variables override
+#[derive(Parser)]
+pub(crate) struct ServerStart {
+    /// Server properties file
+    file: PathBuf,
+    /// Set a server property; can be repeated
+    #[arg(long = "override", value_name = "KEY=VALUE")]
+    overrides: Vec<String>,
+}
+
+#[derive(Parser)]
+#[command(name = OPTIONS)]
+struct Options {
+    #[command(flatten)]
+    serve: Arguments,
+}
+
+pub(crate) fn run(ServerStart { file, overrides }: ServerStart) -> anyhow::Result<()> {
+    let mut arguments = options()?;
+    arguments.config.extend(overrides);
+    if let Some(pair) = arguments.config.iter().find(|pair| !pair.contains('=')) {
+        return Err(UsageError(format!("invalid property {pair:?}: expected KEY=VALUE")).into());
+    }
+    let (config, container) = read(&file, &arguments)?;
+    if config.properties.contains_key("zookeeper.connect") {
+        output::warn(
+            "ZooKeeper is not used: this container is a complete cluster, which no other broker can join",
+        );
+    }
+    let storage = Storage::of(&container);
+    let users = storage.bootstrap_users()?;
+    let cluster_id = ["CLUSTER_ID", "KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"];
+    let cluster_id = cluster_id.iter().find_map(|name| std::env::var(name).ok().filter(|id| !id.is_empty()));
+    if is_in_memory()? {
+        if cluster_id.is_some() {
+            output::warn(&format!("the cluster id is random, because {IN_MEMORY} is set"));
+        }
+    } else if arguments.max_memory.is_some() {
+        return Err(UsageError(format!("{OPTIONS}: --max-memory requires {IN_MEMORY}=true")).into());
+    } else {
+        arguments.data_dir = Some(storage.open(cluster_id.as_deref())?);
+    }
+    let (is_on_disk, json) = (arguments.data_dir.is_some(), arguments.json);
+    arguments.container = Some(ContainerConfig::in_container(config));
+
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let _entered = runtime.enter();
+    let defaults = Defaults { port: 9092, keep_recording: false };
+    let running = Cluster::start(&runtime, arguments, defaults, |banner, warnings| {
+        users.iter().try_for_each(|user| klamm_server::block_on(banner.server.alter_user(user)))?;
+        if is_on_disk {
+            storage.remove_bootstrap_users()?;
+        }
+        if json {
+            banner.print_json(warnings)?;
+        }
+        announce(banner, &container)
+    })?;
+    let Some((mut cluster, ())) = running else { return Ok(()) };
+    runtime.block_on(cluster.shutdown.recv());
+    cluster.stop()
+}
+
+/// Returns the listeners and the log directory that `kafka-server-start FILE` would use.
+pub(crate) fn describe(file: &Path) -> Result<Container, UsageError> {
+    Ok(read(file, &options()?)?.1)
+}
+
+fn read(file: &Path, arguments: &Arguments) -> Result<(klamm_compose::Cluster, Container), UsageError> {
+    let config = klamm_compose::from_container(file, arguments.brokers, &compose::options(&arguments.config));
+    let config = config.map_err(|error| UsageError(error.to_string()))?;
+    let container = config.container.clone().expect("the configuration of a container describes it");
+    Ok((config, container))
+}
+
+/// Parses the options in [`OPTIONS`].
+fn options() -> Result<Arguments, UsageError> {
+    let words = std::env::var_os(OPTIONS).unwrap_or_default().to_string_lossy().into_owned();
+    let parsed = Options::try_parse_from([OPTIONS, "--from-env"].into_iter().chain(words.split_whitespace()));
+    let arguments = parsed
+        .map_err(|error| {
+            let message = error.to_string();
+            let reason = message.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
+            UsageError(format!("{OPTIONS}: {reason}; see `klamm serve --help`"))
+        })?
+        .serve;
+    let replaced = [
+        (arguments.host.is_some(), "--host", "KAFKA_LISTENERS"),
+        (arguments.port.is_some(), "--port", "KAFKA_LISTENERS"),
+        (arguments.advertise.is_some(), "--advertise", "KAFKA_ADVERTISED_LISTENERS"),
+        (arguments.data_dir.is_some(), "--data-dir", "KAFKA_LOG_DIRS"),
+    ];
+    match replaced.into_iter().find(|(is_given, ..)| *is_given) {
+        Some((_, option, variable)) => {
+            Err(UsageError(format!("{OPTIONS}: {option} does not apply in this image; set {variable}")))
+        }
+        None => Ok(arguments),
+    }
+}
+
+fn is_in_memory() -> Result<bool, UsageError> {
+    match &*std::env::var_os(IN_MEMORY).unwrap_or_default().to_string_lossy() {
+        "true" | "1" => Ok(true),
+        "" | "false" | "0" => Ok(false),
+        other => Err(UsageError(format!("{IN_MEMORY}={other}: expected true or false"))),
+    }
+}
+
+/// Prints the listeners, and the log lines of Kafka that tools wait for.
+fn announce(banner: &Banner<'_>, container: &Container) -> anyhow::Result<()> {
+    let brokers = banner.server.brokers();
+    let count = if brokers.len() == 1 { "1 broker".to_owned() } else { format!("{} brokers", brokers.len()) };
+    let mut text = format!("klamm {}: started {count}\n", env!("CARGO_PKG_VERSION"));
+    for it in &container.listeners {
+        let (bound, advertised) = (
+            klamm_common::host_port(&it.host, it.port),
+            klamm_common::host_port(&it.advertised_host, it.advertised_port),
+        );
+        writeln!(text, "  listener {} on {bound}, advertised as {advertised}", it.name)?;
+    }
+    if let Some(api) = banner.api {
+        writeln!(text, "  control API on http://{api}")?;
+    }
+    // `BrokerLifecycleManager`, `KafkaServer` (ZooKeeper) and `KafkaRaftServer` log these.
+    let id = brokers.first().map_or(1, |broker| broker.id);
+    writeln!(text, "[BrokerLifecycleManager id={id}] Transitioning from RECOVERY to RUNNING.")?;
+    writeln!(text, "[KafkaServer id={id}] started (kafka.server.KafkaServer)")?;
+    writeln!(text, "[KafkaRaftServer nodeId={id}] Kafka Server started (kafka.server.KafkaRaftServer)")?;
+    let mut stdout = std::io::stdout().lock();
+    stdout.write_all(text.as_bytes())?;
+    Ok(stdout.flush()?)
+}

@@ -1,0 +1,128 @@
+//! Configures a broker that itself runs in a container, whose listeners apply exactly as given.
+
+use std::path::Path;
+
+use crate::files::{FileSystem, Mount};
+use crate::image::Image;
+use crate::listeners::{self, ADVERTISED, LISTENERS};
+use crate::node::Node;
+use crate::{Cluster, Options, StringMap};
+
+const VOTERS: &str = "controller.quorum.voters";
+const REPLICATION_FACTOR: &str = "offsets.topic.replication.factor";
+const ONE_CONTAINER: &str = "klamm runs all nodes of a cluster in one process, so containers cannot form a \
+                             cluster";
+
+/// The addresses and the storage of a broker in a container.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Container {
+    /// The broker listeners, in the configured order.
+    pub listeners: Vec<ContainerListener>,
+    /// The port of the controller listener, if there is one without TLS or SASL.
+    pub controller_port: Option<u16>,
+    /// The first directory of `log.dirs` or `log.dir`.
+    pub log_dir: Option<String>,
+}
+
+/// An entry of `listeners`, with its entry in `advertised.listeners`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ContainerListener {
+    /// The name, in upper case.
+    pub name: String,
+    /// The security protocol, such as `SASL_SSL`.
+    pub protocol: String,
+    /// The address to bind. It is never empty.
+    pub host: String,
+    pub port: u16,
+    pub advertised_host: String,
+    pub advertised_port: u16,
+}
+
+/// Reads a properties file, and then the variables.
+pub(crate) fn read(file: &Path, brokers: u16, options: &Options) -> Result<Cluster, String> {
+    if !file.is_file() {
+        return Err(format!("{} is not a file; check the path and the mounts", file.display()));
+    }
+    let mounts = [
+        Mount { source: "/".into(), target: "/".into() },
+        Mount { source: file.to_owned(), target: Image::Other.properties_files()[0].into() },
+    ];
+    let node = Node::new(Image::Other, &options.variables, FileSystem::Container(&mounts), options)?;
+    check_quorum(&node)?;
+    check_size(&node.properties, brokers)?;
+    let Node { properties, listeners: endpoints, users, topics, warnings, log_dir } = node;
+
+    let hostname = options.variables.get("HOSTNAME").map_or("localhost", String::as_str);
+    let advertised = listeners::parse(&properties, ADVERTISED)?;
+    if advertised.iter().any(|endpoint| endpoint.host == "0.0.0.0") {
+        return Err(format!(
+            "{ADVERTISED}: clients cannot connect to 0.0.0.0; advertise a host name, such as localhost"
+        ));
+    }
+    let or = |host: &str, default: &str| match host.trim_matches(['[', ']']) {
+        "" | "0.0.0.0" => default.to_owned(),
+        host => host.to_owned(),
+    };
+    let listener = |endpoint: &listeners::Endpoint| {
+        let advertised = advertised.iter().find(|it| it.name == endpoint.name).unwrap_or(endpoint);
+        ContainerListener {
+            name: endpoint.name.clone(),
+            protocol: listeners::protocol(&properties, &endpoint.name),
+            host: or(&endpoint.host, "0.0.0.0"),
+            port: endpoint.port,
+            advertised_host: or(&advertised.host, hostname),
+            advertised_port: advertised.port,
+        }
+    };
+    // As in Kafka, a controller listener without a protocol is plaintext.
+    let controller = listeners::parse(&properties, LISTENERS)?.into_iter().find(|endpoint| {
+        let protocol = listeners::protocol(&properties, &endpoint.name);
+        endpoints.iter().all(|it| it.name != endpoint.name)
+            && !protocol.contains("SSL")
+            && !protocol.contains("SASL")
+    });
+    let container = Container {
+        listeners: endpoints.iter().map(listener).collect(),
+        controller_port: controller.map(|endpoint| endpoint.port),
+        log_dir,
+    };
+    Ok(Cluster { properties, topology: None, container: Some(container), users, topics, warnings })
+}
+
+/// Rejects a KRaft node that expects other containers. Each would start a cluster of its own.
+fn check_quorum(node: &Node) -> Result<(), String> {
+    let value = |key: &str| node.properties.get(key).map_or("", String::as_str);
+    let roles = value("process.roles");
+    let is_combined = node.has_role("broker") && node.has_role("controller");
+    if !roles.is_empty() && !is_combined {
+        return Err(format!(
+            "process.roles={roles}: {ONE_CONTAINER}; keep one container, and give it the roles \
+             broker,controller"
+        ));
+    }
+    for key in [VOTERS, "controller.quorum.bootstrap.servers"] {
+        if value(key).split(',').filter(|voter| !voter.trim().is_empty()).count() > 1 {
+            return Err(format!(
+                "{key}={}: {ONE_CONTAINER}; keep one container with one voter, or start the whole file \
+                 with `klamm serve --compose`",
+                value(key)
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Rejects a broker whose properties show that it expects more than `brokers` brokers. With
+/// ZooKeeper, nothing else reveals the other containers.
+fn check_size(properties: &StringMap, brokers: u16) -> Result<(), String> {
+    let factor = properties.get(REPLICATION_FACTOR).and_then(|factor| factor.parse::<u16>().ok());
+    match factor.filter(|factor| *factor > brokers) {
+        Some(factor) => Err(format!(
+            "{REPLICATION_FACTOR}={factor} exceeds the number of brokers: {ONE_CONTAINER}; keep one \
+             container, and set the factor to {brokers} or KLAMM_OPTS to \"--brokers {factor}\""
+        )),
+        None => Ok(()),
+    }
+}

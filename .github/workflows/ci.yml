@@ -40,6 +40,12 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - name: Download the pinned Debian packages of the klamm-kafka image
+        run: |
+          mkdir -p target/release-tools/debian
+          packages=$(sed -E 's/.*  (.*)_(.*)_(.*)\.deb/\1:\3=\2/; s/%3a/:/' packages/image/kafka/debian-packages.sha256)
+          docker run --rm -v "$PWD/target/release-tools/debian:/debs" -w /debs debian:12 \
+            sh -c 'dpkg --add-architecture arm64 && apt-get update && apt-get download "$@"' sh $packages
       - name: Build the release for all platforms
         run: cargo xtask release --skip-studio
       - uses: actions/upload-artifact@v4

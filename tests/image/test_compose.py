@@ -58,7 +58,7 @@ def test_init_container_waits_for_the_broker(create: Callable[[], Container]) ->
     init.wait_for_log("retrying")
     kafka.copy("/tmp/start", "")
     assert init.wait_for_exit() == 0, init.logs()
-    assert "Created topic orders.\nbook\n" in init.logs()
+    assert {"Created topic orders.", "book"} <= set(init.logs().splitlines())
     assert_round_trip(int(advertised.rsplit(":")[-1]))
 
 

@@ -166,9 +166,9 @@ def wait_for_ports(kafka: Container, *ports: int) -> None:
 @pytest.mark.parametrize("kraft", [False, True])
 def test_node_with_sasl(kafka: Container, kraft: bool, tmp_path: Path) -> None:
     key, certificate, keystore = (tmp_path / name for name in ["key", "certificate", "keystore"])
-    request = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost".split()
+    request = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost"]
     subprocess.run([*request, "-keyout", key, "-out", certificate], check=True)
-    export = "openssl pkcs12 -export -passout pass:changeit".split()
+    export = ["openssl", "pkcs12", "-export", "-passout", "pass:changeit"]
     subprocess.run([*export, "-inkey", key, "-in", certificate, "-out", keystore], check=True)
     kafka.copy("/etc/kafka/secrets/server.keystore.pfx", keystore.read_bytes())
     variables = {
@@ -193,7 +193,14 @@ def test_node_with_sasl(kafka: Container, kraft: bool, tmp_path: Path) -> None:
     wait_for_ports(kafka, 9093, 9096)
     if not kraft:
         wait_for_ports(kafka, 2181)
-        alter = "kafka-configs --alter --zookeeper localhost:2181 --entity-type users".split()
+        alter = [
+            "kafka-configs",
+            "--alter",
+            "--zookeeper",
+            "localhost:2181",
+            "--entity-type",
+            "users",
+        ]
         user = ["--entity-name", "app", "--add-config", "SCRAM-SHA-512=[password=secret]"]
         altered = kafka.exec(*alter, *user)
         assert altered.returncode == 0, altered.stderr

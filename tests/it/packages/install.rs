@@ -34,7 +34,8 @@ fn installs(what: &str, tools: &[&str], install: impl FnOnce(&Path) -> Result<()
 
 fn write(dist: &Path) -> Result<()> {
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.args(["run", "--quiet", "--package", "xtask", "--", "release", "--binary"]).arg(serve::binary()?);
+    cargo.args(["run", "--quiet", "--package", "xtask", "--", "release", "--skip-kafka-image"]);
+    cargo.arg("--binary").arg(serve::binary()?);
     cargo.arg("--to").arg(dist).current_dir(workspace::root());
     process::run("release", cargo, &workspace::cache().join("logs"), DEADLINE).map(drop)
 }

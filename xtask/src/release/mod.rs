@@ -46,6 +46,12 @@ pub(crate) struct Arguments {
     /// Do not build the web UI; a page from an earlier build is still embedded
     #[arg(long)]
     skip_studio: bool,
+    /// Do not build the klamm-kafka image, which needs Debian's packages
+    #[arg(long, conflicts_with_all = ["images_only", "check"])]
+    skip_kafka_image: bool,
+    /// Build only the container images, and with --check test only those
+    #[arg(long)]
+    images_only: bool,
     /// Also test the release
     #[arg(long, value_name = "PART", num_args = 0..=1, default_missing_value = "all")]
     check: Option<Check>,
@@ -56,8 +62,9 @@ pub(crate) struct Arguments {
 enum Check {
     /// Check each binary's format and imports, and test it natively, under qemu-user or under Wine
     Platforms,
-    /// Also test the replication fast path on 1,000 seeds, verify each packaged crate, and install
-    /// everything in empty projects, including from source (over an hour on two cores)
+    /// Also test the replication fast path on 1,000 seeds, run the container image, verify each
+    /// packaged crate, and install everything in empty projects, including from source (over an
+    /// hour on two cores)
     All,
 }
 
@@ -94,10 +101,21 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     versions::check_versions(&root, version)?;
     let dist = std::path::absolute(&arguments.to)?;
     empty(&dist)?;
+    let has_image = |platform: &Platform| image::PLATFORMS.iter().any(|(it, _)| it == platform);
+    if arguments.images_only && !arguments.platform.iter().all(has_image) {
+        bail!("container images exist only for Linux; pass --platform linux-x86_64 or linux-aarch64");
+    }
     let binaries = binaries(&root, arguments)?;
     let release = Release { root, dist, binaries, version };
-    archive::pack(&release)?;
     image::pack(&release)?;
+    if !arguments.skip_kafka_image {
+        image::pack_kafka(&release, arguments.images_only || arguments.check == Some(Check::All))?;
+    }
+    if arguments.images_only {
+        checksums::write(&release.dist)?;
+        return if arguments.check.is_some() { image::check(&release) } else { Ok(()) };
+    }
+    archive::pack(&release)?;
     python::pack(&release)?;
     javascript::pack(&release)?;
     java::pack(&release)?;
@@ -110,6 +128,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         }
     }
     if arguments.check == Some(Check::All) {
+        image::check(&release)?;
         test_fast_path(&release.root)?;
         crates::verify(&release)?;
         install::everything(&release.dist)?;
@@ -134,7 +153,9 @@ fn binaries(root: &Path, arguments: &Arguments) -> anyhow::Result<BTreeMap<Platf
     if !arguments.skip_studio {
         studio::keep()?;
     }
-    let platforms = if arguments.platform.is_empty() { &Platform::ALL[..] } else { &arguments.platform };
+    let with_images = image::PLATFORMS.map(|(platform, _)| platform);
+    let default = if arguments.images_only { &with_images[..] } else { &Platform::ALL };
+    let platforms = if arguments.platform.is_empty() { default } else { &arguments.platform };
     platforms.iter().map(|platform| Ok((*platform, binary::build(root, *platform)?))).collect()
 }
 

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Parser;
 use klamm_compose::Container;
+use klamm_server::{Server, StartError, User};
 
 use super::compose::{self, ContainerConfig};
 use super::{Arguments, Banner, Cluster, Defaults};
@@ -48,7 +49,7 @@ pub(crate) fn run(ServerStart { file, overrides }: ServerStart) -> anyhow::Resul
         );
     }
     let storage = Storage::of(&container);
-    let users = storage.bootstrap_users()?;
+    let mut users = storage.bootstrap_users()?;
     let cluster_id = ["CLUSTER_ID", "KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"];
     let cluster_id = cluster_id.iter().find_map(|name| std::env::var(name).ok().filter(|id| !id.is_empty()));
     if is_in_memory()? {
@@ -60,17 +61,18 @@ pub(crate) fn run(ServerStart { file, overrides }: ServerStart) -> anyhow::Resul
     } else {
         arguments.data_dir = Some(storage.open(cluster_id.as_deref())?);
     }
-    let (is_on_disk, json) = (arguments.data_dir.is_some(), arguments.json);
+    if arguments.data_dir.is_some() && !users.is_empty() {
+        store_users(&file, &arguments, &std::mem::take(&mut users))?;
+        storage.remove_bootstrap_users()?;
+    }
+    let json = arguments.json;
     arguments.container = Some(ContainerConfig::in_container(config));
 
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let _entered = runtime.enter();
     let defaults = Defaults { port: 9092, keep_recording: false };
     let running = Cluster::start(&runtime, arguments, defaults, |banner, warnings| {
-        users.iter().try_for_each(|user| klamm_server::block_on(banner.server.alter_user(user)))?;
-        if is_on_disk {
-            storage.remove_bootstrap_users()?;
-        }
+        create_users(banner.server, &users)?;
         if json {
             banner.print_json(warnings)?;
         }
@@ -79,6 +81,28 @@ pub(crate) fn run(ServerStart { file, overrides }: ServerStart) -> anyhow::Resul
     let Some((mut cluster, ())) = running else { return Ok(()) };
     runtime.block_on(cluster.shutdown.recv());
     cluster.stop()
+}
+
+/// Writes users to the metadata log, with a cluster that runs briefly on free loopback ports. A
+/// client that waits only for the real ports can then authenticate immediately.
+fn store_users(file: &Path, given: &Arguments, users: &[User]) -> anyhow::Result<()> {
+    let mut arguments = options()?;
+    (arguments.config, arguments.data_dir) = (given.config.clone(), given.data_dir.clone());
+    let config = ContainerConfig::in_container(read(file, &arguments)?.0);
+    let (mut settings, _secured, _) = arguments.settings(0, Some(&config))?;
+    (settings.host, settings.port, settings.controller_port) = ("127.0.0.1".to_owned(), 0, 0);
+    for listener in &mut settings.listeners {
+        (listener.host, listener.port) = (settings.host.clone(), 0);
+    }
+    settings.topics.clear();
+    let server = Server::start(settings).map_err(super::start_error)?;
+    create_users(&server, users)?;
+    server.stop();
+    Ok(())
+}
+
+fn create_users(server: &Server, users: &[User]) -> Result<(), StartError> {
+    users.iter().try_for_each(|user| klamm_server::block_on(server.alter_user(user)))
 }
 
 /// Returns the listeners and the log directory that `kafka-server-start FILE` would use.

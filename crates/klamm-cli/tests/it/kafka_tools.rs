@@ -217,8 +217,7 @@ fn scram_users_come_from_storage_format_and_kafka_configs() {
     let (dir, port) = (tempfile::tempdir().unwrap(), free_port());
     let logs = [("KAFKA_LOG_DIRS", dir.path().to_str().unwrap())];
     let (id, file) = (stdout("kafka-storage random-uuid"), empty_properties(dir.path()));
-    let format =
-        format!("kafka-storage format -t {id} -c {file} -S SCRAM-SHA-512=[name=ann,password=one]");
+    let format = format!("kafka-storage format -t {id} -c {file} -S SCRAM-SHA-512=[name=ann,password=one]");
     assert_eq!(run_with(&format, &logs, "").0, 0);
     fails(&format, &logs, "is already formatted");
     assert_eq!(run_with(&format!("{format} --ignore-formatted"), &logs, "").0, 0);

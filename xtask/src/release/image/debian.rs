@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::Read as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context as _, ensure};
@@ -12,6 +12,8 @@ use crate::release::call;
 
 /// The checksums and file names of the packages, in the format of `sha256sum`.
 const PINS: &str = "packages/image/kafka/debian-packages.sha256";
+/// The directory of the downloaded packages.
+const CACHE: &str = "target/release-tools/debian";
 
 /// The programs to take from the packages, and their paths in the image.
 const PROGRAMS: [(&str, &str); 3] =
@@ -49,13 +51,10 @@ impl Package {
     }
 }
 
-/// Adds the programs, their libraries, licenses and package descriptions to a layer.
+/// Adds the programs, libraries, licenses and descriptions of the downloaded packages to a layer.
 pub(super) fn install(root: &Path, architecture: &str, layer: &mut Layer) -> anyhow::Result<()> {
-    let cache = root.join("target/release-tools/debian");
-    let packages = pins(&fs::read_to_string(root.join(PINS))?, architecture)?;
-    download(&cache, architecture, &packages)?;
-    for package in &packages {
-        let path = cache.join(&package.file);
+    for package in pins(&fs::read_to_string(root.join(PINS))?, architecture)? {
+        let path = root.join(CACHE).join(&package.file);
         package.verify(&path)?;
         // Vulnerability scanners read these, and they name the source packages.
         layer.file(&format!("var/lib/dpkg/status.d/{}", package.name()), 0o644, dpkg_deb("--field", &path)?);
@@ -99,9 +98,11 @@ fn destination(path: &str) -> Option<String> {
     is_needed.then(|| path.to_owned())
 }
 
-/// Downloads the packages that are not in `cache` from the machine's apt sources. apt keeps its
+/// Downloads the packages that are not in [`CACHE`] from the machine's apt sources. apt keeps its
 /// lists in a temporary directory, so this needs no privileges and does not change the machine.
-fn download(cache: &Path, architecture: &str, packages: &[Package]) -> anyhow::Result<()> {
+pub(super) fn download(root: &Path, architecture: &str) -> anyhow::Result<()> {
+    let cache = &root.join(CACHE);
+    let packages = pins(&fs::read_to_string(root.join(PINS))?, architecture)?;
     let missing: Vec<_> = packages.iter().filter(|package| !cache.join(&package.file).exists()).collect();
     if missing.is_empty() {
         return Ok(());
@@ -111,7 +112,7 @@ fn download(cache: &Path, architecture: &str, packages: &[Package]) -> anyhow::R
     fs::create_dir_all(cache)?;
     let apt = || {
         let mut apt = Command::new("apt-get");
-        let lists: PathBuf = state.path().join("lists");
+        let lists = state.path().join("lists");
         for option in [
             format!("Dir::State::Lists={}", lists.display()),
             format!("Dir::Cache={}", state.path().display()),

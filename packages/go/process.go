@@ -28,7 +28,7 @@ type klammProcess struct {
 	requestStop func() error
 	// timeout is the timeout of a call.
 	timeout time.Duration
-	// reports is true if the process records the data for a failure report.
+	// reports is true if a failed test writes a report.
 	reports bool
 	sharing sharing
 	ready   struct {
@@ -83,7 +83,7 @@ func serve(arguments []string) (*klammProcess, error) {
 	if hasFlag("--upstream=") {
 		return start(path, append([]string{"proxy"}, arguments...))
 	}
-	if reportsEnabled() {
+	if isRecorded() {
 		process, err := start(path, append([]string{"serve", reportFlag}, arguments...))
 		// Older klamm binaries do not support the flag.
 		if err == nil || !strings.Contains(err.Error(), "'"+reportFlag+"'") {
@@ -102,7 +102,7 @@ func start(path string, arguments []string) (*klammProcess, error) {
 		return nil, err
 	}
 	all := append(arguments, "--json", "--http=0", "--exit-with-parent")
-	process := &klammProcess{command: exec.Command(path, all...), ended: make(chan struct{}), reports: slices.Contains(arguments, reportFlag)}
+	process := &klammProcess{command: exec.Command(path, all...), ended: make(chan struct{}), reports: slices.Contains(arguments, reportFlag) && reportsEnabled()}
 	process.timeout = timeout
 	if process.requestStop, err = prepare(process.command); err != nil {
 		return nil, failed("cannot start %s: %v", path, err)

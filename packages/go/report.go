@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// reportFlag makes klamm record the data for a failure report.
+	// reportFlag makes klamm record the data for findings and the failure report.
 	reportFlag = "--report"
 	// maxNameBytes limits a file name without its extension. File systems allow 255 bytes.
 	maxNameBytes = 200
@@ -39,6 +39,11 @@ func reportsEnabled() bool {
 	return value != "0" && value != "false"
 }
 
+// isRecorded reports whether clusters keep a recording, which findings and reports need.
+func isRecorded() bool {
+	return os.Getenv("KLAMM_REPORT") == "" || reportsEnabled()
+}
+
 // failing wraps a test to capture failures raised by its cluster. The testing package does not expose other
 // failure messages.
 type failing struct {
@@ -52,9 +57,10 @@ func (f *failing) Fatal(args ...any) {
 	f.TB.Fatal(args...)
 }
 
-// report writes an HTML report of the cluster's history and logs its path.
+// report logs the findings, writes an HTML report of the cluster's history, and logs its path.
 func (s *klammProcess) report(t testing.TB, failure string) {
 	t.Helper()
+	s.logFindings(t)
 	if !s.reports {
 		return
 	}

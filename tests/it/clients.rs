@@ -4,7 +4,7 @@
 use klamm::blocking::Cluster;
 use klamm_tests::{clients, toolchain};
 
-/// Runs the client program `name` against a new cluster.
+/// Runs the client program `name` against a new cluster, and checks that it causes no false alarm.
 fn passes(name: &str) {
     let client = clients::find(name).unwrap();
     if toolchain::skip(name, client.toolchain()) {
@@ -13,6 +13,7 @@ fn passes(name: &str) {
     let cluster = Cluster::builder().brokers(3).start_blocking().unwrap();
     let line = client.run(&cluster.bootstrap_servers()).unwrap();
     eprintln!("{line}");
+    cluster.assert_no_findings();
 }
 
 macro_rules! passes {

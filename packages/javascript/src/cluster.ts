@@ -16,6 +16,7 @@ import {
   type Row,
 } from "./errors.js";
 import { Faults, Requests } from "./faults.js";
+import { type Analysis, appendTo, type Finding, summarize } from "./findings.js";
 import { Line, type Many, milliseconds, type Scalar, type Time } from "./line.js";
 import { Node } from "./node.js";
 import { KlammProcess } from "./process.js";
@@ -90,8 +91,8 @@ export class Cluster extends Recipes implements AsyncDisposable {
    * @throws ExpectationError if a fault never fired and was not marked with `mayNotFire()`
    */
   async end(test?: TestContext): Promise<void> {
-    const { name, failure } = testOf(test);
-    if (failure !== undefined) await this.report(name, failure);
+    const { name, failure, shown } = testOf(test);
+    if (failure !== undefined) await this.#explain(name, failure, shown ?? failure);
     const ended = await this.api.post<Outcome>(["steps", "end"]);
     // Report only the first failure.
     if (ended.held || failure !== undefined) return;
@@ -144,14 +145,45 @@ export class Cluster extends Recipes implements AsyncDisposable {
   }
 
   /**
-   * Writes the cluster's history to `klamm-report/TEST.html` if reports are enabled. This happens
-   * automatically when a failed test ends its cluster through `end`, `close` or its context.
+   * Adds the findings to the failure's message, and writes `klamm-report/TEST.html` if reports are enabled. This
+   * happens automatically when a failed test ends its cluster through `end`, `close` or its context.
    *
    * @param failure the test's error
    */
-  async report(test: string, failure?: unknown): Promise<void> {
-    if (this.#api === undefined || !this.serve.reports) return;
-    process.stderr.write(`klamm: ${await saveReport(this.#api, test, failure)}\n`);
+  report(test: string, failure?: unknown): Promise<void> {
+    return this.#explain(test, failure, failure);
+  }
+
+  /** @param shown the error that the test runner will print */
+  async #explain(test: string, failure: unknown, shown: unknown): Promise<void> {
+    if (this.#api === undefined) return;
+    const findings = await summarize(this.#api, this.serve.reports);
+    const report = this.serve.reports ? [await saveReport(this.#api, test, failure)] : [];
+    const lines = [...findings, ...report].map((line) => `klamm: ${line}`);
+    const isAppended = lines.length > 0 && appendTo(shown, lines.join("\n"));
+    for (const line of lines.slice(isAppended ? findings.length : 0)) process.stderr.write(`${line}\n`);
+  }
+
+  /**
+   * Returns what has happened to the clients' records since the cluster started, such as lost, duplicated, skipped
+   * and redelivered ones. Errors come first, then warnings, then notes.
+   *
+   * @throws KlammError if the findings are incomplete or unavailable
+   */
+  async findings(): Promise<Finding[]> {
+    const { findings, incomplete, text } = await this.api.get<Analysis>(["findings"]);
+    if (incomplete) throw new KlammError(text);
+    return findings;
+  }
+
+  /**
+   * Throws `ExpectationError` if a finding is a warning or an error.
+   *
+   * @param options.allow the kinds to ignore, such as `"records-redelivered"`
+   */
+  async assertNoFindings(options: { allow?: string[] } = {}): Promise<void> {
+    const { violations } = await this.api.get<Analysis>(["findings"], { allow: options.allow?.join(",") });
+    if (violations) throw new ExpectationError(`unexpected findings:\n${violations}`);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

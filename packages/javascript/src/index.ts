@@ -10,6 +10,7 @@ export { Clock } from "./clock.js";
 export { Cluster } from "./cluster.js";
 export * from "./errors.js";
 export { Fault, Faults, Requests } from "./faults.js";
+export type { Finding, FiredFault } from "./findings.js";
 export type * from "./generated.js";
 export { Expected as expected, Kept as kept, Placed as placed } from "./generated.js";
 export { Line, type Many, type Nodes, type Peer, type Scalar, type Time } from "./line.js";

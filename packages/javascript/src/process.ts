@@ -4,7 +4,7 @@ import { once } from "node:events";
 import type { Socket } from "node:net";
 import { StartError } from "./errors.js";
 import { type Child, requestStop, spawnDetached } from "./platform.js";
-import { areReportsEnabled } from "./report.js";
+import { areReportsEnabled, isRecorded } from "./report.js";
 import { schedule, sleep } from "./timer.js";
 
 /** Startup takes milliseconds, but can be much slower on a loaded machine. */
@@ -12,7 +12,7 @@ const START_MS = 60_000;
 const END_MS = 30_000;
 /** The amount of stderr output that is retained. */
 const MAX_STDERR_CHARS = 8_000;
-/** The flag that makes klamm record the data for a failure report. */
+/** The flag that makes klamm record the data for findings and the failure report. */
 const REPORT = "--report";
 
 /** The startup message that the binary prints when the cluster is ready. */
@@ -42,7 +42,7 @@ export class KlammProcess {
     readonly ready: Ready,
     private readonly child: Child,
     private readonly writes: boolean,
-    /** Whether the process records the data for a failure report. */
+    /** Whether a failed test writes a report. */
     readonly reports: boolean,
   ) {}
 
@@ -50,7 +50,7 @@ export class KlammProcess {
   static async start(binary: string, settings: string[], writes: boolean): Promise<KlammProcess> {
     const isProxy = settings.some((setting) => setting.startsWith("--upstream="));
     if (isProxy) return KlammProcess.#start(binary, ["proxy", ...settings], writes);
-    if (areReportsEnabled()) {
+    if (isRecorded()) {
       try {
         return await KlammProcess.#start(binary, ["serve", REPORT, ...settings], writes);
       } catch (error) {
@@ -66,7 +66,8 @@ export class KlammProcess {
     const child = spawnDetached(binary, args);
     // Do not keep the test process alive if the cluster is never closed. The child exits with it.
     child.unref();
-    const serve = new KlammProcess({ bootstrap: "", http: "", pid: 0 }, child, writes, args.includes(REPORT));
+    const reports = args.includes(REPORT) && areReportsEnabled();
+    const serve = new KlammProcess({ bootstrap: "", http: "", pid: 0 }, child, writes, reports);
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
       serve.#stderr = (serve.#stderr + text).slice(-MAX_STDERR_CHARS);
       serve.#pendingLog += text;

@@ -19,6 +19,11 @@ export function areReportsEnabled(): boolean {
   return !["0", "false"].includes(process.env.KLAMM_REPORT || process.env.CI || "0");
 }
 
+/** Returns whether clusters keep a recording, which findings and reports need. */
+export function isRecorded(): boolean {
+  return !process.env.KLAMM_REPORT || areReportsEnabled();
+}
+
 /**
  * Writes a report and returns the message to print. Errors go into the message, because the test
  * has already failed.

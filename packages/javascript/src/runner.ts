@@ -15,6 +15,8 @@ export interface Test {
   name: string;
   /** The test's error, if it failed. */
   failure?: unknown;
+  /** The runner's own copy of the error, if `failure` is only its text. */
+  shown?: unknown;
 }
 
 /** Further fields of node:test's context. Older Node.js versions lack some of them. */
@@ -42,7 +44,7 @@ export function testOf(context?: TestContext): Test {
   if (context && "task" in context) {
     const { fullName, name, result } = (context as OfVitest).task;
     const failure = result?.state === "fail" ? result.errors?.at(-1) : undefined;
-    return { name: fullName ?? name, failure: failure && `${failure.name}: ${failure.message}` };
+    return { name: fullName ?? name, failure: failure && `${failure.name}: ${failure.message}`, shown: failure };
   }
   const { state } = global("$$jest-matchers-object") as { state?: { currentTestName?: string; testPath?: string } };
   if (state?.testPath) {

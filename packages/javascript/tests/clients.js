@@ -18,9 +18,9 @@ export async function start(t, settings) {
   t.after(() => Promise.all(open.map((client) => client.disconnect())));
   const cluster = await Cluster.start(settings, t);
 
-  /** Connects an idempotent producer and returns a function that sends values. */
-  async function producer() {
-    const options = { idempotent: true, createPartitioner: Partitioners.DefaultPartitioner };
+  /** Connects a producer and returns a function that sends values. */
+  async function producer(idempotent = true) {
+    const options = { idempotent, createPartitioner: Partitioners.DefaultPartitioner };
     const client = kafka(cluster).producer(options);
     open.push(client);
     await client.connect();

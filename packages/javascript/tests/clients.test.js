@@ -68,3 +68,14 @@ test("a member rejoins after its session expires", async (t) => {
   });
   assert.notEqual((await cluster.group("g")).members[0].id, before.members[0].id);
 });
+
+test("a duplicate fails the findings assertion unless it is allowed", async (t) => {
+  const { cluster, producer } = await start(t, { brokers: 1, topics: ["orders"] });
+  await cluster.assertNoFindings();
+  await cluster.on("Produce").nth(1).closeAfter();
+  await (await producer(false))("orders", "tea");
+  const [{ kind, record, offsets, fault }] = await cluster.findings();
+  assert.deepEqual([kind, record, offsets, fault.fired], ["record-duplicated", "value=tea", [0, 1], 1]);
+  await assert.rejects(cluster.assertNoFindings(), /test wrote 1 record twice to orders-0/);
+  await cluster.assertNoFindings({ allow: ["record-duplicated"] });
+});

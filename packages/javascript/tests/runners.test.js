@@ -26,6 +26,8 @@ for (const [runner, args] of Object.entries(RUNNERS)) {
     const output = run.stdout + run.stderr;
     assert.equal(run.status, 1, output);
     assert.match(output, /expected {2}partitions 7\n.*actual {4}partitions 1/, output);
+    // The runner prints this as part of the error, because klamm does not write it to stderr.
+    assert.match(output, /klamm: fault at .*: broker 2 crashed/, output);
     assert.match(output, /it never fired/, output);
     assert.match(output, /pass 1\n|1 passed/, output);
     assert.match(output, /fail 2\n|2 failed/, output);

@@ -23,6 +23,7 @@ test("passes with fake timers", async () => {
 
 test("expects too much", async () => {
   cluster = await Cluster.start({ topics: ["t"] });
+  await cluster.broker(2).crash();
   await cluster.expect("topic t partitions=7");
 });
 

@@ -19,6 +19,7 @@ test("passes with fake timers", async (t) => {
 
 test("expects too much", async (t) => {
   const cluster = await Cluster.start({ topics: ["t"] }, t);
+  await cluster.broker(2).crash();
   await cluster.expect("topic t partitions=7");
 });
 

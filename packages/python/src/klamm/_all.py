@@ -26,6 +26,7 @@ from klamm._errors import (
     UnknownTopicOrPartitionError,
 )
 from klamm._faults import Fault, Faults, Requests
+from klamm._findings import Finding, FiredFault
 from klamm._generated import Expected as expected
 from klamm._generated import Kept as kept
 from klamm._generated import Placed as placed
@@ -59,6 +60,8 @@ __all__ = [
     "ExpectationError",
     "Fault",
     "Faults",
+    "Finding",
+    "FiredFault",
     "Group",
     "GroupIdNotFoundError",
     "ImpossibleError",

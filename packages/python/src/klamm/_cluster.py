@@ -9,14 +9,14 @@ import os
 import sys
 import time
 import warnings
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 from textwrap import dedent
 from types import TracebackType
 from typing import Any, TypeVar
 
-from klamm import _binary, _report
+from klamm import _binary, _findings, _report
 from klamm._api import Api, call_timeout
 from klamm._client_config import Client, client_config
 from klamm._clock import Clock
@@ -30,6 +30,7 @@ from klamm._errors import (
     RefusedError,
 )
 from klamm._faults import Faults, Requests
+from klamm._findings import Finding
 from klamm._generated import Expected, Kept, Placed
 from klamm._line import Line, Scalar, Time, as_time, seconds
 from klamm._node import Node
@@ -222,7 +223,7 @@ class Cluster(Recipes):
         _report.active_clusters.pop(self, None)
 
     def report(self, test: str, said: str | None = None) -> None:
-        """Writes the cluster's history to `klamm-report/TEST.html` if reports are enabled.
+        """Prints the findings, and writes `klamm-report/TEST.html` if reports are enabled.
 
         pytest tests and `with` blocks do this automatically on failure. `said` is the failure
         message.
@@ -231,10 +232,28 @@ class Cluster(Recipes):
             print(message, file=sys.stderr)
 
     def _report(self, test: str, said: str | None) -> str | None:
-        """Writes a report and returns the message to print."""
-        if self._process is None or not self._process.reports:
+        """Writes a report, and returns the findings and the report's path as text."""
+        if self._process is None:
             return None
-        return _report.save(self._api, test, said)
+        lines = _findings.summary(self._api, self._process.reports)
+        if self._process.reports:
+            lines.append(_report.save(self._api, test, said))
+        return "\n".join(lines)
+
+    def findings(self) -> list[Finding]:
+        """Returns what has happened to the clients' records since the cluster started.
+
+        Findings report lost, duplicated, skipped and redelivered records, among others. Errors come
+        first, then warnings, then notes. Raises `KlammError` if they are incomplete or unavailable.
+        """
+        return _findings.fetch(self._api)
+
+    def assert_no_findings(self, allow: str | Iterable[str] = ()) -> None:
+        """Raises `ExpectationError` if a finding is a warning or an error.
+
+        `allow` has the kinds to ignore, such as `"records-redelivered"`.
+        """
+        _findings.assert_none(self._api, allow)
 
     def _take_log(self) -> str:
         """Returns the warnings and errors that klamm has logged since the last call."""

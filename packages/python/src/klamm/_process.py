@@ -18,7 +18,7 @@ START_SECONDS = 60
 END_SECONDS = 30
 # The amount of stderr output that is shown.
 MAX_STDERR_BYTES = 8_000
-# The flag that makes klamm record the data for a failure report.
+# The flag that makes klamm record the data for findings and the failure report.
 REPORT = "--report"
 
 
@@ -27,10 +27,10 @@ class Process:
 
     @staticmethod
     def start(binary: str, arguments: list[str], writes: bool) -> Process:
-        """Starts the process, with `--report` if reports are enabled."""
+        """Starts the process, with `--report` unless reports are explicitly disabled."""
         if any(argument.startswith("--upstream=") for argument in arguments):
             return Process(binary, ["proxy", *arguments], writes)
-        if _report.enabled():
+        if _report.recorded():
             try:
                 return Process(binary, ["serve", REPORT, *arguments], writes)
             except StartError as error:
@@ -40,7 +40,7 @@ class Process:
         return Process(binary, ["serve", *arguments], writes)
 
     def __init__(self, binary: str, arguments: list[str], writes: bool) -> None:
-        self.reports = REPORT in arguments
+        self.reports = REPORT in arguments and _report.enabled()
         self._writes = writes
         self._binary = binary
         self._shown_bytes = 0

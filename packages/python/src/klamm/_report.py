@@ -39,6 +39,11 @@ def enabled() -> bool:
     return message not in ("0", "false")
 
 
+def recorded() -> bool:
+    """Returns whether clusters keep a recording, which findings and reports need."""
+    return os.environ.get("KLAMM_REPORT") not in ("0", "false")
+
+
 def save(api: Api, test: str, message: str | None) -> str:
     """Writes a report and returns the message to print, which includes any error."""
     try:

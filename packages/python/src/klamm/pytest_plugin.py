@@ -3,7 +3,7 @@
     @pytest.mark.klamm(brokers=1, topics=["orders"])
     def test_orders(klamm): ...
 
-A failed test prints the state of every cluster that it uses, and writes a report for each.
+A failed test prints the findings and the state of every cluster that it uses, and writes reports.
 """
 
 from __future__ import annotations
@@ -135,6 +135,8 @@ def pytest_runtest_makereport(
     if report.failed and call.excinfo is not None:
         for cluster in _clusters(item):
             message = cluster._report(item.nodeid, call.excinfo.exconly())
+            if message and _add_to_failure(report, message):
+                message = None
             parts = [_state(cluster), cluster._take_log(), message]
             report.sections.append(("klamm", "\n".join(filter(None, parts))))
     else:
@@ -142,6 +144,17 @@ def pytest_runtest_makereport(
         for file in _report.written:
             file.unlink(missing_ok=True)
     _report.written.clear()
+
+
+def _add_to_failure(report: pytest.TestReport, text: str) -> bool:
+    """Adds text to the failure itself, which IDEs and JUnit XML show without captured output."""
+    add_section = getattr(report.longrepr, "addsection", None)
+    crash = getattr(report.longrepr, "reprcrash", None)
+    if add_section is None or crash is None:
+        return False
+    add_section("klamm findings", text)
+    crash.message += f"\n{text}"
+    return True
 
 
 def _clusters(item: pytest.Item) -> list[Cluster]:

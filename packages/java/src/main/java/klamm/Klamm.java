@@ -470,8 +470,9 @@ public final class Klamm implements AutoCloseable, Recipes {
   }
 
   /**
-   * Writes the cluster's history to {@code klamm-report/TEST.html} if reports are enabled, and
-   * prints the path to {@code System.err}. Tests that use {@link KlammTest} do this automatically
+   * Adds the findings to a failure as a suppressed exception. If reports are enabled, also writes the
+   * cluster's history to {@code klamm-report/TEST.html}, and prints the path to {@code System.err}.
+   * Tests that use {@link KlammTest} do this automatically
    * on failure.
    *
    * @param test the test's name
@@ -479,8 +480,29 @@ public final class Klamm implements AutoCloseable, Recipes {
    */
   public void report(String test, Throwable failure) {
     if (process.reports() && !stopped) {
-      System.err.println("klamm: " + Report.save(api, System.getenv(), test, failure));
+      boolean isEnabled = Report.isEnabled(System.getenv());
+      Findings.explain(api, failure, isEnabled ? Report.save(api, System.getenv(), test, failure) : null);
     }
+  }
+
+  /**
+   * Returns what has happened to the clients' records since the cluster started, such as lost,
+   * duplicated, skipped and redelivered ones.
+   *
+   * @return the errors, then the warnings, then the notes
+   * @throws KlammException if the findings are incomplete or unavailable
+   */
+  public List<Finding> findings() {
+    return Findings.all(api);
+  }
+
+  /**
+   * Fails the test if a finding is a warning or an error.
+   *
+   * @param allowedKinds the kinds to ignore, such as {@code records-redelivered}
+   */
+  public void assertNoFindings(String... allowedKinds) {
+    Findings.assertNone(api, allowedKinds);
   }
 
   Api api() {

@@ -53,7 +53,7 @@ final class KlammProcess {
     if (hasFlag(arguments, "--upstream=")) {
       return start(arguments, binary, "proxy");
     }
-    if (Report.isEnabled(environment)) {
+    if (Report.isRecorded(environment)) {
       try {
         return start(arguments, binary, "serve", Report.ARGUMENT);
       } catch (KlammException e) {
@@ -113,7 +113,7 @@ final class KlammProcess {
     return config;
   }
 
-  /** Returns whether the process records the data for a failure report. */
+  /** Returns whether the process records the data for findings and the failure report. */
   boolean reports() {
     return reports;
   }

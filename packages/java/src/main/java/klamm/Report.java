@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /** Writes the HTML report of a failed test. */
 final class Report {
-  /** The flag that makes klamm record the data for a failure report. */
+  /** The flag that makes klamm record the data for findings and the failure report. */
   static final String ARGUMENT = "--report";
 
   /** The maximum length of a file name without its extension, in bytes. File systems allow 255. */
@@ -34,6 +34,11 @@ final class Report {
             .findFirst()
             .orElse("0");
     return !setting.equals("0") && !setting.equals("false");
+  }
+
+  /** Returns whether clusters keep a recording, which findings and reports need. */
+  static boolean isRecorded(Map<String, String> environment) {
+    return environment.getOrDefault("KLAMM_REPORT", "").isEmpty() || isEnabled(environment);
   }
 
   /**

@@ -1,0 +1,49 @@
+package shop
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"klamm"
+)
+
+const duplicate = "warning[record-duplicated]: shop wrote 1 record twice to orders-0 at offsets 0 and 1"
+
+// orderTwice returns a cluster in which a retry has duplicated an order.
+func orderTwice(t *testing.T) *klamm.Cluster {
+	t.Helper()
+	cluster := start(t)
+	cluster.On("Produce").Nth(1).CloseAfter()
+	order(t, connect(t, cluster, kgo.ClientID("shop"), kgo.DisableIdempotentWrite()), "tea")
+	return cluster
+}
+
+func TestDuplicateFailsAssertionUnlessAllowed(t *testing.T) {
+	t.Parallel()
+	cluster := orderTwice(t)
+	finding := cluster.Findings()[0]
+	if finding.String() != duplicate || !slices.Equal(finding.Offsets, []int64{0, 1}) || finding.Fault.Fired != 1 {
+		t.Errorf("%#v", finding)
+	}
+	cluster.AssertNoFindings("record-duplicated")
+	err := cluster.Try(func(c *klamm.Cluster) { c.AssertNoFindings() })
+	if err == nil || !strings.Contains(err.Error(), duplicate) {
+		t.Error(err)
+	}
+}
+
+func TestFailedTestLogsFindings(t *testing.T) {
+	t.Parallel()
+	if os.Getenv(failing) != "" {
+		orderTwice(t)
+		t.Fatal("charged twice")
+	}
+	output, err := selfTest(t.Name(), failing+"=1", "KLAMM_REPORT=", "CI=").CombinedOutput()
+	if err == nil || !strings.Contains(string(output), "klamm: "+duplicate) {
+		t.Errorf("%v:\n%s", err, output)
+	}
+}

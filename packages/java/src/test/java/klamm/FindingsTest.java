@@ -1,0 +1,39 @@
+package klamm;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+/** Tests findings, their assertion, and their place in a failure. */
+class FindingsTest {
+  private static final String DUPLICATE =
+      "warning[record-duplicated]: shop wrote 1 record twice to orders-0 at offsets 0 and 1";
+
+  @KlammTest(brokers = 1, topics = "orders")
+  void duplicateIsReported(Klamm klamm) {
+    klamm.assertNoFindings();
+    klamm.on("Produce").nth(1).closeAfter();
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", klamm.bootstrapServers(), "client.id", "shop", "enable.idempotence", false);
+    try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+      producer.send(new ProducerRecord<>("orders", "tea"));
+      producer.flush();
+    }
+    Finding finding = klamm.findings().get(0);
+    assertEquals(DUPLICATE, finding.toString());
+    assertEquals(List.of(0L, 1L), finding.offsets());
+    assertEquals(1, finding.fault().fired());
+    klamm.assertNoFindings("record-lost", "record-duplicated");
+    assertTrue(assertThrows(AssertionError.class, klamm::assertNoFindings).getMessage().contains(DUPLICATE));
+
+    AssertionError failure = new AssertionError("charged twice");
+    Findings.explain(klamm.api(), failure, null);
+    assertTrue(failure.getSuppressed()[0].getMessage().contains(DUPLICATE));
+  }
+}

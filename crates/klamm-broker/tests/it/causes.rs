@@ -45,8 +45,8 @@ fn leader_election_is_caused_by_fencing_the_previous_leader() {
     assert_eq!(chain[1], format!("[100] broker {leader} fenced: session timed out"));
     assert_eq!(
         chain.last().unwrap(),
-        &format!("[{leader}] started"),
-        "the chain starts at the broker whose heartbeats stopped: {chain:?}"
+        &format!("[{leader}] stopped: crash"),
+        "the chain starts at the crash: {chain:?}"
     );
 }
 

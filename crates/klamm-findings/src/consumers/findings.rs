@@ -297,13 +297,17 @@ impl<'a> Subject<'a> {
         self.merge(FindingKind::RecordsSkipped, records, message)
     }
 
+    /// Returns `true` if all consumers of the group have left or disconnected.
+    fn has_stopped(&self, group: &StrBytes) -> bool {
+        match self.consumers.members.group(group) {
+            Some(members) => members.has_stopped(self.model),
+            None => self.consumers.readers.have_stopped(self.model, self.owner, self.log),
+        }
+    }
+
     fn lag_left(&self, group: &StrBytes) -> Option<Finding> {
         let (client, stopped) = self.progress.last_fetch.as_ref()?;
         let members = self.consumers.members.group(group);
-        let has_stopped = members.map_or_else(
-            || self.consumers.readers.have_stopped(self.model, self.owner, self.log),
-            |members| members.has_stopped(self.model),
-        );
         let failed = self.progress.unconfirmed.as_ref().filter(|commit| commit.error.is_some());
         let logs = &self.model.logs;
         let start = self
@@ -313,7 +317,7 @@ impl<'a> Subject<'a> {
             logs.surviving(self.log, start..i64::MAX)
                 .filter(|id| logs[*id].appended < *stopped || self.progress.delivered.contains(id)),
         );
-        if !has_stopped || records.is_empty() {
+        if !self.has_stopped(group) || records.is_empty() {
             return None;
         }
         let keep_polling = "continue to poll after an error, or restart the consumer";
@@ -343,10 +347,15 @@ impl<'a> Subject<'a> {
             repetition.count >= STUCK_REPETITIONS && self.committed() <= Some(logs[**id].offset)
         })?;
         let (client, record) = (&repetition.client, &logs[*id]);
+        // A consumer that never commits, and that shuts down normally, may have used seek on
+        // purpose.
+        let is_conclusive = self.owner.group().is_some_and(|group| {
+            let was_evicted = self.consumers.members.group(group).is_some_and(|it| !it.evictions.is_empty());
+            self.committed().is_some() || was_evicted || !self.has_stopped(group)
+        });
         let explanation = Explanation {
             client,
-            // Without a group, no commit can show that the consumer moved on.
-            severity: severity_if(self.owner.group().is_some(), Severity::Warning),
+            severity: severity_if(is_conclusive, Severity::Warning),
             cause: "the consumer keeps returning to this record, and no commit moves past it".to_owned(),
             fault: None,
             fix: "limit the retries of a record, and then skip it or send it to a dead-letter topic",

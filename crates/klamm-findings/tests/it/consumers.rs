@@ -178,6 +178,20 @@ fn consumer_is_stuck_until_it_commits_past_the_record() {
 }
 
 #[test]
+fn repeated_seek_without_commits_is_a_note_after_a_normal_shutdown() {
+    let mut cluster = Harness::new();
+    cluster.fill(&["a"]);
+    let member = cluster.join("billing-1", "billing");
+    let reader = cluster.resume(&member, 0);
+    for _ in 0..4 {
+        cluster.fetch(reader, 0);
+    }
+    cluster.expect([(ConsumerStuck, Warning)]);
+    cluster.leave(&member);
+    cluster.expect([(ConsumerStuck, Note)]);
+}
+
+#[test]
 fn polling_at_the_log_end_is_not_stuck() {
     let (mut cluster, member) = fetched();
     cluster.commit(&member, 3);

@@ -48,7 +48,7 @@ final class Findings {
     if (lines.isEmpty()) {
       return;
     }
-    Explanation explanation = new Explanation("klamm: " + String.join("\nklamm: ", lines));
+    Explanation explanation = new Explanation("what happened in the cluster\nklamm: " + String.join("\nklamm: ", lines));
     if (failure != null) {
       failure.addSuppressed(explanation);
     }
@@ -65,11 +65,6 @@ final class Findings {
 
     Explanation(String message) {
       super(message, null, false, false);
-    }
-
-    @Override
-    public String toString() {
-      return "what happened in the cluster\n" + getMessage();
     }
   }
 }

@@ -208,11 +208,12 @@ fn consumer_that_ignores_a_truncation_skips_the_new_records() {
         let mut cluster = Harness::new();
         cluster.fill(&["a"]);
         hold_replication(&mut cluster);
-        let partition = TopicPartition::new(TOPIC, 0);
-        cluster.inject(ClusterFault::SetIsr { partition: partition.clone(), isr: vec![NodeId(1)] });
+        // Broker 2 drops out of the ISR, so the next record is visible without it.
+        cluster.advance(50_000);
         cluster.fill(&["b"]);
         let member = cluster.join("billing-1", "billing");
         cluster.resume(&member, 0);
+        let partition = TopicPartition::new(TOPIC, 0);
         cluster.inject(ClusterFault::SetIsr { partition, isr: vec![NodeId(1), NodeId(2)] });
         cluster.crash_leader();
         cluster.fill(&["c"]);

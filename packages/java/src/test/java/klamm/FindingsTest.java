@@ -16,14 +16,13 @@ class FindingsTest {
       "warning[record-duplicated]: shop wrote 1 record twice to orders-0 at offsets 0 and 1";
 
   @KlammTest(brokers = 1, topics = "orders")
-  void duplicateIsReported(Klamm klamm) {
+  void duplicateIsReported(Klamm klamm) throws Exception {
     klamm.assertNoFindings();
     klamm.on("Produce").nth(1).closeAfter();
     Map<String, Object> settings =
         Map.of("bootstrap.servers", klamm.bootstrapServers(), "client.id", "shop", "enable.idempotence", false);
     try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
-      producer.send(new ProducerRecord<>("orders", "tea"));
-      producer.flush();
+      producer.send(new ProducerRecord<>("orders", "tea")).get();
     }
     Finding finding = klamm.findings().get(0);
     assertEquals(DUPLICATE, finding.toString());

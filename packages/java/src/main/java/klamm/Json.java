@@ -39,6 +39,15 @@ record Json(Object value) {
     return value instanceof List<?> items ? items.stream().map(Json::new).toList() : List.of();
   }
 
+  /** Returns an object's fields as strings, or an empty map if this is not an object. */
+  Map<String, String> texts() {
+    Map<String, String> texts = new LinkedHashMap<>();
+    if (value instanceof Map<?, ?> fields) {
+      fields.forEach((name, field) -> texts.put(name.toString(), new Json(field).text()));
+    }
+    return texts;
+  }
+
   /** Returns the value as a string, or null. */
   String text() {
     return value == null ? null : value.toString();

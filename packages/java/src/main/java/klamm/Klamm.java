@@ -72,12 +72,31 @@ public final class Klamm implements AutoCloseable, Recipes {
   }
 
   /**
+   * Returns the brokers' listeners other than that of {@link #bootstrapServers()}.
+   *
+   * @return the {@code bootstrap.servers} of each listener, by its name
+   */
+  public Map<String, String> listeners() {
+    return process.ready().get("listeners").texts();
+  }
+
+  /**
    * Returns the users that can connect to a secured cluster.
    *
    * @return the users' names
    */
   public List<String> users() {
     return process.users();
+  }
+
+  /**
+   * Returns a client configuration for any cluster. If klamm has created users, it is that of the
+   * first one. Credentials and certificates from your own server properties are not included.
+   *
+   * @return Kafka client properties, including {@code bootstrap.servers}, in a new mutable map
+   */
+  public Map<String, Object> clientConfig() {
+    return process.clientConfig();
   }
 
   /**
@@ -441,6 +460,24 @@ public final class Klamm implements AutoCloseable, Recipes {
    */
   public void end() {
     Api.assertPassed(api.post("/v1/steps/end"));
+  }
+
+  /**
+   * Like {@link #end()}, but also starts all nodes, lets the clock run at normal speed, and waits
+   * until all replicas are in sync and the preferred leaders are elected. Topics and groups remain.
+   *
+   * @throws AssertionError if a fault never fired and was not marked with {@code mayNotFire()}
+   */
+  public void restore() {
+    Api.assertPassed(api.post("/v1/restore"));
+  }
+
+  /**
+   * Resets the cluster to its startup configuration, at the same addresses. All records, groups,
+   * faults and later topics are discarded. Create new clients afterwards.
+   */
+  public void reset() {
+    api.post("/v1/reset");
   }
 
   /**

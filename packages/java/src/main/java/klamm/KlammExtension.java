@@ -1,6 +1,7 @@
 package klamm;
 
 import java.lang.reflect.Method;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.Set;
@@ -46,7 +47,7 @@ public final class KlammExtension
 
   @Override
   public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
-    // @KlammTest implies @Test, so JUnit also finds a @ParameterizedTest as an ordinary test.
+    // Not every launcher loads the DuplicateTestFilter.
     boolean isDuplicate =
         AnnotationSupport.isAnnotated(context.getTestMethod(), TestTemplate.class)
             && context.getUniqueId().contains("/[method:");
@@ -63,13 +64,14 @@ public final class KlammExtension
 
   @Override
   public Klamm resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    return joinSpring(context).orElseGet(() -> ownCluster(context));
+    return join(context).orElseGet(() -> ownCluster(context));
   }
 
   @Override
   public void beforeAll(ExtensionContext context) {
-    if (annotation(context).map(KlammTest::shared).orElse(false) && !isSpringTest(context)) {
-      System.setProperty(BROKERS_PROPERTY, ownCluster(context).bootstrapServers());
+    if (annotation(context).map(it -> it.shared() || it.session()).orElse(false) && !isSpringTest(context)) {
+      Klamm klamm = joinSession(context).orElseGet(() -> ownCluster(context));
+      System.setProperty(BROKERS_PROPERTY, klamm.bootstrapServers());
     }
   }
 
@@ -78,23 +80,23 @@ public final class KlammExtension
       Invocation<Void> invocation, ReflectiveInvocationContext<Method> method, ExtensionContext context)
       throws Throwable {
     // Unlike a BeforeEachCallback, this always runs after @DirtiesContext has replaced the context.
-    joinSpring(context);
+    join(context);
     invocation.proceed();
   }
 
   @Override
   public void beforeTestExecution(ExtensionContext context) {
-    joinSpring(context);
+    join(context);
   }
 
   @Override
   public void afterEach(ExtensionContext context) {
     Store store = context.getStore(NAMESPACE);
-    SpringTestRun spring = store.remove(SpringTestRun.class, SpringTestRun.class);
+    TestRun run = store.remove(TestRun.class, TestRun.class);
     Klamm own = store.remove(Klamm.class, Klamm.class);
     Klamm shared = store.get(Klamm.class, Klamm.class);
-    if (spring != null) {
-      spring.finish();
+    if (run != null) {
+      run.finish(name(context), failure(context));
     } else if (own != null) {
       close(own, context);
     } else if (shared != null) {
@@ -107,7 +109,7 @@ public final class KlammExtension
     Store store = context.getStore(NAMESPACE);
     UsedClusters used = store.remove(UsedClusters.class, UsedClusters.class);
     if (used != null) {
-      used.clusters().forEach(SpringTestRun::finishClass);
+      used.clusters().forEach(TestRun::finishClass);
     }
     Klamm shared = store.remove(Klamm.class, Klamm.class);
     if (shared != null) {
@@ -141,6 +143,30 @@ public final class KlammExtension
     }
   }
 
+  /** Returns the cluster that a test shares with other classes, if there is one. */
+  private static Optional<Klamm> join(ExtensionContext context) {
+    return joinSpring(context).or(() -> joinSession(context));
+  }
+
+  /** Returns the cluster of {@link KlammTest#session}, and registers the test as its user. */
+  private static Optional<Klamm> joinSession(ExtensionContext context) {
+    Optional<ExtensionContext> annotated = annotated(context);
+    Optional<KlammTest> test = annotated.flatMap(KlammExtension::annotation).filter(KlammTest::session);
+    if (test.isEmpty() || isSpringTest(context)) {
+      return Optional.empty();
+    }
+    Klamm klamm = SessionCluster.get(context, options(test.get(), UnaryOperator.identity()));
+    boolean isOfClass = annotated.get().getTestMethod().isEmpty();
+    if (isOfClass) {
+      usedClusters(annotated.get()).add(klamm);
+    }
+    Store store = context.getStore(NAMESPACE);
+    if (context.getTestMethod().isPresent() && store.get(TestRun.class) == null) {
+      store.put(TestRun.class, new TestRun(klamm, isOfClass && test.get().shared() ? () -> {} : klamm::restore));
+    }
+    return Optional.of(klamm);
+  }
+
   /** Returns the cluster of a Spring test's application, and registers the test as its user. */
   private static Optional<Klamm> joinSpring(ExtensionContext context) {
     Optional<ExtensionContext> annotatedClass = annotatedClass(context);
@@ -157,15 +183,19 @@ public final class KlammExtension
     usedClusters(annotatedClass.get()).add(klamm);
     System.setProperty(BROKERS_PROPERTY, klamm.bootstrapServers());
     Store store = context.getStore(NAMESPACE);
-    if (context.getTestMethod().isPresent() && store.get(SpringTestRun.class) == null) {
+    if (context.getTestMethod().isPresent() && store.get(TestRun.class) == null) {
       KlammTest ofClass = annotation(annotatedClass.get()).orElseThrow();
-      store.put(SpringTestRun.class, new SpringTestRun(application, !ofClass.shared(), () -> end(klamm, context)));
+      TestRun run = ofClass.shared() ? new TestRun(klamm, () -> {}) : TestRun.start(klamm);
+      // @DirtiesContext closes the context before or after afterEach, depending on the order of the
+      // annotations. The test is checked at whichever comes first.
+      run.onFinish(application.beforeClose(() -> run.checkOnce(name(context), failure(context))));
+      store.put(TestRun.class, run);
       annotation(context).ifPresent(it -> MethodAnnotation.apply(it, ofClass, klamm, application::resolvePlaceholders));
     }
     return Optional.of(klamm);
   }
 
-  /** Returns the Spring-managed clusters that a class has used. Nested classes share the set. */
+  /** Returns the clusters that a class shares with other classes. Nested classes share the set. */
   private static synchronized Set<Klamm> usedClusters(ExtensionContext annotatedClass) {
     Store store = annotatedClass.getStore(NAMESPACE);
     if (store.get(UsedClusters.class) == null) {
@@ -185,21 +215,28 @@ public final class KlammExtension
     }
   }
 
-  /** Cleans up after a test, and writes a report if it failed. */
   private static void end(Klamm klamm, ExtensionContext context) {
-    Throwable failure = context.getExecutionException().orElse(null);
+    end(klamm, name(context), failure(context));
+  }
+
+  /** Cleans up after a test, and writes a report if it failed. */
+  static void end(Klamm klamm, String name, Throwable failure) {
     if (failure != null && !(failure instanceof TestAbortedException)) {
-      klamm.report(name(context), failure);
+      klamm.report(name, failure);
     }
     try {
       klamm.end();
     } catch (AssertionError unfired) {
       // Report only the first failure.
       if (failure == null) {
-        klamm.report(name(context), unfired);
+        klamm.report(name, unfired);
         throw unfired;
       }
     }
+  }
+
+  private static Throwable failure(ExtensionContext context) {
+    return context.getExecutionException().orElse(null);
   }
 
   private static String name(ExtensionContext context) {
@@ -219,7 +256,24 @@ public final class KlammExtension
    */
   public static Consumer<KlammOptions> options(KlammTest test, UnaryOperator<String> resolve) {
     return options -> {
-      options.brokers(test.brokers()).controllers(test.controllers());
+      // Defaults are omitted, because they would conflict with a compose file or with `args`.
+      if (test.brokers() != MethodAnnotation.DEFAULT_BROKERS) {
+        options.brokers(test.brokers());
+      }
+      if (test.controllers() != MethodAnnotation.DEFAULT_CONTROLLERS) {
+        options.controllers(test.controllers());
+      }
+      if (test.firstBrokerId() != MethodAnnotation.DEFAULT_FIRST_BROKER_ID) {
+        options.firstBrokerId(test.firstBrokerId());
+      }
+      if (!test.compose().isEmpty()) {
+        options.compose(Path.of(test.compose()));
+      }
+      if (test.publishedPorts()) {
+        options.publishedPorts();
+      }
+      Arrays.stream(test.listeners()).forEach(options::listener);
+      options.args(test.args());
       Arrays.stream(test.topics()).map(resolve).distinct().forEach(options::topic);
       Arrays.stream(test.config()).map(resolve).forEach(options::config);
       Arrays.stream(test.users()).forEach(options::user);

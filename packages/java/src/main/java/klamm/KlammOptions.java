@@ -21,6 +21,16 @@ public final class KlammOptions {
   }
 
   /**
+   * Sets the ID of the first broker. The other brokers get the following IDs. The default is 1.
+   *
+   * @param id the ID
+   * @return these options
+   */
+  public KlammOptions firstBrokerId(int id) {
+    return add("first-broker-id", id);
+  }
+
+  /**
    * Sets the number of controllers, which get IDs 100, 101, ... The default is 1.
    *
    * @param count 1, or 3 for a quorum that survives the loss of one
@@ -128,6 +138,16 @@ public final class KlammOptions {
   }
 
   /**
+   * Like {@link #kafkaVersion}, but accepts any release, and emulates the closest supported one.
+   *
+   * @param release such as {@code 3.9.1} or {@code 2.8}; any other string selects the latest
+   * @return these options
+   */
+  public KlammOptions closestKafkaVersion(String release) {
+    return KafkaVersions.closest(release).map(this::kafkaVersion).orElse(this);
+  }
+
+  /**
    * Toggles one legacy behavior of older Kafka versions.
    *
    * @param rule {@code NAME}, {@code NAME=on} or {@code NAME=off}
@@ -157,6 +177,38 @@ public final class KlammOptions {
    */
   public KlammOptions properties(Path file) {
     return add("properties", file);
+  }
+
+  /**
+   * Starts the Kafka services of a Docker Compose file, without Docker: their brokers, settings and
+   * topics. They listen on free ports, unless {@link #publishedPorts} is set.
+   *
+   * @param file the path
+   * @return these options
+   */
+  public KlammOptions compose(Path file) {
+    return add("compose", file);
+  }
+
+  /**
+   * Listens on the ports that the compose file or the server properties specify, instead of free
+   * ports.
+   *
+   * @return these options
+   */
+  public KlammOptions publishedPorts() {
+    return args(KlammProcess.PUBLISHED_PORTS);
+  }
+
+  /**
+   * Adds a listener to every broker. {@link Klamm#listeners()} returns its addresses.
+   *
+   * @param spec {@code NAME=HOST:PORT}, optionally followed by <code>&#64;HOST[:PORT]</code> to
+   *     advertise another address; port 0 picks free ports
+   * @return these options
+   */
+  public KlammOptions listener(String spec) {
+    return add("listener", spec);
   }
 
   /**
@@ -230,6 +282,17 @@ public final class KlammOptions {
    */
   public KlammOptions upstream(String bootstrapServers) {
     return add("upstream", bootstrapServers);
+  }
+
+  /**
+   * Passes arguments to {@code klamm serve} unchanged.
+   *
+   * @param args such as {@code --max-memory=1G}
+   * @return these options
+   */
+  public KlammOptions args(String... args) {
+    arguments.addAll(List.of(args));
+    return this;
   }
 
   List<String> arguments() {

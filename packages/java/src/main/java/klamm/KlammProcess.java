@@ -20,6 +20,9 @@ import java.util.concurrent.TimeoutException;
 
 /** The child process that runs a cluster. It exits when this process does, even if it is killed. */
 final class KlammProcess {
+  /** The pseudo-argument that suppresses {@code --port=0}. It is not passed to klamm. */
+  static final String PUBLISHED_PORTS = "--published-ports";
+
   private static final int START_SECONDS = 60;
   private static final int STOP_SECONDS = 5;
   /** The amount of stderr output that is retained. */
@@ -50,7 +53,7 @@ final class KlammProcess {
 
   static KlammProcess start(List<String> arguments, Map<String, String> environment) {
     String binary = Binary.find(environment).toString();
-    if (hasFlag(arguments, "--upstream=")) {
+    if (hasFlag(arguments, "--upstream")) {
       return start(arguments, binary, "proxy");
     }
     if (Report.isRecorded(environment)) {
@@ -70,10 +73,10 @@ final class KlammProcess {
     List<String> command = new ArrayList<>(Arrays.asList(verb));
     command.addAll(List.of("--json", "--http=0", "--exit-with-parent"));
     command.addAll(Platform.STOP_ARGUMENTS);
-    if (!hasFlag(arguments, "--port=")) {
+    if (!hasFlag(arguments, "--port") && !arguments.contains(PUBLISHED_PORTS)) {
       command.add("--port=0");
     }
-    command.addAll(arguments);
+    arguments.stream().filter(argument -> !argument.equals(PUBLISHED_PORTS)).forEach(command::add);
     try {
       return new KlammProcess(new ProcessBuilder(command).start(), command.contains(Report.ARGUMENT));
     } catch (IOException e) {
@@ -82,7 +85,7 @@ final class KlammProcess {
   }
 
   private static boolean hasFlag(List<String> arguments, String name) {
-    return arguments.stream().anyMatch(argument -> argument.startsWith(name));
+    return arguments.stream().anyMatch(argument -> argument.equals(name) || argument.startsWith(name + "="));
   }
 
   /** Returns the startup message, which contains the cluster's addresses. */
@@ -93,6 +96,16 @@ final class KlammProcess {
   /** Returns the users that can connect to a secured cluster. */
   List<String> users() {
     return ready.get("users").list().stream().map(Json::text).toList();
+  }
+
+  /** Returns the first user's Kafka client properties, or those without credentials. */
+  Map<String, Object> clientConfig() {
+    if (!ready.get("client_files").texts().isEmpty()) {
+      return clientConfig(users().get(0));
+    }
+    Map<String, Object> config = new HashMap<>(ready.get("client").texts());
+    config.put("bootstrap.servers", ready.get("bootstrap").text());
+    return config;
   }
 
   /** Returns a user's Kafka client properties. */

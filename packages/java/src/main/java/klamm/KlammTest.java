@@ -81,6 +81,51 @@ public @interface KlammTest {
   String kafkaVersion() default "";
 
   /**
+   * A Docker Compose file whose Kafka services to start, without Docker. The file determines the
+   * brokers, the controllers and their IDs.
+   *
+   * @return a path relative to the working directory, or empty for none
+   */
+  String compose() default "";
+
+  /**
+   * Whether to listen on the ports that the compose file or the server properties specify.
+   *
+   * @return false for free ports
+   */
+  boolean publishedPorts() default false;
+
+  /**
+   * Additional listeners of every broker. {@link Klamm#listeners()} returns their addresses.
+   *
+   * @return {@code NAME=HOST:PORT} each, as for {@link KlammOptions#listener}
+   */
+  String[] listeners() default {};
+
+  /**
+   * The ID of the first broker. The other brokers get the following IDs.
+   *
+   * @return the ID
+   */
+  int firstBrokerId() default 1;
+
+  /**
+   * Arguments that are passed to {@code klamm serve} unchanged.
+   *
+   * @return arguments such as {@code --max-memory=1G}
+   */
+  String[] args() default {};
+
+  /**
+   * Whether all test classes with the same cluster settings share one cluster, until the test run
+   * ends. It is {@linkplain Klamm#restore() restored} after each test, or with {@link #shared()}
+   * after each class. A Spring test shares the cluster of its application context instead.
+   *
+   * @return true to share a cluster between classes
+   */
+  boolean session() default false;
+
+  /**
    * Whether all tests of the class share one cluster. In a Spring test they always do, and this
    * keeps nodes and the clock as each test leaves them until the class ends.
    *

@@ -8,8 +8,9 @@ import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 
 /** Applies {@link KlammTest} on a method to the running cluster of a Spring test class. */
 final class MethodAnnotation {
-  private static final int DEFAULT_BROKERS = 3;
-  private static final int DEFAULT_CONTROLLERS = 1;
+  static final int DEFAULT_BROKERS = 3;
+  static final int DEFAULT_CONTROLLERS = 1;
+  static final int DEFAULT_FIRST_BROKER_ID = 1;
   /** The replication factor that {@code klamm serve --topic} uses if there are enough brokers. */
   private static final int DEFAULT_REPLICATION = 3;
 
@@ -23,8 +24,15 @@ final class MethodAnnotation {
     require("users", List.of(ofClass.users()).containsAll(List.of(method.users())));
     require("secure", method.secure().isEmpty() || method.secure().equals(ofClass.secure()));
     require("kafkaVersion", method.kafkaVersion().isEmpty() || method.kafkaVersion().equals(ofClass.kafkaVersion()));
+    require("compose", method.compose().isEmpty() || method.compose().equals(ofClass.compose()));
+    require("publishedPorts", !method.publishedPorts() || ofClass.publishedPorts());
+    require("listeners", List.of(ofClass.listeners()).containsAll(List.of(method.listeners())));
+    int firstBrokerId = method.firstBrokerId();
+    require("firstBrokerId", firstBrokerId == DEFAULT_FIRST_BROKER_ID || firstBrokerId == ofClass.firstBrokerId());
+    require("args", List.of(ofClass.args()).containsAll(List.of(method.args())));
+    int brokers = klamm.bootstrapServers().split(",", -1).length;
     for (String topic : method.topics()) {
-      createTopic(klamm, resolve.apply(topic), Math.min(ofClass.brokers(), DEFAULT_REPLICATION));
+      createTopic(klamm, resolve.apply(topic), Math.min(brokers, DEFAULT_REPLICATION));
     }
   }
 

@@ -1,0 +1,96 @@
+package klamm;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Test;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import org.junit.platform.launcher.listeners.TestExecutionSummary;
+
+/** Tests clusters that outlive a test, and what JUnit's launcher reports about them. */
+class SharedClusterTest {
+  private static final Set<Klamm> USED = new HashSet<>();
+
+  @KlammTest(session = true, topics = "orders:1:3")
+  static class First {
+    @RepeatedTest(2)
+    void breaksTheCluster(Klamm klamm) {
+      USED.add(klamm);
+      assertEquals(new Baseline(Set.of(1, 2, 3, 100), false, 1), Baseline.current(klamm));
+      Partition partition = klamm.partition("orders", 0);
+      assertEquals(3, partition.isr().size());
+      assertEquals(partition.replicas().get(0), partition.leader());
+      klamm.failOver("orders", 0);
+      klamm.clock().pause();
+    }
+  }
+
+  @KlammTest(session = true, topics = "orders:1:3")
+  static class Second extends First {
+    @Test
+    void leavesUnfiredFault(Klamm klamm) {
+      klamm.on("Produce").drop();
+    }
+  }
+
+  @Test
+  void classesShareOneRestoredCluster() {
+    TestExecutionSummary summary = run(First.class, Second.class);
+    List<String> failures = summary.getFailures().stream().map(it -> it.getException().toString()).toList();
+    assertTrue(failures.size() == 1 && failures.get(0).contains("never fired"), failures.toString());
+    assertEquals(4, summary.getTestsSucceededCount());
+    assertEquals(List.of(true), USED.stream().map(Klamm::isStopped).toList());
+  }
+
+  static class Repeated {
+    @RepeatedTest(2)
+    @KlammTest(brokers = 1)
+    void runs(Klamm klamm) {
+      assertTrue(klamm.broker(1).isUp());
+    }
+  }
+
+  @Test
+  void testTemplateHasNoSkippedDuplicate() {
+    TestExecutionSummary summary = run(Repeated.class);
+    assertEquals(2, summary.getTestsFoundCount());
+    assertEquals(2, summary.getTestsSucceededCount());
+  }
+
+  @KlammTest(brokers = 1, topics = "orders:1")
+  void resetDiscardsRecordsWithTheirHeaders(Klamm klamm) throws Exception {
+    byte[] binary = {(byte) 0xff, 0};
+    try (var producer = new KafkaProducer<>(klamm.clientConfig(), new StringSerializer(), new StringSerializer())) {
+      var order = new ProducerRecord<>("orders", 0, 1234L, "key", "a book");
+      order.headers().add("trace", binary);
+      producer.send(order).get();
+    }
+    LogRecord stored = klamm.records("orders", 0).get(0);
+    assertEquals(new LogRecord(0, 0, "key", "a book", null, null, false), stored);
+    assertEquals(1234, stored.timestamp());
+    assertEquals("trace", stored.headers().get(0).key());
+    assertArrayEquals(binary, stored.headers().get(0).valueBytes());
+
+    klamm.reset();
+    assertEquals(List.of(), klamm.records("orders", 0));
+  }
+
+  private static TestExecutionSummary run(Class<?>... classes) {
+    LauncherDiscoveryRequestBuilder request = LauncherDiscoveryRequestBuilder.request();
+    List.of(classes).forEach(tests -> request.selectors(DiscoverySelectors.selectClass(tests)));
+    SummaryGeneratingListener listener = new SummaryGeneratingListener();
+    LauncherFactory.create().execute(request.build(), listener);
+    return listener.getSummary();
+  }
+}

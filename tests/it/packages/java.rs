@@ -1,5 +1,5 @@
-//! The Java package: javac with every lint and Error Prone, and its tests with Kafka's client and
-//! Spring Boot.
+//! The Java package and its integrations: javac with every lint and Error Prone, and their tests
+//! with Kafka's client, Spring Boot and Testcontainers.
 
 use std::time::Duration;
 
@@ -8,14 +8,32 @@ use klamm_tests::{java, process, serve, toolchain, workspace};
 /// Most of this time is for Maven's first download of dependencies.
 const DEADLINE: Duration = Duration::from_secs(600);
 
+/// Runs Maven on the package and all integrations, and checks that these test classes ran.
+fn run_maven(name: &str, arguments: &[&str], classes: &[&str]) {
+    let (mut maven, _alone) = java::package().unwrap();
+    maven.args(["-B", "-ntp", "--file", "integrations/pom.xml"]).args(arguments);
+    maven.env("KLAMM", serve::binary().unwrap());
+    let output = process::run(name, maven, &workspace::cache().join("logs"), DEADLINE).unwrap();
+    for class in classes {
+        assert!(output.contains(&format!("Running {class}")), "no {class}:\n{}", process::tail(&output));
+    }
+}
+
 #[test]
 fn the_java_package_passes_its_tests() {
     if toolchain::skip("the Java package", &java::PROGRAMS) {
         return;
     }
-    let (mut maven, _alone) = java::package().unwrap();
-    maven.args(["-B", "-ntp", "verify"]);
-    maven.env("KLAMM", serve::binary().unwrap());
-    let output = process::run("java-package", maven, &workspace::cache().join("logs"), DEADLINE).unwrap();
-    assert!(output.contains("Tests run: "), "Maven ran no test:\n{}", process::tail(&output));
+    let classes = [
+        "klamm.spring.kafka.SpringContextTest",
+        "klamm.spring.kafka.NoContextTest",
+        "klamm.testcontainers.ServiceConnectionTest",
+    ];
+    run_maven("java-package", &["verify"], &[&classes[..], &["shop.OrdersTest"]].concat());
+
+    // The same classes, without compiling them again, with Spring Boot 3 and Testcontainers 1.
+    let selection = format!("-Dtest={}", classes.join(","));
+    let arguments = ["-Dspring-boot-3", "-Dmaven.main.skip", "-Dsurefire.failIfNoSpecifiedTests=false"];
+    let modules = ["--projects", "spring-kafka,testcontainers", "--also-make", &selection, "test"];
+    run_maven("java-spring-boot-3", &[&arguments[..], &modules[..]].concat(), &classes);
 }

@@ -92,6 +92,14 @@ impl Guide {
         recipes: Some(recipes::JAVA),
         type_check: &[],
     };
+    /// The Quarkus guide. It needs [`Artifacts::dist`].
+    pub const QUARKUS: Self = Self {
+        name: "quarkus",
+        page: "docs/guides/quarkus.md",
+        edit: ("kafka.enable.idempotence=true", "kafka.enable.idempotence=false"),
+        recipes: None,
+        ..Self::JAVA
+    };
     /// The JavaScript quickstart. It needs [`Artifacts::dist`].
     pub const JAVASCRIPT: Self = Self {
         name: "javascript",
@@ -134,11 +142,12 @@ impl Guide {
         type_check: &[],
     };
     /// All guides.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::COMMAND_LINE,
         Self::PYTHON,
         Self::JAVASCRIPT,
         Self::JAVA,
+        Self::QUARKUS,
         Self::GO,
         Self::RUST_PROCESS,
         Self::README,

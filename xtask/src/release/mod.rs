@@ -11,6 +11,7 @@ mod emulation;
 mod format;
 mod image;
 mod java;
+mod java_integrations;
 mod javascript;
 mod platform;
 mod python;
@@ -119,6 +120,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     python::pack(&release)?;
     javascript::pack(&release)?;
     java::pack(&release)?;
+    java_integrations::pack(&release)?;
     crates::pack(&release)?;
     checksums::write(&release.dist)?;
     if arguments.check.is_some() {

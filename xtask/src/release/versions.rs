@@ -8,6 +8,10 @@ use anyhow::{Context as _, ensure};
 /// Each non-Rust manifest, and the text that precedes its version.
 const MANIFESTS: &[(&str, &str)] = &[
     ("packages/go/binary.go", "const Version = \""),
+    ("packages/java/integrations/pom.xml", "\n  <version>"),
+    ("packages/java/integrations/quarkus/pom.xml", "\n    <version>"),
+    ("packages/java/integrations/spring-kafka/pom.xml", "\n    <version>"),
+    ("packages/java/integrations/testcontainers/pom.xml", "\n    <version>"),
     ("packages/java/pom.xml", "\n  <version>"),
     ("packages/javascript/package.json", "\n  \"version\": \""),
     ("packages/python/pyproject.toml", "\nversion = \""),

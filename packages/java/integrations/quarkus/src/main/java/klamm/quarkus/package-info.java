@@ -1,0 +1,2 @@
+/** Runs Quarkus tests on klamm instead of the Kafka dev service. */
+package klamm.quarkus;

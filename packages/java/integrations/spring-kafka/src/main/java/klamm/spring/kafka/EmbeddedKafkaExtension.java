@@ -1,0 +1,129 @@
+package klamm.spring.kafka;
+
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import klamm.Klamm;
+import klamm.KlammTest;
+import klamm.TestRun;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ConditionEvaluationResult;
+import org.junit.jupiter.api.extension.ExecutionCondition;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.ExtensionContext.Store;
+import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
+import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
+import org.junit.platform.commons.support.AnnotationSupport;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.kafka.test.context.EmbeddedKafka;
+import org.springframework.test.context.junit.jupiter.SpringExtension;
+
+/**
+ * Starts klamm for a class with {@code @EmbeddedKafka} that has no application context, and
+ * resolves parameters of type {@link Klamm}. JUnit loads it as a service, so it runs before
+ * Spring's extensions.
+ */
+public final class EmbeddedKafkaExtension
+    implements ExecutionCondition,
+        TestInstancePreConstructCallback,
+        BeforeAllCallback,
+        BeforeEachCallback,
+        AfterEachCallback,
+        ParameterResolver {
+  private static final Namespace NAMESPACE = Namespace.create(EmbeddedKafkaExtension.class);
+
+  /** Called by JUnit. */
+  public EmbeddedKafkaExtension() {}
+
+  @Override
+  public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
+    // Spring starts its broker at this point too.
+    if (context.getElement().orElse(null) instanceof Class<?> tests && !isSpringTest(context)) {
+      Selection.find(tests)
+          .filter(it -> AnnotatedElementUtils.hasAnnotation(tests, EmbeddedKafka.class))
+          .ifPresent(annotation -> start(annotation, context));
+    }
+    return ConditionEvaluationResult.enabled("klamm disables no test");
+  }
+
+  @Override
+  public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context) {
+    // A constructor parameter can load the application context before any Spring listener runs.
+    beforeAll(context);
+  }
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    if (isSelected(context) && isSpringTest(context)) {
+      BrokerCustomizer.removeSprings(SpringInternals.testContext(context));
+    }
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext context) {
+    ownCluster(context).ifPresent(klamm -> context.getStore(NAMESPACE).put(TestRun.class, TestRun.start(klamm)));
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) {
+    TestRun run = context.getStore(NAMESPACE).remove(TestRun.class, TestRun.class);
+    if (run != null) {
+      String name = context.getRequiredTestClass().getName() + "." + context.getRequiredTestMethod().getName();
+      run.finish(name, context.getExecutionException().orElse(null));
+    }
+  }
+
+  @Override
+  public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+    return parameter.getParameter().getType() == Klamm.class
+        && isSelected(context)
+        && !AnnotationSupport.isAnnotated(context.getTestMethod(), KlammTest.class)
+        && !(isSpringTest(context) && new SpringExtension().supportsParameter(parameter, context));
+  }
+
+  @Override
+  public Klamm resolveParameter(ParameterContext parameter, ExtensionContext context) {
+    return ownCluster(context).orElseGet(() -> SpringExtension.getApplicationContext(context).getBean(Klamm.class));
+  }
+
+  private static void start(EmbeddedKafka annotation, ExtensionContext context) {
+    // Spring gives a nested class the broker of its enclosing class.
+    if (ownCluster(context).isEmpty()) {
+      EmbeddedCluster broker = Brokers.start(annotation, UnaryOperator.identity());
+      context.getStore(NAMESPACE).put(StoredBroker.class, new StoredBroker(broker));
+      SpringInternals.setConditionBroker(context, Brokers.asSprings(broker));
+    }
+  }
+
+  private static Optional<Klamm> ownCluster(ExtensionContext context) {
+    return Optional.ofNullable(context.getStore(NAMESPACE).get(StoredBroker.class, StoredBroker.class))
+        .map(stored -> stored.broker().getKlamm());
+  }
+
+  private static boolean isSelected(ExtensionContext context) {
+    return context.getTestClass().flatMap(Selection::find).isPresent();
+  }
+
+  /** Returns whether a test class, or one that encloses it, runs with Spring. */
+  private static boolean isSpringTest(ExtensionContext context) {
+    return AnnotationSupport.findRepeatableAnnotations(context.getTestClass(), ExtendWith.class).stream()
+            .flatMap(extensions -> Stream.of(extensions.value()))
+            .anyMatch(SpringExtension.class::isAssignableFrom)
+        || context.getParent().map(EmbeddedKafkaExtension::isSpringTest).orElse(false);
+  }
+
+  /** A broker that JUnit stops, even if another condition disables its class. */
+  @SuppressWarnings("deprecation") // Before 5.13, JUnit closes only a CloseableResource.
+  private record StoredBroker(EmbeddedCluster broker) implements AutoCloseable, Store.CloseableResource {
+    @Override
+    public void close() {
+      broker.destroy();
+    }
+  }
+}

@@ -1,0 +1,96 @@
+package klamm.spring.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import klamm.Klamm;
+import org.apache.kafka.clients.admin.Admin;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import org.junit.platform.launcher.listeners.TestExecutionSummary;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.kafka.test.context.EmbeddedKafka;
+import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
+
+/** Runs nested test classes in their own launcher, and checks the outcome. */
+class LauncherTest {
+  @Configuration(proxyBeanMethods = false)
+  static class Empty {}
+
+  @EmbeddedKafka
+  static class Unfired {
+    @Test
+    void injects(Klamm klamm) {
+      klamm.on("Produce").drop();
+    }
+  }
+
+  @SpringJUnitConfig(Empty.class)
+  @DirtiesContext(classMode = DirtiesContext.ClassMode.AFTER_EACH_TEST_METHOD)
+  static class UnfiredInContext extends Unfired {}
+
+  @ParameterizedTest
+  @ValueSource(classes = {Unfired.class, UnfiredInContext.class})
+  void unfiredFaultFailsTheTest(Class<?> tests) {
+    long children = ProcessHandle.current().children().count();
+    String message = run(tests).getFailures().get(0).getException().getMessage();
+    assertTrue(message.contains("never fired"), message);
+    assertEquals(children, ProcessHandle.current().children().count(), "the cluster has stopped");
+  }
+
+  @UseApacheKafka
+  static class OnApacheKafka extends Unfired {}
+
+  @Test
+  void classCanStayOnApacheKafka() {
+    assertFalse(Selection.find(OnApacheKafka.class).isPresent());
+    assertTrue(Selection.find(Unfired.class).isPresent());
+  }
+
+  static class UsesGlobalBroker {
+    @Test
+    void connects() throws Exception {
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", System.getProperty("global.servers")))) {
+        assertEquals(Set.of("a", "b"), admin.listTopics().names().get());
+        assertEquals(2, admin.describeCluster().nodes().get().size());
+      }
+    }
+  }
+
+  @Test
+  void globalBrokerRunsOnKlamm() {
+    Map<String, String> properties =
+        Map.of(
+            "spring.kafka.global.embedded.enabled", "true",
+            "spring.kafka.embedded.count", "2",
+            "spring.kafka.embedded.topics", "a,b",
+            "spring.embedded.kafka.brokers.property", "global.servers");
+    properties.forEach(System::setProperty);
+    try {
+      TestExecutionSummary summary = run(UsesGlobalBroker.class);
+      assertEquals(List.of(), summary.getFailures().stream().map(TestExecutionSummary.Failure::getException).toList());
+      assertEquals(1, summary.getTestsSucceededCount());
+    } finally {
+      properties.keySet().forEach(System::clearProperty);
+    }
+  }
+
+  private static TestExecutionSummary run(Class<?> tests) {
+    SummaryGeneratingListener listener = new SummaryGeneratingListener();
+    LauncherFactory.create()
+        .execute(
+            LauncherDiscoveryRequestBuilder.request().selectors(DiscoverySelectors.selectClass(tests)).build(),
+            listener);
+    return listener.getSummary();
+  }
+}

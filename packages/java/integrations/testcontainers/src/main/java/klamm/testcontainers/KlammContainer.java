@@ -1,0 +1,262 @@
+package klamm.testcontainers;
+
+import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import klamm.Klamm;
+import klamm.KlammOptions;
+import klamm.TestRun;
+import org.testcontainers.containers.ContainerLaunchException;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.images.builder.Transferable;
+import org.testcontainers.lifecycle.Startables;
+import org.testcontainers.lifecycle.TestDescription;
+import org.testcontainers.lifecycle.TestLifecycleAware;
+import org.testcontainers.utility.DockerImageName;
+import org.testcontainers.utility.MountableFile;
+
+/**
+ * A Kafka container that runs klamm as a child process, without Docker. It applies the variables,
+ * files and port bindings of the container by the rules of Kafka's images. Methods that need
+ * Docker, such as {@code execInContainer}, throw {@link UnsupportedOperationException}.
+ *
+ * @param <SELF> the type that the {@code with} methods return
+ */
+public abstract class KlammContainer<SELF extends KlammContainer<SELF>> extends GenericContainer<SELF>
+    implements TestLifecycleAware {
+  /** The family of an image, which determines how its tag and its variables are read. */
+  protected enum Vendor {
+    /** The images {@code apache/kafka} and {@code apache/kafka-native}. */
+    APACHE,
+    /** The image {@code confluentinc/cp-kafka}. */
+    CONFLUENT
+  }
+
+  private static final Pattern CONFLUENT_TAG = Pattern.compile("(\\d)(\\.\\d+).*");
+
+  private final DockerImageName image;
+  private final Vendor vendor;
+  private final int clientPort;
+  /** The files to copy, by their path in the container. */
+  private final Map<String, Transferable> files = new LinkedHashMap<>();
+
+  private Consumer<KlammOptions> options = ignored -> {};
+  private volatile RunningService service;
+  private TestRun test;
+
+  /**
+   * Configures one broker with the defaults of Testcontainers.
+   *
+   * @param image the name of the image that this container replaces
+   * @param vendor the image's family
+   * @param clientPort the container port of the listener {@code PLAINTEXT}
+   * @param brokerPort the container port of the listener {@code BROKER}
+   */
+  @SuppressWarnings("this-escape")
+  protected KlammContainer(DockerImageName image, Vendor vendor, int clientPort, int brokerPort) {
+    super(image);
+    this.image = image;
+    this.vendor = vendor;
+    this.clientPort = clientPort;
+    addExposedPort(clientPort);
+    addEnv("KAFKA_LISTENERS", "PLAINTEXT://0.0.0.0:" + clientPort + ",BROKER://0.0.0.0:" + brokerPort);
+    addEnv("KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT");
+    addEnv("KAFKA_INTER_BROKER_LISTENER_NAME", "BROKER");
+    addEnv("KAFKA_CONTROLLER_LISTENER_NAMES", "CONTROLLER");
+    addEnv("KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR", "1");
+    addEnv("KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS", "1");
+    addEnv("KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR", "1");
+    addEnv("KAFKA_TRANSACTION_STATE_LOG_MIN_ISR", "1");
+    addEnv("KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS", "0");
+  }
+
+  /**
+   * Adds options of klamm, such as topics.
+   *
+   * @param more for example {@code options -> options.topic("orders", 6, 1)}
+   * @return this container
+   */
+  public SELF withKlammOptions(Consumer<KlammOptions> more) {
+    options = options.andThen(more);
+    return self();
+  }
+
+  /**
+   * Not supported, because other containers cannot connect to klamm.
+   *
+   * @param listener the address for other containers
+   * @return never
+   */
+  public SELF withListener(String listener) {
+    throw new UnsupportedOperationException(
+        this + " cannot open " + listener + " in a Docker network; use Testcontainers with klamm's image");
+  }
+
+  /**
+   * Not supported, because other containers cannot connect to klamm.
+   *
+   * @param listener the address for other containers
+   * @param advertisedListener the address to advertise
+   * @return never
+   */
+  public SELF withListener(String listener, Supplier<String> advertisedListener) {
+    return withListener(listener);
+  }
+
+  /**
+   * Returns the cluster, to inject faults or inspect it.
+   *
+   * @return the running cluster
+   */
+  public Klamm getKlamm() {
+    return running().klamm();
+  }
+
+  /**
+   * Returns the broker's address, for {@code bootstrap.servers}.
+   *
+   * @return {@code localhost:PORT}
+   */
+  public String getBootstrapServers() {
+    return getHost() + ":" + getMappedPort(clientPort);
+  }
+
+  @Override
+  public synchronized void start() {
+    if (service != null) {
+      return;
+    }
+    if (!getDependencies().isEmpty()) {
+      Startables.deepStart(getDependencies()).join();
+    }
+    configure();
+    if (getNetwork() != null) {
+      String message = this + " is not attached to its Docker network, so other containers cannot connect to it";
+      System.getLogger("klamm").log(System.Logger.Level.WARNING, message);
+    }
+    ComposeService compose =
+        new ComposeService(
+            vendor == Vendor.APACHE ? "apache/kafka" : "confluentinc/cp-kafka",
+            getEnvMap(),
+            getPortBindings(),
+            files,
+            getBinds());
+    Consumer<KlammOptions> version = it -> it.closestKafkaVersion(kafkaVersion());
+    try {
+      service = compose.start(options.andThen(version));
+    } catch (RuntimeException e) {
+      throw new ContainerLaunchException("cannot start " + this + ": " + e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public synchronized void stop() {
+    if (service != null) {
+      service.stop();
+      service = null;
+    }
+  }
+
+  @Override
+  public synchronized void beforeTest(TestDescription description) {
+    test = service == null ? null : TestRun.start(service.klamm());
+  }
+
+  /** Writes a report if the test failed, and fails it if a fault never fired. */
+  @Override
+  public synchronized void afterTest(TestDescription description, Optional<Throwable> failure) {
+    TestRun finished = test;
+    test = null;
+    if (finished != null) {
+      finished.finish(description.getFilesystemFriendlyName(), failure.orElse(null));
+    }
+  }
+
+  @Override
+  public SELF withCopyFileToContainer(MountableFile file, String containerPath) {
+    return withCopyToContainer(file, containerPath);
+  }
+
+  @Override
+  public SELF withCopyToContainer(Transferable content, String containerPath) {
+    files.put(containerPath, content);
+    return self();
+  }
+
+  @Override
+  public String getHost() {
+    return "localhost";
+  }
+
+  @Override
+  public Integer getMappedPort(int containerPort) {
+    return running().hostPort(containerPort);
+  }
+
+  @Override
+  public boolean isCreated() {
+    return isRunning();
+  }
+
+  @Override
+  public boolean isRunning() {
+    return service != null;
+  }
+
+  @Override
+  public String getContainerId() {
+    return isRunning() ? "klamm-" + getMappedPort(clientPort) : null;
+  }
+
+  @Override
+  public String getContainerName() {
+    return getContainerId();
+  }
+
+  @Override
+  public String getDockerImageName() {
+    return image.asCanonicalNameString();
+  }
+
+  @Override
+  public DockerClient getDockerClient() {
+    throw needsDocker();
+  }
+
+  @Override
+  public InspectContainerResponse getContainerInfo() {
+    throw needsDocker();
+  }
+
+  @Override
+  public String toString() {
+    return "klamm in place of " + getDockerImageName();
+  }
+
+  /** Returns the Kafka release in the image. Confluent Platform 7.4 has Kafka 3.4. */
+  private String kafkaVersion() {
+    Matcher tag = CONFLUENT_TAG.matcher(image.getVersionPart());
+    return vendor == Vendor.CONFLUENT && tag.matches()
+        ? Math.max(0, Integer.parseInt(tag.group(1)) - 4) + tag.group(2)
+        : image.getVersionPart();
+  }
+
+  private RunningService running() {
+    RunningService running = service;
+    if (running == null) {
+      throw new IllegalStateException(this + " is not running; call start(), or annotate the field with @Container");
+    }
+    return running;
+  }
+
+  private UnsupportedOperationException needsDocker() {
+    return new UnsupportedOperationException(
+        this + " has no Docker container to inspect or run commands in; use getKlamm() or an admin client");
+  }
+}

@@ -1,0 +1,2 @@
+/** Replaces {@code org.testcontainers.containers.KafkaContainer}. */
+package klamm.testcontainers.containers;

@@ -1,0 +1,2 @@
+/** Replaces the package {@code org.testcontainers.kafka}. */
+package klamm.testcontainers.kafka;

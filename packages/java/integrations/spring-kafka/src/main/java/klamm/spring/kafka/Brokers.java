@@ -57,10 +57,9 @@ final class Brokers {
     EmbeddedCluster broker = create(annotation.count(), annotation.partitions(), topics);
     broker.setAdminTimeout(annotation.adminTimeout());
     broker.setBrokerProperty("transaction.state.log.replication.factor", Math.min(3, annotation.count()));
-    // This attribute exists from 3.1 to 3.3. The KRaft broker ignores controlledShutdown.
+    // This attribute exists from 3.1 to 3.3.
     if (IS_3_0 || Boolean.FALSE.equals(AnnotationUtils.getAnnotationAttributes(annotation).get("kraft"))) {
       broker.replaceZooKeeper();
-      broker.setBrokerProperty("controlled.shutdown.enable", annotation.controlledShutdown());
     }
     if (annotation.ports().length != 1 || annotation.ports()[0] != 0) {
       broker.setKafkaPorts(annotation.ports());

@@ -114,30 +114,67 @@ class EmbeddedCluster {
     klamm.stop();
   }
 
+  /**
+   * Returns the bootstrap servers.
+   *
+   * @return {@code host:port,…}
+   */
   public String getBrokersAsString() {
     return getKlamm().bootstrapServers();
   }
 
+  /**
+   * Returns the embedded topics: those that were declared or added.
+   *
+   * @return a copy of their names
+   */
   public Set<String> getTopics() {
     return new HashSet<>(topics);
   }
 
+  /**
+   * Returns the partition count of topics that are given by name.
+   *
+   * @return the count
+   */
   public int getPartitionsPerTopic() {
     return partitionsPerTopic;
   }
 
+  /**
+   * Creates topics, and throws the first failure.
+   *
+   * @param names the topics
+   */
   public void addTopics(String... names) {
     throwFirstFailure(addTopicsWithResults(names));
   }
 
+  /**
+   * Creates topics, and throws the first failure.
+   *
+   * @param newTopics the topics with their settings
+   */
   public void addTopics(NewTopic... newTopics) {
     throwFirstFailure(addTopicsWithResults(newTopics));
   }
 
+  /**
+   * Creates topics.
+   *
+   * @param names the topics
+   * @return the failure of each topic, or null if it was created
+   */
   public Map<String, Exception> addTopicsWithResults(String... names) {
     return create(Stream.of(names).distinct().map(it -> new NewTopic(it, partitionsPerTopic, (short) count)).toList());
   }
 
+  /**
+   * Creates topics.
+   *
+   * @param newTopics the topics with their settings
+   * @return the failure of each topic, or null if it was created
+   */
   public Map<String, Exception> addTopicsWithResults(NewTopic... newTopics) {
     for (NewTopic topic : newTopics) {
       Assert.isTrue(!topics.contains(topic.name()), () -> "topic already exists: " + topic);
@@ -172,26 +209,63 @@ class EmbeddedCluster {
     }
   }
 
+  /**
+   * Subscribes to all embedded topics, and waits for the assignment.
+   *
+   * @param consumer the consumer
+   */
   public void consumeFromAllEmbeddedTopics(Consumer<?, ?> consumer) {
     consumeFromAllEmbeddedTopics(consumer, false);
   }
 
+  /**
+   * Subscribes to all embedded topics, and waits for the assignment.
+   *
+   * @param consumer the consumer
+   * @param seekToEnd whether to start at the end instead of the beginning
+   */
   public void consumeFromAllEmbeddedTopics(Consumer<?, ?> consumer, boolean seekToEnd) {
     consumeFromEmbeddedTopics(consumer, seekToEnd, topics.toArray(String[]::new));
   }
 
+  /**
+   * Subscribes to an embedded topic, and waits for the assignment.
+   *
+   * @param consumer the consumer
+   * @param topic the topic
+   */
   public void consumeFromAnEmbeddedTopic(Consumer<?, ?> consumer, String topic) {
     consumeFromEmbeddedTopics(consumer, false, topic);
   }
 
+  /**
+   * Subscribes to an embedded topic, and waits for the assignment.
+   *
+   * @param consumer the consumer
+   * @param seekToEnd whether to start at the end instead of the beginning
+   * @param topic the topic
+   */
   public void consumeFromAnEmbeddedTopic(Consumer<?, ?> consumer, boolean seekToEnd, String topic) {
     consumeFromEmbeddedTopics(consumer, seekToEnd, topic);
   }
 
+  /**
+   * Subscribes to embedded topics, and waits for the assignment.
+   *
+   * @param consumer the consumer
+   * @param names the topics
+   */
   public void consumeFromEmbeddedTopics(Consumer<?, ?> consumer, String... names) {
     consumeFromEmbeddedTopics(consumer, false, names);
   }
 
+  /**
+   * Subscribes to embedded topics, and waits for the assignment.
+   *
+   * @param consumer the consumer
+   * @param seekToEnd whether to start at the end instead of the beginning
+   * @param names the topics
+   */
   public void consumeFromEmbeddedTopics(Consumer<?, ?> consumer, boolean seekToEnd, String... names) {
     List<String> unknown = Stream.of(names).filter(name -> !topics.contains(name)).toList();
     Assert.state(

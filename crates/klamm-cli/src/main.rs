@@ -6,6 +6,7 @@ mod consume;
 mod doctor;
 mod duration;
 mod errors;
+mod explore;
 mod findings;
 mod groups;
 mod kafka_tools;
@@ -44,6 +45,7 @@ struct Arguments {
 enum Command {
     Serve(Box<serve::Arguments>),
     Run(Box<run::Arguments>),
+    Explore(Box<explore::Arguments>),
     Proxy(proxy::Arguments),
     Topics(topics::Arguments),
     Produce(produce::Arguments),
@@ -68,6 +70,7 @@ fn main() -> ExitCode {
         Command::Run(arguments) => {
             return run::run(*arguments).unwrap_or_else(|error| errors::report(Err(error)));
         }
+        Command::Explore(arguments) => return explore::run(*arguments),
         Command::Proxy(arguments) => proxy::run(arguments),
         Command::Topics(arguments) => topics::run(arguments),
         Command::Produce(arguments) => produce::run(&arguments),

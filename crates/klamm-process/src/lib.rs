@@ -61,6 +61,7 @@ mod node;
 mod platform;
 mod process;
 mod recipes;
+mod replay_fault;
 mod report;
 mod reset;
 mod spawn_blocking;

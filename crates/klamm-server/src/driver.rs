@@ -22,6 +22,7 @@ use rustc_hash::FxHashMap;
 use tokio::sync::{Notify, broadcast, watch};
 
 use crate::clock::Clock;
+use crate::explore::Explorer;
 #[cfg(feature = "oauth")]
 use crate::jwks::JwksSources;
 use crate::net::listener::ListenerState;
@@ -78,6 +79,8 @@ pub(crate) struct State {
     /// The errors of nodes that failed to start or stopped after an error, until they are read.
     pub(crate) failures: SortedMap<NodeId, String>,
     pub(crate) disk_errors: Arc<DiskErrors>,
+    /// Injects the faults of an exploration. `None` unless the cluster is explored.
+    pub(crate) explorer: Option<Box<Explorer>>,
     /// The open connections, each with its node.
     connections: FxHashMap<ConnectionId, (NodeId, Arc<Outbox>)>,
     /// The number of times that a fault has reset each node's client connections.
@@ -121,6 +124,7 @@ impl Driver {
             jwks_sources: Arc::default(),
             failures: SortedMap::new(),
             disk_errors: Arc::default(),
+            explorer: None,
             connections: FxHashMap::default(),
             resets: SortedMap::new(),
             listening: Vec::new(),

@@ -8,6 +8,7 @@ mod admin;
 mod clock;
 mod config;
 mod driver;
+mod explore;
 #[cfg(feature = "oauth")]
 mod jwks;
 mod memory;

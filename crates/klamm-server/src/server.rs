@@ -3,6 +3,7 @@
 
 mod admin;
 mod clock;
+mod explore;
 pub(crate) mod fail_over;
 mod faults;
 mod new_address;

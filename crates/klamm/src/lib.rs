@@ -60,6 +60,7 @@ mod builder;
 mod clock;
 mod cluster;
 mod error;
+mod explore;
 mod fail_over;
 pub mod fault;
 mod findings;
@@ -76,6 +77,7 @@ pub use builder::Builder;
 pub use clock::Clock;
 pub use cluster::{Broker, BrokerId, Cluster, Controller};
 pub use error::Error;
+pub use explore::Exploration;
 #[doc(inline)]
 pub use fault::{ArmedBreakpoint, BreakpointBuilder, FaultHandle, Faults, Network, Node, RequestRule};
 pub use klamm_common::config::STANDARD_AUTHORIZER;

@@ -104,9 +104,10 @@ impl ServerHandle {
         let location = |id| {
             injected_at.get(&id).map_or_else(String::new, |location| format!(", injected at {location}"))
         };
-        let list: String =
-            unfired.iter().map(|status| format!("\n  {status}{}", location(status.id))).collect();
-        (!unfired.is_empty()).then(|| format!("{} faults never fired:{list}", unfired.len()))
+        let injected = unfired.iter().map(|status| format!("\n  {status}{}", location(status.id)));
+        let replayed = self.server.end_fault_replay().0.into_iter().map(|step| format!("\n  {step}"));
+        let lines: Vec<_> = injected.chain(replayed).collect();
+        (!lines.is_empty()).then(|| format!("{} faults never fired:{}", lines.len(), lines.concat()))
     }
 
     fn report(&self, failure_message: Option<String>) {

@@ -293,6 +293,14 @@ export class Cluster extends Recipes implements AsyncDisposable {
   }
 
   /**
+   * Injects the faults of a token from an exploration when their requests arrive. The test fails at
+   * its end if they never do.
+   */
+  async replayFault(token: string): Promise<void> {
+    await this.api.post(["exploration", "replay"], { token });
+  }
+
+  /**
    * Returns a metric of the cluster or one node by its Kafka name:
    * `metric("UnderReplicatedPartitions")`, or with tags, `metric("MessagesInPerSec,topic=orders")`.
    * Counts are summed over all nodes. Ratios and times are averaged.

@@ -9,6 +9,7 @@ export type { KafkaJsConfig, KafkaJsSasl } from "./client.js";
 export { Clock } from "./clock.js";
 export { Cluster } from "./cluster.js";
 export * from "./errors.js";
+export { type Exploration, type Explored, explore } from "./explore.js";
 export { Fault, Faults, Requests } from "./faults.js";
 export type { Finding, FiredFault } from "./findings.js";
 export type * from "./generated.js";

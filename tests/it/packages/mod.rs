@@ -1,6 +1,7 @@
 //! Runs the linters, type checkers and tests of the packages for other languages, with real
 //! clients.
 
+mod examples;
 mod go;
 mod install;
 mod java;

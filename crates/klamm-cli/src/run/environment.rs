@@ -1,5 +1,6 @@
 //! The environment variables through which a command finds its cluster.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::process::Command;
@@ -8,12 +9,12 @@ use crate::serve::Banner;
 
 /// The variables of one cluster. A variable without a value is removed, so that a command never
 /// inherits one that describes another cluster.
-pub(super) struct Environment(Vec<(String, Option<OsString>)>);
+pub(crate) struct Environment(Vec<(String, Option<OsString>)>);
 
 impl Environment {
     /// Collects the variables, and writes the client configuration files of a secured cluster.
     /// `exports` names further variables for the bootstrap servers.
-    pub(super) fn new(banner: &Banner<'_>, exports: &[String]) -> anyhow::Result<Self> {
+    pub(crate) fn new(banner: &Banner<'_>, exports: &[String]) -> anyhow::Result<Self> {
         let bootstrap = banner.server.bootstrap_servers();
         let clients = banner.secured.map(|secured| secured.write(&bootstrap)).transpose()?;
         let properties = clients.unwrap_or_default().into_iter().next().map(|(_, stem)| {
@@ -33,6 +34,12 @@ impl Environment {
         ];
         let exported = exports.iter().map(|name| (name.as_str(), Some(OsString::from(&bootstrap))));
         Ok(Self(own.into_iter().chain(exported).map(|(name, value)| (name.to_owned(), value)).collect()))
+    }
+
+    /// Returns the variables in a form that can be passed to another process.
+    pub(crate) fn to_strings(&self) -> BTreeMap<String, Option<String>> {
+        let to_string = |value: &OsString| value.to_string_lossy().into_owned();
+        self.0.iter().map(|(name, value)| (name.clone(), value.as_ref().map(to_string))).collect()
     }
 
     pub(super) fn apply(&self, command: &mut Command) {
@@ -55,7 +62,7 @@ pub(super) fn connectable(listener: SocketAddr) -> SocketAddr {
 }
 
 /// Parses the value of `--export`.
-pub(super) fn variable_name(text: &str) -> Result<String, String> {
+pub(crate) fn variable_name(text: &str) -> Result<String, String> {
     let is_name_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '.' | '-' | ':');
     if !text.is_empty() && text.chars().all(is_name_char) {
         return Ok(text.to_owned());

@@ -9,8 +9,9 @@ use crate::{output, serve};
 mod environment;
 mod execution;
 mod recording;
-mod report;
+pub(crate) mod report;
 
+pub(crate) use environment::{Environment, variable_name};
 pub(crate) use execution::{Exit, Job};
 
 /// Start a cluster, run a command with KLAMM_BOOTSTRAP_SERVERS set, and exit with its exit code

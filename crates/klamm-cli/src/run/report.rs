@@ -1,10 +1,12 @@
 //! The HTML report of a failed command.
 
+use std::path::PathBuf;
+
 use klamm_studio_assets::{PageError, StartData};
 use klamm_test_report::Report;
 
 /// Returns `true` unless `KLAMM_REPORT` disables reports.
-pub(super) fn is_enabled() -> bool {
+pub(crate) fn is_enabled() -> bool {
     std::env::var_os("KLAMM_REPORT").is_none_or(|value| value.is_empty())
         || klamm_test_report::is_enabled(None)
 }
@@ -12,30 +14,47 @@ pub(super) fn is_enabled() -> bool {
 /// Writes the report of `program`. Returns a message with its path, or with the reason why there is
 /// no report.
 pub(super) fn write(program: &str, failure: &str, recording: anyhow::Result<Vec<u8>>) -> String {
-    let written = recording.and_then(|recording| {
-        std::thread::scope(|scope| {
-            // A `Report` takes its name from the current thread, as a Rust test does.
-            let thread = std::thread::Builder::new().name(format!("run {program}"));
-            let writer =
-                thread.spawn_scoped(scope, || save(&Report::for_current_test(), failure, &recording))?;
-            writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-        })
-    });
-    written.unwrap_or_else(|error| format!("no report was written: {error:#}"))
+    let name = format!("run {program}");
+    match recording.and_then(|recording| named(&name, |report| save(report, failure, &recording))) {
+        Ok(Saved { file, no_html: None }) => format!("report: {}", file.display()),
+        Ok(Saved { file, no_html: Some(reason) }) => {
+            format!("recording: {} (no HTML report: {reason})", file.display())
+        }
+        Err(error) => format!("no report was written: {error:#}"),
+    }
+}
+
+/// Calls `write` with a report of the given name.
+pub(crate) fn named(
+    name: &str,
+    write: impl FnOnce(&Report) -> anyhow::Result<Saved> + Send,
+) -> anyhow::Result<Saved> {
+    std::thread::scope(|scope| {
+        // A `Report` takes its name from the current thread, as a Rust test does.
+        let thread = std::thread::Builder::new().name(name.to_owned());
+        let writer = thread.spawn_scoped(scope, || write(&Report::for_current_test()))?;
+        writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    })
+}
+
+/// A report's file.
+pub(crate) struct Saved {
+    pub(crate) file: PathBuf,
+    /// The reason that the file is a recording instead of HTML.
+    pub(crate) no_html: Option<String>,
 }
 
 /// Writes the HTML file or, if the web UI is not available, the recording.
-fn save(report: &Report, failure: &str, recording: &[u8]) -> anyhow::Result<String> {
+pub(crate) fn save(report: &Report, failure: &str, recording: &[u8]) -> anyhow::Result<Saved> {
     let start = StartData::Recorded { name: report.test_name(), recording, failure_message: Some(failure) };
     match klamm_studio_assets::page(&start) {
-        Ok(html) => Ok(format!("report: {}", report.write_file("html", html.as_bytes())?.display())),
+        Ok(html) => Ok(Saved { file: report.write_file("html", html.as_bytes())?, no_html: None }),
         Err(missing) => {
-            let file = report.write_file("klamm", recording)?;
             let reason = match missing {
                 PageError::NotEmbedded => "this klamm was built without the web UI".to_owned(),
                 _ => missing.to_string(),
             };
-            Ok(format!("recording: {} (no HTML report: {reason})", file.display()))
+            Ok(Saved { file: report.write_file("klamm", recording)?, no_html: Some(reason) })
         }
     }
 }

@@ -24,6 +24,7 @@ mod cluster;
 mod compose;
 pub(crate) mod container;
 mod container_listeners;
+mod exploration;
 mod shutdown;
 mod size;
 mod start;

@@ -24,7 +24,7 @@ mod summary;
 pub(crate) use report::replay;
 
 use seeds::Totals;
-use shard::Shard;
+pub(crate) use shard::Shard;
 use summary::SummaryPrinter;
 
 /// Simulate random clusters under random faults, checking every invariant after every event

@@ -6,7 +6,7 @@ use klamm_sim::SeedRange;
 
 /// One of `count` disjoint parts of a seed range. `index` starts at 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Shard {
+pub(crate) struct Shard {
     index: u16,
     count: u16,
 }
@@ -14,6 +14,11 @@ pub(super) struct Shard {
 impl Shard {
     /// The only shard of an undivided range.
     pub(super) const WHOLE: Self = Self { index: 1, count: 1 };
+
+    /// Returns the shard's index from 0, and the number of shards.
+    pub(crate) const fn position(self) -> (u16, u16) {
+        (self.index - 1, self.count)
+    }
 
     /// Iterates over every `count`-th seed of `range`, starting with the `index`-th.
     pub(super) fn seeds(self, range: SeedRange) -> impl Iterator<Item = u64> + Send {

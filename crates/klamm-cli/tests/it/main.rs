@@ -7,6 +7,7 @@ mod compatibility;
 mod compose;
 mod doctor;
 mod doctor_authorization;
+mod explore;
 mod flags;
 mod help;
 #[cfg(unix)]

@@ -3,6 +3,7 @@
 mod clock;
 mod cluster;
 mod explain;
+mod exploration;
 mod faults;
 mod findings;
 mod groups;
@@ -33,6 +34,7 @@ pub(crate) fn routes() -> Vec<Route> {
         clock::routes(),
         steps::routes(),
         faults::routes(),
+        exploration::routes(),
         trace::routes(),
         timeline::routes(),
         explain::routes(),

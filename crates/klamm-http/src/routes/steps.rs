@@ -219,23 +219,26 @@ pub(super) struct SessionResult {
     passed: bool,
 }
 
-impl From<Vec<Failure>> for SessionResult {
-    fn from(failures: Vec<Failure>) -> Self {
-        let line = |failure: &Failure| {
-            format!(
-                "{}\n    expected  {}\n    actual    {}",
-                failure.subject, failure.expected, failure.actual
-            )
+impl SessionResult {
+    fn new(failures: Vec<FailedCheck>) -> Self {
+        let line = |FailedCheck { what, expected, actual }: &FailedCheck| {
+            format!("{what}\n    expected  {expected}\n    actual    {actual}")
         };
         let lines: Vec<_> = failures.iter().map(line).collect();
-        let to_failed_check =
-            |Failure { subject, expected, actual, .. }| FailedCheck { what: subject, expected, actual };
-        Self {
-            held: failures.is_empty(),
-            passed: failures.is_empty(),
-            message: (!failures.is_empty()).then(|| lines.join("\n")),
-            failures: failures.into_iter().map(to_failed_check).collect(),
-        }
+        let passed = failures.is_empty();
+        Self { held: passed, passed, message: (!passed).then(|| lines.join("\n")), failures }
+    }
+}
+
+impl From<Failure> for FailedCheck {
+    fn from(Failure { subject, expected, actual, .. }: Failure) -> Self {
+        Self { what: subject, expected, actual }
+    }
+}
+
+impl From<Vec<Failure>> for SessionResult {
+    fn from(failures: Vec<Failure>) -> Self {
+        Self::new(failures.into_iter().map(FailedCheck::from).collect())
     }
 }
 
@@ -258,7 +261,15 @@ pub(super) fn routes() -> Vec<Route> {
             "endSteps",
             "Ends the step session: heals the faults and closes the clients that steps created, and \
              frees their names. Reports the faults that never fired.",
-            |hosted, request| hosted.end_session(request, Session::end).map(SessionResult::from),
+            |hosted, request| {
+                let failures = hosted.end_session(request, Session::end)?.into_iter().map(FailedCheck::from);
+                let unfired = hosted.server().end_fault_replay().0.into_iter().map(|step| FailedCheck {
+                    what: format!("the replayed fault {step}"),
+                    expected: "it fires".to_owned(),
+                    actual: "no matching request arrived; explore again for a new token".to_owned(),
+                });
+                Ok(SessionResult::new(failures.chain(unfired).collect()))
+            },
         ),
     ]
 }

@@ -19,6 +19,7 @@ const SECTIONS: [(&str, &str); 13] = [
     ("Clock", "/v1/clock"),
     ("Steps", "/v1/steps"),
     ("Faults", "/v1/faults"),
+    ("Exploration", "/v1/exploration"),
     ("Trace", "/v1/trace"),
     ("Why", "/v1/why"),
     ("Findings", "/v1/findings"),

@@ -85,7 +85,7 @@ impl State {
             }
             let batch = count.min(REQUESTS_PER_TIME_CHECK);
             for request in requests.drain(..batch) {
-                self.request(connection, request);
+                self.explored_request(connection, request);
             }
             count -= batch;
         }

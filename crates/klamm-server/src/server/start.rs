@@ -23,6 +23,7 @@ use crate::config::resolve_settings::{
 use crate::config::sasl_config;
 use crate::config::settings::{ServerSettings, StartError};
 use crate::driver::{Driver, State};
+use crate::explore::{Explorer, RunDir};
 #[cfg(feature = "oauth")]
 use crate::jwks;
 use crate::memory::MemoryMonitor;
@@ -93,6 +94,10 @@ impl Server {
                  replayed",
             );
             return Err(StartError::Record { path: path.clone(), source });
+        }
+        let run_dir = RunDir::from_env()?;
+        if settings.record.is_none() && data_dir.as_ref().is_none_or(DataDir::is_new) {
+            settings.record = run_dir.as_ref().map(RunDir::recording);
         }
         let metadata_end = match &mut data_dir {
             Some(dir) => data_dir_compatibility::open_existing(
@@ -187,6 +192,7 @@ impl Server {
             state.recorder = recorder;
             state.memory_recorder = memory_recorder;
             state.publisher = publisher;
+            state.explorer = run_dir.map(Explorer::for_run);
             state.disk_errors = disk_errors;
             if settings.paused {
                 state.clock = Clock::paused();

@@ -8,6 +8,7 @@ mod cluster;
 mod controllers;
 mod data_dirs;
 mod disks;
+mod explore;
 mod fail_over;
 mod faults;
 mod findings;

@@ -397,6 +397,13 @@ class Cluster(Recipes):
         """
         return int(self._api.post("topics", topic, "partitions", partition, "fail-over")["leader"])
 
+    def replay_fault(self, token: str) -> None:
+        """Injects the faults of a token from an exploration when their requests arrive.
+
+        The test fails at its end if they never do.
+        """
+        self._api.post("exploration", "replay", body={"token": token})
+
     def metric(self, name: str, node: int | None = None) -> float:
         """Returns a metric of the cluster or one node by its Kafka name.
 

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+import klamm._explore as _explore
 import klamm._report as _report
 from klamm._errors import KlammError
 
@@ -29,10 +30,16 @@ if TYPE_CHECKING:
 __tracebackhide__ = True
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    """Adds the options of fault exploration."""
+    _explore.add_options(parser)
+
+
 def pytest_configure(config: pytest.Config) -> None:
     """Registers the marker."""
     marker = "klamm(brokers=3, topics=[…], …): configure the cluster of the `klamm` fixture"
     config.addinivalue_line("markers", marker)
+    _explore.configure(config)
     # Resolve the path now, because a test may change the working directory.
     folder = os.environ.get("KLAMM_REPORT_DIR") or "klamm-report"
     os.environ["KLAMM_REPORT_DIR"] = str(config.invocation_params.dir / folder)

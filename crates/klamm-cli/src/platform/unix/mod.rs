@@ -11,8 +11,10 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 mod supervisor;
 mod system;
 mod terminal;
+mod tree;
 
 pub(crate) use supervisor::Supervisor;
+pub(crate) use tree::{ProcessTree, shell};
 
 /// The separator of the commands in the `BROWSER` variable.
 pub(crate) const LIST_SEPARATOR: char = ':';

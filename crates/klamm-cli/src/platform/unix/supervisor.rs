@@ -59,7 +59,7 @@ impl Supervisor {
         let foreground = terminal.as_mut().and_then(Terminal::lend_at_start);
         system::prepare(command.process_group(0), self.file_limit, foreground);
         let group = match command.spawn() {
-            Ok(child) => ProcessGroup::led_by(child),
+            Ok(child) => ProcessGroup::led_by(&child),
             Err(error) => return Ok(Exit::NotStarted(error)),
         };
         let mut cancelled = pin!(cancelled);

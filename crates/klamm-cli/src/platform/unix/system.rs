@@ -18,8 +18,8 @@ impl ProcessGroup {
         Self(unsafe { libc::getpgrp() })
     }
 
-    /// Returns the group that `child` leads. [`Self::leader_status`] reaps the child.
-    pub(super) fn led_by(child: Child) -> Self {
+    /// Returns the group that `child` leads. [`Self::leader_status`] can reap the child.
+    pub(super) fn led_by(child: &Child) -> Self {
         Self(child.id().cast_signed())
     }
 

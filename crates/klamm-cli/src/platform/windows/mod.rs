@@ -9,9 +9,11 @@ use tokio::signal::windows::{CtrlBreak, CtrlC, CtrlClose, ctrl_break, ctrl_c, ct
 
 mod supervisor;
 mod system;
+mod tree;
 
 pub(crate) use supervisor::Supervisor;
 pub(crate) use system::Parent;
+pub(crate) use tree::{ProcessTree, shell};
 
 /// The separator of the commands in the `BROWSER` variable.
 pub(crate) const LIST_SEPARATOR: char = ';';

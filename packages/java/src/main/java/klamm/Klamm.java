@@ -209,6 +209,16 @@ public final class Klamm implements AutoCloseable, Recipes {
   }
 
   /**
+   * Injects the faults of a token from an exploration when their requests arrive. The test fails at
+   * its end if they never do.
+   *
+   * @param token a token from the output of {@code klamm explore}
+   */
+  public void replayFault(String token) {
+    api.post("/v1/exploration/replay", Map.of("token", token));
+  }
+
+  /**
    * Returns a metric by its Kafka name, such as {@code UnderReplicatedPartitions}, or with tags,
    * {@code MessagesInPerSec,topic=orders}.
    *

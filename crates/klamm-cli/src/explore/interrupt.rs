@@ -1,0 +1,34 @@
+//! Ctrl-C and SIGTERM, which end an exploration after its processes have been killed.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use crate::platform::Parent;
+use crate::serve::ShutdownSignal;
+
+/// The error of a run that a signal has interrupted.
+#[derive(Debug, thiserror::Error)]
+#[error("interrupted")]
+pub(super) struct Interrupted;
+
+/// A flag that is set when a signal arrives.
+pub(super) struct Interrupt(Arc<AtomicBool>);
+
+impl Interrupt {
+    pub(super) fn install(with_parent: bool) -> anyhow::Result<Self> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let parent = with_parent.then(Parent::current).transpose()?;
+        let mut signal = runtime.block_on(async { ShutdownSignal::install(parent, false) })?;
+        let flag = Arc::new(AtomicBool::new(false));
+        let shared = flag.clone();
+        std::thread::Builder::new().name("klamm signals".to_owned()).spawn(move || {
+            runtime.block_on(signal.recv());
+            shared.store(true, Ordering::Relaxed);
+        })?;
+        Ok(Self(flag))
+    }
+
+    pub(super) fn check(&self) -> Result<(), Interrupted> {
+        if self.0.load(Ordering::Relaxed) { Err(Interrupted) } else { Ok(()) }
+    }
+}

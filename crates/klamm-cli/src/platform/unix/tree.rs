@@ -1,0 +1,57 @@
+//! A command that runs in the background, with all of its descendants.
+
+use std::io;
+use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
+use std::process::{Child, Command};
+
+use super::system::{self, FileLimit, ProcessGroup};
+use crate::run::Exit;
+
+/// A process group. Dropping it kills its processes.
+pub(crate) struct ProcessTree {
+    leader: Child,
+    group: ProcessGroup,
+}
+
+impl ProcessTree {
+    /// Whether [`Self::terminate`] lets the processes shut down gracefully.
+    pub(crate) const TERMINATES_GRACEFULLY: bool = true;
+
+    pub(crate) fn spawn(command: &mut Command) -> io::Result<Self> {
+        system::prepare(command.process_group(0), FileLimit::current()?, None);
+        let leader = command.spawn()?;
+        Ok(Self { group: ProcessGroup::led_by(&leader), leader })
+    }
+
+    /// Returns how the command ended, if it has.
+    pub(crate) fn exit(&mut self) -> io::Result<Option<Exit>> {
+        let status = self.leader.try_wait()?;
+        Ok(status
+            .and_then(|status| status.code().map(Exit::Code).or_else(|| status.signal().map(Exit::Signal))))
+    }
+
+    /// Sends SIGTERM to all processes.
+    pub(crate) fn terminate(&self) {
+        self.group.signal(libc::SIGTERM);
+    }
+
+    /// Returns whether all processes have exited.
+    pub(crate) fn is_empty(&mut self) -> io::Result<bool> {
+        Ok(self.exit()?.is_some() && self.group.is_empty())
+    }
+}
+
+impl Drop for ProcessTree {
+    fn drop(&mut self) {
+        self.group.signal(libc::SIGKILL);
+        // The leader may have left its group. An error means that it has been reaped.
+        let _ = self.leader.kill().and_then(|()| self.leader.wait());
+    }
+}
+
+/// Returns a command that runs a script with the system's shell.
+pub(crate) fn shell(script: &str) -> Command {
+    let mut command = Command::new("sh");
+    command.arg("-c").arg(script);
+    command
+}

@@ -1,0 +1,54 @@
+//! A command that runs in the background, with all of its descendants.
+
+use std::io;
+use std::os::windows::process::CommandExt as _;
+use std::process::{Child, Command};
+
+use super::system::JobObject;
+use crate::run::Exit;
+
+/// A job object. Dropping it kills its processes.
+pub(crate) struct ProcessTree {
+    leader: Child,
+    job: JobObject,
+}
+
+impl ProcessTree {
+    /// Whether [`Self::terminate`] lets the processes shut down gracefully.
+    pub(crate) const TERMINATES_GRACEFULLY: bool = false;
+
+    pub(crate) fn spawn(command: &mut Command) -> io::Result<Self> {
+        let job = JobObject::new()?;
+        Ok(Self { leader: job.spawn(command)?, job })
+    }
+
+    /// Returns how the command ended, if it has.
+    pub(crate) fn exit(&mut self) -> io::Result<Option<Exit>> {
+        Ok(self.leader.try_wait()?.and_then(|status| status.code()).map(Exit::Code))
+    }
+
+    /// Kills all processes.
+    pub(crate) fn terminate(&self) {
+        self.job.terminate();
+    }
+
+    /// Returns whether all processes have exited.
+    pub(crate) fn is_empty(&mut self) -> io::Result<bool> {
+        Ok(self.exit()?.is_some() && self.job.is_empty())
+    }
+}
+
+impl Drop for ProcessTree {
+    fn drop(&mut self) {
+        self.job.terminate();
+        // Nothing more can be done if waiting fails.
+        let _ = self.leader.wait();
+    }
+}
+
+/// Returns a command that runs a script with the system's shell.
+pub(crate) fn shell(script: &str) -> Command {
+    let mut command = Command::new("cmd");
+    command.args(["/D", "/S", "/C"]).raw_arg(format!("\"{script}\""));
+    command
+}

@@ -1,0 +1,57 @@
+//! The options of `klamm serve` as `klamm explore` uses them, for many clusters.
+
+use klamm_explore::run_dir::SERVICE_LISTENER;
+
+use super::Arguments;
+use crate::errors::UsageError;
+
+impl Arguments {
+    /// The ids of the options that `klamm explore` rejects.
+    pub(crate) const NOT_EXPLORABLE: [&str; 6] =
+        ["data_dir", "record", "trace", "trace_file", "control", "exit_with_stdin"];
+
+    /// Rejects the options that apply to a single cluster.
+    pub(crate) fn check_explorable(&self) -> Result<(), UsageError> {
+        let given = [
+            ("--data-dir", self.data_dir.is_some()),
+            ("--record", self.record.is_some()),
+            ("--trace", self.trace),
+            ("--trace-file", self.trace_file.is_some()),
+            ("--scenario-port", self.control.is_some()),
+            ("--exit-with-stdin", self.exit_with_stdin),
+        ];
+        given.iter().find(|(_, is_given)| *is_given).map_or(Ok(()), |(option, _)| {
+            Err(UsageError(format!(
+                "{option} cannot be used with klamm explore, which starts and records a new cluster for \
+                 each run; remove it"
+            )))
+        })
+    }
+
+    /// Returns whether two of these clusters may need the same port or directory.
+    pub(crate) fn is_exclusive(&self) -> bool {
+        #[cfg(feature = "http")]
+        if self.http.as_deref().is_some_and(|address| address.rsplit(':').next() != Some("0")) {
+            return true;
+        }
+        self.port.is_some_and(|port| port != 0)
+            || self.controller_port != 0
+            || self.listener.iter().any(|listener| listener.port != 0)
+            || self.config.iter().any(|pair| pair.contains("listeners"))
+            || self.properties.is_some()
+            || self.compose.is_some()
+            || self.from_env
+            || self.secure_dir.is_some()
+    }
+
+    /// Returns whether `--exit-with-parent` is given.
+    pub(crate) const fn exits_with_parent(&self) -> bool {
+        self.exit_with_parent
+    }
+
+    /// Adds the listener that distinguishes the service's connections from the test's.
+    pub(crate) fn add_service_listener(&mut self) -> Result<(), UsageError> {
+        self.listener.push(format!("{SERVICE_LISTENER}=127.0.0.1:0").parse().map_err(UsageError)?);
+        Ok(())
+    }
+}

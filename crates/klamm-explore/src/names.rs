@@ -1,0 +1,111 @@
+//! Client ids, group ids and topic names: escaping, normalization and glob patterns.
+
+use std::fmt::Write as _;
+
+/// The replacement for a generated part of a name.
+const PLACEHOLDER: &str = "ID";
+/// The lengths of the groups of a UUID.
+const UUID_GROUPS: [usize; 5] = [8, 4, 4, 4, 12];
+const UUID_LEN: usize = 36;
+
+/// Replaces the parts of a name that usually differ between runs: UUIDs, numbers of four or more
+/// digits, and hexadecimal strings of eight or more.
+pub fn normalize(name: &str) -> String {
+    let (mut normalized, mut rest) = (String::new(), name);
+    while let Some(first) = rest.chars().next() {
+        let word_len = rest.find(|c: char| !c.is_ascii_alphanumeric()).unwrap_or(rest.len());
+        let word = &rest[..word_len];
+        let prefix = word.trim_end_matches(|c: char| c.is_ascii_digit());
+        let (kept, len) = if rest.get(..UUID_LEN).is_some_and(is_uuid) {
+            (Some(""), UUID_LEN)
+        } else if word_len >= 8 && is_hex(word) {
+            (Some(""), word_len)
+        } else if word_len - prefix.len() >= 4 {
+            (Some(prefix), word_len)
+        } else {
+            (None, word_len.max(first.len_utf8()))
+        };
+        match kept {
+            Some(prefix) => normalized.extend([prefix, PLACEHOLDER]),
+            None => normalized.push_str(&rest[..len]),
+        }
+        rest = &rest[len..];
+    }
+    normalized
+}
+
+fn is_hex(word: &str) -> bool {
+    word.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+fn is_uuid(text: &str) -> bool {
+    text.split('-').map(str::len).eq(UUID_GROUPS) && text.split('-').all(is_hex)
+}
+
+/// Percent-encodes every byte that a shell, a string literal or a token could interpret.
+pub(crate) fn escape(name: &str) -> String {
+    let mut escaped = String::new();
+    for byte in name.bytes() {
+        if byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-') {
+            escaped.push(byte.into());
+        } else {
+            let _ = write!(escaped, "%{byte:02X}");
+        }
+    }
+    escaped
+}
+
+/// Reverses [`escape`].
+pub(crate) fn unescape(text: &str) -> Option<String> {
+    let mut parts = text.split('%');
+    let mut bytes = Vec::from(parts.next()?);
+    for part in parts {
+        let (hex, rest) = part.split_at_checked(2)?;
+        bytes.push(u8::from_str_radix(hex, 16).ok()?);
+        bytes.extend(rest.bytes());
+    }
+    String::from_utf8(bytes).ok()
+}
+
+/// Returns whether `name` matches a pattern in which `*` stands for any characters.
+pub(crate) fn matches_glob(pattern: &str, name: &str) -> bool {
+    let mut parts = pattern.split('*');
+    let Some(rest) = parts.next().and_then(|first| name.strip_prefix(first)) else { return false };
+    let Some(last) = parts.next_back() else { return rest.is_empty() };
+    let rest = parts.try_fold(rest, |rest, part| Some(rest.split_once(part)?.1));
+    rest.is_some_and(|rest| rest.ends_with(last))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn generated_parts_are_replaced() {
+        for (name, expected) in [
+            ("billing-1", "billing-1"),
+            ("größe-v2", "größe-v2"),
+            ("test-550e8400-e29b-abcd-a716-446655440000-in", "test-ID-in"),
+            ("orders_9f8e7d6c5b", "orders_ID"),
+            ("worker41873@host", "workerID@host"),
+        ] {
+            assert_eq!(normalize(name), expected);
+            assert_eq!(normalize(expected), expected);
+        }
+    }
+
+    #[test]
+    fn globs_match_whole_names() {
+        for (pattern, name, expected) in [
+            ("test", "test", true),
+            ("test", "test-1", false),
+            ("test*", "test-1", true),
+            ("*-1", "test-10", false),
+            ("a*b*c", "a-b-b-c", true),
+            ("ab*ba", "aba", false),
+            ("*", "", true),
+        ] {
+            assert_eq!(matches_glob(pattern, name), expected, "{pattern} {name}");
+        }
+    }
+}

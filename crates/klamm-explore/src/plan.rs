@@ -1,0 +1,131 @@
+//! The faults of one run, and the token that names them.
+
+use std::fmt;
+use std::str::FromStr;
+
+use crate::action::Action;
+use crate::point::{Api, Point};
+use crate::selection::is_supported;
+
+/// An invalid token, fault name or journal.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct ParseError(pub(crate) String);
+
+/// An action at a point.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Step {
+    pub action: Action,
+    pub point: Point,
+}
+
+impl Step {
+    /// Returns a key that is equal for steps that differ only in partition and position.
+    pub(crate) fn class(&self) -> Self {
+        Self { action: self.action, point: self.point.class() }
+    }
+
+    /// Returns a sentence that describes the fault after it has fired.
+    pub fn describe(&self) -> String {
+        let request = self.point.describe();
+        let mut sentence = match (self.action, self.point.api) {
+            (Action::LoseResponse, _) => format!("{request} was handled, but its response was lost"),
+            (Action::RetriableError, _) => format!("{request} was rejected with a retriable error"),
+            (Action::NonRetriableError, _) => format!("{request} was rejected with INVALID_RECORD"),
+            (Action::Failover, Api::Produce) => {
+                format!("the leader appended {request}, and crashed before replicating it")
+            }
+            (Action::Failover, _) => format!("the leader crashed at {request}"),
+            (Action::Rebalance, Api::Fetch) => format!("the group rebalanced at {request}"),
+            (Action::Rebalance, _) => format!("{request} was rejected in a rebalance"),
+            (Action::MoveCoordinator, _) => format!("the coordinator moved just before {request}"),
+            (Action::TransactionTimeout, _) => format!("the transaction timed out just before {request}"),
+            (Action::CrashBefore, _) => format!("the service was killed before {request} was handled"),
+            (Action::CrashAfter, _) => format!("the service was killed just after {request} was handled"),
+            (Action::Restart, _) => format!("the service was restarted gracefully at {request}"),
+            (Action::Tombstone, _) => format!("a tombstone was inserted before {request}"),
+            (Action::UndecodableRecord, _) => format!("an undecodable record was inserted before {request}"),
+            (Action::OffsetGap, _) => format!("a transaction marker was inserted before {request}"),
+        };
+        sentence[..1].make_ascii_uppercase();
+        sentence + "."
+    }
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}@{}", self.action.name(), self.point)
+    }
+}
+
+impl FromStr for Step {
+    type Err = ParseError;
+
+    fn from_str(text: &str) -> Result<Self, ParseError> {
+        let invalid = || {
+            ParseError(format!(
+                "invalid fault token {text:?}; copy one from the output of an exploration, such as \
+                 lose-response@Produce:shop:orders:0:2"
+            ))
+        };
+        let (action, point) = text.split_once('@').ok_or_else(invalid)?;
+        let (action, point): (Action, _) = (action.parse()?, Point::parse(point).ok_or_else(invalid)?);
+        if !is_supported(action, point.api) {
+            return Err(ParseError(format!("{} cannot be injected at {:?}", action.name(), point.api)));
+        }
+        Ok(Self { action, point })
+    }
+}
+
+/// The steps of one run. Each is armed when the previous one has fired.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Plan(pub Vec<Step>);
+
+/// Formats the replay token, which needs no quoting in a shell.
+impl fmt::Display for Plan {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0.iter().map(Step::to_string).collect::<Vec<_>>().join("+"))
+    }
+}
+
+impl FromStr for Plan {
+    type Err = ParseError;
+
+    fn from_str(token: &str) -> Result<Self, ParseError> {
+        token.split('+').map(str::parse).collect::<Result<_, _>>().map(Self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn token_survives_any_name() {
+        let point =
+            Point::new(Api::OffsetCommit, "a b:'$(c)'@+\n", 2).in_group("größe%").in_partition("t", 1);
+        let plan = Plan(vec![
+            Step { action: Action::Rebalance, point },
+            Step { action: Action::LoseResponse, point: Point::new(Api::EndTxn, "", 1) },
+        ]);
+        let token = plan.to_string();
+        assert!(token.chars().all(|c| c.is_ascii_alphanumeric() || "@:+%._-".contains(c)), "{token}");
+        assert_eq!(token.parse(), Ok(plan));
+    }
+
+    #[test]
+    fn invalid_tokens_are_rejected() {
+        for (token, message) in [
+            ("", "invalid fault token"),
+            ("lose-response@Produce:shop:orders:0", "invalid fault token"),
+            ("lose-response@Produce:shop:orders:0:1:2", "invalid fault token"),
+            ("lose-response@Produce:%ö:orders:0:1", "invalid fault token"),
+            ("lose@Produce:shop:orders:0:1", "unknown fault \"lose\""),
+            ("tombstone@EndTxn:shop:1", "tombstone cannot be injected at EndTxn"),
+        ] {
+            let error = token.parse::<Plan>().unwrap_err().to_string();
+            assert!(error.starts_with(message), "{token}: {error}");
+        }
+    }
+}

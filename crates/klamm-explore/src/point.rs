@@ -1,0 +1,141 @@
+//! Points: requests that are named by their content, so that they can be found in another run.
+
+use std::fmt;
+
+use crate::names::{escape, normalize, unescape};
+
+/// The kind of request at a point.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Api {
+    Produce,
+    Fetch,
+    /// JoinGroup, or the ConsumerGroupHeartbeat with which a member joins (KIP-848).
+    JoinGroup,
+    OffsetCommit,
+    TxnOffsetCommit,
+    EndTxn,
+}
+
+impl Api {
+    const ALL: [Self; 6] = [
+        Self::Produce,
+        Self::Fetch,
+        Self::JoinGroup,
+        Self::OffsetCommit,
+        Self::TxnOffsetCommit,
+        Self::EndTxn,
+    ];
+
+    const fn has_group(self) -> bool {
+        matches!(self, Self::JoinGroup | Self::OffsetCommit | Self::TxnOffsetCommit)
+    }
+
+    const fn has_partition(self) -> bool {
+        !matches!(self, Self::JoinGroup | Self::EndTxn)
+    }
+}
+
+/// The first request of a client that reaches a position.
+///
+/// Batching varies between runs, so a later request matches if none has exactly this position.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Point {
+    pub api: Api,
+    /// The `client.id`.
+    pub client: String,
+    /// The group id, or an empty string if the API has none.
+    pub group: String,
+    /// The topic, or an empty string if the API has none.
+    pub topic: String,
+    pub partition: i32,
+    /// The offset that is written, fetched or committed. For EndTxn, the number of the client's
+    /// transaction, from 1.
+    pub position: i64,
+}
+
+impl Point {
+    /// Creates a point without a group or a partition.
+    pub fn new(api: Api, client: &str, position: i64) -> Self {
+        let (group, topic) = Default::default();
+        Self { api, client: client.to_owned(), group, topic, partition: 0, position }
+    }
+
+    /// Sets the group.
+    #[must_use]
+    pub fn in_group(self, group: &str) -> Self {
+        Self { group: group.to_owned(), ..self }
+    }
+
+    /// Sets the topic and the partition.
+    #[must_use]
+    pub fn in_partition(self, topic: &str, partition: i32) -> Self {
+        Self { topic: topic.to_owned(), partition, ..self }
+    }
+
+    /// Returns the point without the generated parts of its names.
+    pub(crate) fn normalized(&self) -> Self {
+        let [client, group, topic] = [&self.client, &self.group, &self.topic].map(|name| normalize(name));
+        Self { client, group, topic, ..*self }
+    }
+
+    /// Returns a key that is equal for all positions of this point.
+    pub(crate) fn stream(&self) -> Self {
+        Self { position: 0, ..self.normalized() }
+    }
+
+    /// Returns a key that is equal for all partitions and positions of this point. An application
+    /// usually handles them with the same code.
+    pub(crate) fn class(&self) -> Self {
+        Self { partition: 0, ..self.stream() }
+    }
+
+    /// Returns a noun phrase for the request.
+    pub(crate) fn describe(&self) -> String {
+        let Self { api, client, group, topic, partition, position } = self;
+        let client = if client.is_empty() { "a client without an id" } else { client };
+        let offset = format!("{topic}-{partition} offset {position}");
+        match api {
+            Api::Produce => format!("the Produce request of {client} for {offset}"),
+            Api::Fetch => format!("the Fetch request of {client} for {offset}"),
+            Api::JoinGroup => format!("the request of {client} to join group {group}"),
+            Api::OffsetCommit => format!("the commit of {client} (group {group}) for {offset}"),
+            Api::TxnOffsetCommit => {
+                format!("the transactional commit of {client} (group {group}) for {offset}")
+            }
+            Api::EndTxn => format!("the EndTxn request of {client} for its transaction number {position}"),
+        }
+    }
+
+    /// Parses the output of `Display`.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let mut fields = text.split(':');
+        let name = fields.next()?;
+        let api = Api::ALL.into_iter().find(|api| format!("{api:?}") == name)?;
+        let mut point = Self::new(api, &unescape(fields.next()?)?, 0);
+        if api.has_group() {
+            point.group = unescape(fields.next()?)?;
+        }
+        if api.has_partition() {
+            point.topic = unescape(fields.next()?)?;
+            point.partition = fields.next()?.parse().ok()?;
+        }
+        point.position = fields.next()?.parse().ok()?;
+        fields.next().is_none().then_some(point)
+    }
+}
+
+/// Formats the point as `API:CLIENT[:GROUP][:TOPIC:PARTITION]:POSITION`.
+impl fmt::Display for Point {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?}:{}", self.api, escape(&self.client))?;
+        if self.api.has_group() {
+            write!(f, ":{}", escape(&self.group))?;
+        }
+        if self.api.has_partition() {
+            write!(f, ":{}:{}", escape(&self.topic), self.partition)?;
+        }
+        write!(f, ":{}", self.position)
+    }
+}

@@ -1,0 +1,24 @@
+//! The directory through which `klamm explore` communicates with the clusters of one run.
+//!
+//! Files work for clusters in any process, including those that a test starts and kills itself.
+
+/// The environment variable with the directory's path. Every cluster that starts with it is
+/// explored.
+pub const VARIABLE: &str = "KLAMM_EXPLORE_DIR";
+/// The file with the token of the [`Plan`](crate::Plan). It is empty for a run without faults.
+pub const PLAN: &str = "plan";
+/// The file with the number of times that the service has been started. It exists only if there is
+/// a service.
+pub const SERVICE_STARTS: &str = "service-starts";
+/// The listener that only the service connects to.
+pub const SERVICE_LISTENER: &str = "SERVICE";
+
+/// Returns the file name of a cluster's [`Journal`](crate::Journal). Clusters are numbered from 0.
+pub fn journal(cluster: usize) -> String {
+    format!("cluster-{cluster}.journal")
+}
+
+/// Returns the file name of a cluster's recording.
+pub fn recording(cluster: usize) -> String {
+    format!("cluster-{cluster}.klamm")
+}

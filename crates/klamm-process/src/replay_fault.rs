@@ -1,0 +1,17 @@
+//! Replay of a fault that an exploration has found.
+
+use crate::cluster::Cluster;
+use crate::error::Error;
+
+impl Cluster {
+    /// Injects the faults of a token from an exploration when their requests arrive. With
+    /// [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), the test fails if they never
+    /// do.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if the token is invalid.
+    pub fn replay_fault(&self, token: &str) -> Result<(), Error> {
+        self.handle().api.post_steps("/v1/exploration/replay", token).map(drop)
+    }
+}

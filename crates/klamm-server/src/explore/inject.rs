@@ -1,0 +1,142 @@
+//! Translates an action into the faults that apply it to a request.
+
+use bytes::Bytes;
+use klamm_common::{ConnectionId, NodeId, TopicPartition};
+use klamm_explore::Action;
+use klamm_wire::messages::WriteTxnMarkersRequest;
+use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
+use klamm_wire::{ApiKey, BatchIter, ErrorCode, Request, StrBytes};
+use klamm_world::fault::{ClusterFault, NodeFault, RequestAction, RequestMatch};
+use klamm_world::{ClientRequest, Command, Fault, FaultError, FaultSpec, Input};
+
+use super::sightings::Target;
+use crate::driver::State;
+
+/// The producer id of an inserted transaction marker. The controller never allocates it.
+const MARKER_PRODUCER_ID: i64 = i64::MAX;
+/// The first of the connection ids for inserting markers. The driver's ids never get this high.
+const MARKER_CONNECTIONS: u64 = 1 << 40;
+/// The limit for decompressing a batch to read its first key, in bytes.
+const MAX_DECOMPRESSED: usize = 1 << 20;
+
+/// Injects `action`, just before the world handles `request`. Returns the broker that it crashes.
+pub(super) fn inject(
+    state: &mut State,
+    action: Action,
+    target: &Target,
+    request: &ClientRequest,
+) -> Result<Option<NodeId>, FaultError> {
+    let on_request = |action| {
+        let client =
+            RequestMatch { client_id: request.client_id.clone(), ..RequestMatch::api(request.api_key) };
+        FaultSpec::from(Fault::from(client.connection(request.connection).nth(1).then(action)))
+    };
+    let (group, partition) = (target.group.clone(), target.partition());
+    let expire = |member: &StrBytes| {
+        FaultSpec::from(Fault::from(ClusterFault::ExpireMember {
+            group: group.clone(),
+            member: member.clone(),
+        }))
+    };
+    let fault = match (action, &request.request) {
+        (Action::LoseResponse, _) => on_request(RequestAction::CloseAfter),
+        (Action::RetriableError, body) => on_request(RequestAction::Error(retriable_error(body))),
+        (Action::NonRetriableError, _) => on_request(RequestAction::Error(ErrorCode::InvalidRecord)),
+        // The service waits for the response until `klamm explore` has killed it.
+        (Action::CrashBefore, _) => on_request(RequestAction::Drop),
+        (Action::CrashAfter, _) => on_request(RequestAction::DropAnswer),
+        (Action::Restart, _) => return Ok(None),
+        (Action::Failover, _) => return fail_over(state, partition, request).map(Some),
+        (Action::Rebalance, Request::OffsetCommit(commit)) => expire(&commit.member_id),
+        (Action::Rebalance, Request::TxnOffsetCommit(commit)) => expire(&commit.member_id),
+        (Action::Rebalance, _) => Fault::from(ClusterFault::ForceRebalance { group }).into(),
+        (Action::MoveCoordinator, body) => {
+            let (partition, to) = match body {
+                Request::EndTxn(end) => state.world.transaction_coordinator_move(&end.transactional_id)?,
+                _ => state.world.group_coordinator_move(&group)?,
+            };
+            Fault::from(ClusterFault::MoveLeader { partition, to }).into()
+        }
+        (Action::TransactionTimeout, Request::EndTxn(end)) => {
+            FaultSpec::time_out_transaction(end.transactional_id.0.clone())
+        }
+        (Action::Tombstone, body) => {
+            FaultSpec::insert_tombstone(partition.clone(), first_key(body, &partition))
+        }
+        (Action::UndecodableRecord, body) => {
+            FaultSpec::insert_poison_pill(partition.clone(), first_key(body, &partition))
+        }
+        (Action::OffsetGap, _) => {
+            return insert_marker(state, &partition, target.sighting.request).map(|()| None);
+        }
+        _ => return Err(FaultError::Senseless(format!("{} does not apply to this request", action.name()))),
+    };
+    state.inject(fault).map(|_| None)
+}
+
+/// Returns an error that Kafka returns for this request during normal operation.
+const fn retriable_error(request: &Request) -> ErrorCode {
+    match request {
+        Request::Produce(produce) if produce.acks == -1 => ErrorCode::NotEnoughReplicas,
+        Request::Produce(_) => ErrorCode::NotLeaderOrFollower,
+        _ => ErrorCode::CoordinatorLoadInProgress,
+    }
+}
+
+/// Crashes a partition's leader and returns it. It appends a Produce request first.
+fn fail_over(
+    state: &mut State,
+    partition: TopicPartition,
+    request: &ClientRequest,
+) -> Result<NodeId, FaultError> {
+    let leader = state.world.check_fail_over(&partition)?;
+    if request.api_key == ApiKey::Produce {
+        let fault = FaultSpec::lose_unreplicated_records(partition);
+        state.inject(request.client_id.iter().cloned().fold(fault, FaultSpec::client_id))?;
+    } else {
+        state.command(Command::Crash(leader));
+        state.inject(Fault::Node { node: leader, fault: NodeFault::ExpireSession })?;
+    }
+    Ok(leader)
+}
+
+/// Returns the key of the first record that a request writes to a partition with this index.
+fn first_key(request: &Request, partition: &TopicPartition) -> Option<Bytes> {
+    let Request::Produce(produce) = request else { return None };
+    let topics = produce.topic_data.iter().filter(|it| it.name.is_empty() || it.name.0 == partition.topic);
+    let data =
+        topics.flat_map(|topic| &topic.partition_data).find(|data| data.index == partition.partition)?;
+    let records = BatchIter::new(data.records.clone()?).next()?.ok()?.first_records(MAX_DECOMPRESSED);
+    records.iter().next()?.ok()?.key.map(Bytes::copy_from_slice)
+}
+
+/// Appends the abort marker of an empty transaction, as a transaction coordinator does. `number`
+/// must differ between calls.
+fn insert_marker(state: &mut State, partition: &TopicPartition, number: u64) -> Result<(), FaultError> {
+    let status = |state: &State| state.world.partition(&partition.topic, partition.partition);
+    let failed = || FaultError::Senseless(format!("the leader of {partition} did not append the marker"));
+    let (broker, end) = status(state).and_then(|it| it.leader.zip(it.log_end())).ok_or_else(failed)?;
+    let topic = WritableTxnMarkerTopic {
+        name: partition.topic.clone().into(),
+        partition_indexes: vec![partition.partition],
+    };
+    let marker = WritableTxnMarker {
+        producer_id: MARKER_PRODUCER_ID.into(),
+        topics: vec![topic],
+        ..Default::default()
+    };
+    let connection = ConnectionId(MARKER_CONNECTIONS + number);
+    let host = StrBytes::from_static_str(klamm_common::IN_PROCESS_HOST).into();
+    state.input(Input::Connect { connection, broker, host, login: None });
+    state.input(Input::Request(ClientRequest {
+        connection,
+        correlation_id: 0,
+        api_key: ApiKey::WriteTxnMarkers,
+        api_version: 1,
+        client_id: Some(StrBytes::from_static_str("klamm")),
+        request: Request::WriteTxnMarkers(WriteTxnMarkersRequest { markers: vec![marker] }),
+        inspected: None,
+    }));
+    state.input(Input::Disconnect { connection });
+    if status(state).and_then(|it| it.log_end()) > Some(end) { Ok(()) } else { Err(failed()) }
+}

@@ -1,0 +1,138 @@
+//! The cluster's part of a fault exploration: it names each client request, and injects the faults
+//! of a plan at their points.
+//!
+//! The faults are ordinary inputs, so a recording replays without the explorer.
+
+mod inject;
+mod run_dir;
+mod service;
+mod sightings;
+
+use std::collections::BTreeMap;
+
+use klamm_common::{ConnectionId, NodeId};
+use klamm_explore::{Entry, Journal, Plan, Tracker};
+use klamm_world::{ClientRequest, Command};
+
+pub(crate) use self::run_dir::RunDir;
+use self::service::Service;
+use self::sightings::{Clients, Target};
+use crate::driver::State;
+
+/// The source of a plan. The plans are independent, so a test that replays a fault can be explored.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Source {
+    /// A regression test that replays a fault.
+    Replay,
+    /// A test framework that explores a test.
+    Framework,
+    /// `klamm explore`.
+    Command,
+}
+
+/// The progress through one plan.
+#[derive(Debug)]
+pub(crate) struct Progress {
+    pub(crate) tracker: Tracker,
+    pub(crate) journal: Journal,
+    /// The connection to `klamm explore`, if the plan is from there.
+    dir: Option<RunDir>,
+}
+
+impl Progress {
+    pub(crate) fn new(plan: Plan) -> Self {
+        Self { tracker: Tracker::new(plan, false), journal: Journal::default(), dir: None }
+    }
+
+    /// Logs a request's points, and injects the step that is due at one of them. Returns the broker
+    /// that this crashes.
+    fn advance(&mut self, state: &mut State, request: &ClientRequest, targets: &[Target]) -> Option<NodeId> {
+        for target in targets {
+            if let Some(entry) = self.tracker.observe(&target.sighting) {
+                self.log(entry);
+            }
+            let Some(action) = self.tracker.due(&target.sighting, target.last) else { continue };
+            match inject::inject(state, action, target, request) {
+                Ok(crashed) => {
+                    let entry = self.tracker.fired(action, target.sighting.point.clone());
+                    self.log(entry);
+                    return crashed;
+                }
+                Err(error) => self.log(Entry::Rejected(error.to_string())),
+            }
+        }
+        None
+    }
+
+    fn log(&mut self, entry: Entry) {
+        if let Some(dir) = &mut self.dir {
+            dir.append(&entry);
+        }
+        self.journal.push(entry);
+    }
+}
+
+/// The state of an explored cluster.
+#[derive(Debug, Default)]
+pub(crate) struct Explorer {
+    pub(crate) plans: BTreeMap<Source, Progress>,
+    clients: Clients,
+    service: Service,
+    /// The number of requests so far.
+    requests: u64,
+    /// The brokers that a failover takes down, until they are started again.
+    crashed: Vec<NodeId>,
+}
+
+impl Explorer {
+    /// Creates the explorer for a run of `klamm explore`.
+    pub(crate) fn for_run(dir: RunDir) -> Box<Self> {
+        let tracker = Tracker::new(dir.plan.clone(), dir.has_service());
+        let progress = Progress { tracker, journal: Journal::default(), dir: Some(dir) };
+        Box::new(Self { plans: BTreeMap::from([(Source::Command, progress)]), ..Self::default() })
+    }
+
+    fn before_request(&mut self, state: &mut State, request: &ClientRequest) {
+        self.requests += 1;
+        self.restart_brokers(state);
+        let from_service = self.service.observe(request);
+        let targets = self.clients.targets(&state.world, request, self.requests, from_service);
+        for progress in self.plans.values_mut() {
+            self.crashed.extend(progress.advance(state, request, &targets));
+        }
+    }
+
+    /// Starts the brokers that have crashed, so that the cluster recovers as a supervised one does.
+    fn restart_brokers(&mut self, state: &mut State) {
+        let down: Vec<_> = self.crashed.extract_if(.., |broker| !state.world.is_up(*broker)).collect();
+        for broker in down {
+            state.command(Command::Start(broker));
+        }
+    }
+}
+
+impl State {
+    /// Passes a request from a socket to the explorer, if there is one, and then to the world.
+    pub(crate) fn explored_request(&mut self, connection: ConnectionId, request: ClientRequest) {
+        let Some(mut explorer) = self.explorer.take() else { return self.request(connection, request) };
+        explorer.before_request(self, &request);
+        self.explorer = Some(explorer);
+        self.request(connection, request);
+        // Tests kill their clusters, so buffered inputs would be lost.
+        if let Some(recorder) = &mut self.recorder {
+            recorder.flush();
+        }
+    }
+
+    /// Reports a new connection to the explorer, if there is one.
+    pub(crate) fn explored_connection(&mut self, connection: ConnectionId, listener: &str) {
+        let Some(mut explorer) = self.explorer.take() else { return };
+        let dir = explorer.plans.get(&Source::Command).and_then(|progress| progress.dir.as_ref());
+        if listener == klamm_explore::run_dir::SERVICE_LISTENER
+            && let Some(starts) = dir.and_then(RunDir::service_starts)
+        {
+            explorer.service.connect(self, connection, starts);
+        }
+        self.explorer = Some(explorer);
+    }
+}

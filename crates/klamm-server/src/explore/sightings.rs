@@ -1,0 +1,175 @@
+//! Names client requests by their content.
+
+use std::collections::BTreeMap;
+
+use klamm_common::TopicPartition;
+use klamm_explore::{Api, Point, Sighting, Traits};
+use klamm_wire::messages::{FetchRequest, ProduceRequest};
+use klamm_wire::{BatchIter, Request, StrBytes, Uuid};
+use klamm_world::{ClientRequest, World};
+
+/// A point in a request, with what is needed to inject a fault there.
+pub(super) struct Target {
+    pub(super) sighting: Sighting,
+    /// The last position that the request covers.
+    pub(super) last: i64,
+    /// The client's group, or an empty string.
+    pub(super) group: StrBytes,
+}
+
+impl Target {
+    pub(super) fn partition(&self) -> TopicPartition {
+        TopicPartition::new(self.sighting.point.topic.clone(), self.sighting.point.partition)
+    }
+}
+
+/// What earlier requests revealed about each `client.id`.
+#[derive(Debug, Default)]
+pub(super) struct Clients {
+    /// The group that a client joined last. The key also states whether it is the service's.
+    groups: BTreeMap<(StrBytes, bool), StrBytes>,
+    /// The number of EndTxn requests that commit.
+    transactions: BTreeMap<(StrBytes, bool), i64>,
+}
+
+impl Clients {
+    /// Returns the points in a request. `number` counts the cluster's requests.
+    pub(super) fn targets(
+        &mut self,
+        world: &World,
+        request: &ClientRequest,
+        number: u64,
+        from_service: bool,
+    ) -> Vec<Target> {
+        let client = request.client_id.clone().unwrap_or_default();
+        let key = (client.clone(), from_service);
+        let mut traits = Traits::default();
+        traits.from_service = from_service;
+        traits.is_replicated = world.settings().brokers.len() > 1;
+        let mut found =
+            Found { world, client: &client, number, traits, group: StrBytes::default(), all: Vec::new() };
+        match &request.request {
+            Request::Produce(produce) => found.produce(produce),
+            Request::Fetch(fetch) => {
+                found.group = self.groups.get(&key).cloned().unwrap_or_default();
+                found.fetch(fetch);
+            }
+            Request::JoinGroup(join) => {
+                self.groups.insert(key, join.group_id.0.clone());
+                found.join(&join.group_id);
+            }
+            Request::ConsumerGroupHeartbeat(heartbeat) if heartbeat.member_epoch == 0 => {
+                self.groups.insert(key, heartbeat.group_id.0.clone());
+                found.join(&heartbeat.group_id);
+            }
+            Request::OffsetCommit(commit) => {
+                let offsets = commit.topics.iter().flat_map(|topic| {
+                    let partitions = topic.partitions.iter();
+                    partitions
+                        .map(|it| (&topic.name.0, topic.topic_id, it.partition_index, it.committed_offset))
+                });
+                found.commit(Api::OffsetCommit, &commit.group_id, &commit.member_id, offsets);
+            }
+            Request::TxnOffsetCommit(commit) => {
+                let offsets = commit.topics.iter().flat_map(|topic| {
+                    let partitions = topic.partitions.iter();
+                    partitions
+                        .map(|it| (&topic.name.0, topic.topic_id, it.partition_index, it.committed_offset))
+                });
+                found.commit(Api::TxnOffsetCommit, &commit.group_id, &commit.member_id, offsets);
+            }
+            Request::EndTxn(end) if end.committed => {
+                let count = self.transactions.entry(key).or_default();
+                *count += 1;
+                found.push(Point::new(Api::EndTxn, &client, *count), *count);
+            }
+            _ => {}
+        }
+        found.all
+    }
+}
+
+/// The points in one request.
+struct Found<'a> {
+    world: &'a World,
+    client: &'a str,
+    number: u64,
+    /// The traits of the next point.
+    traits: Traits,
+    group: StrBytes,
+    all: Vec<Target>,
+}
+
+impl Found<'_> {
+    fn push(&mut self, point: Point, last: i64) {
+        let sighting = Sighting::new(point, self.traits, self.number);
+        self.all.push(Target { sighting, last, group: self.group.clone() });
+    }
+
+    /// Returns the name of a topic that a request gives by name or by id.
+    fn topic(&self, name: &StrBytes, id: Uuid) -> Option<StrBytes> {
+        if name.is_empty() {
+            Some(self.world.metadata()?.topics.by_id(id)?.name.clone())
+        } else {
+            Some(name.clone())
+        }
+    }
+
+    fn produce(&mut self, produce: &ProduceRequest) {
+        for topic in &produce.topic_data {
+            let Some(name) = self.topic(&topic.name, topic.topic_id) else { continue };
+            for partition in &topic.partition_data {
+                let Some(status) = self.world.partition(&name, partition.index) else { continue };
+                let Some(offset) = status.log_end() else { continue };
+                let batches =
+                    BatchIter::new(partition.records.clone().unwrap_or_default()).map_while(Result::ok);
+                let count: i64 = batches.map(|batch| i64::from(batch.header.records_count)).sum();
+                self.traits.is_replicated = status.replicas.len() > 1;
+                let point =
+                    Point::new(Api::Produce, self.client, offset).in_partition(&name, partition.index);
+                self.push(point, offset + count - 1);
+            }
+        }
+    }
+
+    fn fetch(&mut self, fetch: &FetchRequest) {
+        self.traits.is_member = !self.group.is_empty();
+        for topic in &fetch.topics {
+            let Some(name) = self.topic(&topic.topic, topic.topic_id) else { continue };
+            for partition in &topic.partitions {
+                let Some(status) = self.world.partition(&name, partition.partition) else { continue };
+                let offset = partition.fetch_offset;
+                self.traits.is_replicated = status.replicas.len() > 1;
+                self.traits.has_records = status.high_watermark().is_some_and(|end| end > offset);
+                self.push(
+                    Point::new(Api::Fetch, self.client, offset).in_partition(&name, partition.partition),
+                    offset,
+                );
+            }
+        }
+    }
+
+    fn join(&mut self, group: &StrBytes) {
+        self.group = group.clone();
+        self.push(Point::new(Api::JoinGroup, self.client, 0).in_group(group), 0);
+    }
+
+    /// Adds a point for each topic name, topic id, partition and offset of a commit.
+    fn commit<'a>(
+        &mut self,
+        api: Api,
+        group: &StrBytes,
+        member: &str,
+        offsets: impl Iterator<Item = (&'a StrBytes, Uuid, i32, i64)>,
+    ) {
+        self.group = group.clone();
+        self.traits.is_member = !member.is_empty();
+        for (name, id, partition, offset) in offsets.filter(|(.., offset)| *offset > 0) {
+            let Some(name) = self.topic(name, id) else { continue };
+            self.push(
+                Point::new(api, self.client, offset).in_group(group).in_partition(&name, partition),
+                offset,
+            );
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! Explores faults in a running cluster for a test framework, and replays them for a regression test.
+
+use klamm_explore::{Journal, Plan};
+
+use super::Server;
+use crate::explore::{Progress, Source};
+
+impl Server {
+    /// Starts a new journal of the points in client requests, and injects the faults of `plan` when
+    /// their points are reached.
+    pub fn explore(&self, plan: Plan) {
+        self.core.driver.with("explore", |state| {
+            state.explorer.get_or_insert_default().plans.insert(Source::Framework, Progress::new(plan));
+        });
+    }
+
+    /// Returns the journal since [`Server::explore`] and the steps that have not fired, or `None`
+    /// if that was not called.
+    pub fn exploration(&self) -> Option<(Journal, Plan)> {
+        self.core.driver.inspect("explore", |state| {
+            let progress = state.explorer.as_ref()?.plans.get(&Source::Framework)?;
+            Some((progress.journal.clone(), progress.tracker.pending()))
+        })
+    }
+
+    /// Injects the faults of `plan` when their points are reached, after those of earlier calls.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if a fault stops the service, which only `klamm explore` can do.
+    pub fn replay_fault(&self, plan: Plan) -> Result<(), klamm_world::FaultError> {
+        if let Some(step) = plan.0.iter().find(|step| step.action.needs_service()) {
+            return Err(klamm_world::FaultError::Senseless(format!(
+                "the fault {} stops the application; replay it with klamm explore --service",
+                step.action.name()
+            )));
+        }
+        self.core.driver.with("explore", |state| {
+            let plans = &mut state.explorer.get_or_insert_default().plans;
+            plans
+                .entry(Source::Replay)
+                .or_insert_with(|| Progress::new(Plan::default()))
+                .tracker
+                .extend(plan);
+        });
+        Ok(())
+    }
+
+    /// Disarms the faults of [`Server::replay_fault`], and returns those that have not fired.
+    pub fn end_fault_replay(&self) -> Plan {
+        let removed = self
+            .core
+            .driver
+            .inspect("explore", |state| state.explorer.as_mut()?.plans.remove(&Source::Replay));
+        removed.map(|progress| progress.tracker.pending()).unwrap_or_default()
+    }
+}

@@ -1,0 +1,42 @@
+//! Tests of fault exploration inside a test.
+
+use klamm::{Builder, Cluster};
+
+use crate::client::Client;
+
+fn builder() -> Builder {
+    Cluster::builder().brokers(1).topic("t", 1, 1).report(false)
+}
+
+/// Writes one record with up to this many attempts, and asserts that it is stored.
+fn store(cluster: &Cluster, attempts: usize) {
+    let mut client = Client::connect(&cluster.bootstrap_servers());
+    assert!((0..attempts).any(|_| client.produce("t", 0, &["a"], -1).is_ok()), "the record is lost");
+}
+
+#[test]
+fn exploration_passes_a_producer_that_retries() {
+    builder().explore().faults("retriable-error").run(|cluster| store(cluster, 2)).unwrap();
+}
+
+#[test]
+#[should_panic = "the record is lost\nIn a test: cluster.replay_fault(\"retriable-error@Produce:test:t:0:0\")?;"]
+fn exploration_fails_a_producer_that_does_not_retry() {
+    builder().explore().faults("retriable-error").run(|cluster| store(cluster, 1)).unwrap();
+}
+
+#[test]
+#[should_panic = "the record is lost"]
+fn replayed_fault_fires() {
+    let cluster = builder().start_blocking().unwrap();
+    cluster.replay_fault("retriable-error@Produce:test:t:0:0").unwrap();
+    store(&cluster, 1);
+}
+
+#[test]
+#[should_panic = "never fired"]
+fn replayed_fault_must_fire() {
+    let cluster = builder().faults_must_fire().start_blocking().unwrap();
+    cluster.replay_fault("retriable-error@Produce:other:t:0:0").unwrap();
+    store(&cluster, 1);
+}

@@ -82,7 +82,7 @@ impl<'a> Summary<'a> {
 pub(super) fn explain<'a>(run: &Run<Detail>, findings: impl Iterator<Item = &'a Finding>) -> Vec<String> {
     let findings: Vec<_> = findings.take(MAX_FINDINGS).collect();
     let mut lines: Vec<_> = run.journal.fired.iter().map(Step::describe).collect();
-    lines.extend(findings.iter().map(|finding| finding.message.clone()));
+    lines.extend(findings.iter().map(|finding| format!("{}.", finding.message)));
     let Detail { service_exits, service_error, ending, .. } = &run.detail;
     if let Some(exit) = service_exits.first() {
         let times =
@@ -91,7 +91,7 @@ pub(super) fn explain<'a>(run: &Run<Detail>, findings: impl Iterator<Item = &'a 
         lines.push(format!("The service {exit}{times}{error}"));
     }
     lines.push(format!("Then {ending}"));
-    lines.extend(findings.first().map(|finding| format!("Usual fix: {}", finding.fix)));
+    lines.extend(findings.first().map(|finding| format!("Usual fix: {}.", finding.fix)));
     lines
 }
 

@@ -59,7 +59,9 @@ export async function explore(exploration: Exploration, test: Test): Promise<Exp
   if (failures.length > 0) {
     // The machine or a shared resource may have broken the test in the meantime.
     await withoutFaults();
-    throw new ExpectationError([`FAILED under ${failures.length} of ${tokens.length} faults`, ...failures].join("\n\n"));
+    throw new ExpectationError(
+      [`FAILED under ${failures.length} of ${tokens.length} faults`, ...failures].join("\n\n"),
+    );
   }
   if (explored.passed.length === 0) {
     throw new ExpectationError("no fault was tested; check that the test produces or consumes on its cluster");

@@ -44,8 +44,15 @@ pub(super) fn analyze(dir: &Path, clusters: impl Iterator<Item = usize>, selecti
             found.cluster = cluster;
         }
     }
+    found.findings.retain(|finding| !restates_fault(finding));
     found.findings.sort_by_key(|finding| finding.breaks.is_none());
     found
+}
+
+/// Returns whether a finding describes an injected fault instead of the application's reaction.
+fn restates_fault(finding: &Finding) -> bool {
+    finding.fault.is_some()
+        && matches!(finding.kind, FindingKind::MemberEvicted | FindingKind::CommitRejected)
 }
 
 fn read(recording: &Path) -> anyhow::Result<Analysis> {

@@ -9,8 +9,8 @@ enum Cause<K> {
     Faults(Vec<Step>),
 }
 
-/// Groups trials with the same diagnosis. Trials without one are grouped if their faults differ only
-/// in partition and position. The order of the trials is kept.
+/// Groups trials with the same diagnosis. Trials without one are grouped if their faults differ
+/// only in partition and position. The order of the trials is kept.
 pub fn group_by_cause<'a, T, K: PartialEq>(
     trials: impl IntoIterator<Item = &'a Trial<T>>,
     diagnose: impl Fn(&'a T) -> Option<K>,

@@ -5,8 +5,8 @@ use crate::error::Error;
 
 impl Cluster {
     /// Injects the faults of a token from an exploration when their requests arrive. With
-    /// [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), the test fails if they never
-    /// do.
+    /// [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), the test fails if they
+    /// never do.
     ///
     /// # Errors
     ///

@@ -25,7 +25,8 @@ impl Builder {
     /// ```no_run
     /// # fn place_and_check_orders(bootstrap_servers: &str) {}
     /// # fn main() -> Result<(), klamm::Error> {
-    /// klamm::Cluster::builder().topic("orders", 1, 3).explore().ignore_client("test-*").run(|cluster| {
+    /// let builder = klamm::Cluster::builder().topic("orders", 1, 3);
+    /// builder.explore().ignore_client("test-*").run(|cluster| {
     ///     place_and_check_orders(&cluster.bootstrap_servers());
     /// })?;
     /// # Ok(())

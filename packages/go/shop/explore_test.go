@@ -50,8 +50,9 @@ func TestExplorationFindsADuplicate(t *testing.T) {
 	t.Parallel()
 	catcher := &failureCatcher{TB: t}
 	defer func() {
-		const want = "the order has offset 1 (error: <nil>)\nIn a test: cluster.ReplayFault(\"lose-response@Produce:kgo:"
-		if recover() != catcher || !strings.Contains(catcher.message, want) {
+		const snippet = `In a test: cluster.ReplayFault("lose-response@Produce:kgo:orders:0:0")`
+		isExplained := strings.Contains(catcher.message, "the order has offset 1")
+		if recover() != catcher || !isExplained || !strings.HasSuffix(catcher.message, snippet) {
 			t.Errorf("unexpected result: %q", catcher.message)
 		}
 	}()

@@ -18,7 +18,7 @@ const RESTART_BACKOFF: Duration = Duration::from_millis(250);
 
 enum State {
     Running(ProcessTree),
-    /// The service has been told to shut down, and is killed at this time.
+    /// The service is shutting down, and is killed at this time.
     Stopping(ProcessTree, Instant),
     /// The service starts at this time.
     Starting(Instant),

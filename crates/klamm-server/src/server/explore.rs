@@ -1,4 +1,4 @@
-//! Explores faults in a running cluster for a test framework, and replays them for a regression test.
+//! Explores faults for a test framework, and replays them for a regression test.
 
 use klamm_explore::{Journal, Plan};
 

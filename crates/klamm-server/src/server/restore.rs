@@ -51,6 +51,7 @@ impl Server {
     /// Returns an error if a node does not start, or if the cluster has not recovered within
     /// `deadline` of real time.
     pub async fn restore(&self, deadline: Duration) -> Result<(), RestoreError> {
+        self.end_fault_replay();
         enter(self.core.restore(deadline)).await
     }
 }

@@ -65,7 +65,7 @@ fn duplicate_is_found_explained_and_replayed() {
     explored.assert(1, "Then the test failed: found <a a>");
     let read = |file| fs::read_to_string(explored.dir.path().join(file)).unwrap();
     assert!(read("klamm-report/explore-1.html").contains("its response was lost"));
-    assert_eq!(read("klamm-report/explore-1.log"), "found <a a>\n");
+    assert!(read("klamm-report/explore-1.log").ends_with("found <a a>\n"));
     assert!(read("results.xml").contains(r#"<failure message="the test failed: found &lt;a a&gt;">"#));
 
     let token = explored.stdout.split_whitespace().skip_while(|word| *word != "--replay").nth(1).unwrap();

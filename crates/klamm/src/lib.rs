@@ -26,7 +26,7 @@
 //! | Manage users and ACLs | [`Builder::user`], [`Cluster::alter_user`], [`Cluster::create_acl`] |
 //! | Stop, crash or restart a broker | [`Cluster::broker`] |
 //! | Crash a partition's leader and elect a new one | [`Cluster::fail_over`] |
-//! | Inject another common failure | [`Cluster::lose_ack`], [`Cluster::rebalance_mid_batch`] and more |
+//! | Inject another common failure | [`Cluster::lose_ack`], [`Cluster::redeliver`] and more |
 //! | Inject request, disk and clock faults | [`Cluster::faults`], [`Cluster::node`] |
 //! | Inject network faults | [`Cluster::network`] |
 //! | Hold a broker at a breakpoint | [`Cluster::breakpoint`] |

@@ -45,7 +45,7 @@ const STEPS: &[&str] = &[
 const CLIENTS: [&str; 2] = ["producer", "consumer"];
 /// The additional keywords that a proxy supports.
 const FAULTS: &[&str] =
-    &["fault", "lose-ack", "reject-produce", "cut", "delay-link", "reset-connections", "await-fired", "heal"];
+    &["fault", "cut", "delay-link", "reset-connections", "await-fired", "heal", "lose-ack", "reject-produce"];
 /// Expectations that a client can check.
 const EXPECTATIONS: &[&str] = &["partition", "topic", "result", "consumed", "disconnected", "load"];
 /// The partition properties that a client can read from metadata.

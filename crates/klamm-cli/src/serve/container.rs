@@ -52,10 +52,9 @@ pub(crate) fn run(ServerStart { file, overrides }: ServerStart) -> anyhow::Resul
     let mut users = storage.bootstrap_users()?;
     let cluster_id = ["CLUSTER_ID", "KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"];
     let cluster_id = cluster_id.iter().find_map(|name| std::env::var(name).ok().filter(|id| !id.is_empty()));
+    let cluster_id = arguments.cluster_id.take().or(cluster_id);
     if is_in_memory()? {
-        if cluster_id.is_some() {
-            output::warn(&format!("the cluster id is random, because {IN_MEMORY} is set"));
-        }
+        arguments.cluster_id = cluster_id;
     } else if arguments.max_memory.is_some() {
         return Err(UsageError(format!("{OPTIONS}: --max-memory requires {IN_MEMORY}=true")).into());
     } else {

@@ -208,9 +208,10 @@ fn consumer_that_ignores_a_truncation_skips_the_new_records() {
         let mut cluster = Harness::new();
         cluster.fill(&["a"]);
         hold_replication(&mut cluster);
-        // Broker 2 drops out of the ISR, so the next record is visible without it.
+        let shop = cluster.connect("shop", 1);
+        cluster.produce(shop, 1, &["b"]);
+        // Broker 2 drops out of the ISR, so the record becomes visible without it.
         cluster.advance(50_000);
-        cluster.fill(&["b"]);
         let member = cluster.join("billing-1", "billing");
         cluster.resume(&member, 0);
         let partition = TopicPartition::new(TOPIC, 0);

@@ -62,3 +62,8 @@ fn uncommitted_state_that_coordinator_loaded_may_be_lost() {
 fn unreplicated_self_removal_from_two_voters_may_deadlock_quorum() {
     assert_passes(include_str!("plans/leader-removes-itself-from-two-voters.kdl"));
 }
+
+#[test]
+fn raising_min_isr_does_not_protect_earlier_records() {
+    assert_passes(include_str!("plans/min-isr-raised-after-power-loss.kdl"));
+}

@@ -266,6 +266,7 @@ impl Checker {
     fn refresh_registration(&mut self, index: usize) {
         let image = self.metadata.image();
         let partition = &mut self.partitions[index];
+        let earlier_min_isr = partition.registration.is_some().then(|| partition.durable_min_isr());
         partition.registration =
             image.topics.partition(partition.topic_id, partition.name.partition).cloned();
         let Some(registration) = &partition.registration else {
@@ -285,6 +286,7 @@ impl Checker {
         let config = self.config.topic(&own);
         let min_isr = usize::try_from(config.get(topic::MIN_INSYNC_REPLICAS)).unwrap_or(1);
         partition.min_isr = min_isr.min(registration.replicas.len());
+        partition.earlier_min_isr = earlier_min_isr.filter(|earlier| *earlier < partition.min_isr);
         partition.unclean_allowed = config.get(topic::UNCLEAN_LEADER_ELECTION_ENABLE);
         partition.retention = Retention {
             deletes: config.get(topic::CLEANUP_POLICY).iter().any(|policy| policy == "delete"),

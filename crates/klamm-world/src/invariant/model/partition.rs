@@ -44,6 +44,9 @@ pub(crate) struct Partition {
     pub(crate) registration: Option<Arc<PartitionRegistration>>,
     /// The smaller of `min.insync.replicas` and the replica count, according to the controller.
     pub(crate) min_isr: usize,
+    /// The value of `min_isr` before it was raised, until the committed records are on as many
+    /// replicas as the new value requires.
+    pub(crate) earlier_min_isr: Option<usize>,
     /// Whether a leader may be elected from outside the ISR and the ELR.
     pub(crate) unclean_allowed: bool,
     /// Whether eligible leader replicas are enabled (KIP-966).
@@ -96,6 +99,7 @@ impl Partition {
             since: 0,
             registration: None,
             min_isr: 1,
+            earlier_min_isr: None,
             unclean_allowed: false,
             elr_enabled: true,
             elr_guaranteed: true,
@@ -158,9 +162,10 @@ impl Partition {
         if let Some(unclean) = self.unclean {
             return Some(unclean.to_owned());
         }
-        if self.lossy.len() >= self.min_isr {
+        let min_isr = self.durable_min_isr();
+        if self.lossy.len() >= min_isr {
             let lost: Vec<_> = self.lossy.iter().map(|id| id.0).collect();
-            return Some(format!("brokers {lost:?} lost power and min.insync.replicas is {}", self.min_isr));
+            return Some(format!("brokers {lost:?} lost power and min.insync.replicas is {min_isr}"));
         }
         let last = self.lost_last_member()?;
         Some(format!("broker {last}, the last ISR member, lost power and ELR is disabled"))
@@ -168,7 +173,15 @@ impl Partition {
 
     /// Returns `true` if Kafka currently does not guarantee durability.
     pub(crate) fn is_loss_expected(&self) -> bool {
-        self.unclean.is_some() || self.lossy.len() >= self.min_isr || self.lost_last_member().is_some()
+        self.unclean.is_some()
+            || self.lossy.len() >= self.durable_min_isr()
+            || self.lost_last_member().is_some()
+    }
+
+    /// Returns the lowest `min_isr` that a committed record may still rely on. Raising
+    /// `min.insync.replicas` does not replicate the records that were acknowledged before.
+    pub(crate) fn durable_min_isr(&self) -> usize {
+        self.earlier_min_isr.map_or(self.min_isr, |earlier| earlier.min(self.min_isr))
     }
 
     /// Returns the last ISR member if it lost power and the ELR guarantee does not apply.
@@ -263,6 +276,12 @@ impl Partition {
         self.lossy.retain(|id| !self.replicas.get(id).is_some_and(is_complete));
         for replica in self.replicas.values_mut().filter(|replica| is_complete(replica)) {
             replica.after_loss = false;
+        }
+        if self.earlier_min_isr.is_some()
+            && self.current_leader().is_some_and(|(_, leader)| leader.view.effective_min_isr >= self.min_isr)
+            && self.candidates().filter(|(_, replica)| is_complete(replica)).count() >= self.min_isr
+        {
+            self.earlier_min_isr = None;
         }
     }
 
@@ -388,6 +407,22 @@ impl Partition {
 #[cfg(test)]
 mod tests {
     use crate::invariant::fixture::{FOLLOWER, LEADER, healthy, registration, replica_mut};
+
+    #[test]
+    fn raised_min_isr_protects_records_only_once_they_are_replicated() {
+        let survives_power_loss = |isr: &[_], known_to_leader| {
+            let mut partition = healthy();
+            partition.earlier_min_isr = Some(1);
+            registration(&mut partition).isr = isr.to_vec();
+            replica_mut(&mut partition, LEADER).view.effective_min_isr = known_to_leader;
+            partition.compare_replicas();
+            partition.lossy.insert(LEADER);
+            !partition.is_loss_expected()
+        };
+        assert!(survives_power_loss(&[LEADER, FOLLOWER], 2));
+        assert!(!survives_power_loss(&[LEADER], 2));
+        assert!(!survives_power_loss(&[LEADER, FOLLOWER], 1), "the leader still commits alone");
+    }
 
     #[test]
     fn records_committed_by_stale_leader_are_reported_as_lost() {

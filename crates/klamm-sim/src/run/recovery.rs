@@ -54,10 +54,7 @@ impl Runner<'_> {
                 }
             }
             let is_brief = self.recovery == Recovery::Brief;
-            let is_done = |run: &Self| {
-                run.checker.is_quorum_deadlocked(&run.world)
-                    || is_brief && run.checker.has_recovered(&run.world, healed)
-            };
+            let is_done = |run: &Self| is_brief && run.checker.has_recovered(&run.world, healed);
             if self.advance(RECOVERY_TIMEOUT * part / 4, is_done) {
                 return self.checker.checkpoint(&self.world);
             }

@@ -302,6 +302,10 @@ impl Checker {
         self.report.at = world.now();
         self.track_members(world);
         let mut report = Report::default();
+        // Without a controller, a coordinator or a partition leader that is down is never replaced.
+        if self.is_quorum_deadlocked(world) {
+            return report;
+        }
         let known: Vec<_> = self.coordinators.kinds.keys().cloned().collect();
         for group in known {
             let available = self.offsets_partition(&group).is_some_and(|(index, _)| {

@@ -164,11 +164,11 @@ impl InFlightTransactionRequest {
                 let topics = response.results_by_topic_v3_and_below.iter();
                 let mut results = topics.flat_map(|topic| &topic.results_by_partition);
                 if results.all(|result| result.partition_error_code == 0) {
-                    transactions.added_by_stale.insert(id);
+                    transactions.exemptions.added_by_stale.insert(id);
                 }
             }
             (Self::End { id, commit }, ResponseKind::EndTxn(response)) if response.error_code == 0 => {
-                transactions.added_by_stale.remove(&id);
+                transactions.exemptions.added_by_stale.remove(&id);
                 if current {
                     transactions.states.on_end_txn(&id, commit, report);
                 }

@@ -7,7 +7,6 @@
 mod coordinators;
 mod groups;
 mod in_flight;
-mod loaded_states;
 mod nodes;
 mod previous_views;
 mod requests;
@@ -183,8 +182,9 @@ impl Checker {
     /// Checks that running producers have completed their sends. Call this once the faults have
     /// healed and twice the delivery timeout has passed.
     ///
-    /// The check is skipped after an expected loss, because a transactional producer may have no
-    /// coordinator left to end its transaction.
+    /// The check is skipped after an expected loss of records, because a transactional producer may
+    /// have no coordinator left to end its transaction. It is also skipped if the quorum is
+    /// deadlocked, because producers may be waiting for a leader or a producer id.
     pub fn check_delivery(&mut self, world: &World) {
         self.report.at = world.now();
         let since = Timestamp(world.now().0.saturating_sub(DELIVERY_TIMEOUT.as_nanos() as u64));
@@ -205,12 +205,13 @@ impl Checker {
         let available = |partition: &Partition| {
             partition.registration.as_ref().is_none_or(|registration| registration.has_leader())
         };
-        if !self.partitions.iter().all(available) || !self.report.losses.is_empty() {
+        let has_lost_records = self.report.losses.len() > self.transactions.exemptions.isolated_losses();
+        if !self.partitions.iter().all(available) || has_lost_records || self.is_quorum_deadlocked(world) {
             return 0;
         }
-        let is_fenced = |id| self.transactions.states.is_fenced_by_lost_abort(id, &self.partitions);
+        let may_hang = |id| self.transactions.may_hang(id, &self.partitions);
         let clients =
-            world.clients().iter().filter(|client| !client.transactional_id().is_some_and(is_fenced));
+            world.clients().iter().filter(|client| !client.transactional_id().is_some_and(may_hang));
         clients.map(|client| client.undecided_since(since)).sum()
     }
 
@@ -234,7 +235,8 @@ impl Checker {
     /// need the workload to stop.
     pub fn has_recovered(&self, world: &World, healed: Timestamp) -> bool {
         let needs_idle_cluster = [l01_liveness::L3.id, l01_liveness::L7.id, l01_liveness::L10.id];
-        self.undecided(world, healed) == 0
+        !self.is_quorum_deadlocked(world)
+            && self.undecided(world, healed) == 0
             && self
                 .liveness_report(world)
                 .violations
@@ -243,7 +245,8 @@ impl Checker {
     }
 
     /// Returns `true` if the metadata quorum can never elect a leader, as in Kafka, because a
-    /// leader's removal of itself did not reach the only other voter. No liveness check applies.
+    /// leader's removal of itself did not reach the only other voter. Only the liveness
+    /// checks that need no controller apply.
     pub fn is_quorum_deadlocked(&self, world: &World) -> bool {
         let voter_sets = world.controllers().map(|(id, controller)| (id, controller.voters()));
         !has_quorum_leader(world) && l01_liveness::has_unreplicated_self_removal(&voter_sets.collect())
@@ -251,6 +254,10 @@ impl Checker {
 
     fn liveness_report(&self, world: &World) -> Report {
         let mut report = Report::default();
+        if self.is_quorum_deadlocked(world) {
+            self.partitions.iter().for_each(|it| l01_liveness::check_without_controller(it, &mut report));
+            return report;
+        }
         let committed = self.quorum.committed.end();
         for partition in &self.partitions {
             let is_lost = self.transactions.may_stay_open(partition, &self.partitions);

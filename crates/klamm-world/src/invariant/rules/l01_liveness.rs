@@ -5,7 +5,7 @@ use klamm_common::NodeId;
 use klamm_metadata::NO_LEADER;
 use klamm_sorted::SortedMap;
 
-use crate::invariant::model::Partition;
+use crate::invariant::model::{Partition, Replica};
 use crate::invariant::report::{Invariant, Report, When};
 
 const fn invariant(id: &'static str, name: &'static str, statement: &'static str) -> Invariant {
@@ -110,13 +110,7 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
         return;
     };
     let view = &leader.view;
-    if view.high_watermark != view.log_end {
-        let detail = format!(
-            "leader {leader_id} has log end offset {} but high watermark {}",
-            view.log_end, view.high_watermark
-        );
-        report.violation(L10, &partition.name, detail);
-    }
+    check_high_watermark(partition, (leader_id, leader), report);
     if view.last_stable != view.high_watermark && !lost_transactions {
         let detail = format!(
             "leader {leader_id} has last stable offset {} but high watermark {}",
@@ -124,10 +118,53 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
         );
         report.violation(L7, &partition.name, detail);
     }
+    check_followers(partition, (leader_id, leader), |id, _| registration.replicas.contains(&id), report);
+}
+
+/// Checks the part of a partition's liveness that needs no controller. A leader that is still
+/// running replicates its log to the followers that know its epoch, and commits it if those include
+/// its entire ISR.
+pub(crate) fn check_without_controller(partition: &Partition, report: &mut Report) {
+    let Some((leader_id, leader)) = partition.current_leader() else { return };
+    let view = &leader.view;
+    let follows = |id: NodeId, replica: &Replica| {
+        view.replicas.contains(&id) && replica.view.leader_epoch == view.leader_epoch
+    };
+    let is_fetching = |id: &NodeId| {
+        partition.replicas.get(id).is_some_and(|replica| replica.running && follows(*id, replica))
+            && !ends_inside_a_batch(partition, *id)
+    };
+    let mut maximal_isr = view.leading.iter().flat_map(|leading| &leading.maximal_isr);
+    if view.isr.len() >= view.effective_min_isr && maximal_isr.all(is_fetching) {
+        check_high_watermark(partition, (leader_id, leader), report);
+        check_followers(partition, (leader_id, leader), follows, report);
+    }
+}
+
+/// Checks that the leader has committed its entire log.
+fn check_high_watermark(partition: &Partition, (leader_id, leader): (NodeId, &Replica), report: &mut Report) {
+    let view = &leader.view;
+    if view.high_watermark != view.log_end {
+        let detail = format!(
+            "leader {leader_id} has log end offset {} but high watermark {}",
+            view.log_end, view.high_watermark
+        );
+        report.violation(L10, &partition.name, detail);
+    }
+}
+
+/// Checks that the running replicas which satisfy `follows` have the leader's offsets.
+fn check_followers(
+    partition: &Partition,
+    (leader_id, leader): (NodeId, &Replica),
+    follows: impl Fn(NodeId, &Replica) -> bool,
+    report: &mut Report,
+) {
+    let view = &leader.view;
     for (id, replica) in partition
         .replicas
         .iter()
-        .filter(|(id, r)| r.running && registration.replicas.contains(id) && !stuck.contains(id))
+        .filter(|(id, r)| r.running && follows(**id, r) && !ends_inside_a_batch(partition, **id))
     {
         let offsets = (replica.view.log_end, replica.view.high_watermark);
         if offsets != (view.log_end, view.high_watermark) {
@@ -221,6 +258,24 @@ mod tests {
         );
         assert_eq!(violations(|report| metadata(LEADER, 4, 5, report)), ["L4"]);
         assert_eq!(violations(|report| down(LEADER, report)), ["L4"]);
+    }
+
+    #[test]
+    fn replication_is_checked_without_a_controller_unless_it_needs_one() {
+        type Case = (fn(&mut Partition), &'static [&'static str]);
+        let cases: [Case; 5] = [
+            (|_| {}, &["L10", "L3"]),
+            (|p| replica_mut(p, OTHER).running = false, &[]),
+            (|p| replica_mut(p, OTHER).view.leader_epoch = -1, &[]),
+            (|p| replica_mut(p, LEADER).view.isr.truncate(1), &[]),
+            (|p| replica_mut(p, LEADER).running = false, &[]),
+        ];
+        for (change, expected) in cases {
+            let mut partition = healthy();
+            replica_mut(&mut partition, LEADER).view.log_end = 11;
+            change(&mut partition);
+            assert_eq!(violations(|report| check_without_controller(&partition, report)), expected);
+        }
     }
 
     #[test]

@@ -15,14 +15,14 @@ pub(super) struct LoadedStates {
 }
 
 impl LoadedStates {
-    /// Updates the batches of a `__transaction_state` partition. Returns the offset of one that is
-    /// lost, if any.
-    pub(super) fn update(
+    /// Updates the batches of a `__transaction_state` partition. Removes and returns those that are
+    /// lost.
+    pub(super) fn take_lost(
         &mut self,
         index: usize,
         partition: &Partition,
         is_ongoing: impl Fn(&Entry) -> bool,
-    ) -> Option<i64> {
+    ) -> Vec<Entry> {
         for replica in partition.replicas.values().filter(|replica| replica.running) {
             let Some(leading) = &replica.view.leading else { continue };
             for entry in replica.log.range(replica.view.high_watermark, leading.epoch_start) {
@@ -37,8 +37,8 @@ impl LoadedStates {
             let log = if is_decided(entry) { Some(&partition.committed) } else { leader };
             log.is_some_and(|log| log.at(entry.base) != Some(entry))
         };
-        let lost = self.batches.iter().find(|(of, entry)| *of == index && is_lost(entry));
-        let lost = lost.map(|(_, entry)| entry.base);
+        let lost = self.batches.extract_if(.., |(of, entry)| *of == index && is_lost(entry));
+        let lost = lost.map(|(_, entry)| entry).collect();
         self.batches.retain(|(of, entry)| *of != index || !is_decided(entry));
         lost
     }
@@ -56,9 +56,9 @@ mod tests {
         let leader = replica_mut(&mut partition, LEADER);
         leader.log.push(entry(10, 10, 0));
         leader.view.leading.as_mut().unwrap().epoch_start = epoch_start;
-        assert_eq!(loaded.update(0, &partition, |_| is_ongoing), None);
+        assert_eq!(loaded.take_lost(0, &partition, |_| is_ongoing), []);
         replica_mut(&mut partition, LEADER).log.truncate(10);
-        loaded.update(0, &partition, |_| is_ongoing)
+        loaded.take_lost(0, &partition, |_| is_ongoing).first().map(|entry| entry.base)
     }
 
     #[test]

@@ -15,6 +15,7 @@ macro_rules! println {
     }};
 }
 
+mod failure;
 mod report;
 mod seeds;
 mod sensitivity;
@@ -23,6 +24,7 @@ mod summary;
 
 pub(crate) use report::replay;
 
+use failure::{Failure, catch_panic};
 use seeds::Totals;
 pub(crate) use shard::Shard;
 use summary::SummaryPrinter;
@@ -36,7 +38,7 @@ pub(crate) struct Arguments {
     /// Divide the seeds into N parts and run only part I, such as `2/4`
     #[arg(long, value_name = "I/N", conflicts_with = "sensitivity")]
     shard: Option<Shard>,
-    /// Continue after a violation, and write each failing case to `klamm-sim-SEED.kdl`
+    /// Continue after a violation or a panic, and write each failing case to `klamm-sim-SEED.kdl`
     #[arg(long, conflicts_with_all = ["output", "plan", "sensitivity"])]
     keep_going: bool,
     /// Profile for generating runs: default, replication, calm, small, pair, lossy, transactions,
@@ -121,8 +123,9 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         return Ok(ExitCode::SUCCESS);
     }
     let summary = SummaryPrinter::start(Totals::default(), arguments.json)?;
-    let run = if arguments.keep_going { report_every_failure } else { report_first_failure };
-    let failed = run(arguments, &options, &summary)?;
+    let run = if arguments.brief { klamm_sim::run_until_recovered } else { klamm_sim::run };
+    let run_seeds = if arguments.keep_going { report_every_failure } else { report_first_failure };
+    let failed = run_seeds(arguments, &options, &summary, run)?;
     Ok(if failed { ExitCode::from(1) } else { ExitCode::SUCCESS })
 }
 
@@ -131,12 +134,18 @@ fn report_first_failure(
     arguments: &Arguments,
     options: &PlanParams,
     summary: &SummaryPrinter<Totals>,
+    run: fn(&Plan) -> Outcome,
 ) -> anyhow::Result<bool> {
     let failed =
-        seeds::run_all(arguments, options, summary, |plan, outcome| ControlFlow::Break((plan, outcome)));
+        seeds::run_all(arguments, options, summary, run, |plan, failure| ControlFlow::Break((plan, failure)));
     summary.print(false);
-    let Some((plan, outcome)) = failed else { return Ok(false) };
-    report::write(arguments, &plan, &outcome, &shrink_failure(arguments, &plan, &outcome))?;
+    match failed {
+        None => return Ok(false),
+        Some((plan, Failure::Panic(message))) => report::write_panic(arguments, &plan, &message)?,
+        Some((plan, Failure::Violation(outcome))) => {
+            report::write(arguments, &plan, &outcome, &shrink_failure(arguments, &plan, &outcome))?;
+        }
+    }
     Ok(true)
 }
 
@@ -146,12 +155,20 @@ fn report_every_failure(
     arguments: &Arguments,
     options: &PlanParams,
     summary: &SummaryPrinter<Totals>,
+    run: fn(&Plan) -> Outcome,
 ) -> anyhow::Result<bool> {
-    let write_error = seeds::run_all(arguments, options, summary, |plan, outcome| {
-        let shrunk = shrink_failure(arguments, &plan, &outcome);
+    let write_error = seeds::run_all(arguments, options, summary, run, |plan, failure| {
         let mut written = Ok(());
         // The summary's lock keeps other threads' output out of the report.
-        summary.update(|_| written = report::write(arguments, &plan, &outcome, &shrunk));
+        match failure {
+            Failure::Panic(message) => {
+                summary.update(|_| written = report::write_panic(arguments, &plan, &message));
+            }
+            Failure::Violation(outcome) => {
+                let shrunk = shrink_failure(arguments, &plan, &outcome);
+                summary.update(|_| written = report::write(arguments, &plan, &outcome, &shrunk));
+            }
+        }
         written.map_or_else(ControlFlow::Break, ControlFlow::Continue)
     });
     let mut failed = false;
@@ -160,9 +177,13 @@ fn report_every_failure(
     write_error.map_or(Ok(failed), Err)
 }
 
+/// Shrinks a plan that violates an invariant. If a smaller plan panics, returns the original.
 fn shrink_failure(arguments: &Arguments, plan: &Plan, outcome: &Outcome) -> ShrinkResult {
     if !arguments.json {
         eprintln!("shrinking seed {} (at most {} runs) …", plan.options.seed, arguments.max_shrink_runs);
     }
-    shrink(plan, outcome.clone(), arguments.max_shrink_runs)
+    catch_panic(|| shrink(plan, outcome.clone(), arguments.max_shrink_runs)).unwrap_or_else(|message| {
+        eprintln!("warning: {}, while it was being shrunk", report::describe_panic(plan, &message));
+        shrink(plan, outcome.clone(), 0)
+    })
 }

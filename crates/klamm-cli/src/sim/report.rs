@@ -1,5 +1,6 @@
-//! Reports a run that violated an invariant, and replays the file written for it.
+//! Reports a run that violated an invariant or panicked, and replays the file written for it.
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
@@ -15,11 +16,7 @@ pub(super) fn write(
     outcome: &Outcome,
     shrunk: &ShrinkResult,
 ) -> anyhow::Result<()> {
-    let file = arguments.output.clone();
-    let file = file.unwrap_or_else(|| format!("klamm-sim-{}.kdl", plan.options.seed).into());
-    let breaks = shrunk.outcome.violated_invariant().map(str::to_owned);
-    std::fs::write(&file, PlanFile { plan: shrunk.plan.clone(), breaks }.render())
-        .with_context(|| format!("cannot write the failing case to {}", file.display()))?;
+    let file = write_case(arguments, &shrunk.plan, shrunk.outcome.violated_invariant())?;
     let tail = |outcome: &Outcome| -> Vec<String> {
         let from = outcome.trace.len().saturating_sub(60);
         outcome.trace[from..].iter().map(ToString::to_string).collect()
@@ -54,6 +51,37 @@ pub(super) fn write(
     println!("\nlast trace events:\n{}", tail(&shrunk.outcome).join("\n"));
     println!("\nwritten to {0}; to reproduce, run: klamm scenario run {0}", file.display());
     Ok(())
+}
+
+/// Writes the plan of a run that panicked to a file, and prints its seed and profile.
+pub(super) fn write_panic(arguments: &Arguments, plan: &Plan, message: &str) -> anyhow::Result<()> {
+    let file = write_case(arguments, plan, None)?;
+    if arguments.json {
+        let (seed, profile) = (plan.options.seed, plan.options.profile.name());
+        let file = file.display().to_string();
+        println!(
+            "{}",
+            json!({"type": "panic", "seed": seed, "profile": profile, "message": message, "file": file})
+        );
+    } else {
+        println!("\n{}", describe_panic(plan, message));
+        println!("written to {0}; to reproduce, run: klamm scenario run {0}", file.display());
+    }
+    Ok(())
+}
+
+/// Describes a panic, with the seed and the profile that caused it.
+pub(super) fn describe_panic(plan: &Plan, message: &str) -> String {
+    format!("seed {} (profile {}) panicked: {message}", plan.options.seed, plan.options.profile.name())
+}
+
+/// Writes a failing plan to a file, and returns its path.
+fn write_case(arguments: &Arguments, plan: &Plan, violated: Option<&str>) -> anyhow::Result<PathBuf> {
+    let file = arguments.output.clone();
+    let file = file.unwrap_or_else(|| format!("klamm-sim-{}.kdl", plan.options.seed).into());
+    std::fs::write(&file, PlanFile { plan: plan.clone(), breaks: violated.map(str::to_owned) }.render())
+        .with_context(|| format!("cannot write the failing case to {}", file.display()))?;
+    Ok(file)
 }
 
 /// Runs a file written by `klamm sim`. Returns exit code 0 if no invariant is violated, and 1

@@ -5,17 +5,18 @@ use std::fmt::Write as _;
 use std::ops::ControlFlow;
 use std::sync::{Mutex, PoisonError};
 
-use klamm_sim::{Outcome, Plan, PlanParams, run, run_until_recovered};
+use klamm_sim::{Outcome, Plan, PlanParams};
 use serde_json::{Value, json};
 
 use super::Arguments;
+use super::failure::{Failure, catch_panic};
 use super::summary::{Summary, SummaryPrinter};
 
 /// Totals over the completed seeds.
 #[derive(Default)]
 pub(super) struct Totals {
     seeds: u64,
-    /// The violated invariant of each failed seed.
+    /// The violated invariant of each failed seed, or `panic`.
     failed: BTreeMap<u64, &'static str>,
     events: u64,
     simulated: f64,
@@ -29,6 +30,11 @@ pub(super) struct Totals {
 impl Totals {
     pub(super) fn has_failures(&self) -> bool {
         !self.failed.is_empty()
+    }
+
+    fn add_panic(&mut self, seed: u64) {
+        self.seeds += 1;
+        self.failed.insert(seed, "panic");
     }
 
     fn add(&mut self, seed: u64, outcome: &Outcome) {
@@ -90,7 +96,8 @@ pub(super) fn run_all<B: Send>(
     arguments: &Arguments,
     options: &PlanParams,
     summary: &SummaryPrinter<Totals>,
-    on_failure: impl Fn(Plan, Outcome) -> ControlFlow<B> + Sync,
+    run: fn(&Plan) -> Outcome,
+    on_failure: impl Fn(Plan, Failure) -> ControlFlow<B> + Sync,
 ) -> Option<B> {
     let threads = arguments
         .threads
@@ -107,13 +114,21 @@ pub(super) fn run_all<B: Send>(
     let work = || {
         while let Some(seed) = next_seed() {
             let plan = Plan::from_seed(seed, options);
-            let outcome = if arguments.brief { run_until_recovered(&plan) } else { run(&plan) };
-            summary.update(|totals| {
-                totals.add(seed, &outcome);
-                progress(arguments, totals.seeds, seed, total, &outcome);
-            });
-            if !outcome.violations.is_empty()
-                && let ControlFlow::Break(value) = on_failure(plan, outcome)
+            let failure = match catch_panic(|| run(&plan)) {
+                Ok(outcome) => {
+                    summary.update(|totals| {
+                        totals.add(seed, &outcome);
+                        progress(arguments, totals.seeds, seed, total, &outcome);
+                    });
+                    (!outcome.violations.is_empty()).then_some(Failure::Violation(outcome))
+                }
+                Err(message) => {
+                    summary.update(|totals| totals.add_panic(seed));
+                    Some(Failure::Panic(message))
+                }
+            };
+            if let Some(failure) = failure
+                && let ControlFlow::Break(value) = on_failure(plan, failure)
             {
                 breaks.lock().unwrap_or_else(PoisonError::into_inner).insert(seed, value);
             }
@@ -147,5 +162,36 @@ fn progress(arguments: &Arguments, seeds: u64, seed: u64, total: u64, outcome: &
     }
     if outcome.is_vacuous() {
         eprintln!("warning: seed {seed} committed no records, so the record invariants were not exercised");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+    use klamm_sim::{PlanFile, Profile};
+
+    use super::super::{report, report_every_failure};
+    use super::*;
+
+    #[derive(clap::Parser)]
+    struct CommandLine {
+        #[command(flatten)]
+        arguments: Arguments,
+    }
+
+    #[test]
+    fn keep_going_reports_a_panic_and_continues() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("case.kdl");
+        let given = ["sim", "--seeds", "1..2", "--threads", "1", "--keep-going"];
+        let arguments = Arguments { output: Some(file.clone()), ..CommandLine::parse_from(given).arguments };
+        let options = PlanParams { profile: Profile::Small, minutes: 1, ..PlanParams::default() };
+        let summary = SummaryPrinter::start(Totals::default(), false).unwrap();
+        let run = |plan: &Plan| panic!("bug {}", plan.options.seed);
+        assert!(report_every_failure(&arguments, &options, &summary, run).unwrap());
+        let plan = PlanFile::parse(&std::fs::read_to_string(&file).unwrap()).unwrap().plan;
+        assert_eq!(plan.options.seed, 2, "the seed after the first panic ran");
+        let message = catch_panic(|| run(&plan)).unwrap_err();
+        assert_eq!(report::describe_panic(&plan, &message), "seed 2 (profile small) panicked: bug 2");
     }
 }

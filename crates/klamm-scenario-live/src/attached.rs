@@ -10,7 +10,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use klamm_common::config::broker::AUTHORIZER_CLASS_NAME;
 use klamm_common::{NodeId, Timestamp};
 use klamm_net_client::ClientSecurityConfig;
 use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
@@ -240,10 +239,7 @@ impl Backend for AttachedBackend {
     }
 
     fn use_admin_access(&mut self, client: u32) -> bool {
-        let has_authorizer = |world: &World| {
-            world.settings().config.get(AUTHORIZER_CLASS_NAME.name()).is_some_and(|class| !class.is_empty())
-        };
-        let is_needed = self.server.protocol() != "PLAINTEXT" || self.server.inspect(has_authorizer);
+        let is_needed = self.server.protocol() != "PLAINTEXT" || self.has_authorizer();
         if is_needed {
             self.admin_clients.insert(client, self.sockets.client_id(client));
         }

@@ -5,6 +5,7 @@
 mod admin_clients;
 mod attached;
 mod lockstep;
+mod lockstep_admin;
 mod observed;
 mod remote;
 mod sockets;

@@ -19,6 +19,7 @@ use klamm_world::{
     BrokerSpec, Command, DriverInput, FaultId, FaultSpec, Input, LinkSettings, World, WorldSettings,
 };
 
+use crate::lockstep_admin::LockstepAdmin;
 use crate::observed::Observed;
 use crate::sockets::{Sockets, correlation_id};
 
@@ -38,6 +39,7 @@ pub struct LockstepBackend {
     mirror: Mirror,
     observed: Observed,
     sockets: Sockets,
+    admin: LockstepAdmin,
     /// The addresses of the SASL listener, if there is one.
     sasl_addresses: Vec<String>,
     /// The clients that use SASL, and each client's connection to each broker.
@@ -143,6 +145,7 @@ impl LockstepBackend {
             mirror,
             observed,
             sockets,
+            admin: LockstepAdmin::default(),
             sasl_addresses,
             sasl_clients,
             open,
@@ -178,10 +181,11 @@ impl LockstepBackend {
     fn apply(&mut self, message: MirrorMessage) -> bool {
         match message {
             MirrorMessage::Inputs(bytes) => {
-                let observed = &mut self.observed;
-                if let Err(error) =
-                    self.mirror.feed(bytes, |input, outputs| observed.observe(input.as_basic(), outputs))
-                {
+                let fed = self.mirror.feed(bytes, |input, outputs| {
+                    self.observed.observe(input.as_basic(), outputs);
+                    self.admin.observe(outputs);
+                });
+                if let Err(error) = fed {
                     self.fail(error.to_string());
                 }
                 false
@@ -286,6 +290,23 @@ impl LockstepBackend {
         found.map(|spec| klamm_common::host_port(&spec.host, spec.port)).unwrap_or_default()
     }
 
+    /// Sends the request of an administrative step without a socket.
+    fn send_as_admin(
+        &mut self,
+        ticket: Ticket,
+        client: u32,
+        broker: NodeId,
+        request: (ApiKey, i16, Request),
+    ) {
+        if let Some(input) = self.admin.connect(client, broker) {
+            self.advance_to(self.now(), input);
+        }
+        let client_id = self.sockets.client_id(client).unwrap_or("klamm");
+        if let Some(input) = self.admin.request(ticket, (client, broker), client_id, request) {
+            self.advance_to(self.now(), input);
+        }
+    }
+
     /// Sends a request, retrying until the cluster has received it. Returns `false` if the broker
     /// is unreachable.
     fn send_until_received(
@@ -355,7 +376,9 @@ impl Transport for LockstepBackend {
 
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let ticket = self.sockets.ticket();
-        if self.send_until_received(ticket, client, broker, (key, version), &request) {
+        if self.admin.clients.contains(&client) {
+            self.send_as_admin(ticket, client, broker, (key, version, request));
+        } else if self.send_until_received(ticket, client, broker, (key, version), &request) {
             if let Some(connection) = self.observed.last_connection.take() {
                 self.open.insert((client, broker), connection);
             }
@@ -367,10 +390,13 @@ impl Transport for LockstepBackend {
     }
 
     fn poll_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
-        self.sockets.take_response(ticket)
+        self.sockets.take_response(ticket).or_else(|| self.admin.take_response(ticket))
     }
 
     fn cancel(&mut self, ticket: Ticket) {
+        if let Some(input) = self.admin.cancel(ticket) {
+            return self.advance_to(self.now(), input);
+        }
         let connection = self.observed.received.get(&correlation_id(ticket)).copied();
         let connection = connection.filter(|_| self.sockets.is_waiting(ticket));
         self.sockets.cancel(ticket);
@@ -387,6 +413,9 @@ impl Transport for LockstepBackend {
     }
 
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
+        if let Some(connection) = self.admin.connection(client, broker) {
+            return Some(connection.0);
+        }
         // A close by the cluster may not have arrived here yet.
         if self.open.get(&(client, broker)).is_some_and(|open| self.observed.ever_closed.contains(open)) {
             self.sockets.close(client, broker);
@@ -436,6 +465,14 @@ impl Backend for LockstepBackend {
     fn use_sasl_listener(&mut self, client: u32) -> bool {
         self.sasl_clients.insert(client);
         !self.sasl_addresses.is_empty()
+    }
+
+    fn use_admin_access(&mut self, client: u32) -> bool {
+        let is_needed = self.has_authorizer();
+        if is_needed {
+            self.admin.clients.insert(client);
+        }
+        is_needed
     }
 
     fn set_client_id(&mut self, client: u32, name: &str) {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
+use klamm_common::config::broker::AUTHORIZER_CLASS_NAME;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_metadata::MetadataImage;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
@@ -103,6 +104,13 @@ pub trait Backend: Transport {
     /// Routes a client to a SASL listener. Returns `false` if there is none.
     fn use_sasl_listener(&mut self, _client: u32) -> bool {
         false
+    }
+    /// Returns `true` if the cluster is known to have an authorizer.
+    fn has_authorizer(&self) -> bool {
+        let is_set = |world: &World| {
+            world.settings().config.get(AUTHORIZER_CLASS_NAME.name()).is_some_and(|class| !class.is_empty())
+        };
+        self.with_world(is_set).unwrap_or(false)
     }
     /// Exempts a client of administrative steps from authentication and authorization. Returns
     /// `false` if it connects like any other client.

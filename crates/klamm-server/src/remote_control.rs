@@ -15,9 +15,9 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use klamm_common::Timestamp;
+use klamm_common::{ConnectionId, Timestamp};
 use klamm_world::recording::{RecordingReader, RecordingWriter};
-use klamm_world::{DriverInput, Input, WorldSettings};
+use klamm_world::{ClientRequest, DriverInput, Input, WorldSettings};
 use parking_lot::Mutex;
 
 use crate::config::sasl_config::SASL_PLAINTEXT;
@@ -222,10 +222,10 @@ fn restore(state: &Mutex<State>) -> Result<(), String> {
 /// Applies the client's inputs until its recording ends.
 fn apply_inputs(reader: &mut RecordingReader<impl Read>, state: &Mutex<State>) -> Result<(), String> {
     while let Ok(Some((at, input))) = reader.next_input() {
-        if !matches!(input.as_basic(), None | Some(Input::Tick | Input::Pass { .. } | Input::Command(_))) {
+        if !input.as_basic().is_none_or(is_accepted) {
             return Err(
-                "the scenario port accepts only commands and clock inputs; send Kafka requests to the \
-                 brokers' listeners"
+                "the scenario port accepts only commands, clock inputs and administrative requests; \
+                 send other Kafka requests to the brokers' listeners"
                     .to_owned(),
             );
         }
@@ -235,6 +235,17 @@ fn apply_inputs(reader: &mut RecordingReader<impl Read>, state: &Mutex<State>) -
         }
     }
     Ok(())
+}
+
+/// Returns `true` unless an input would interfere with the server's own connections or disks.
+fn is_accepted(input: &Input) -> bool {
+    match input {
+        Input::Tick | Input::Pass { .. } | Input::Command(_) => true,
+        Input::Connect { connection, .. }
+        | Input::Request(ClientRequest { connection, .. })
+        | Input::Disconnect { connection } => *connection >= RemoteControlClient::FIRST_ADMIN_CONNECTION,
+        _ => false,
+    }
 }
 
 fn forward_messages(mut client: &TcpStream, received: &Receiver<MirrorMessage>) -> io::Result<()> {
@@ -293,6 +304,10 @@ pub struct RemoteControlClient {
 }
 
 impl RemoteControlClient {
+    /// The first id of the connections that the client may open for administrative steps. It is
+    /// higher than the id of any connection to a listener.
+    pub const FIRST_ADMIN_CONNECTION: ConnectionId = ConnectionId(1 << 47);
+
     /// Returns the `bootstrap.servers` of the cluster that the server at `address` controls.
     ///
     /// # Errors

@@ -219,6 +219,33 @@ fn all_scenarios_pass_against_a_cluster_with_a_scenario_port() {
 }
 
 #[test]
+fn administrative_steps_are_authorized_on_every_backend() {
+    let text = r#"
+scenario "A"
+cluster brokers=2
+config authorizer.class.name=kafka.security.authorizer.AclAuthorizer super.users="User:root"
+topic t replicas="1,2"
+producer p idempotence=#false
+produce p a to=t-0 error=TOPIC_AUTHORIZATION_FAILED
+create-acl allow ANONYMOUS Write topic=t
+produce p b to=t-0 offset=0
+alter-config t retention.ms=100000
+fail-over t-0
+delete-acl allow ANONYMOUS Write topic=t
+produce p c to=t-0 error=TOPIC_AUTHORIZATION_FAILED
+"#;
+    let dir = tempfile::tempdir().unwrap();
+    let path = file(dir.path(), "acls.kdl", text);
+    let served = KlammProcess::start(&["--brokers", "2", "--scenario-port", "0"]);
+    let scenario_server = served.line["control"].as_str().unwrap();
+    let remote = ["--bootstrap-server", served.bootstrap(), "--scenario-server", scenario_server];
+    for backend in [&[][..], &["--live"], &remote] {
+        let (code, out, err) = scenario(&[&["run", &path], backend].concat());
+        assert_eq!(code, Some(0), "{backend:?}: {out}{err}");
+    }
+}
+
+#[test]
 fn scenario_server_must_control_the_bootstrap_cluster() {
     let dir = tempfile::tempdir().unwrap();
     let passing = file(dir.path(), "held.kdl", PASSING);

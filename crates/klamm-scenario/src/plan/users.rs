@@ -251,8 +251,8 @@ impl Planner<'_> {
         first
     }
 
-    /// Enables the authorizer. The anonymous principal is a super user, because the nodes and the
-    /// runner's admin client do not authenticate.
+    /// Enables the authorizer. Unless the scenario sets `super.users`, the anonymous principal is a
+    /// super user, so that only the clients with a `user` need ACLs.
     fn enable_authorizer(&mut self) {
         let configs = &mut self.run.cluster.configs;
         let class = broker::AUTHORIZER_CLASS_NAME.name();

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{ConnectionId, NodeId, Timestamp, WallTime};
+use klamm_common::{ConnectionId, IN_PROCESS_HOST, NodeId, Timestamp, WallTime};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{
@@ -31,6 +31,8 @@ pub struct SimulatedBackend {
     names: SortedMap<u32, String>,
     /// The clients that use the SASL listener.
     sasl_clients: SortedSet<u32>,
+    /// The clients of administrative steps that bypass the authorizer.
+    admin_clients: SortedSet<u32>,
     connections: SortedMap<(u32, NodeId), ConnectionId>,
     next_connection: u64,
     next_ticket: u64,
@@ -77,6 +79,7 @@ impl SimulatedBackend {
             world,
             names: SortedMap::new(),
             sasl_clients: SortedSet::new(),
+            admin_clients: SortedSet::new(),
             connections: SortedMap::new(),
             next_connection: FIRST_CONNECTION,
             next_ticket: 0,
@@ -186,10 +189,11 @@ impl Transport for SimulatedBackend {
                 self.next_connection += 1;
                 self.connections.insert((client, broker), connection);
                 self.open.insert((connection, correlation_id), ticket);
+                let host = if self.admin_clients.contains(&client) { IN_PROCESS_HOST } else { "127.0.0.1" };
                 self.input(Input::Connect {
                     connection,
                     broker,
-                    host: "127.0.0.1".into(),
+                    host: host.into(),
                     login: self
                         .sasl_clients
                         .contains(&client)
@@ -246,6 +250,14 @@ impl Backend for SimulatedBackend {
     fn use_sasl_listener(&mut self, client: u32) -> bool {
         self.sasl_clients.insert(client);
         true
+    }
+
+    fn use_admin_access(&mut self, client: u32) -> bool {
+        let is_needed = self.has_authorizer();
+        if is_needed {
+            self.admin_clients.insert(client);
+        }
+        is_needed
     }
 
     fn set_client_id(&mut self, client: u32, name: &str) {

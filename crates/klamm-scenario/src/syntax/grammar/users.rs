@@ -53,8 +53,8 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         doc: "Creates one ACL per operation before the first step. The arguments are `allow` or \
              `deny`, a user or \"*\", and operations as named by `kafka-acls`: Read, Write, Create, \
              Delete, Alter, Describe, DescribeConfigs, AlterConfigs, IdempotentWrite, ClusterAction, \
-             TwoPhaseCommit, All. A scenario with ACLs enables Kafka's authorizer. Unauthenticated \
-             clients and admin steps then act as super users.",
+             TwoPhaseCommit, All. A scenario with ACLs enables Kafka's authorizer. Admin steps \
+             are always authorized, and so are unauthenticated clients unless `super.users` is set.",
         example: "user alice password=secret\nacl allow alice Read Write topic=t\nacl deny alice Write topic=orders- prefixed=#true",
         ..DEFAULTS
     },

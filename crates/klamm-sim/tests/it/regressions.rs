@@ -67,3 +67,8 @@ fn unreplicated_self_removal_from_two_voters_may_deadlock_quorum() {
 fn raising_min_isr_does_not_protect_earlier_records() {
     assert_passes(include_str!("plans/min-isr-raised-after-power-loss.kdl"));
 }
+
+#[test]
+fn follower_may_keep_divergent_records_below_log_start_of_leader() {
+    assert_passes(include_str!("plans/divergence-below-log-start.kdl"));
+}

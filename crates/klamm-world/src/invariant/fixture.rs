@@ -76,6 +76,7 @@ fn replica(leading: bool) -> Replica {
         known: SortedSet::new(),
         early_writes: Vec::new(),
         kept_in_gap: Vec::new(),
+        kept_below_start: Vec::new(),
         forgotten_members: Vec::new(),
     }
 }

@@ -346,6 +346,7 @@ impl Checker {
             let partition = &mut self.partitions[*index];
             if last != Some(index) {
                 last = Some(index);
+                partition.track_kept_below_start();
                 partition.detect_divergent_leader();
                 let exempt = partition.loss_cause();
                 partition.compare_replicas();

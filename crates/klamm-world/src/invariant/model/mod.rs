@@ -6,7 +6,7 @@
 //!
 //! # Tolerated divergence
 //!
-//! Replicas must agree on committed records, but Kafka itself lets them diverge in three cases. The
+//! Replicas must agree on committed records, but Kafka itself lets them diverge in four cases. The
 //! model records each case in the affected [`Replica`], and the rules exempt it. The examples use a
 //! partition on brokers 1, 2 and 3.
 //!
@@ -23,14 +23,18 @@
 //! the leader's epoch cache, so broker 2 reports no divergence, and broker 3 keeps record 5 in the
 //! gap of its leader's log.
 //!
+//! **`kept_below_start`.** Broker 3 has an uncommitted record 5 of epoch 0. Broker 2 leads in epoch
+//! 1, commits a different record 5, and deletes all records below offset 6. It no longer knows where
+//! epoch 0 ended, so broker 3 keeps its record 5 until it learns the new log start offset.
+//!
 //! **`forgotten_members`.** Broker 1 leads and proposes adding broker 3 to the ISR. From then on,
 //! broker 1 commits nothing that broker 3 does not have. Then a metadata update arrives that broker
 //! 1 already knew from an earlier AlterPartition response, and broker 1 discards its pending
 //! proposal. The controller has accepted the proposal and may elect broker 3, but broker 1 does not
 //! wait for broker 3 until it learns that. Broker 3 is a forgotten member.
 //!
-//! A broker with early writes or with a record in a gap may be elected. The records committed at
-//! those offsets are then lost, which the checker reports as an expected loss
+//! A broker with such a divergent record may be elected. The records committed at those offsets
+//! are then lost, which the checker reports as an expected loss
 //! (`Partition::detect_divergent_leader`).
 
 mod log;

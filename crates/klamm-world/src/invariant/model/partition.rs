@@ -233,6 +233,33 @@ impl Partition {
         }
     }
 
+    /// Records the divergent batches that followers keep below their leader's log start offset.
+    ///
+    /// For an epoch that is older than any in its cache, a leader returns the start of its cache as
+    /// the end offset (`LeaderEpochFileCache.endOffsetFor`), so the follower truncates no further.
+    /// It can join the ISR (`Partition.isFollowerInSync`) before a fetch response advances its log
+    /// start offset.
+    pub(crate) fn track_kept_below_start(&mut self) {
+        let Some((leader_id, leader)) = self.current_leader() else { return };
+        let Some(oldest) = leader.view.epochs.first().map(|cached| cached.epoch) else { return };
+        let (leader_epoch, start) = (leader.view.leader_epoch, leader.view.log_start);
+        for (id, replica) in self.replicas.iter_mut() {
+            let from = replica.matches_to.max(replica.start_offset());
+            if from >= start || *id == leader_id || replica.view.leader_epoch != leader_epoch {
+                continue;
+            }
+            for entry in replica.log.range(from, start) {
+                if entry.last < start
+                    && entry.epoch < oldest
+                    && self.committed.at(entry.base).is_none_or(|committed| committed.epoch != entry.epoch)
+                    && !replica.kept_below_start.contains(entry)
+                {
+                    replica.kept_below_start.push(*entry);
+                }
+            }
+        }
+    }
+
     /// Detects a new leader whose log differs from the committed one in batches that were tolerated
     /// while it was a follower. The records committed at those offsets are lost.
     pub(crate) fn detect_divergent_leader(&mut self) {
@@ -243,10 +270,16 @@ impl Partition {
         };
         let early = leader.early_writes.iter().find(differs).map(|entry| entry.base);
         let kept = leader.kept_in_gap.iter().find(differs).map(|entry| entry.base);
-        let Some(first) = early.into_iter().chain(kept).min() else { return };
-        self.unclean = Some(match early {
-            Some(_) => "the election of a broker that wrote before it was registered",
-            None => {
+        let remaining = leader.kept_below_start.iter().filter(|entry| entry.last >= leader.start_offset());
+        let below_start = remaining.filter(differs).map(|entry| entry.base).min();
+        let Some(first) = early.into_iter().chain(kept).chain(below_start).min() else { return };
+        self.unclean = Some(match (early, below_start) {
+            (Some(_), _) => "the election of a broker that wrote before it was registered",
+            (None, Some(_)) => {
+                "the election of a broker that kept uncommitted records below its leader's log start \
+                 offset"
+            }
+            (None, None) => {
                 "the election of a broker that kept uncommitted records in a gap of its leader's \
                  compacted log"
             }

@@ -31,6 +31,8 @@ pub(crate) struct Replica {
     pub(crate) early_writes: Vec<Entry>,
     /// Batches that the replica kept in a gap of its leader's compacted log.
     pub(crate) kept_in_gap: Vec<Entry>,
+    /// Divergent batches that the replica kept below its leader's log start offset.
+    pub(crate) kept_below_start: Vec<Entry>,
     /// Brokers that the replica proposed for the ISR and no longer waits for, because it discarded
     /// the proposal.
     pub(crate) forgotten_members: Vec<NodeId>,
@@ -71,6 +73,7 @@ impl Replica {
             known,
             early_writes: old.map(|old| old.early_writes.clone()).unwrap_or_default(),
             kept_in_gap: old.map(|old| old.kept_in_gap.clone()).unwrap_or_default(),
+            kept_below_start: old.map(|old| old.kept_below_start.clone()).unwrap_or_default(),
             forgotten_members: Vec::new(),
         };
         replica.prune_tolerated();
@@ -90,6 +93,7 @@ impl Replica {
         let is_there = |entry: &Entry| log.at(entry.base) == Some(entry);
         self.early_writes.retain(is_there);
         self.kept_in_gap.retain(is_there);
+        self.kept_below_start.retain(is_there);
     }
 
     /// Returns the first offset in `from..to` at which the log differs from another replica's,
@@ -132,7 +136,7 @@ impl Replica {
     /// compacted (`sparse`) log has gaps.
     fn tolerated_batch_end(&self, offset: i64, sparse: bool) -> Option<i64> {
         let kept = self.kept_in_gap.iter().filter(|_| sparse);
-        let mut tolerated = self.early_writes.iter().chain(kept);
+        let mut tolerated = self.early_writes.iter().chain(&self.kept_below_start).chain(kept);
         tolerated.find(|entry| (entry.base..=entry.last).contains(&offset)).map(|entry| entry.last)
     }
 

@@ -179,6 +179,21 @@ mod tests {
     }
 
     #[test]
+    fn divergent_batch_is_tolerated_only_if_the_leader_deleted_its_epoch_and_offsets() {
+        for (log_start, oldest_epoch, expected) in [(10, 2, vec![]), (10, 0, vec!["S3"]), (5, 2, vec!["S3"])]
+        {
+            let mut partition = healthy();
+            let leader = &mut replica_mut(&mut partition, LEADER).view;
+            (leader.log_start, leader.epochs[0].epoch) = (log_start, oldest_epoch);
+            let follower = replica_mut(&mut partition, FOLLOWER);
+            (follower.log, follower.matches_to) = (log(&[(0, 4, 0), (5, 9, 1)]), 5);
+            partition.track_kept_below_start();
+            partition.compare_replicas();
+            assert_eq!(violations(|report| check(&partition, report)), expected);
+        }
+    }
+
+    #[test]
     fn batch_kept_in_gap_is_not_tolerated_without_compaction() {
         let mut partition = healthy();
         let follower = replica_mut(&mut partition, FOLLOWER);

@@ -39,8 +39,8 @@ impl LockstepAdmin {
         Some(Input::Connect { connection, broker, host: IN_PROCESS_HOST.into(), login: None })
     }
 
-    /// Returns the input that sends a request. If the client is not connected, the request completes
-    /// as disconnected instead.
+    /// Returns the input that sends a request. If the client is not connected, the request
+    /// completes as disconnected instead.
     pub(crate) fn request(
         &mut self,
         ticket: Ticket,

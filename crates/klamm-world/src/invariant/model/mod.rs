@@ -24,8 +24,8 @@
 //! gap of its leader's log.
 //!
 //! **`kept_below_start`.** Broker 3 has an uncommitted record 5 of epoch 0. Broker 2 leads in epoch
-//! 1, commits a different record 5, and deletes all records below offset 6. It no longer knows where
-//! epoch 0 ended, so broker 3 keeps its record 5 until it learns the new log start offset.
+//! 1, commits a different record 5, and deletes all records below offset 6. It no longer knows
+//! where epoch 0 ended, so broker 3 keeps its record 5 until it learns the new log start offset.
 //!
 //! **`forgotten_members`.** Broker 1 leads and proposes adding broker 3 to the ISR. From then on,
 //! broker 1 commits nothing that broker 3 does not have. Then a metadata update arrives that broker

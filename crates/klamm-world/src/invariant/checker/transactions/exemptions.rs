@@ -172,8 +172,8 @@ impl Transactions {
         true
     }
 
-    /// Returns the producer's previous transaction, if a stale coordinator let a batch of `tag` join
-    /// it.
+    /// Returns the producer's previous transaction, if a stale coordinator let a batch of `tag`
+    /// join it.
     ///
     /// A coordinator responds without a write if its ongoing transaction has the partition
     /// (`TransactionCoordinator.handleAddPartitionsToTransaction`). If its successor has ended that

@@ -202,14 +202,16 @@ def test_run_returns_exit_code_and_ends_leftover_processes() -> None:
     assert is_refused(json.loads(Path("ready").read_text())["bootstrap"])
 
 
-def test_cluster_stops_when_its_parent_exits() -> None:
-    serve = "serve --json --port=0 --brokers=1 --exit-with-parent --data-dir=data > ready"
+def test_cluster_stops_when_its_parent_is_killed() -> None:
     if IS_WINDOWS:
-        Path("parent.cmd").write_text(
-            f'@echo off\nstart /b "" %1 {serve}\n:wait\nfor %%f in (ready) do if %%~zf == 0 goto wait\n'
-        )
-        command = [*KLAMM[:-1], "cmd", "/c", "parent.cmd", BINARY.replace("/", "\\")]
+        shell = [*KLAMM[:-1], "cmd", "/c", BINARY.replace("/", "\\")]
     else:
-        command = ["sh", "-c", f'"$@" {serve} & until [ -s ready ]; do sleep 0.1; done', "sh", *KLAMM]
-    subprocess.run(command, timeout=TIMEOUT, check=True)
-    wait_until(Path("data/node-1/logs/.kafka_cleanshutdown").exists)
+        shell = ["sh", "-c", '"$@"; exit', "sh", *KLAMM]
+    options = ["--json", "--port=0", "--brokers=1", "--exit-with-parent", "--data-dir=data"]
+    marker = Path("data/node-1/logs/.kafka_cleanshutdown")
+    with subprocess.Popen([*shell, "serve", *options], stdout=subprocess.PIPE) as parent:
+        address = Cluster(parent).ready["bootstrap"]
+        is_running = not is_refused(address) and not marker.exists()
+        parent.kill()
+        wait_until(marker.exists)
+    assert is_running

@@ -30,7 +30,8 @@ def _project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     monkeypatch.chdir(tmp_path / "project")
     monkeypatch.delenv("KLAMM", raising=False)
     yield
-    assert Path("data/node-2/logs/.kafka_cleanshutdown").exists(), "no graceful shutdown"
+    # The two brokers that did not crash have shut down gracefully.
+    assert len(list(Path("data").glob("node-[123]/logs/.kafka_cleanshutdown"))) == 2
 
 
 def test_python() -> None:

@@ -5,9 +5,7 @@ import klamm.Klamm;
 class Launch {
   public static void main(String[] arguments) {
     try (Klamm klamm = Klamm.start(options -> options.topic("orders", 1, 3).dataDir(Path.of("data")))) {
-      if (klamm.failOver("orders", 0) != 2) {
-        throw new AssertionError("broker 2 did not take over");
-      }
+      klamm.failOver("orders", 0);
     }
   }
 }

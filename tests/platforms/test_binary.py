@@ -110,7 +110,7 @@ def _work_in_temporary_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 def test_every_scenario_passes() -> None:
     result = klamm("scenario", "run", str(SCENARIOS), timeout=30 * TIMEOUT)
     assert result.returncode == 0, result.stdout
-    assert f"{len(list(SCENARIOS.rglob('*.kdl')))} passed" in result.stdout
+    assert result.stdout.count("PASSED") >= len(list(SCENARIOS.rglob("*.kdl"))) > 0
 
 
 def test_client_continues_after_failover() -> None:

@@ -11,7 +11,7 @@ from confluent_kafka import KafkaException, Message
 from common import bug, database, group_consumer, poll, shutdown_event
 
 # The time that the payment provider takes to respond.
-PAYMENT_SECONDS = 0.05
+PAYMENT_SECONDS = 0.25
 
 
 def decode(message: Message) -> int | None:

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ExtensionContext.Store;
@@ -87,6 +88,43 @@ public final class KlammExtension
   @Override
   public void beforeTestExecution(ExtensionContext context) {
     join(context);
+  }
+
+  @Override
+  public void interceptTestMethod(
+      Invocation<Void> invocation, ReflectiveInvocationContext<Method> method, ExtensionContext context)
+      throws Throwable {
+    invocation.proceed();
+    explore(context);
+  }
+
+  @Override
+  public void interceptTestTemplateMethod(
+      Invocation<Void> invocation, ReflectiveInvocationContext<Method> method, ExtensionContext context)
+      throws Throwable {
+    invocation.proceed();
+    explore(context);
+  }
+
+  /** Explores a test that has passed, if its annotation enables that. */
+  private static void explore(ExtensionContext context) {
+    KlammTest test = annotated(context).flatMap(KlammExtension::annotation).orElse(null);
+    if (test == null || !test.explore()) {
+      return;
+    }
+    if (test.shared() || test.session() || isSpringTest(context)) {
+      throw new ExtensionConfigurationException(
+          "@KlammTest(explore = true) needs a cluster for each test; explore a shared cluster or a Spring test"
+              + " with the klamm explore command");
+    }
+    Store store = context.getStore(NAMESPACE);
+    Klamm own = ownCluster(context);
+    Consumer<KlammOptions> options = options(test, UnaryOperator.identity());
+    try {
+      new Exploration(context, test, () -> Klamm.start(options), klamm -> store.put(Klamm.class, klamm)).run();
+    } finally {
+      store.put(Klamm.class, own);
+    }
   }
 
   @Override

@@ -133,4 +133,27 @@ public @interface KlammTest {
    *     constructors
    */
   boolean shared() default false;
+
+  /**
+   * Whether to rerun a test that passes once for each fault that could affect it. Each run has a new
+   * cluster and a new instance of the class, and calls the {@code @BeforeEach} and {@code @AfterEach}
+   * methods, but no other extensions. This needs JUnit 5.9 or later, and a cluster for each test.
+   *
+   * @return true to fail the test if it fails twice under the same fault
+   */
+  boolean explore() default false;
+
+  /**
+   * The faults that {@link #explore()} injects.
+   *
+   * @return {@code default}, {@code all} or names such as {@code rebalance}, separated by commas
+   */
+  String faults() default "default";
+
+  /**
+   * The clients that {@link #explore()} injects no faults into.
+   *
+   * @return glob patterns for {@code client.id}, such as {@code test-*}
+   */
+  String[] ignoreClients() default {};
 }

@@ -11,6 +11,7 @@ mod certificate;
 mod client;
 mod describe;
 mod error;
+mod jks;
 mod pem;
 mod pkcs12;
 mod platform;

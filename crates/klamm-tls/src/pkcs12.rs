@@ -5,18 +5,18 @@ use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
 use crate::stores::Identity;
 
-/// The magic numbers of the Java-only formats JKS and JCEKS.
-const JAVA_ONLY: [[u8; 4]; 2] = [[0xfe, 0xed, 0xfe, 0xed], [0xce, 0xce, 0xce, 0xce]];
+/// The first bytes of a store in Java's JCEKS format.
+const JCEKS_MAGIC: [u8; 4] = [0xce; 4];
 
 fn read(bytes: &[u8], password: &str) -> Result<KeyStore, String> {
-    if JAVA_ONLY.iter().any(|magic| bytes.starts_with(magic)) {
-        return Err("JKS stores are not supported; convert it to PKCS12 with `keytool -importkeystore \
+    if bytes.starts_with(&JCEKS_MAGIC) {
+        return Err("JCEKS stores are not supported; convert it to PKCS12 with `keytool -importkeystore \
              -srckeystore OLD -destkeystore NEW -deststoretype PKCS12`"
             .to_owned());
     }
     KeyStore::from_pkcs12(bytes, password, Pkcs12ImportPolicy::Strict).map_err(|error| match error {
         p12_keystore::error::Error::MacError(_) => "incorrect password".to_owned(),
-        p12_keystore::error::Error::DerError(_) => "not a PKCS12 store".to_owned(),
+        p12_keystore::error::Error::DerError(_) => "not a PKCS12 store or a JKS store".to_owned(),
         other => format!("cannot read the PKCS12 store: {other}"),
     })
 }

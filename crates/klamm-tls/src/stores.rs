@@ -6,7 +6,7 @@ use klamm_sorted::SortedMap;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
 use crate::error::Error;
-use crate::{pem, pkcs12};
+use crate::{jks, pem, pkcs12};
 
 /// Maximum size of a store file.
 const MAX_BYTES: u64 = 16 << 20;
@@ -30,8 +30,8 @@ pub struct Identity {
 
 impl Stores {
     /// Loads the stores configured by `ssl.keystore.*`, `ssl.key.password` and `ssl.truststore.*`,
-    /// from inline PEM, PEM files or PKCS12 files. Relative paths are resolved against the working
-    /// directory.
+    /// from inline PEM, or from PEM, PKCS12 or JKS files. Relative paths are resolved against the
+    /// working directory.
     ///
     /// # Errors
     ///
@@ -134,6 +134,9 @@ impl<'a> StoreFile<'a> {
             });
         }
         let password = self.password.unwrap_or_default();
+        if self.bytes.starts_with(&jks::MAGIC) {
+            return jks::identity(&self.bytes, password, key_password);
+        }
         if key_password.is_some_and(|own| own != password) {
             return Err("ssl.key.password differs from ssl.keystore.password, but a PKCS12 store uses one \
                  password for both"
@@ -146,12 +149,15 @@ impl<'a> StoreFile<'a> {
         if self.is_pem {
             return pem::certificates(self.text()?);
         }
+        if self.bytes.starts_with(&jks::MAGIC) {
+            return jks::trusted(&self.bytes, self.password);
+        }
         pkcs12::trusted(&self.bytes, self.password.unwrap_or_default())
     }
 }
 
-/// Returns whether a store's type is PEM. Kafka's default is JKS, which in Java also accepts PKCS12
-/// files.
+/// Returns whether a store's type is PEM. In Java, the types JKS and PKCS12 both accept files of
+/// either format.
 fn is_pem(properties: &SortedMap<String, String>, kind: &str) -> Result<bool, Error> {
     let key = format!("ssl.{kind}.type");
     let value = properties.get(&key).map_or("JKS", String::as_str);
@@ -159,7 +165,7 @@ fn is_pem(properties: &SortedMap<String, String>, kind: &str) -> Result<bool, Er
         // Kafka compares this type case-sensitively.
         "PEM" if value == "PEM" => Ok(true),
         "PKCS12" | "JKS" => Ok(false),
-        _ => Err(Error::new(&key, format!("unsupported store type {value}: expected PEM or PKCS12"))),
+        _ => Err(Error::new(&key, format!("unsupported store type {value}: expected PEM, PKCS12 or JKS"))),
     }
 }
 

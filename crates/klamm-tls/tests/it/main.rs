@@ -5,6 +5,7 @@
 mod authority;
 mod handshake;
 mod java;
+mod jks;
 mod stores;
 mod version1;
 mod version1_ca;

@@ -68,7 +68,7 @@ fn stores_load_from_inline_pem_and_from_files() {
     let trusted = [("ssl.truststore.location", &*p12), ("ssl.truststore.password", "secret")];
     assert_eq!(read(&trusted).unwrap(), (None, Some(2)));
 
-    let jks = file("old.jks", &[0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]);
+    let jceks = file("old.jceks", &[0xce, 0xce, 0xce, 0xce, 0, 0, 0, 2]);
     let keystore = "ssl.keystore.location";
     for (pairs, expected) in [
         (&text[..], "ssl.keystore.key: requires a certificate in ssl.keystore.certificate.chain"),
@@ -86,7 +86,7 @@ fn stores_load_from_inline_pem_and_from_files() {
         (&[("ssl.keystore.type", "BKS"), (keystore, "x")], "ssl.keystore.type: unsupported store type BKS"),
         (&[(keystore, &p12), ("ssl.keystore.password", "Secret")], "broker.p12: incorrect password"),
         (&[(keystore, &pem), ("ssl.keystore.password", "x")], "broker.pem: not a PKCS12 store"),
-        (&[(keystore, &jks), ("ssl.keystore.password", "x")], "old.jks: JKS stores are not supported"),
+        (&[(keystore, &jceks), ("ssl.keystore.password", "x")], "old.jceks: JCEKS stores are not supported"),
         (&[("ssl.keystore.type", "PEM"), (keystore, &p12)], "broker.p12: not PEM text"),
         (
             &[(keystore, &p12), ("ssl.keystore.password", "secret"), ("ssl.key.password", "other")],

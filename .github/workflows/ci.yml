@@ -30,6 +30,8 @@ jobs:
           rustup component add clippy rustfmt
       - name: Run all checks and tests
         run: .ci/run
+      - name: Run the slow tests
+        run: cargo xtask test --slow
 
   release:
     # Pull requests only type-check Windows and macOS, in the test job.

@@ -9,6 +9,8 @@ use std::time::Instant;
 use anyhow::{Context as _, bail, ensure};
 use serde_json::Value;
 
+use crate::slow::Selection;
+
 /// A test binary.
 struct Binary {
     /// The crate directory, which cargo uses as the working directory.
@@ -21,7 +23,7 @@ struct Binary {
 /// # Errors
 ///
 /// Fails if the build or any test fails.
-pub(crate) fn run(mut build: Command, alone: &Path) -> anyhow::Result<()> {
+pub(crate) fn run(mut build: Command, alone: &Path, selection: Selection) -> anyhow::Result<()> {
     build.args(["--no-run", "--message-format=json-render-diagnostics"]).stderr(Stdio::inherit());
     let built = build.output().context("cargo")?;
     ensure!(built.status.success(), "the tests do not build");
@@ -44,15 +46,20 @@ pub(crate) fn run(mut build: Command, alone: &Path) -> anyhow::Result<()> {
     let (last, parallel): (Vec<_>, Vec<_>) = binaries.into_iter().partition(|binary| binary.home == alone);
     let klamm = klamm.context("cargo did not build the klamm binary")?;
     let workers = std::thread::available_parallelism().map_or(1, usize::from).min(parallel.len());
-    let mut failed = run_in_parallel(parallel, &klamm, workers)?;
-    failed.extend(run_in_parallel(last, &klamm, 1)?);
+    let mut failed = run_in_parallel(parallel, &klamm, workers, selection)?;
+    failed.extend(run_in_parallel(last, &klamm, 1, selection)?);
     ensure!(failed.is_empty(), "failed: {}", failed.join(", "));
     Ok(())
 }
 
 /// Runs `workers` binaries at a time with a prebuilt `klamm`, and returns the names of those that
 /// failed. Prints each one's output when it exits.
-fn run_in_parallel(binaries: Vec<Binary>, klamm: &Path, workers: usize) -> anyhow::Result<Vec<String>> {
+fn run_in_parallel(
+    binaries: Vec<Binary>,
+    klamm: &Path,
+    workers: usize,
+    selection: Selection,
+) -> anyhow::Result<Vec<String>> {
     let waiting = Mutex::new(binaries.into_iter());
     let next = || waiting.lock().ok()?.next();
     let worker = || {
@@ -61,7 +68,7 @@ fn run_in_parallel(binaries: Vec<Binary>, klamm: &Path, workers: usize) -> anyho
             let started = Instant::now();
             let mut run = Command::new(&binary.file);
             run.current_dir(&binary.home).env("CARGO_MANIFEST_DIR", &binary.home);
-            run.env("KLAMM_BINARY", klamm);
+            run.env("KLAMM_BINARY", klamm).args(selection.arguments());
             run.envs(proptest_seed(|name| std::env::var_os(name).is_some()));
             if workers == 1 && std::env::var_os("RUST_TEST_THREADS").is_none() {
                 // Real-client tests mostly wait, so use more threads than CPUs.

@@ -11,6 +11,7 @@ mod release;
 mod scenarios;
 mod site;
 mod skipped;
+mod slow;
 mod studio;
 mod terminology;
 mod test;

@@ -7,6 +7,7 @@ use std::time::Instant;
 use anyhow::{Context as _, bail, ensure};
 use klamm_tests::{engine, toolchain, workspace};
 
+use crate::slow::{SLOW_TESTS, Selection};
 use crate::{binaries, skipped, tidy};
 
 /// The sans-IO crates, which use no clock, thread, file or socket.
@@ -71,12 +72,18 @@ pub(crate) struct Arguments {
     /// `tests/compatibility`)
     #[arg(long)]
     fast: bool,
+    /// Run only the slow tests, which the default run skips (`xtask/src/slow.rs`)
+    #[arg(long, conflicts_with = "fast")]
+    slow: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let root = workspace::root();
     if !arguments.fast {
         toolchains()?;
+    }
+    if arguments.slow {
+        return slow_tests(&root);
     }
     let last: Step = if arguments.fast { ("tests without clients", fast_tests) } else { ("tests", tests) };
     let mut failed = Vec::new();
@@ -194,7 +201,15 @@ fn documentation(root: &Path) -> anyhow::Result<()> {
 /// Unit, property, integration and real-client tests. The program is built with those of
 /// `klamm-cli`.
 fn tests(root: &Path) -> anyhow::Result<()> {
+    skipped::record(&format!("the slow tests, which --slow runs: {}", SLOW_TESTS.join(", ")));
     tests_of(root, &["--workspace"])
+}
+
+/// Runs the tests that the default run skips.
+pub(crate) fn slow_tests(root: &Path) -> anyhow::Result<()> {
+    let mut tests = cargo(root);
+    tests.args(["test", "--locked", "--workspace"]);
+    binaries::run(tests, &root.join("tests"), Selection::OnlySlow)
 }
 
 /// Runs unit tests, property tests and each crate's own integration tests.
@@ -211,7 +226,7 @@ fn tests_of(root: &Path, packages: &[&str]) -> anyhow::Result<()> {
     let mut tests = cargo(root);
     tests.args(["test", "--locked"]).args(packages);
     // Real-client tests run in real time, so nothing else runs in parallel with them.
-    let ran = binaries::run(tests, &root.join("tests"));
+    let ran = binaries::run(tests, &root.join("tests"), Selection::AllButSlow);
     let examples = call(cargo(root).args(["test", "--locked", "--doc"]).args(packages));
     ran.and(examples)
 }

@@ -15,6 +15,7 @@ pub mod effect;
 pub mod era;
 pub mod idle;
 pub mod ids;
+mod java_hash;
 #[cfg(test)]
 mod kafka_versions_doc;
 mod principal;
@@ -37,6 +38,7 @@ pub use ctx::Ctx;
 pub use effect::{CallId, Effect, Incoming, Origin, ReplyTo, SendError};
 pub use era::{Era, Eras};
 pub use ids::{ConnectionId, NodeId, TopicIdPartition, TopicPartition, uuid_text};
+pub use java_hash::java_hash_code;
 pub use principal::Principal;
 pub use rate::Rate;
 pub use request::RequestContext;

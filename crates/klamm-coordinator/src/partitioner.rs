@@ -1,9 +1,8 @@
 //! Maps a group id or another coordinator key to a partition of an internal topic.
 
-/// Computes Kafka's `Utils.abs(groupId.hashCode()) % partitions`. Java hashes a string's UTF-16
-/// code units.
+/// Computes Kafka's `Utils.abs(groupId.hashCode()) % partitions`.
 pub fn partition_for(group: &str, partitions: i32) -> i32 {
-    let hash = group.encode_utf16().fold(0_i32, |h, unit| h.wrapping_mul(31).wrapping_add(i32::from(unit)));
+    let hash = klamm_common::java_hash_code(group);
     let positive = if hash == i32::MIN { 0 } else { hash.abs() };
     positive % partitions.max(1)
 }

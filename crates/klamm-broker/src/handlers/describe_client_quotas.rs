@@ -2,10 +2,8 @@
 //! `KafkaApis.handleDescribeClientQuotasRequest` and `ClientQuotasImage.describe`.
 //!
 //! * v1 flexible
-//!
-//! Differences from Kafka: entities come in a stable order; Kafka's is that of a hash table.
 
-use klamm_common::{Ctx, RequestContext};
+use klamm_common::{Ctx, RequestContext, java_hash_code};
 use klamm_metadata::quotas::{CLIENT_ID, IP, USER};
 use klamm_metadata::{ClientQuotasImage, QuotaEntity};
 use klamm_sorted::SortedMap;
@@ -14,6 +12,7 @@ use klamm_wire::messages::{DescribeClientQuotasRequest, DescribeClientQuotasResp
 use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::components::BrokerComponents;
+use crate::quota::order::{entity_hash_code, hash_map_order};
 
 /// A filter on one component of a quota entity.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -103,15 +102,15 @@ fn matching(image: &ClientQuotasImage, filter: &SortedMap<&str, Match>, strict: 
         // An empty strict filter matches nothing, because every entity has at least one component.
         parts && (!strict || entity.parts().len() == filter.len())
     };
-    image
-        .iter()
-        .filter(|(entity, _)| passes(entity))
+    let entities = image.iter().filter(|(entity, _)| passes(entity));
+    hash_map_order(entities, |(entity, _)| entity_hash_code(entity))
+        .into_iter()
         .map(|(entity, quotas)| {
             let parts = entity.parts().map(|(kind, name)| {
                 EntityData::default().with_entity_type(kind.clone()).with_entity_name(name.cloned())
             });
-            let values = quotas
-                .iter()
+            let values = hash_map_order(quotas.iter(), |(key, _)| java_hash_code(key))
+                .into_iter()
                 .map(|(key, value)| ValueData::default().with_key(key.clone()).with_value(value.get()));
             EntryData::default().with_entity(parts.collect()).with_values(values.collect())
         })

@@ -7,6 +7,7 @@
 //! [`Quotas`] owns the usage measurements. The limits come from the configuration and the metadata,
 //! which are passed in.
 
+pub(crate) mod order;
 pub(crate) mod replication;
 
 use std::time::Duration;

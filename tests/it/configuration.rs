@@ -110,7 +110,7 @@ fn kafka_server_properties_file_starts_a_cluster() {
     assert_eq!(
         process.stderr(),
         "klamm: server properties: ignored by klamm: controller.quorum.voters, num.io.threads; \
-         unknown to Kafka 4: confluent.license.topic.replication.factor, zookeeper.connect; node.id and \
+         ignored, because unknown to Kafka 4: confluent.license.topic.replication.factor, zookeeper.connect; node.id and \
          listeners are applied to the first broker, and further brokers get consecutive values; \
          broker.rack: all 2 brokers are in rack zürich; log.dirs: ignored, because logs are kept in \
          memory\n"
@@ -132,10 +132,12 @@ fn invalid_configuration_is_reported_in_one_line() {
         rejected(&["--properties", file]),
         format!("klamm: {file}: cannot read the properties file: No such file or directory\n")
     );
-    std::fs::write(file, "node.id=0\n\nnum.partition=4\n").unwrap();
+    std::fs::write(file, "node.id=0\n\nnum.partitions=0\n").unwrap();
     assert_eq!(
         rejected(&["--properties", file]),
-        format!("klamm: {file}: line 3: unknown config key num.partition; did you mean num.partitions?\n")
+        format!(
+            "klamm: {file}: line 3: Invalid value 0 for configuration num.partitions: Value must be at least 1\n"
+        )
     );
     std::fs::write(file, "listeners=SSL://:9093\n").unwrap();
     let output = rejected(&["--properties", file, "--port", "0"]);

@@ -118,6 +118,11 @@ eras! {
              again, and all other replicas truncate to match it.",
         rule "Replicas that leave the ISR while it is below min.insync.replicas are not tracked, so \
              only the last ISR member is eligible for a clean election.";
+    ZookeeperAutoCreate "zookeeper_auto_create", newest off, since V3_3, replaced "KIP-500 (3.3)", breaks [],
+        loss "No data is lost. Some clients retry only this error, and fail on a KRaft cluster when they \
+             first use a topic.",
+        rule "A Metadata request that creates a topic returns LEADER_NOT_AVAILABLE for it, as with \
+             ZooKeeper, instead of UNKNOWN_TOPIC_OR_PARTITION.";
 }
 
 impl Era {

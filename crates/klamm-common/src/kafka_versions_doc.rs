@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use klamm_wire::KafkaVersion;
 use klamm_wire::api::{APIS, Api};
 
-use crate::config::OLDER_DEFAULTS;
+use crate::config::{OLDER_DEFAULTS, OLDER_MINIMUMS, REMOVED_TOPIC_KEYS};
 use crate::era::{Era, Eras};
 
 const HEAD: &str = "# Emulating older Kafka versions
@@ -24,6 +24,9 @@ A **legacy behavior** switch overrides a single rule of the profile. Use it to r
     klamm serve --legacy-behavior elr=off --legacy-behavior truncate_to_hw=on
     Cluster::builder().legacy_behavior(\"elr=off\")
 
+All profiles use KRaft. A properties file, compose file or environment that sets `zookeeper.connect` turns on
+`zookeeper_auto_create`.
+
 ";
 
 const TAIL: &str = "
@@ -31,7 +34,7 @@ const TAIL: &str = "
 
 These are the same in every profile:
 
-- The set of configuration keys and their valid values are those of the newest release.
+- Configuration keys and their valid values are those of the newest release, except as [listed above](#older-configuration).
 - Metadata records and on-disk files use the newest formats, regardless of `metadata.version`. The reported `metadata.version` is the
   release's, capped at the highest that klamm supports. Committed offsets do follow the release: `OffsetCommitValue` version 3 up to
   3.9, and version 4 since 4.0.
@@ -41,6 +44,7 @@ These are the same in every profile:
 fn page() -> String {
     let mut page = HEAD.to_owned();
     releases(&mut page);
+    older_configuration(&mut page);
     switches(&mut page);
     apis(&mut page);
     page.push_str(TAIL);
@@ -65,6 +69,16 @@ fn releases(page: &mut String) {
         writeln!(page, "| {release} | {} | {old} | {defaults} |", release.metadata_version())
             .expect("writing to a string cannot fail");
     }
+}
+
+fn older_configuration(page: &mut String) {
+    page.push_str("\n## Older configuration\n\n| Key | Profiles | Behavior |\n|---|---|---|\n");
+    let minimums = OLDER_MINIMUMS
+        .iter()
+        .map(|(key, since, minimum)| format!("| `{key}` | Before {since} | The minimum is {minimum}. |\n"));
+    let removed =
+        REMOVED_TOPIC_KEYS.iter().map(|key| format!("| `{}` | Before 4.0 | {} |\n", key.name, key.doc));
+    page.extend(minimums.chain(removed));
 }
 
 fn switches(page: &mut String) {

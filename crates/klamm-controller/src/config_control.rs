@@ -308,7 +308,7 @@ fn validate_resource(
             // KAFKA-13609: Kafka's brokers report an invalid value as INVALID_REQUEST.
             let mut config = state.config.clone();
             config.set_dynamic(all.clone());
-            validate_dynamic_broker_configs(all, !resource.name.is_empty())
+            validate_dynamic_broker_configs(config.release(), all, !resource.name.is_empty())
                 .and_then(|()| cordoned_log_dirs(&config).map(drop))
                 .and_then(|()| validate_group_defaults(&config))
                 .map_err(|error| invalid(error.to_string()))

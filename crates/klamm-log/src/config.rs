@@ -231,7 +231,8 @@ impl LogConfig {
         let d = Self::default();
         let s = ConfigReader(map);
         let (compact, delete) = s.cleanup_policy()?;
-        let segment_bytes = s.size("segment.bytes", d.segment_bytes, 1024 * 1024)?;
+        // This is the minimum of Kafka 3. The controller enforces that of the emulated release.
+        let segment_bytes = s.size("segment.bytes", d.segment_bytes, 14)?;
         let config = Self {
             segment_bytes: s.size("internal.segment.bytes", segment_bytes, 1)?,
             segment_ms: s.long("segment.ms", d.segment_ms, 1)?,

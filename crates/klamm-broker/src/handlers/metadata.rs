@@ -8,7 +8,7 @@
 //!
 //! Differences from Kafka: topics come in order of name (Kafka's order is that of a hash set).
 
-use klamm_common::{Ctx, NodeId, RequestContext};
+use klamm_common::{Ctx, Era, NodeId, RequestContext};
 use klamm_metadata::{
     AclOperation, Authorizer, MetadataImage, PartitionRegistration, ResourceType, TopicImage, topic_name,
 };
@@ -143,6 +143,13 @@ fn by_name(
     response: &mut MetadataResponse,
 ) {
     let version = rc.api_version;
+    // Versions before 4 cannot opt out of auto-creation, and Kafka treats that as allowing it.
+    let creates = (may_create || version < 4) && services.config.hot.auto_create_topics;
+    let error = if creates && services.config.settings.eras.on(Era::ZookeeperAutoCreate) {
+        ErrorCode::LeaderNotAvailable
+    } else {
+        ErrorCode::UnknownTopicOrPartition
+    };
     let mut to_create = Vec::new();
     let image = services.image();
     for name in names {
@@ -153,12 +160,11 @@ fn by_name(
             }
             None => {
                 to_create.push(name.clone());
-                response.topics.push(missing(Some(name), Uuid::nil(), ErrorCode::UnknownTopicOrPartition));
+                response.topics.push(missing(Some(name), Uuid::nil(), error));
             }
         }
     }
-    // Versions before 4 cannot opt out of auto-creation, and Kafka treats that as allowing it.
-    if (may_create || version < 4) && services.config.hot.auto_create_topics && !to_create.is_empty() {
+    if creates && !to_create.is_empty() {
         services.controller_link.create_topics(&services.config, ctx, rc.client_identity(), &to_create);
     }
 }

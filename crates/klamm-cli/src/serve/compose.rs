@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use klamm_common::config::{ConfigError, is_foreign, read_properties};
+use klamm_common::config::read_properties;
 use klamm_compose::{Cluster, Listener, Options, StringMap};
 use klamm_server::{
     ListenerSpec, Properties, ServerSettings, StartError, TopicSpec, TopologyOverrides, User,
@@ -51,7 +51,7 @@ impl ContainerConfig {
     ) -> Result<Vec<String>, UsageError> {
         let cluster = &self.cluster;
         let mut warnings = cluster.warnings.clone();
-        let notes = self.apply_properties(settings, given, &mut warnings);
+        let notes = self.apply_properties(settings, given);
         let notes = notes.map_err(|reason| UsageError(format!("{}: {reason}", self.source)))?;
         warnings.extend(notes);
         for (name, password) in &cluster.users {
@@ -74,9 +74,8 @@ impl ContainerConfig {
         &self,
         settings: &mut ServerSettings,
         given: &TopologyOverrides,
-        warnings: &mut Vec<String>,
     ) -> Result<Option<String>, String> {
-        let mut properties = known_properties(&self.cluster.properties, warnings)?;
+        let mut properties = known_properties(&self.cluster.properties)?;
         if let Some(container) = &self.cluster.container {
             let values = &self.cluster.properties;
             return super::container_listeners::apply(container, values, properties, settings, given);
@@ -161,22 +160,12 @@ fn listener_spec(listener: &Listener, is_first: bool, given: &TopologyOverrides)
 }
 
 /// Validates the properties. Unknown keys only cause a warning, because Kafka ignores them.
-fn known_properties(values: &StringMap, warnings: &mut Vec<String>) -> Result<Properties, String> {
-    let (mut properties, mut unknown) = (Properties::default(), Vec::new());
+fn known_properties(values: &StringMap) -> Result<Properties, String> {
+    let mut properties = Properties::default();
     for (key, value) in values {
-        match properties.set(key, value) {
-            Ok(()) => {}
-            Err(ConfigError::UnknownBrokerKey { nearest: Some(nearest), .. }) if !is_foreign(key) => {
-                unknown.push(format!("{key} (did you mean {nearest}?)"));
-            }
-            Err(ConfigError::UnknownBrokerKey { .. }) => unknown.push(key.clone()),
-            Err(error) => {
-                return Err(format!("{error}; correct it, or override it with --config {key}=VALUE"));
-            }
-        }
-    }
-    if !unknown.is_empty() {
-        warnings.push(format!("ignored, because unknown to Kafka 4: {}", unknown.join(", ")));
+        properties
+            .set_if_known(key, value)
+            .map_err(|error| format!("{error}; correct it, or override it with --config {key}=VALUE"))?;
     }
     Ok(properties)
 }

@@ -31,6 +31,7 @@ mod jaas;
 mod java_regex;
 mod names;
 mod oauthbearer;
+mod older;
 mod principal_rules;
 mod properties;
 mod reference;
@@ -60,6 +61,7 @@ pub use group_resource::{
 pub use jaas::{LoginModule, client_jaas_config, plain_jaas_config, plain_users};
 pub use names::{is_foreign, is_tls_property, is_unused, listener_key};
 pub use oauthbearer::{JwtValidatorConfig, OAUTHBEARER, SignedJwtConfig, UnsecuredJwtConfig};
+pub use older::{OLDER_MINIMUMS, REMOVED_TOPIC_KEYS, topic_key_of};
 pub use principal_rules::PrincipalRules;
 pub use properties::{PropertiesError, Property, read_properties};
 pub use reference::reference;

@@ -88,6 +88,8 @@ fn validate_protocol_map(map: &str) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
+    use klamm_wire::KafkaVersion;
+
     use super::*;
     use crate::config::validate_static_broker_config;
 
@@ -95,7 +97,11 @@ mod tests {
     fn unknown_security_plugin_is_rejected_with_and_without_listener_prefix() {
         for (key, supported) in PLUGINS {
             let name = format!("listener.name.external.{key}");
-            assert_eq!(validate_static_broker_config(&name, "x"), Ok(()), "{key} is not a Kafka key");
+            assert_eq!(
+                validate_static_broker_config(KafkaVersion::NEWEST, &name, "x"),
+                Ok(()),
+                "{key} is not a Kafka key"
+            );
             for name in [*key, &name] {
                 let error = validate_security_config(name, "com.example.Plugin").unwrap_err().to_string();
                 assert!(error.starts_with(&format!("{name}=com.example.Plugin: klamm cannot")), "{error}");

@@ -7,7 +7,7 @@ use super::authorizer::{SUPER_USERS, is_authorizer_property, super_users};
 use super::def::{ConfigError, ConfigKey, Scope};
 use super::names::{is_plugin_property, strip_listener_prefix};
 use super::view::BrokerConfig;
-use super::{PrincipalRules, broker, broker_key, listener_key, suggest_key, topic, topic_key};
+use super::{PrincipalRules, broker, broker_key, listener_key, suggest_key, topic, topic_key_of};
 
 /// The log directory used if neither `log.dirs` nor `log.dir` is set.
 pub const DEFAULT_LOG_DIR: &str = "/logs";
@@ -32,13 +32,17 @@ const PER_LISTENER_ONLY_KEYS: &[&str] = &[
 const CLUSTER_LEVEL_LISTENER_KEYS: &[&str] =
     &["max.connection.creation.rate", "max.connections", "num.network.threads"];
 
-/// Validates a server property that a user sets when building a cluster.
+/// Validates a server property that a user sets when building a cluster that emulates `release`.
 ///
 /// # Errors
 ///
 /// Returns an error if the key is unknown (with a suggestion), if klamm sets it itself, or if the
 /// value is invalid.
-pub fn validate_static_broker_config(name: &str, value: &str) -> Result<(), ConfigError> {
+pub fn validate_static_broker_config(
+    release: KafkaVersion,
+    name: &str,
+    value: &str,
+) -> Result<(), ConfigError> {
     let Some(key) = broker_key(name).or_else(|| listener_key(name)) else {
         if name == SUPER_USERS {
             super_users(value)?;
@@ -60,7 +64,7 @@ pub fn validate_static_broker_config(name: &str, value: &str) -> Result<(), Conf
         };
         return Err(ConfigError::Managed { name: name.to_owned(), instead });
     }
-    key.parse(value)?;
+    key.in_release(release).parse(value)?;
     check_distinct(name, value)?;
     if key.name == PrincipalRules::KEY {
         PrincipalRules::read(value)?;
@@ -161,12 +165,13 @@ pub fn validate_topic_configs(
     existing: &SortedMap<String, String>,
     new: &SortedMap<String, String>,
 ) -> Result<(), ConfigError> {
-    if let Some(unknown) = new.keys().find(|name| topic_key(name).is_none()) {
+    let release = broker.release();
+    if let Some(unknown) = new.keys().find(|name| topic_key_of(release, name).is_none()) {
         return Err(ConfigError::UnknownTopicKey(unknown.clone()));
     }
     for (name, value) in new {
-        if let Some(key) = topic_key(name) {
-            key.parse(value)?;
+        if let Some(key) = topic_key_of(release, name) {
+            key.in_release(release).parse(value)?;
         }
     }
     let view = broker.topic(new);
@@ -218,6 +223,7 @@ fn check_distinct(name: &str, value: &str) -> Result<(), ConfigError> {
 ///
 /// Returns the first violation. Kafka responds with `INVALID_REQUEST` or `INVALID_CONFIG`.
 pub fn validate_dynamic_broker_configs(
+    release: KafkaVersion,
     configs: &SortedMap<String, String>,
     per_broker: bool,
 ) -> Result<(), ConfigError> {
@@ -243,7 +249,7 @@ pub fn validate_dynamic_broker_configs(
     for (name, value) in configs {
         let dynamic_listener_key = || listener_key(name).filter(|key| is_dynamic(key));
         if let Some(key) = broker_key(name).or_else(dynamic_listener_key) {
-            key.parse(value)?;
+            key.in_release(release).parse(value)?;
             check_distinct(name, value)?;
         }
     }
@@ -340,7 +346,8 @@ mod tests {
 
     #[test]
     fn static_config_errors_suggest_an_alternative() {
-        let error = |name| validate_static_broker_config(name, "1").unwrap_err().to_string();
+        let error =
+            |name| validate_static_broker_config(KafkaVersion::NEWEST, name, "1").unwrap_err().to_string();
         assert_eq!(
             error("min.insync.replica"),
             "unknown config key min.insync.replica; did you mean min.insync.replicas?"
@@ -363,13 +370,17 @@ mod tests {
             ("config.providers.file.class", "x"),
             ("remote.log.manager.task.retry.jitter", "0.5"),
         ] {
-            assert_eq!(validate_static_broker_config(name, value), Ok(()), "{name}");
+            assert_eq!(validate_static_broker_config(KafkaVersion::NEWEST, name, value), Ok(()), "{name}");
         }
     }
 
     #[test]
     fn dynamic_update_of_read_only_key_is_rejected() {
-        let error = |entries| validate_dynamic_broker_configs(&map(entries), false).unwrap_err().to_string();
+        let error = |entries| {
+            validate_dynamic_broker_configs(KafkaVersion::NEWEST, &map(entries), false)
+                .unwrap_err()
+                .to_string()
+        };
         assert_eq!(
             error(&[("num.partitions", "2"), ("node.id", "3"), ("log.retention.ms", "1")]),
             "Cannot update these configs dynamically: [node.id, num.partitions]"
@@ -378,20 +389,24 @@ mod tests {
             error(&[("log.retention.ms", "x")]),
             "Invalid value x for configuration log.retention.ms: Not a number of type LONG"
         );
-        assert_eq!(validate_dynamic_broker_configs(&map(&[("my.plugin", "x")]), false), Ok(()));
+        assert_eq!(
+            validate_dynamic_broker_configs(KafkaVersion::NEWEST, &map(&[("my.plugin", "x")]), false),
+            Ok(())
+        );
         let intervals = [
             ("group.consumer.assignment.interval.ms", "0"),
             ("group.share.assignment.interval.ms", "0"),
             ("num.io.threads", "9"),
         ];
-        assert_eq!(validate_dynamic_broker_configs(&map(&intervals), false), Ok(()));
+        assert_eq!(validate_dynamic_broker_configs(KafkaVersion::NEWEST, &map(&intervals), false), Ok(()));
     }
 
     #[test]
     fn keystore_update_requires_listener_prefix_and_broker_id() {
         let check = |name, per_broker| {
             let configs = map(&[(name, "x")]);
-            validate_dynamic_broker_configs(&configs, per_broker).map_err(|error| error.to_string())
+            validate_dynamic_broker_configs(KafkaVersion::NEWEST, &configs, per_broker)
+                .map_err(|error| error.to_string())
         };
         for per_broker in [true, false] {
             assert_eq!(
@@ -422,7 +437,8 @@ mod tests {
             ("/a,a/", "listed twice"),
             ("/a,/a/b", "are nested"),
         ] {
-            let error = validate_static_broker_config("log.dirs", bad).unwrap_err().to_string();
+            let error =
+                validate_static_broker_config(KafkaVersion::NEWEST, "log.dirs", bad).unwrap_err().to_string();
             assert!(error.contains(why) && error.contains(bad), "{error}");
         }
     }

@@ -8,7 +8,8 @@ use klamm_sorted::SortedMap;
 use klamm_wire::KafkaVersion;
 
 use super::def::{ConfigError, ConfigKey, ConfigKind, ConfigType, Key, Scope, Value};
-use super::{broker, broker_key, broker_keys, listener_key, topic_key};
+use super::older::{REMOVED_TOPIC_KEYS, TIMESTAMP_DIFFERENCE_MAX_MS};
+use super::{broker, broker_key, broker_keys, listener_key, topic, topic_key_of};
 
 /// The source of a configuration value (`DescribeConfigsResponse.ConfigSource`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -98,7 +99,7 @@ impl BrokerConfig {
                 Some(key) if key.scope == Scope::Managed => {
                     key.parse(value)?;
                 }
-                _ => super::validate_static_broker_config(name, value)?,
+                _ => super::validate_static_broker_config(release, name, value)?,
             }
         }
         let config = Self { release, static_properties, ..Self::default() };
@@ -252,6 +253,7 @@ impl BrokerConfig {
 
     /// Returns the explicitly configured value of a key, if any.
     fn configured_value(&self, key: &ConfigKey) -> Option<Value> {
+        let key = key.in_release(self.release);
         self.layers().into_iter().find_map(|(layer, _)| key.parse(layer.get(key.name)?).ok())
     }
 
@@ -308,19 +310,27 @@ impl TopicConfig<'_> {
 
     /// Returns the value of a key by name, or `None` if it is null or the key is unknown.
     pub fn value(&self, name: &str) -> Option<Value> {
-        let key = topic_key(name)?;
-        self.override_value(key).or_else(|| self.broker_default(key)).or_else(|| key.parse(key.default?).ok())
+        let key = topic_key_of(self.broker.release, name)?;
+        let value = self.override_value(key).or_else(|| self.broker_default(key));
+        let value = value.or_else(|| key.parse(key.default?).ok());
+        // Before Kafka 4, an unlimited timestamp range falls back to the older key.
+        let limits = [topic::MESSAGE_TIMESTAMP_BEFORE_MAX_MS, topic::MESSAGE_TIMESTAMP_AFTER_MAX_MS];
+        if value == Some(Value::Integer(i64::MAX)) && limits.iter().any(|limit| limit.name() == name) {
+            return self.value(TIMESTAMP_DIFFERENCE_MAX_MS).or(value);
+        }
+        value
     }
 
     /// Describes all keys of the topic as DescribeConfigs reports them.
     pub fn describe_all(&self) -> Vec<ConfigEntry> {
         let listed = |key: &&'static ConfigKey| !key.internal || self.override_value(key).is_some();
-        super::TOPIC_KEYS.iter().filter(listed).map(|key| self.describe_key(key)).collect()
+        let keys = super::TOPIC_KEYS.iter().chain(REMOVED_TOPIC_KEYS);
+        keys.filter(listed).filter_map(|key| self.describe(key.name)).collect()
     }
 
     /// Describes one key of the topic. Returns `None` for an unknown key.
     pub fn describe(&self, name: &str) -> Option<ConfigEntry> {
-        topic_key(name).map(|key| self.describe_key(key))
+        topic_key_of(self.broker.release, name).map(|key| self.describe_key(key))
     }
 
     fn describe_key(&self, key: &'static ConfigKey) -> ConfigEntry {
@@ -357,7 +367,7 @@ impl TopicConfig<'_> {
     }
 
     fn override_value(&self, key: &ConfigKey) -> Option<Value> {
-        key.parse(self.overrides.get(key.name)?).ok()
+        key.in_release(self.broker.release).parse(self.overrides.get(key.name)?).ok()
     }
 
     /// Returns the broker's default for a topic key: the value of its first synonym that has one.
@@ -371,7 +381,7 @@ impl TopicConfig<'_> {
         // -1.
         let value =
             if synonym.name.starts_with("log.retention.") && value.starts_with('-') { "-1" } else { &value };
-        key.parse(value).ok()
+        key.in_release(self.broker.release).parse(value).ok()
     }
 }
 

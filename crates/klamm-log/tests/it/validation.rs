@@ -187,7 +187,7 @@ fn config_uses_kafka_defaults_and_limits() {
     assert!(config("cleanup.policy", "compact").unwrap().compact);
     assert!(!config("cleanup.policy", "compact").unwrap().delete);
     for (key, bad) in [
-        ("segment.bytes", "100"),
+        ("segment.bytes", "13"),
         ("segment.ms", "0"),
         ("cleanup.policy", "shred"),
         ("compression.type", "rar"),

@@ -11,7 +11,7 @@ impl Planner<'_> {
     /// Validates static server properties.
     pub(super) fn server_configs(&mut self, line: &Line) {
         for (name, value) in line.configs() {
-            let validated = config::validate_static_broker_config(&name, &value);
+            let validated = config::validate_static_broker_config(self.run.cluster.release, &name, &value);
             if let Err(error) = validated.and_then(|()| config::validate_security_config(&name, &value)) {
                 self.report_error(error.to_string(), span_of(line, &name), "invalid server property");
             }
@@ -20,9 +20,13 @@ impl Planner<'_> {
 
     /// Validates topic configuration.
     pub(super) fn topic_configs(&mut self, line: &Line) {
-        self.validate_configs(line, "a topic", config::topic_key, || {
-            TOPIC_KEYS.iter().map(|key| key.name).collect()
-        });
+        let release = self.run.cluster.release;
+        self.validate_configs(
+            line,
+            "a topic",
+            |name| config::topic_key_of(release, name),
+            || TOPIC_KEYS.iter().map(|key| key.name).collect(),
+        );
     }
 
     pub(super) fn group_configs(&mut self, line: &Line) {
@@ -49,7 +53,7 @@ impl Planner<'_> {
     ) {
         for (name, value) in line.configs() {
             let span = span_of(line, &name);
-            match find(&name).map(|key| key.parse(&value)) {
+            match find(&name).map(|key| key.in_release(self.run.cluster.release).parse(&value)) {
                 None => {
                     let diagnostic = ScenarioError::new(
                         format!("{resource} has no configuration key `{name}`"),

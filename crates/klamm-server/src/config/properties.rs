@@ -4,11 +4,13 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
+use klamm_common::Era;
 use klamm_common::config::{
     ConfigError, ConfigKey, Scope, broker_key, is_foreign, is_unsupported_class, is_unused, listener_key,
     read_properties, validate_security_config, validate_static_broker_config,
 };
-use klamm_sorted::{SortedMap, SortedSet};
+use klamm_sorted::SortedMap;
+use klamm_wire::KafkaVersion;
 
 use crate::config::settings::{ServerSettings, StartError};
 use crate::config::topology::{self, TopologyOverrides};
@@ -20,8 +22,8 @@ const MAX_FILE_BYTES: u64 = 1 << 20;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Properties {
     values: SortedMap<String, String>,
-    /// Keys from a file that do not exist in Kafka 4.
-    unknown: SortedSet<String>,
+    /// The keys that do not exist in Kafka 4, each with the key that was probably meant.
+    unknown: SortedMap<String, Option<String>>,
     /// Whether a file sets `log.dir` or `log.dirs`.
     has_paths: bool,
 }
@@ -31,8 +33,8 @@ impl Properties {
     ///
     /// # Errors
     ///
-    /// Returns an error if the file cannot be read, or contains a misspelled key or a value that
-    /// Kafka rejects. The error includes the line number.
+    /// Returns an error if the file cannot be read, or contains a value that Kafka rejects. The
+    /// error includes the line number.
     pub fn read(path: &Path) -> Result<Self, StartError> {
         let file_error = |reason: String| StartError::Settings(format!("{}: {reason}", path.display()));
         let mut bytes = Vec::new();
@@ -44,17 +46,30 @@ impl Properties {
         }
         let mut properties = Self::default();
         for entry in read_properties(&bytes).map_err(|error| file_error(error.to_string()))? {
-            if broker_key(&entry.name).is_none() && is_foreign(&entry.name) {
-                properties.unknown.insert(entry.name);
-                continue;
-            }
             properties.has_paths |= matches!(&*entry.name, "log.dir" | "log.dirs");
             let line = entry.line;
             properties
-                .set(entry.name, entry.value.trim().to_owned())
+                .set_if_known(&entry.name, entry.value.trim())
                 .map_err(|error| file_error(format!("line {line}: {error}")))?;
         }
         Ok(properties)
+    }
+
+    /// Like [`Properties::set`], but ignores an unknown key, as Kafka does.
+    /// [`ServerSettings::apply_properties`] reports the ignored keys.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if Kafka would reject the value.
+    pub fn set_if_known(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
+        match self.set(name, value) {
+            Err(ConfigError::UnknownBrokerKey { name, nearest }) => {
+                let nearest = nearest.filter(|_| !is_foreign(&name));
+                self.unknown.insert(name, nearest);
+                Ok(())
+            }
+            other => other,
+        }
     }
 
     /// Sets a property, replacing any previous value.
@@ -70,7 +85,10 @@ impl Properties {
             Some(key) if key.scope == Scope::Managed => {
                 key.parse(&value)?;
             }
-            _ => validate_static_broker_config(&name, &value)?,
+            // The release is not known yet. The value is checked against it at startup.
+            _ => validate_static_broker_config(KafkaVersion::NEWEST, &name, &value).or_else(|error| {
+                validate_static_broker_config(KafkaVersion::V3_9, &name, &value).or(Err(error))
+            })?,
         }
         self.values.insert(name, value);
         Ok(())
@@ -106,8 +124,15 @@ impl ServerSettings {
             notes.push(format!("ignored by klamm: {}", unused.join(", ")));
         }
         if !unknown.is_empty() {
-            let unknown: Vec<&str> = unknown.iter().map(String::as_str).collect();
-            notes.push(format!("unknown to Kafka 4: {}", unknown.join(", ")));
+            let names = unknown.iter().map(|(name, nearest)| match nearest {
+                Some(nearest) => format!("{name} (did you mean {nearest}?)"),
+                None => name.clone(),
+            });
+            notes.push(format!("ignored, because unknown to Kafka 4: {}", Vec::from_iter(names).join(", ")));
+        }
+        if unknown.contains_key("zookeeper.connect") && !values.contains_key("process.roles") {
+            // The user's own switches come later and take precedence.
+            self.legacy_behaviors.insert(0, Era::ZookeeperAutoCreate.to_string());
         }
         let has_uppercase = |name: &&String| listener_key(name).is_some() && **name != name.to_lowercase();
         for name in values.keys().filter(has_uppercase) {

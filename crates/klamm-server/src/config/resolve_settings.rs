@@ -15,11 +15,18 @@ use crate::net::connection::Limits;
 use crate::net::endpoint::BrokerEndpoint;
 
 /// Returns the user's server properties, on top of the defaults for a cluster of this size.
-pub(crate) fn properties(settings: &ServerSettings) -> Result<SortedMap<String, String>, StartError> {
+pub(crate) fn properties(
+    settings: &ServerSettings,
+    release: KafkaVersion,
+) -> Result<SortedMap<String, String>, StartError> {
     for (key, value) in &settings.config {
-        let validated =
-            validate_static_broker_config(key, value).and_then(|()| validate_security_config(key, value));
-        validated.map_err(|error| StartError::Settings(error.to_string()))?;
+        validate_static_broker_config(release, key, value).map_err(|error| {
+            StartError::Settings(match validate_static_broker_config(KafkaVersion::V3_9, key, value) {
+                Ok(()) => format!("{error}; raise it, or select Kafka 3.9 or older (--kafka-version 3.9)"),
+                Err(_) => error.to_string(),
+            })
+        })?;
+        validate_security_config(key, value).map_err(|error| StartError::Settings(error.to_string()))?;
     }
     let mut properties: SortedMap<_, _> = config::defaults_for_cluster_size(usize::from(settings.brokers))
         .into_iter()

@@ -71,11 +71,11 @@ impl Server {
         runtime::start().map_err(|error| {
             StartError::Settings(format!("cannot start the cluster's thread: {}", explain(&error)))
         })?;
-        let mut config = properties(&settings)?;
+        let (kafka_version, eras) = profile(&settings)?;
+        let mut config = properties(&settings, kafka_version)?;
         sasl_config::prepare(&mut settings, &mut config)?;
         #[cfg(feature = "oauth")]
         let jwks_sources = sasl_config::jwks_sources(&settings, &config)?;
-        let (kafka_version, eras) = profile(&settings)?;
         let limits = limits(&config, kafka_version);
         let controllers = controllers(&settings)?;
         let opens_controllers = controller_listener::should_open(&settings, &config)?;

@@ -6,15 +6,16 @@ use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestTopic;
 use klamm_wire::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use klamm_wire::messages::{
     BrokerId, CreateTopicsRequest, DeleteTopicsRequest, DescribeConfigsRequest, DescribeLogDirsRequest,
-    FindCoordinatorRequest, GroupId, IncrementalAlterConfigsRequest, ListOffsetsRequest, OffsetCommitRequest,
-    OffsetFetchRequest, OffsetForLeaderEpochRequest, ResponseKind, TopicName,
+    FindCoordinatorRequest, GroupId, IncrementalAlterConfigsRequest, ListOffsetsRequest, MetadataRequest,
+    OffsetCommitRequest, OffsetFetchRequest, OffsetForLeaderEpochRequest, ResponseKind, TopicName,
 };
-use klamm_wire::{ApiKey, Request, StrBytes};
+use klamm_wire::{ApiKey, ErrorCode, Request, StrBytes};
 
 use crate::client::Client;
 
@@ -168,5 +169,45 @@ fn offset_commit_record_version_matches_release() {
             cluster.inspect(|world| world.stored_log(klamm::NodeId(1), "__consumer_offsets", 0)).unwrap();
         let value = log.records.last().unwrap().value.clone().unwrap();
         assert_eq!(value[..2], [0, version], "{release}");
+    }
+}
+
+#[test]
+fn kafka_3_applies_a_segment_size_that_kafka_4_rejects() {
+    let start = |release: &str| {
+        let builder = klamm::Cluster::builder().brokers(1).config("log.segment.bytes", "200");
+        builder.topic("t", 1, 1).kafka_version(release).start_blocking()
+    };
+    let cluster = start("3.9").unwrap();
+    let mut client = Client::connect(&cluster.bootstrap_servers());
+    assert_eq!(client.produce("t", 0, &["a"], -1), Ok(0));
+    let larger_than_a_segment = Err(ErrorCode::RecordListTooLarge.code());
+    assert_eq!(client.produce("t", 0, &[&"a".repeat(200)], -1), larger_than_a_segment);
+
+    let error = start("4.0").unwrap_err().to_string();
+    assert!(error.contains("at least 1048576") && error.ends_with("(--kafka-version 3.9)"), "{error}");
+}
+
+#[test]
+fn zookeeper_properties_select_the_older_error_for_auto_creation() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    // A misspelled key does not stop the start, because Kafka would ignore it.
+    std::fs::write(&file, "zookeeper.connect=localhost:2181\nnum.partition=2\n").unwrap();
+    let error = |builder: klamm::Builder, allow_creation: bool| {
+        let cluster = builder.brokers(1).start_blocking().unwrap();
+        let request = MetadataRequest::default()
+            .with_topics(Some(vec![MetadataRequestTopic::default().with_name(Some(t()))]))
+            .with_allow_auto_topic_creation(allow_creation);
+        let response = call!(Client::connect(&cluster.bootstrap_servers()), Metadata 9, request);
+        ErrorCode::from_code(response.topics[0].error_code).unwrap()
+    };
+    let zookeeper = || klamm::Cluster::builder().properties(file.path());
+    assert_eq!(error(zookeeper(), true), ErrorCode::LeaderNotAvailable);
+    for (builder, allow_creation) in [
+        (zookeeper(), false),
+        (zookeeper().legacy_behavior("zookeeper_auto_create=off"), true),
+        (klamm::Cluster::builder().kafka_version("3.6"), true),
+    ] {
+        assert_eq!(error(builder, allow_creation), ErrorCode::UnknownTopicOrPartition);
     }
 }

@@ -10,6 +10,7 @@ pub mod ca;
 mod certificate;
 mod client;
 mod describe;
+mod ec_key;
 mod error;
 mod jks;
 mod pem;

@@ -6,7 +6,7 @@ use klamm_sorted::SortedMap;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
 use crate::error::Error;
-use crate::{jks, pem, pkcs12};
+use crate::{ec_key, jks, pem, pkcs12};
 
 /// Maximum size of a store file.
 const MAX_BYTES: u64 = 16 << 20;
@@ -37,7 +37,7 @@ impl Stores {
     ///
     /// Fails in the same cases as Kafka: conflicting settings, and unreadable files.
     pub fn read(properties: &SortedMap<String, String>) -> Result<Self, Error> {
-        Ok(Self { identity: identity(properties)?, trusted: trusted(properties)? })
+        Ok(Self { identity: identity(properties)?.map(ec_key::complete), trusted: trusted(properties)? })
     }
 }
 

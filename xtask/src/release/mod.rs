@@ -63,9 +63,9 @@ pub(crate) struct Arguments {
 enum Check {
     /// Check each binary's format and imports, and test it natively, under qemu-user or under Wine
     Platforms,
-    /// Also test the replication fast path on 1,000 seeds, run the container image, verify each
-    /// packaged crate, and install everything in empty projects, including from source (over an
-    /// hour on two cores)
+    /// Also run the slow tests, test the replication fast path on 1,000 seeds, run the container
+    /// image, verify each packaged crate, and install everything in empty projects, including from
+    /// source (over an hour on two cores)
     All,
 }
 
@@ -132,6 +132,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.check == Some(Check::All) {
         image::check(&release)?;
         test_fast_path(&release.root)?;
+        crate::test::slow_tests(&release.root)?;
         crates::verify(&release)?;
         install::everything(&release.dist)?;
     }

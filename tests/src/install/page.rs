@@ -66,7 +66,7 @@ pub(super) fn blocks(text: &str) -> Result<Vec<Block>> {
 }
 
 /// Returns a page's instructions in order. Each line of an `sh` block is a command. Any other block
-/// must follow a paragraph that names its file.
+/// must follow a paragraph that names its file, except a `text` block, which shows output.
 pub(super) fn instructions(text: &str) -> Result<Vec<Instruction>> {
     let mut instructions = Vec::new();
     for Block { language, code, introduction, line } in blocks(text)? {
@@ -78,7 +78,7 @@ pub(super) fn instructions(text: &str) -> Result<Vec<Instruction>> {
                 code.lines().map(|line| line.split_once(" #").map_or(line, |(command, _)| command));
             let commands = commands.map(str::trim).filter(|command| !command.is_empty());
             instructions.extend(commands.map(|command| Instruction::Run(command.to_owned())));
-        } else {
+        } else if language != "text" {
             bail!(
                 "line {line}: cannot run this `{language}` block; make it an `sh` block, or introduce it \
                  with \"Save this as `FILE`\""

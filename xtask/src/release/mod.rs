@@ -137,7 +137,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         install::everything(&release.dist)?;
     }
     eprintln!("==> wrote {}", release.dist.display());
-    if arguments.binary.is_none() {
+    if arguments.check.is_some() && arguments.binary.is_none() {
         release.binaries.values().try_for_each(|binary| binary::check_size(binary))?;
     }
     Ok(())

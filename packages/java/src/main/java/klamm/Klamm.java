@@ -303,7 +303,7 @@ public final class Klamm implements AutoCloseable, Recipes {
    * @return the records in order
    */
   public List<LogRecord> records(String topic, int partition) {
-    return LogRecord.all(api, path(topic, partition) + "/records?");
+    return LogRecord.all(api, path(topic, partition) + "/records?", LogRecord::of);
   }
 
   /**
@@ -315,7 +315,18 @@ public final class Klamm implements AutoCloseable, Recipes {
    * @return the records in order
    */
   public List<LogRecord> records(String topic, int partition, int broker) {
-    return LogRecord.all(api, path(topic, partition) + "/records?broker=" + broker + "&");
+    return LogRecord.all(api, path(topic, partition) + "/records?broker=" + broker + "&", LogRecord::of);
+  }
+
+  /**
+   * Returns the records in the leader's log, with their timestamps and headers.
+   *
+   * @param topic the topic
+   * @param partition the partition index
+   * @return the records in order
+   */
+  public List<FullRecord> fullRecords(String topic, int partition) {
+    return LogRecord.all(api, path(topic, partition) + "/records?", FullRecord::of);
   }
 
   /**

@@ -76,8 +76,8 @@ class SharedClusterTest {
       order.headers().add("trace", binary);
       producer.send(order).get();
     }
-    LogRecord stored = klamm.records("orders", 0).get(0);
-    assertEquals(new LogRecord(0, 0, "key", "a book", null, null, false), stored);
+    FullRecord stored = klamm.fullRecords("orders", 0).get(0);
+    assertEquals(new LogRecord(0, 0, "key", "a book", null, null, false), stored.record());
     assertEquals(1234, stored.timestamp());
     assertEquals("trace", stored.headers().get(0).key());
     assertArrayEquals(binary, stored.headers().get(0).valueBytes());

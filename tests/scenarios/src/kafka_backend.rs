@@ -18,8 +18,8 @@ use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::fault::{ClusterFault, DiskFault, DiskScope, Keep, NetworkFault, NodeFault, Place};
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};
 use klamm_world::{
-    ClientId, ClientSpec, Command, Fault, FaultId, FaultStatus, GroupStatus, PartitionStatus, QuorumView,
-    StoredLog, World,
+    ClientId, ClientSpec, Command, Fault, FaultId, FaultInfo, FaultStatus, GroupStatus, PartitionStatus,
+    QuorumView, StoredLog, World,
 };
 
 use crate::data_dir::DataDir;
@@ -420,11 +420,11 @@ impl Backend for Kafka {
         fault_matching::check(fault)
     }
 
-    fn fault(&self, id: FaultId) -> Option<FaultStatus> {
+    fn fault(&self, id: FaultId) -> Option<FaultInfo> {
         let (fault, armed, fired) = self.faults.status(id)?;
         // One-shot faults and disk faults never stay armed.
         let lasts = matches!(fault, Fault::Network(_)) || fault_matching::request_fault(&fault).is_some();
-        Some(FaultStatus { id, fault, armed: armed && lasts, fired, held: 0 })
+        Some(FaultStatus { id, fault, armed: armed && lasts, fired, held: 0 }.into())
     }
 
     fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {

@@ -35,13 +35,16 @@ fault Produce nth=99 do=drop
 # Requests that an operation depends on. They run after `SETUP`, because clients would time out
 # waiting for a paused broker.
 BEFORE = {
+    "exploration": ["/v1/exploration"],
     "resumeNode": ["/v1/nodes/1/pause"],
     "endRecording": ["/v1/recording"],
     "recording": ["/v1/recording", "/v1/recording/end"],
 }
 NAMES = {"topic": "orders", "partition": 0, "node": 1, "group": "billing", "metric": "LeaderCount", "fault": 0}
 # Valid queries for operations whose parameters must be consistent.
-QUERIES = {"why": {"partition": "orders-0"}}
+QUERIES = {"why": {"partition": "orders-0"}, "exploration": {"faults": "all"}, "findings": {}}
+# Valid bodies for operations whose fields have a syntax of their own.
+BODIES = {"explore": {}, "replayFault": {"token": "rebalance@OffsetCommit:billing-1:billing:orders:0:2"}}
 
 
 def check(api, operation, examples):
@@ -70,6 +73,8 @@ def check(api, operation, examples):
             case.path_parameters = {name: NAMES[name] for name in case.path_parameters}
         if name in QUERIES and sent % 2:
             case.query = QUERIES[name]
+        if name in BODIES and sent % 2:
+            case.body = BODIES[name]
         if name == "createTopic" and (case.body.get("partitions") or 0) > MAX_PARTITIONS:
             case.body["partitions"] = MAX_PARTITIONS
         try:

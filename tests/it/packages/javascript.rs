@@ -72,22 +72,12 @@ fn declarations_work_in_strict_typescript() {
 
 #[test]
 fn package_tests_pass() {
-    let tests = [
-        "clients",
-        "cluster",
-        "options",
-        "process",
-        "report",
-        "runners",
-        "secured",
-        "shared",
-        "testcontainers",
-    ]
-    .map(|name| format!("tests/{name}.test.js"));
-    let known = std::fs::read_dir(directory().join("tests")).unwrap();
-    let is_test = |entry: &std::fs::DirEntry| entry.path().to_string_lossy().ends_with(".test.js");
-    assert_eq!(known.flatten().filter(is_test).count(), tests.len(), "a test file is missing from the list");
-    passes("test", &[&["--test"], &tests.each_ref().map(String::as_str)[..]].concat());
+    // Node.js 20 does not expand patterns.
+    let files = std::fs::read_dir(directory().join("tests")).unwrap();
+    let names = files.map(|entry| format!("tests/{}", entry.unwrap().file_name().display()));
+    let tests: Vec<String> = names.filter(|name| name.ends_with(".test.js")).collect();
+    assert!(!tests.is_empty());
+    passes("test", &Vec::from_iter(["--test"].into_iter().chain(tests.iter().map(String::as_str))));
 }
 
 #[test]

@@ -55,7 +55,7 @@ def check(api, operation, examples):
     made = requests.post(f"{api}/v1/steps", data=SETUP, timeout=60).json()
     assert made["held"], made
     for path in BEFORE.get(name, []):
-        requests.post(api + path, timeout=60).raise_for_status()
+        requests.post(api + path, json={}, timeout=60).raise_for_status()
 
     @settings(
         max_examples=examples,

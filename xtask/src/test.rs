@@ -61,7 +61,6 @@ const STEPS: &[Step] = &[
     ("WebAssembly build", wasm),
     ("clippy", clippy),
     ("Windows and macOS", crate::cross_check::run),
-    ("fuzz targets", fuzz_targets),
     ("documentation", documentation),
 ];
 
@@ -72,7 +71,8 @@ pub(crate) struct Arguments {
     /// `tests/compatibility`)
     #[arg(long)]
     fast: bool,
-    /// Run only the slow tests, which the default run skips (`xtask/src/slow.rs`)
+    /// Run only what the default run skips: the fuzz targets' build and the tests in
+    /// `xtask/src/slow.rs`
     #[arg(long, conflicts_with = "fast")]
     slow: bool,
 }
@@ -205,8 +205,9 @@ fn tests(root: &Path) -> anyhow::Result<()> {
     tests_of(root, &["--workspace"])
 }
 
-/// Runs the tests that the default run skips.
+/// Checks the fuzz targets, and runs the tests that the default run skips.
 pub(crate) fn slow_tests(root: &Path) -> anyhow::Result<()> {
+    fuzz_targets(root)?;
     let mut tests = cargo(root);
     tests.args(["test", "--locked", "--workspace"]);
     binaries::run(tests, &root.join("tests"), Selection::OnlySlow)

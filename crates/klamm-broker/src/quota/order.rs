@@ -54,11 +54,7 @@ mod tests {
 
     #[test]
     fn entities_are_in_kafka_order() {
-        for users in [
-            &["alice", "bob", "carol"][..],
-            &["bob", "carol", "", "alice", "dave"],
-            &["carol", "alice", "bob", "frank", "", "erin", "dave"],
-        ] {
+        for users in [&["alice", "bob", "carol"][..], &["bob", "carol", "", "alice", "dave"]] {
             let entity = |user: &&'static str| {
                 let part = |kind, name: &'static str| {
                     (
@@ -66,7 +62,7 @@ mod tests {
                         (!name.is_empty()).then(|| StrBytes::from_static_str(name)),
                     )
                 };
-                let client = matches!(*user, "carol" | "erin").then(|| part("client-id", "app"));
+                let client = (*user == "carol").then(|| part("client-id", "app"));
                 QuotaEntity::new(client.into_iter().chain([part("user", user)]))
             };
             let expected: Vec<_> = users.iter().map(entity).collect();

@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { quiz, sorted } from "../src/model/questions.ts";
+import { expectation, log, note, partition, run, state, step } from "./builders.js";
+
+const cluster = state([partition([log("a"), log("a"), log("a")]), partition([log()], { name: "u-0" })]);
+const start = (told = []) => step("settle", { state: cluster, told });
+const expect = (block, at_ms = 0) => expectation(block, { state: cluster, at_ms });
+const questions = (block, told) => quiz(run([start(told), "crash 1", expect(block)]), 0)?.questions ?? [];
+const answers = (block, told) => questions(block, told).map(({ answer }) => answer);
+const ELECTION = ["partition t-0 leader=2"];
+
+test("a quiz lists the coming steps and takes its answers from the next expectation", () => {
+  assert.deepEqual(quiz(run([start(), "crash 1", "settle", expect(ELECTION)]), 0), {
+    steps: ["crash 1", "settle"],
+    entry: 3,
+    questions: [
+      { text: "Which broker is the leader of t-0?", kind: "one", choices: ["1", "2", "3", "none"], answer: "2" },
+    ],
+  });
+});
+
+test("the time that an expectation waits is listed as a step", () => {
+  assert.deepEqual(quiz(run([start(), expect(ELECTION, 9000)]), 0).steps, ["(9 s later)"]);
+});
+
+test("there is no quiz before a note, at the end, or if nothing happens first", () => {
+  assert.equal(quiz(run([start(), note("Crash it."), expect(ELECTION)]), 0), null);
+  assert.equal(quiz(run([start(), "crash 1"]), 0), null);
+  assert.equal(quiz(run([start(), expect(ELECTION)]), 0), null);
+});
+
+test("a later expectation is used only if it describes the same state", () => {
+  const after = (...entries) => quiz(run([start(), "crash 1", expect(["log 1 a"]), ...entries]), 0);
+  assert.equal(after(expect(ELECTION)).entry, 3);
+  assert.equal(after(expect(ELECTION, 1)), null);
+  assert.equal(after("crash 2", expect(ELECTION)), null);
+});
+
+test("a leader or ISR that stays the same is not asked for", () => {
+  assert.deepEqual(answers(['partition t-0 leader=1 isr="3,1,2"']), []);
+});
+
+test("an ISR is a multiple choice whose answer is in numeric order", () => {
+  const [{ kind, choices, answer }] = questions(['partition t-0 isr="3,2"']);
+  assert.deepEqual([kind, choices, answer], ["some", ["1", "2", "3"], "2,3"]);
+  assert.deepEqual(answers(["partition t-0 leader=none isr=none"]), ["none", "none"]);
+  assert.equal(sorted(["10", "9"]), "9,10");
+});
+
+test("a quiz has the three most important questions, each once", () => {
+  const block = ["replica 1 log-end=8", "partition t-0 high-watermark=7 isr=3", ...ELECTION, ...ELECTION];
+  assert.deepEqual(answers(block), ["2", "3", "7"]);
+});
+
+test("a replica's offsets are asked for if they move", () => {
+  assert.deepEqual(answers(["replica 1 log-start=0 log-end=1 high-watermark=1"]), []);
+  assert.deepEqual(answers(["replica 1 log-start=1"]), ["1"]);
+  assert.deepEqual(answers(["replica 1 log-end=1 of=u-0"]), ["1"]);
+  assert.deepEqual(answers(["replica 1 log-end=5 of=missing-0"]), []);
+});
+
+test("a high watermark that stays while the log grows is asked for", () => {
+  assert.deepEqual(
+    questions(["replica 1 2 log-end=4 high-watermark=1"]).map(({ text, answer }) => [text, answer]),
+    [
+      ["What is the high watermark of replicas 1, 2?", "1"],
+      ["What is the log end offset of replicas 1, 2?", "4"],
+    ],
+  );
+});
+
+test("a producer's result is among the choices, and is not asked for once it was shown", () => {
+  const block = ["result p a error=INVALID_RECORD"];
+  assert.ok(questions(block)[0].choices.includes("INVALID_RECORD"));
+  assert.deepEqual(answers(block, ["p b a: INVALID_RECORD"]), []);
+  assert.deepEqual(answers(block, ["p a1: NONE at offset 0", "p2 a: NONE at offset 1"]), ["INVALID_RECORD"]);
+});
+
+test("consumed records include ranges, and exclude what the consumer has already read", () => {
+  const told = ["c reads 2 records: r0 r1", "c reads t-0: NONE, 1 records, next offset 3", "c2 reads 1 records: r0"];
+  assert.deepEqual(answers(["consumed c r0..r9 x"], told), ["8"]);
+  assert.deepEqual(answers(["consumed c r8..r12"]), ["5"]);
+  assert.deepEqual(answers(["consumed c x"], told), []);
+});
+
+test("questions about groups have numbers as answers", () => {
+  assert.deepEqual(answers(['member m assigned="t-0 t-1"', "member n assigned=none", "committed g t-0 7"]), [
+    "2",
+    "0",
+    "7",
+  ]);
+  assert.deepEqual(answers(["acquired s a b c", "member m generation=2"]), ["3"]);
+});

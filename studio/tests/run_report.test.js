@@ -49,3 +49,7 @@ test("an event is internal if its topic starts with two underscores", () => {
     [true, true, false],
   );
 });
+
+test("seconds that round up to 60 carry into the minutes", () => {
+  assert.deepEqual([3 * MINUTE - 10, HOUR - 10].map(time), ["+3 min", "+1 h 0 min"]);
+});

@@ -127,8 +127,9 @@ export function isInternal(event: TraceEvent): boolean {
 
 /** Formats a time in a run, such as `+1.5 s`. */
 export function time(ms: number): string {
-  const seconds = ms / 1000;
-  if (seconds < 120) return `+${Number(seconds.toFixed(3))} s`;
+  if (ms < 120_000) return `+${Number((ms / 1000).toFixed(3))} s`;
+  // Round before splitting into units, so that 59.99 s carries into the minutes.
+  const seconds = Math.round(ms / 100) / 10;
   const [minutes, hours] = [Math.floor(seconds / 60), Math.floor(seconds / 3600)];
   if (hours < 48) {
     const rest = Number((seconds % 60).toFixed(1));

@@ -65,3 +65,11 @@ test("retention and compaction are not truncation", () => {
   assert.deepEqual(truncated(full, log("c", { start: 2 })), []);
   assert.deepEqual(truncated(full, { ...full, records: [full.records[0], full.records[2]] }), []);
 });
+
+test("records that replace truncated ones count as appended", () => {
+  assert.deepEqual(logChanges(uncommitted("a b c"), uncommitted("a x@1")), [
+    "t-0, broker 1: 2 records truncated.",
+    "t-0, broker 1: 1 record appended.",
+  ]);
+  assert.equal(logChanges(uncommitted("a b"), uncommitted("a x@1 y@1"))[1], "t-0, broker 1: 2 records appended.");
+});

@@ -43,10 +43,11 @@ export function changesOf(old: Partition, now: Partition): string[] {
 
 function changesOfLog(was: Log, now: Log): string[] {
   const lines: string[] = [];
-  const lost = truncatedRecords(was, now).length;
-  if (lost) lines.push(`${lost === 1 ? "1 record" : `${lost} records`} truncated`);
-  if (now.end > was.end)
-    lines.push(`${now.end - was.end === 1 ? "1 record" : `${now.end - was.end} records`} appended`);
+  const records = (count: number) => (count === 1 ? "1 record" : `${count} records`);
+  const truncated = truncatedRecords(was, now);
+  const appended = now.end - (truncated[0]?.offset ?? was.end);
+  if (truncated.length) lines.push(`${records(truncated.length)} truncated`);
+  if (appended > 0) lines.push(`${records(appended)} appended`);
   if (was.high_watermark !== now.high_watermark) {
     lines.push(`high watermark ${was.high_watermark} → ${now.high_watermark}`);
   }

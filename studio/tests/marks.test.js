@@ -32,3 +32,9 @@ test("the next marked entry is after the selected one", () => {
     [2, 2, null],
   );
 });
+
+test("a consumed value in capital letters is not an error", () => {
+  assert.deepEqual(ofResult("c reads 2 records: A B"), []);
+  assert.deepEqual(ofResult('c reads 1 records: {"status": PAID}'), []);
+  assert.deepEqual(ofResult("c: UNKNOWN_MEMBER_ID"), ["error"]);
+});

@@ -66,3 +66,9 @@ test("a failure that an annotation does not fix is thrown", async () => {
     message: "the result: expected NONE, got PENDING",
   });
 });
+
+test("an annotation is added before a trailing comment", () => {
+  const failed = failedAt(1, result("PENDING"));
+  assert.equal(withExpectedErrors("produce p a // error=X", failed), "produce p a error=PENDING // error=X\n");
+  assert.equal(withExpectedErrors('produce p "a//b"', failed), 'produce p "a//b" error=PENDING\n');
+});

@@ -3,6 +3,7 @@
  * that may not fire. Interactive users declare neither, so both are filled in from the results.
  */
 
+import { splitComment } from "./kdl";
 import type { Failure, Reports, Run } from "./report";
 
 /** Matches a Kafka error name in a failure. */
@@ -34,7 +35,8 @@ export function withExpectedErrors(text: string, run: Run | undefined): string |
   const annotate = (line: number, what: string, instead: RegExp) => {
     const old = lines[line - 1];
     if (old === undefined) return false;
-    lines[line - 1] = `${old.replace(instead, "")} ${what}`;
+    const [code, comment] = splitComment(old);
+    lines[line - 1] = `${code.replace(instead, "")} ${what}${comment}`;
     return true;
   };
   const isAnnotated = last.failures.every((failure) => {

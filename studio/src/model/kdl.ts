@@ -25,6 +25,13 @@ function plain(value = ""): string {
 /** Matches a note, a comment, a quoted string or a brace. */
 const PIECE = /"""[\s\S]*?"""|"(?:[^"\\]|\\.)*"|\/\/.*|\/\*[\s\S]*?\*\/|[{}]/g;
 
+/** Splits a line into its code and its trailing `//` comment, which may be empty. */
+export function splitComment(text: string): [string, string] {
+  const comment = [...text.matchAll(PIECE)].find(([piece]) => piece.startsWith("//"));
+  const code = text.slice(0, comment?.index).trimEnd();
+  return [code, text.slice(code.length)];
+}
+
 /** Returns the number of unclosed blocks at the end of `text`. */
 export function openBlocks(text: string): number {
   let depth = 0;

@@ -43,3 +43,8 @@ test("a fresh record has the first name that the scenario does not use", () => {
   assert.equal(freshRecord('send p a "b"\nconsumer c'), "d");
   assert.equal(freshRecord(`${[..."abcdefghijklmnopqrstuvwxyz"].join(" ")} a1`), "b1");
 });
+
+test("a result is not shown before its step", () => {
+  const send = step("send p a", { told: ["p a: NONE at offset 0"], client_results: ["acknowledged"] });
+  assert.deepEqual(clients(run(["producer p", send]), 0)[0].results, []);
+});

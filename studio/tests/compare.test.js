@@ -77,3 +77,8 @@ test("at most eight differing records are listed", () => {
   assert.equal(listed("a b c d e f g h i j").here, "a, b, c, d, e, f, g, h, 2 more");
   assert.equal(listed("a").there, "none");
 });
+
+test("branches that differ in their first step are compared from the start", () => {
+  const branches = [branch(null, { a: 0 }), branch(0, { b: 0 })];
+  assert.equal(compareBranches({ branches, branch: 1, run: 0, at: 0 }, null).at, 0);
+});

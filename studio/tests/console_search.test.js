@@ -149,3 +149,19 @@ test("closing the search stops live tail", async (context) => {
   await search.poll();
   assert.equal(search.requests.length, 1);
 });
+
+test("new records that do not match leave the page and its search duration unchanged", async (context) => {
+  const search = start(context);
+  await search.respond(result());
+  const { elapsedMs } = search.hook.current.page;
+  await search.tail(result({ end: "e2" }));
+  assert.deepEqual(search.hook.current.page, result({ end: "e2", elapsedMs }));
+});
+
+test("a second click while the next page loads does not skip a page", async (context) => {
+  const search = start(context);
+  await search.respond(result({ next: "n1" }));
+  await search.next();
+  await search.next();
+  assert.equal(search.hook.current.index, 1);
+});

@@ -92,3 +92,15 @@ test("questions about groups have numbers as answers", () => {
   ]);
   assert.deepEqual(answers(["acquired s a b c", "member m generation=2"]), ["3"]);
 });
+
+test("a consumer that reads nothing new has the answer 0", () => {
+  assert.deepEqual(answers(["consumed c a"], ["c reads 1 records: a"]), ["0"]);
+});
+
+test("a group without a committed offset is not asked about", () => {
+  assert.deepEqual(answers(["committed g t-0"]), []);
+});
+
+test("a question about one replica is in the singular", () => {
+  assert.equal(questions(["replica 2 log-start=1"])[0].text, "What is the log start offset of replica 2?");
+});

@@ -62,3 +62,9 @@ test("a high watermark is never below the log start offset", () => {
   const [first] = phases(partition([log()]), partition([log("f", { start: 5 })]));
   assert.deepEqual(offsets("high_watermark")(first), [5]);
 });
+
+test("the leader of an unclean election is in the ISR from the first phase", () => {
+  const was = partition([log("a"), log()], { leader: null, isr: [] });
+  const [first] = phases(was, partition([log("a"), log("a")]));
+  assert.deepEqual(first.isr, [1]);
+});

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { count, duration, hasFailed, place, seconds, status, title } from "../src/report/format.ts";
+import { clientName, count, duration, hasFailed, place, seconds, status, title } from "../src/report/format.ts";
 import { request } from "./builders.js";
 
 const ended = (fields) => request("Produce", 1, fields);
@@ -55,4 +55,8 @@ test("an error code, a damaged response and a connection closed by the broker ar
   for (const fields of [{ errors: ["A"] }, { outcome: "damaged" }, { outcome: "closed-by-broker" }]) {
     assert.deepEqual([hasFailed(ended(fields)), tone(fields)], [true, "bad"]);
   }
+});
+
+test("a client without an id has a placeholder name", () => {
+  assert.deepEqual(["shop", ""].map(clientName), ["shop", "(no client.id)"]);
 });

@@ -36,3 +36,11 @@ test("a producer's finding highlights Produce requests, and a consumer's highlig
 test("a request that reuses the offset of a lost record is not highlighted", () => {
   assert.equal(carries(request("Produce", 11, { records: [SPAN] }), about("record-lost")), false);
 });
+
+test("a request is highlighted if any of its partitions has the record", () => {
+  assert.equal(
+    carries(request("Produce", 10, { records: [{ ...SPAN, partition: 1 }, SPAN] }), about("record-lost")),
+    true,
+  );
+  assert.equal(carries(request("Produce"), about("record-lost")), false);
+});
